@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 
 namespace Keva.Raft.Membership;
 
-/// <summary>One run of a node's process. After a restart, the node is still the same member, but this is another run.</summary>
+/// <summary>One run of a node's process. After a restart, the node is still the same member, but its process counts as a new run.</summary>
 /// <param name="Node">The node.</param>
 /// <param name="Number">A number that the process chose at random when it started.</param>
 public readonly record struct NodeRun(NodeId Node, int Number)
@@ -13,17 +13,16 @@ public readonly record struct NodeRun(NodeId Node, int Number)
 }
 
 /// <summary>
-/// What the log decides about Akka.Cluster, the cluster of actor systems that the nodes also form. The record says which run founded that
-/// cluster, so that no second cluster forms. It also says which runs no longer belong to the cluster, even if these runs believe that they
-/// do.
+/// Besides the Raft group, the nodes form an Akka cluster. This record is stored in the Raft log and holds two decisions about the Akka
+/// cluster. It says which run of a node's process (<see cref="NodeRun"/>) founded the Akka cluster, so that no second Akka cluster forms.
+/// It also says which runs have been removed from the Akka cluster, even if these runs still consider themselves members.
 /// </summary>
 /// <param name="Seed">
-/// The run that began the cluster by joining itself. All other runs join the seed, or a run that has already joined. The seed may have
-/// ended since.
+/// The run that founded the Akka cluster by joining itself. All other runs join through this seed, or through a run that has already
+/// joined. The seed's process may no longer be running.
 /// </param>
 /// <param name="Downed">
-/// The runs that no longer belong to the cluster, in the order of their nodes. Of each node, only the latest such run
-/// is listed.
+/// The runs that have been removed from the Akka cluster, sorted by node id. For each node, only the latest removed run is listed.
 /// </param>
 public sealed record ActorCluster(NodeRun Seed, ImmutableArray<NodeRun> Downed)
 {
@@ -31,7 +30,8 @@ public sealed record ActorCluster(NodeRun Seed, ImmutableArray<NodeRun> Downed)
 
     public bool IsNone => Seed.IsNone && Downed.IsEmpty;
 
-    public bool Equals(ActorCluster? other) => other is not null && Seed == other.Seed && Downed.AsSpan().SequenceEqual(other.Downed.AsSpan());
+    public bool Equals(ActorCluster? other) =>
+        other is not null && Seed == other.Seed && Downed.AsSpan().SequenceEqual(other.Downed.AsSpan());
 
     public override int GetHashCode() => Seed.GetHashCode();
 
@@ -40,7 +40,7 @@ public sealed record ActorCluster(NodeRun Seed, ImmutableArray<NodeRun> Downed)
     {
         if (Seed.IsNone && Seed != NodeRun.None)
         {
-            return "the run that began the cluster of actor systems has no node";
+            return "the run that began the Akka cluster has no node";
         }
 
         for (var i = 0; i < Downed.Length; i++)

@@ -22,7 +22,7 @@ internal sealed class LogSender(RaftState state)
 
             if (progress.NextIndex > log.LastIndex)
             {
-                // There is no new entry. Only a probe is sent without entries, to find out where the logs match.
+                // There is no new entry. Send an empty message only if the leader still has to find out where the logs match.
                 if (progress.State == ReplicationState.Probe && progress.MatchIndex < log.LastIndex)
                 {
                     SendAppend(id, progress, EntryBatch.Empty);
@@ -35,12 +35,15 @@ internal sealed class LogSender(RaftState state)
         }
     }
 
-    /// <summary>Sends an AppendEntries message without entries. The answer says from which entry on the leader must send again.</summary>
+    /// <summary>
+    /// Sends an AppendEntries message without entries. The answer tells the leader whether earlier messages were lost, and so which entries
+    /// it must resend.
+    /// </summary>
     public void AskWhetherAllArrived(NodeId id, PeerProgress progress)
     {
         if (progress.NextIndex.Previous() < state.Log.Start.Index)
         {
-            // The log no longer contains the entry that this message would name.
+            // The message would have to name the entry before NextIndex, but that entry was trimmed from the log.
             progress.BecomeProbe();
             return;
         }
@@ -48,10 +51,10 @@ internal sealed class LogSender(RaftState state)
         SendAppend(id, progress, EntryBatch.Empty);
     }
 
-    /// <summary>Tells the follower how far the log is committed, if it does not know that yet.</summary>
+    /// <summary>Sends the commit index to the follower, unless the follower already knows that index.</summary>
     public void SendCommitNotice(NodeId id, PeerProgress progress)
     {
-        var commit = LogIndex.Min(state.Log.CommitIndex, progress.MatchIndex);
+        var commit = progress.CommitToAnnounce(state.Log.CommitIndex);
         if (commit > progress.CommitSent)
         {
             progress.CommitSent = commit;

@@ -33,21 +33,24 @@ internal sealed class PeerProgress(LogIndex nextIndex, RaftOptions options)
     /// <summary>The highest commit index that the leader has sent to the follower.</summary>
     public LogIndex CommitSent { get; set; } = LogIndex.Zero;
 
-    /// <summary>The follower's clients wait until this entry is committed, so the leader tells the follower at once.</summary>
+    /// <summary>
+    /// The index of an entry for which the follower's clients are waiting. The leader notifies the follower as soon as the entry is
+    /// committed.
+    /// </summary>
     public LogIndex AwaitedCommit { get; set; } = LogIndex.Zero;
 
     /// <summary>Whether the leader has heard from the follower within the last election timeout (§6.2).</summary>
     public bool IsActive => ticksSinceHeard <= options.ElectionTicks;
 
-    /// <summary>Whether the leader has asked in this tick if all entries have arrived.</summary>
+    /// <summary>Whether, in this tick, the leader has already sent an empty AppendEntries message to check for lost entries.</summary>
     public bool WasAsked { get; set; }
 
     /// <summary>Whether the follower's disk accepts writes, as the follower has reported.</summary>
     public bool CanPersist { get; set; } = true;
 
     /// <summary>
-    /// For how long the follower supports a lease. Until the follower's first answer, no lease relies on it, so the initial value sets no
-    /// limit.
+    /// For this long after a heartbeat, the follower will not help any other server become leader. The initial value does not limit the
+    /// leader's lease, because no lease relies on a follower that has not answered yet.
     /// </summary>
     public TimeSpan LeaseTime { get; set; } = TimeSpan.MaxValue;
 
@@ -64,6 +67,16 @@ internal sealed class PeerProgress(LogIndex nextIndex, RaftOptions options)
         ReplicationState.Replicate => Inflight.IsFull,
         _ => true,
     };
+
+    /// <summary>
+    /// Returns the commit index for a message without entries. The follower cannot check such a message against its log, so the index is at
+    /// most <see cref="MatchIndex"/>. If the follower lags and is not receiving entries, the index is zero: the follower may have just
+    /// restarted, and would conclude from <see cref="MatchIndex"/> that it has caught up.
+    /// </summary>
+    public LogIndex CommitToAnnounce(LogIndex leaderCommit) =>
+        leaderCommit <= MatchIndex ? leaderCommit
+        : State == ReplicationState.Replicate ? MatchIndex
+        : LogIndex.Zero;
 
     public void OnHeard() => ticksSinceHeard = 0;
 
@@ -90,7 +103,9 @@ internal sealed class PeerProgress(LogIndex nextIndex, RaftOptions options)
         }
     }
 
-    /// <summary>The follower has the entries up to <paramref name="match"/>. Returns whether this is more than before.</summary>
+    /// <summary>
+    /// The follower has the entries up to <paramref name="match"/>. Returns whether this raises <see cref="MatchIndex"/>.
+    /// </summary>
     public bool OnAccepted(LogIndex match)
     {
         var grew = match > MatchIndex;
@@ -135,7 +150,10 @@ internal sealed class PeerProgress(LogIndex nextIndex, RaftOptions options)
         return true;
     }
 
-    /// <summary>The follower is alive. If a probe may have been lost, the leader can send another one.</summary>
+    /// <summary>
+    /// The follower is alive. If the leader's last probe (an AppendEntries message to find where the logs match) is unanswered, it may have
+    /// been lost. So the leader may now send another probe.
+    /// </summary>
     public void OnHeartbeatAnswered() => probeUnderWay = false;
 
     public void BecomeProbe()

@@ -8,8 +8,8 @@ using Keva.Raft.Reads;
 namespace Keva.Raft.Roles;
 
 /// <summary>
-/// Appends proposals to the log, replicates the log, and decides which entries are committed (§3.5, §3.6). It sends
-/// messages once per flush, so that everything that has arrived since the last one leaves together.
+/// Appends proposals to the log, replicates the log, and decides which entries are committed (§3.5, §3.6). The leader sends messages once
+/// per flush of the driver, so it sends all entries since the previous flush together.
 /// </summary>
 internal sealed class LeaderRole : Role
 {
@@ -21,7 +21,7 @@ internal sealed class LeaderRole : Role
     private int ticksSinceQuorumCheck;
     private bool isTickOver;
 
-    // Whether the latest round of heartbeats went only to a quorum.
+    // Whether the latest round of heartbeats went only to as many followers as a quorum needs.
     private bool hasAskedFew;
     private LeadershipTransfer? transfer;
 
@@ -42,7 +42,7 @@ internal sealed class LeaderRole : Role
         Append([new LogEntry(firstOfTerm, state.Term, EntryKind.NoOperation, ReadOnlyMemory<byte>.Empty)]);
         foreach (var id in followers.ByNode.Keys)
         {
-            // The reads on all servers wait for this entry.
+            // No server can answer reads until this entry is committed, so tell every follower of the commit at once.
             TellOfCommit(id, firstOfTerm);
         }
 
@@ -56,7 +56,7 @@ internal sealed class LeaderRole : Role
 
     public override RoleKind Kind => RoleKind.Leader;
 
-    // Always true for a leader. A leader that loses its quorum soon steps down (§6.2).
+    // Always true, because this server is the leader itself. A leader that loses its quorum soon steps down (§6.2).
     public override bool HearsFromLeader => true;
 
     private bool IsOnlyVoter => State.Configuration is { IsJoint: false, Voters: [var only] } && only == State.Self;
@@ -66,7 +66,8 @@ internal sealed class LeaderRole : Role
     public IReadOnlyDictionary<NodeId, PeerProgress> Peers => followers.ByNode;
 
     /// <summary>
-    /// Appends the proposals for which there is space. Adds the others to <paramref name="refused"/> with the reason.
+    /// Appends each proposal to the log if the leader can accept it. Adds each of the other proposals to <paramref name="refused"/>, with
+    /// the reason for the refusal.
     /// </summary>
     public void Propose(IReadOnlyList<Proposal> proposals, List<(ProposalId Id, ProposalRefusal Reason)> refused)
     {
@@ -102,13 +103,15 @@ internal sealed class LeaderRole : Role
     }
 
     /// <summary>
-    /// Begins to hand the leadership to <paramref name="target"/>, or to the most advanced follower (§3.10). Returns
-    /// false if no server can take it.
+    /// Begins to hand the leadership to <paramref name="target"/>, or, if that is null, to the follower with the most entries (§3.10).
+    /// Returns false if no server can take it.
     /// </summary>
     public bool BeginTransfer(NodeId? target)
     {
         var chosen = target ?? followers.BestSuccessor();
-        if (chosen is not { } successor || !followers.ByNode.TryGetValue(successor, out var progress) || !State.Configuration.IsVoter(successor))
+        if (chosen is not { } successor
+            || !followers.ByNode.TryGetValue(successor, out var progress)
+            || !State.Configuration.IsVoter(successor))
         {
             return false;
         }
@@ -152,7 +155,7 @@ internal sealed class LeaderRole : Role
         return ConfigurationRefusal.None;
     }
 
-    /// <summary>Whether the leader may serve a read by its lease now, without asking another server (§6.4.1).</summary>
+    /// <summary>Whether the leader holds a valid lease, and so may serve a read without asking another server (§6.4.1).</summary>
     public bool HoldsLease =>
         HasCommittedInTerm && !hasSentTimeoutNow
         && (IsOnlyVoter || (reads.LeaseStart is { } start && State.Now - start < followers.LeaseTime));
@@ -172,7 +175,7 @@ internal sealed class LeaderRole : Role
             ticksSinceQuorumCheck = 0;
             if (!followers.IsQuorumActive)
             {
-                // §6.2: if a leader has lost its quorum, its clients must find another leader.
+                // §6.2: a leader that has lost its quorum steps down, so that its clients can look for another leader.
                 Changes.BecomeFollower(State.Term, NodeId.None);
                 return;
             }
@@ -186,11 +189,12 @@ internal sealed class LeaderRole : Role
 
         if (transfer is { Sent: true } && transfer.Ticks % State.Options.HeartbeatTicks == 0)
         {
-            // The target still follows this server, so the request may have been lost.
+            // The target of the leadership transfer has not started an election, so the TimeoutNow message may have been lost.
             State.Send(transfer.Target, new TimeoutNow(State.Term));
         }
 
-        // The followers that were asked before may have died, so this time ask all of them.
+        // Send heartbeats to all followers when the interval is over. Also do so if a round that went to only some followers is still
+        // unanswered, because those followers may have died.
         if (++ticksSinceHeartbeat >= HeartbeatInterval || (hasAskedFew && reads.RoundsUnderWay > 0))
         {
             BroadcastHeartbeat();
@@ -211,8 +215,8 @@ internal sealed class LeaderRole : Role
         {
             sender.SendEntries(id, progress);
 
-            // Notify at once only the followers whose clients wait for the commit. The other followers learn of it with the next entries,
-            // most likely before they could read a separate message.
+            // Notify at once only the followers whose clients wait for the commit. The other followers learn of the commit with the next
+            // entries. They get a separate notice only if no entries are sent before the next tick.
             if (isTickOver || progress.CommitSent < progress.AwaitedCommit)
             {
                 sender.SendCommitNotice(id, progress);
@@ -222,7 +226,7 @@ internal sealed class LeaderRole : Role
         isTickOver = false;
     }
 
-    /// <summary>Clients of <paramref name="follower"/> wait until <paramref name="index"/> is committed.</summary>
+    /// <summary>Records that clients of <paramref name="follower"/> are waiting for <paramref name="index"/> to be committed.</summary>
     public void TellOfCommit(NodeId follower, LogIndex index)
     {
         if (followers.ByNode.TryGetValue(follower, out var progress))
@@ -319,9 +323,9 @@ internal sealed class LeaderRole : Role
         if (progress is { State: ReplicationState.Replicate, WasAsked: false } && progress.MatchIndex < State.Log.LastIndex
             && (progress.IsPaused || progress.NextIndex > State.Log.LastIndex))
         {
-            // The leader has sent everything that it may send, but not everything is acknowledged. Find out whether the
-            // last messages were lost. Ask only once per tick: under load this is the usual state, and reads cause many
-            // heartbeats.
+            // The leader has sent everything that it may send, but not everything is acknowledged. Find out whether the last messages were
+            // lost. Ask only once per tick. Otherwise a busy leader would ask constantly: some entries are nearly always unacknowledged,
+            // this code runs for every heartbeat answer, and reads cause many heartbeats.
             progress.WasAsked = true;
             sender.AskWhetherAllArrived(from, progress);
         }
@@ -354,7 +358,8 @@ internal sealed class LeaderRole : Role
     }
 
     private void AppendConfiguration(ClusterConfiguration configuration) =>
-        Append([new LogEntry(State.Log.LastIndex.Next(), State.Term, EntryKind.Configuration, ClusterConfigurationCodec.Encode(configuration))]);
+        Append([new LogEntry(
+            State.Log.LastIndex.Next(), State.Term, EntryKind.Configuration, ClusterConfigurationCodec.Encode(configuration))]);
 
     private void OnConfigurationChanged()
     {
@@ -383,7 +388,7 @@ internal sealed class LeaderRole : Role
             return ProposalRefusal.Stopping;
         }
 
-        // A single proposal is always accepted if nothing else waits, however large it is.
+        // If nothing else is waiting, a single proposal of any size is accepted.
         var size = proposal.Payload.Length + EntryBatchCodec.EntryOverhead;
         var waiting = State.Log.UnappliedBytes + bytesBefore;
         var tooMuch = waiting > 0 && waiting + size > State.Options.MaxUncommittedBytes;
@@ -391,10 +396,11 @@ internal sealed class LeaderRole : Role
     }
 
     /// <summary>
-    /// The number of ticks between two heartbeats. An idle leader wakes up mostly for heartbeats and their answers. If the cluster is idle
-    /// and healthy, two heartbeats per lease time are enough: they keep the lease alive, and the followers' election timeout is longer than
-    /// the lease. Heartbeats are more frequent if an answer is missing, or if a disk accepts no writes: the leader then has to know which
-    /// disks still accept writes.
+    /// The number of ticks between two heartbeats. Heartbeats and their answers cause most wake-ups of an idle leader, so the leader sends
+    /// as few heartbeats as possible. If the cluster is idle and healthy, two heartbeats per lease period are enough. They keep the lease
+    /// alive, and they also prevent elections, because the followers' election timeout is longer than the lease. Heartbeats are more
+    /// frequent if an answer is missing. They are also more frequent if a server's disk accepts no writes, because the answers tell the
+    /// leader which servers can still write.
     /// </summary>
     private int HeartbeatInterval =>
         reads.RoundsUnderWay <= 1 && State.CanPersist && followers.HaveEverything
@@ -403,8 +409,11 @@ internal sealed class LeaderRole : Role
 
     private void BroadcastHeartbeat()
     {
-        // If the groups of this node send their heartbeats at the same moments, the next heartbeat may have to come early.
-        ticksSinceHeartbeat = State.Options.SharesHeartbeats ? (int)(State.Now.Ticks / State.Options.TickInterval.Ticks % HeartbeatInterval) : 0;
+        // With SharesHeartbeats, align the counter to the node's clock, so that all groups of this node send their heartbeats at the same
+        // moments. The next heartbeat may then come early.
+        ticksSinceHeartbeat = State.Options.SharesHeartbeats
+            ? (int)(State.Now.Ticks / State.Options.TickInterval.Ticks % HeartbeatInterval)
+            : 0;
 
         // Before an entry of this term is committed, the commit index may be too low for reads. So the reads wait for a
         // later round (§6.4, step 1).
@@ -412,10 +421,10 @@ internal sealed class LeaderRole : Role
         SendHeartbeats(round, toAll: true);
     }
 
-    /// <param name="round">The number of the round that the followers repeat in their answers.</param>
+    /// <param name="round">The number of this round of heartbeats. The followers repeat the number in their answers.</param>
     /// <param name="toAll">
-    /// If false, heartbeats go only to the followers that a round of reads needs. Under load, nearly all heartbeats are
-    /// for reads. If every follower got them, answering them would be most of a follower's work.
+    /// If false, the round only confirms reads, and heartbeats go to just enough followers to form a quorum with the leader. Under load,
+    /// nearly all heartbeats are for reads. If every follower got them, answering them would be most of a follower's work.
     /// </param>
     private void SendHeartbeats(long round, bool toAll)
     {
@@ -424,7 +433,7 @@ internal sealed class LeaderRole : Role
         {
             if (toAll || reads.IsNeeded(id, State.Configuration))
             {
-                var commit = LogIndex.Min(State.Log.CommitIndex, progress.MatchIndex);
+                var commit = progress.CommitToAnnounce(State.Log.CommitIndex);
                 progress.CommitSent = LogIndex.Max(progress.CommitSent, commit);
                 State.Send(id, new HeartbeatRequest(State.Term, commit, round, State.StateHashes.Latest));
             }
@@ -490,7 +499,8 @@ internal sealed class LeaderRole : Role
     {
         if (State.Configuration.IsJoint)
         {
-            // §4.3: both majorities have the joint configuration, so the new configuration alone can take over.
+            // §4.3: majorities of the old and of the new voters have stored the joint configuration, so the new configuration alone can
+            // take over.
             AppendConfiguration(State.Configuration.WithoutOutgoing());
         }
         else if (!State.Configuration.IsVoter(State.Self))
@@ -499,10 +509,10 @@ internal sealed class LeaderRole : Role
         }
     }
 
-    // §4.2.2: a leader that is not in the new configuration leads until that configuration is committed. It then tells
-    // the others about the commit, and asks the most advanced follower to stand for election at once. Under load, no
-    // follower has the whole log. But the most advanced one has all committed entries, and most likely all entries that
-    // were sent.
+    // §4.2.2: a leader that is not in the new configuration leads until that configuration is committed. It then tells the others about the
+    // commit, and asks the follower with the most entries to stand for election at once. The leader does not wait for that follower to
+    // catch up: under load, no follower has the whole log. But the chosen follower has all committed entries, and most likely all entries
+    // that were sent.
     private void StepDownAsNoVoter()
     {
         foreach (var (id, progress) in followers.ByNode)
@@ -519,11 +529,13 @@ internal sealed class LeaderRole : Role
     }
 
     private long MatchIndexOf(NodeId id) =>
-        id == State.Self ? State.Log.DurableIndex.Value : followers.ByNode.TryGetValue(id, out var progress) ? progress.MatchIndex.Value : 0;
+        id == State.Self ? State.Log.DurableIndex.Value
+        : followers.ByNode.TryGetValue(id, out var progress) ? progress.MatchIndex.Value
+        : 0;
 
     /// <summary>
-    /// Returns the index from which to send again. <paramref name="hint"/> is the last entry that the follower's log
-    /// may share with this one. If the result is at or before the start of the log, the follower needs a snapshot.
+    /// Returns the index from which to resend entries. <paramref name="hint"/> is the last entry that the follower's log may share with the
+    /// leader's log. If the result is at or before the start of the log, the follower needs a snapshot.
     /// </summary>
     private LogIndex NextToTry(EntryId hint)
     {
@@ -551,7 +563,9 @@ internal sealed class LeaderRole : Role
 
     private void SendTimeoutNowIfCaughtUp(PeerProgress progress)
     {
-        if (transfer is { Sent: false } && ReferenceEquals(followers.ByNode[transfer.Target], progress) && progress.MatchIndex == State.Log.LastIndex)
+        if (transfer is { Sent: false }
+            && ReferenceEquals(followers.ByNode[transfer.Target], progress)
+            && progress.MatchIndex == State.Log.LastIndex)
         {
             transfer.Sent = true;
             hasSentTimeoutNow = true;

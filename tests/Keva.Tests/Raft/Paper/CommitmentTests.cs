@@ -154,6 +154,25 @@ public sealed class CommitmentTests
         Assert.Empty(leader.SentOf<CommitNotice>(to: 3));
     }
 
+    /// <summary>The follower may have restarted. It is ready once it has applied up to the first commit index that it hears.</summary>
+    [Theory]
+    [InlineData(false, 1)]
+    [InlineData(true, 0)]
+    public void A_follower_that_was_unreachable_is_told_the_whole_commit_index_or_none(bool hasMissedEntries, long expected)
+    {
+        var leader = Clusters.LeaderOfThree();
+        leader.Do(driver => driver.OnPeerUnreachable(new NodeId(3)));
+        if (hasMissedEntries)
+        {
+            leader.Propose("a").AnswerAppends(2);
+        }
+
+        leader.Forget().Tick(ServerUnderTest.Options.HeartbeatTicks);
+
+        Assert.Equal(new LogIndex(expected), leader.TheOne<HeartbeatRequest>(to: 3).CommitIndex);
+        Assert.Empty(leader.SentOf<CommitNotice>(to: 3));
+    }
+
     [Fact]
     public void A_new_leader_tells_a_follower_of_no_commit_index_before_it_knows_its_log()
     {
@@ -169,11 +188,15 @@ public sealed class CommitmentTests
     [InlineData(0, "3:a", 5, 1)]
     [InlineData(0, "3:a 3:b", 1, 1)]
     [InlineData(0, "3:a 3:b", 2, 2)]
-    public void A_follower_commits_no_further_than_the_last_entry_of_the_message(long previous, string entries, long leaderCommit, long commit)
+    public void A_follower_commits_no_further_than_the_last_entry_of_the_message(
+        long previous, string entries, long leaderCommit, long commit)
     {
         var follower = new ServerUnderTest(1, ServerSetup.InTerm(3, "3:a 3:b"));
         follower.Receive(2, new AppendEntriesRequest(
-            new Term(3), new EntryId(new LogIndex(previous), Term.Zero), new EntryBatch(ServerUnderTest.EntriesOf(entries)), new LogIndex(leaderCommit)));
+            new Term(3),
+            new EntryId(new LogIndex(previous), Term.Zero),
+            new EntryBatch(ServerUnderTest.EntriesOf(entries)),
+            new LogIndex(leaderCommit)));
 
         Assert.Equal(new LogIndex(commit), follower.Log.CommitIndex);
     }
@@ -183,7 +206,8 @@ public sealed class CommitmentTests
     {
         // The follower's second entry is not the leader's: an empty message after the first must not commit it.
         var follower = new ServerUnderTest(1, ServerSetup.InTerm(3, "1:a 2:x"));
-        follower.Receive(2, new AppendEntriesRequest(new Term(3), new EntryId(new LogIndex(1), new Term(1)), EntryBatch.Empty, new LogIndex(2)));
+        follower.Receive(
+            2, new AppendEntriesRequest(new Term(3), new EntryId(new LogIndex(1), new Term(1)), EntryBatch.Empty, new LogIndex(2)));
 
         Assert.Equal(new LogIndex(1), follower.Log.CommitIndex);
     }
@@ -193,7 +217,8 @@ public sealed class CommitmentTests
     public void A_follower_applies_what_is_committed_in_order()
     {
         var follower = new ServerUnderTest(1, ServerSetup.InTerm(3, "1:a 2:b 3:c"));
-        follower.Receive(2, new AppendEntriesRequest(new Term(3), new EntryId(new LogIndex(3), new Term(3)), EntryBatch.Empty, new LogIndex(2)));
+        follower.Receive(
+            2, new AppendEntriesRequest(new Term(3), new EntryId(new LogIndex(3), new Term(3)), EntryBatch.Empty, new LogIndex(2)));
         Assert.Equal("1:a 2:b", follower.AppliedText);
 
         follower.Receive(2, new CommitNotice(new Term(3), new LogIndex(3)));
@@ -250,7 +275,8 @@ public sealed class CommitmentTests
     {
         var members = Enumerable.Range(1, 4)
             .Select(number => new Keva.Raft.Membership.RaftMember(ServerUnderTest.Node(number), "", "", "")).ToArray();
-        var configuration = Keva.Raft.Membership.ClusterConfiguration.Create(members, members[..3].Select(member => member.Id), learners: [members[3].Id]);
+        var configuration = Keva.Raft.Membership.ClusterConfiguration.Create(
+            members, members[..3].Select(member => member.Id), learners: [members[3].Id]);
         var leader = new ServerUnderTest(1, new ServerSetup { Configuration = configuration }).Stand();
         leader.Receive(2, new VoteResponse(leader.Term, Granted: true)).AnswerAppends(4);
         Assert.NotEmpty(leader.SentOf<AppendEntriesRequest>(to: 4));

@@ -10,13 +10,13 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Keva.Client;
 
 /// <summary>
-/// Accesses a Keva cluster: its keys, sessions, locks and operations. One client serves all threads of an application.
-/// If a node does not answer, the client sends the request to the next one. A write is applied only once, however often
-/// it is sent.
+/// A client for reading and writing keys, using sessions and locks, and administering a Keva cluster. All threads of an application can
+/// share one client. If a node does not answer, the client sends the request to the next node. A write is applied only once, no matter how
+/// many times it is sent.
 /// </summary>
 /// <remarks>
-/// If a key does not exist or a condition does not hold, the method returns that as its result. All other problems are
-/// <see cref="KevaException"/>s. A key is a text of 1 to 4096 bytes in UTF-8.
+/// If a key does not exist or a condition does not hold, methods report that in their return value. Other problems throw a
+/// <see cref="KevaException"/>. A key is a string whose UTF-8 encoding is 1 to 4096 bytes long.
 /// </remarks>
 public sealed class KevaClient : IKevaClient, IAsyncDisposable, IDisposable
 {
@@ -62,8 +62,8 @@ public sealed class KevaClient : IKevaClient, IAsyncDisposable, IDisposable
         this.requester = requester;
         keys = new KeyRequests(requester);
 
-        // A caller that works on its own thread must not have to send the requests of other callers. So a client for such callers sends
-        // each request alone.
+        // When calls are batched, the thread of one caller may send the requests of other callers. A blocking client (see OnCallingThread)
+        // must not delay its caller with that work, so it does not batch calls.
         if (!requester.IsOnCallingThread)
         {
             reads = new GatheredReads(requester, keys);
@@ -73,12 +73,12 @@ public sealed class KevaClient : IKevaClient, IAsyncDisposable, IDisposable
         Operations = new KevaOperations(requester);
     }
 
-    /// <summary>Operates the cluster itself: its members, tokens, warnings and backups.</summary>
+    /// <summary>The methods that administer the cluster: its members, tokens, warnings and backups.</summary>
     public KevaOperations Operations { get; }
 
     /// <summary>
-    /// Returns a client with another <see cref="KevaClientOptions.Timeout"/>. It shares the connections of this client, so it works only
-    /// until this client is disposed of. Disposing the returned client does nothing.
+    /// Returns a client with a different <see cref="KevaClientOptions.Timeout"/>. It shares the connections of this client, so it works
+    /// only until this client is disposed of. Disposing the returned client does nothing.
     /// </summary>
     public KevaClient WithTimeout(TimeSpan timeout)
     {
@@ -86,8 +86,8 @@ public sealed class KevaClient : IKevaClient, IAsyncDisposable, IDisposable
         return new KevaClient(requester.For(timeout));
     }
 
-    /// <summary>Waits until a node answers that can serve requests. Needs no token.</summary>
-    /// <returns>How long that took.</returns>
+    /// <summary>Waits until a node reports that it can serve requests. This call needs no token.</summary>
+    /// <returns>How long the wait took.</returns>
     /// <exception cref="KevaException">No node can serve requests.</exception>
     public async Task<TimeSpan> PingAsync(CancellationToken cancellationToken = default)
     {
@@ -97,10 +97,10 @@ public sealed class KevaClient : IKevaClient, IAsyncDisposable, IDisposable
     }
 
     /// <summary>
-    /// Returns a client for code that cannot await. It does its work on the calling thread, so each task is complete when the method
-    /// returns it, and no thread of the thread pool is needed. With an ordinary client, an application that blocks all threads of the pool
-    /// stalls until the pool grows. Only watches and backups still use the pool. The returned client works only until this client is
-    /// disposed. Disposing the returned client does nothing.
+    /// Returns a client for code that cannot await. The returned client does its work on the calling thread, so its methods return tasks
+    /// that are already complete. Only its watches and backups need the thread pool. By contrast, an ordinary client needs the pool for
+    /// every call. If the application blocks all pool threads, an ordinary client stalls until the pool grows. The returned client works
+    /// only until this client is disposed of. Disposing the returned client does nothing.
     /// </summary>
     public KevaClient OnCallingThread() => new(requester.OnCallingThread);
 
@@ -112,12 +112,12 @@ public sealed class KevaClient : IKevaClient, IAsyncDisposable, IDisposable
     public Task<KevaEntry?> GetAsync(string key, KevaConsistency consistency, CancellationToken cancellationToken = default) =>
         keys.GetAsync(key, consistency, cancellationToken);
 
-    /// <summary>Waits until the key has another revision.</summary>
+    /// <summary>Waits until the revision of the key differs from <paramref name="revision"/>.</summary>
     /// <param name="key">The key.</param>
     /// <param name="revision">The revision that the caller knows; 0 if the key did not exist.</param>
     /// <param name="wait">The longest time to wait, up to ten minutes.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
-    /// <returns>True if the revision has changed, false if the time is over.</returns>
+    /// <returns>True if the revision has changed, false if the wait timed out.</returns>
     public Task<bool> WaitForChangeAsync(string key, long revision, TimeSpan wait, CancellationToken cancellationToken = default) =>
         keys.WaitForChangeAsync(key, revision, wait, cancellationToken);
 
@@ -131,49 +131,59 @@ public sealed class KevaClient : IKevaClient, IAsyncDisposable, IDisposable
         SetAsync(key, KevaText.BytesOf(value), ttl, cancellationToken);
 
     /// <inheritdoc cref="SetAsync(string, string, TimeSpan?, CancellationToken)"/>
-    public Task<long> SetAsync(string key, ReadOnlyMemory<byte> value, TimeSpan? ttl = null, CancellationToken cancellationToken = default) =>
+    public Task<long> SetAsync(
+        string key, ReadOnlyMemory<byte> value, TimeSpan? ttl = null, CancellationToken cancellationToken = default) =>
         writes?.SetAsync(key, value, ttl, cancellationToken) ?? keys.SetAsync(key, value, ttl, cancellationToken);
 
-    /// <summary>Sets a key only if it still has a certain revision.</summary>
+    /// <summary>Sets a key only if its revision is still <paramref name="ifRevision"/>.</summary>
     /// <param name="key">The key.</param>
     /// <param name="value">The new value.</param>
     /// <param name="ifRevision">The revision that the key must have; 0 means that the key must not exist.</param>
     /// <param name="ttl">The key expires if nobody writes it for this long; null for never.</param>
     /// <param name="cancellationToken">Cancels the call. The write may still happen.</param>
-    /// <returns>The revision of the change. Null if the key has another revision; nothing was changed then.</returns>
-    public Task<long?> TrySetAsync(string key, string value, long ifRevision, TimeSpan? ttl = null, CancellationToken cancellationToken = default) =>
+    /// <returns>The revision of the change. If the key has a different revision, nothing is changed and the result is null.</returns>
+    public Task<long?> TrySetAsync(
+        string key, string value, long ifRevision, TimeSpan? ttl = null, CancellationToken cancellationToken = default) =>
         TrySetAsync(key, KevaText.BytesOf(value), ifRevision, ttl, cancellationToken);
 
     /// <inheritdoc cref="TrySetAsync(string, string, long, TimeSpan?, CancellationToken)"/>
-    public Task<long?> TrySetAsync(string key, ReadOnlyMemory<byte> value, long ifRevision, TimeSpan? ttl = null, CancellationToken cancellationToken = default) =>
+    public Task<long?> TrySetAsync(
+        string key, ReadOnlyMemory<byte> value, long ifRevision, TimeSpan? ttl = null, CancellationToken cancellationToken = default) =>
         keys.TrySetAsync(key, value, ifRevision, ttl, cancellationToken);
 
-    /// <summary>Gives a key a new time to live, which begins now. The value and the revision stay.</summary>
+    /// <summary>Gives a key a new time to live, which begins now. The value and the revision do not change.</summary>
     /// <returns>Whether the key exists.</returns>
-    public Task<bool> TouchAsync(string key, TimeSpan ttl, CancellationToken cancellationToken = default) => keys.TouchAsync(key, ttl, null, cancellationToken);
+    public Task<bool> TouchAsync(string key, TimeSpan ttl, CancellationToken cancellationToken = default) =>
+        keys.TouchAsync(key, ttl, null, cancellationToken);
 
-    /// <summary>Gives a key a new time to live, which begins now, but only if the key has this revision.</summary>
+    /// <summary>
+    /// Gives a key a new time to live, which begins now, but only if the key's revision is <paramref name="ifRevision"/>.
+    /// </summary>
     /// <returns>Whether the key has this revision.</returns>
     public Task<bool> TryTouchAsync(string key, TimeSpan ttl, long ifRevision, CancellationToken cancellationToken = default) =>
         keys.TouchAsync(key, ttl, ifRevision, cancellationToken);
 
     /// <summary>Deletes a key.</summary>
     /// <returns>Whether the key existed.</returns>
-    public Task<bool> DeleteAsync(string key, CancellationToken cancellationToken = default) => keys.DeleteAsync(key, null, cancellationToken);
+    public Task<bool> DeleteAsync(string key, CancellationToken cancellationToken = default) =>
+        keys.DeleteAsync(key, null, cancellationToken);
 
-    /// <summary>Deletes a key only if it has this revision.</summary>
+    /// <summary>Deletes a key only if its revision is <paramref name="ifRevision"/>.</summary>
     /// <returns>Whether the key had this revision.</returns>
-    public Task<bool> TryDeleteAsync(string key, long ifRevision, CancellationToken cancellationToken = default) => keys.DeleteAsync(key, ifRevision, cancellationToken);
+    public Task<bool> TryDeleteAsync(string key, long ifRevision, CancellationToken cancellationToken = default) =>
+        keys.DeleteAsync(key, ifRevision, cancellationToken);
 
-    /// <summary>Deletes all keys that begin with the prefix. They all disappear at the same revision, or none does.</summary>
+    /// <summary>Deletes all keys that begin with the prefix. The deletion is atomic: all keys are deleted at the same revision.</summary>
     /// <returns>How many keys were deleted.</returns>
-    public Task<int> DeletePrefixAsync(string prefix, CancellationToken cancellationToken = default) => keys.DeletePrefixAsync(prefix, cancellationToken);
+    public Task<int> DeletePrefixAsync(string prefix, CancellationToken cancellationToken = default) =>
+        keys.DeletePrefixAsync(prefix, cancellationToken);
 
     /// <summary>
-    /// Returns all keys that begin with the prefix, with their values, in the order of their bytes. The client reads
-    /// them page by page. Each page shows one moment, but different pages show different moments.
+    /// Returns all keys that begin with the prefix, with their values. The keys are sorted by their UTF-8 bytes. The client reads them page
+    /// by page. Each page is a consistent snapshot, but the store can change between two pages.
     /// </summary>
-    public async IAsyncEnumerable<KevaEntry> ListAsync(string prefix = "", [EnumeratorCancellation] CancellationToken cancellationToken = default)
+    public async IAsyncEnumerable<KevaEntry> ListAsync(
+        string prefix = "", [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(prefix);
         var range = new KevaRange { Prefix = prefix, WithValues = true };
@@ -198,14 +208,20 @@ public sealed class KevaClient : IKevaClient, IAsyncDisposable, IDisposable
     /// Returns a page of keys. For the next page, ask for the same range and set <see cref="KevaRange.After"/> to
     /// <see cref="KevaPage.Next"/>.
     /// </summary>
-    public Task<KevaPage> ListPageAsync(KevaRange range, CancellationToken cancellationToken = default) => Listing.ReadAsync(requester, range, cancellationToken);
+    public Task<KevaPage> ListPageAsync(KevaRange range, CancellationToken cancellationToken = default) =>
+        Listing.ReadAsync(requester, range, cancellationToken);
 
-    /// <summary>Runs several commands at once if conditions hold.</summary>
+    /// <summary>Runs several commands atomically if the conditions of the transaction hold.</summary>
     public async Task<KevaTransactionResult> TransactAsync(KevaTransaction transaction, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(transaction);
         var body = KevaJson.Write(transaction.ToMessage(), KevaJson.Default.TransactionMessage);
-        var request = new NodeRequest("transact", HttpMethod.Post, "/v1/storage/txn") { Body = body, IsJson = true, IsNumbered = !transaction.OnlyReads };
+        var request = new NodeRequest("transact", HttpMethod.Post, "/v1/storage/txn")
+        {
+            Body = body,
+            IsJson = true,
+            IsNumbered = !transaction.OnlyReads,
+        };
         var answer = await requester.AskAsync(request, cancellationToken).ConfigureAwait(false);
         return transaction.ResultIn(KevaJson.Read(answer.Body.Span, KevaJson.Default.TransactedMessage));
     }
@@ -214,17 +230,18 @@ public sealed class KevaClient : IKevaClient, IAsyncDisposable, IDisposable
     /// Returns the changes of all keys that begin with the prefix. Each change arrives once and in order, even if nodes
     /// fail.
     /// </summary>
-    /// <param name="prefix">The beginning of the keys; empty for all keys.</param>
+    /// <param name="prefix">The key prefix; empty for all keys.</param>
     /// <param name="since">
-    /// The caller knows all changes up to this revision, for example from the <see cref="KevaPage.Revision"/> of a list. If this is null,
-    /// the watch begins when the caller starts to enumerate the changes.
+    /// The watch returns the changes after this revision. For example, list the keys first, and pass the <see cref="KevaPage.Revision"/> of
+    /// the result. If this is null, the watch begins when the caller starts to enumerate the changes.
     /// </param>
     /// <param name="cancellationToken">Ends the watch.</param>
     /// <exception cref="KevaException">
-    /// <c>compacted</c>: the cluster no longer has all changes since that revision. List the keys, and watch from the
+    /// <c>compacted</c>: the cluster no longer has all changes after <paramref name="since"/>. List the keys again, and watch from the
     /// revision of that list.
     /// </exception>
-    public async IAsyncEnumerable<KevaChange> WatchAsync(string prefix = "", long? since = null, [EnumeratorCancellation] CancellationToken cancellationToken = default)
+    public async IAsyncEnumerable<KevaChange> WatchAsync(
+        string prefix = "", long? since = null, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
         await using var reader = new ChangeReader(requester, prefix, since);
         while (true)
@@ -236,15 +253,19 @@ public sealed class KevaClient : IKevaClient, IAsyncDisposable, IDisposable
         }
     }
 
-    /// <summary>Opens a session. Keys and locks can belong to it, and they disappear when it ends.</summary>
-    /// <param name="ttl">How long the session lives after the client has stopped renewing it, 2 s to one day. The default is 15 s.</param>
+    /// <summary>
+    /// Opens a session. Keys and locks can belong to the session. When the session ends, its keys are deleted and its locks are released.
+    /// </summary>
+    /// <param name="ttl">
+    /// How long the session lives after the client has stopped renewing it. The allowed range is 2 s to one day. The default is 15 s.
+    /// </param>
     /// <param name="cancellationToken">Cancels the call.</param>
     public Task<KevaSession> OpenSessionAsync(TimeSpan? ttl = null, CancellationToken cancellationToken = default) =>
         KevaSession.OpenAsync(requester, ttl ?? KevaSession.DefaultTimeToLive, renewal: null, cancellationToken);
 
     /// <inheritdoc cref="OpenSessionAsync(TimeSpan?, CancellationToken)"/>
-    /// <param name="ttl">How long the session lives after the client has stopped renewing it, 2 s to one day.</param>
-    /// <param name="renewalInterval">How often the client renews the session. The default is a fifth of its time to live.</param>
+    /// <param name="ttl">How long the session lives after the client has stopped renewing it. The allowed range is 2 s to one day.</param>
+    /// <param name="renewalInterval">How often the client renews the session. The default is a fifth of the session's time to live.</param>
     /// <param name="cancellationToken">Cancels the call.</param>
     public Task<KevaSession> OpenSessionAsync(TimeSpan ttl, TimeSpan renewalInterval, CancellationToken cancellationToken = default) =>
         KevaSession.OpenAsync(requester, ttl, renewalInterval, cancellationToken);
@@ -252,8 +273,8 @@ public sealed class KevaClient : IKevaClient, IAsyncDisposable, IDisposable
     /// <summary>Acquires a lock. If it is taken, waits for it.</summary>
     /// <param name="name">The name of the lock. It may be any text.</param>
     /// <param name="wait">The longest time to wait; null for no limit.</param>
-    /// <param name="cancellationToken">Cancels the wait. The lock is not held then.</param>
-    /// <exception cref="TimeoutException">Another holder still has the lock.</exception>
+    /// <param name="cancellationToken">Cancels the wait. After a cancelled wait, the caller does not hold the lock.</param>
+    /// <exception cref="TimeoutException">Another holder still has the lock at the end of the wait.</exception>
     public async Task<KevaLock> AcquireLockAsync(string name, TimeSpan? wait = null, CancellationToken cancellationToken = default) =>
         await TryAcquireLockAsync(name, new KevaLockOptions { Wait = wait }, cancellationToken).ConfigureAwait(false)
         ?? throw new TimeoutException($"The lock '{name}' was held by another client during the whole wait.");
@@ -261,7 +282,7 @@ public sealed class KevaClient : IKevaClient, IAsyncDisposable, IDisposable
     /// <summary>Acquires a lock. Returns null if another holder still has it at the end of the wait.</summary>
     /// <param name="name">The name of the lock. It may be any text.</param>
     /// <param name="wait">The longest time to wait. By default, the call does not wait.</param>
-    /// <param name="cancellationToken">Cancels the wait. The lock is not held then.</param>
+    /// <param name="cancellationToken">Cancels the wait. After a cancelled wait, the caller does not hold the lock.</param>
     public Task<KevaLock?> TryAcquireLockAsync(string name, TimeSpan wait = default, CancellationToken cancellationToken = default) =>
         TryAcquireLockAsync(name, new KevaLockOptions { Wait = wait }, cancellationToken);
 

@@ -9,15 +9,16 @@ namespace Microsoft.Extensions.DependencyInjection;
 public static partial class KevaClientServices
 {
     /// <summary>
-    /// Adds a <see cref="KevaClient"/> for the whole application, also as <see cref="IKevaClient"/>. It reads the
+    /// Registers a singleton <see cref="KevaClient"/>, which can also be resolved as <see cref="IKevaClient"/>. The client reads the
     /// addresses of the nodes from the connection string <c>keva</c>, and the other options from <c>Keva:Token</c>,
-    /// <c>Keva:AuthorityFile</c> and <c>Keva:Timeout</c>. For missing values it uses the environment (see
-    /// <see cref="KevaClientOptions"/>). If an option is invalid, the application does not start.
+    /// <c>Keva:AuthorityFile</c> and <c>Keva:Timeout</c>. For missing values it uses the environment (see <see cref="KevaClientOptions"/>).
+    /// If an option is invalid, the application does not start.
     /// </summary>
     public static IServiceCollection AddKevaClient(this IServiceCollection services) => services.AddKevaClient(static _ => { });
 
     /// <summary>
-    /// Adds a <see cref="KevaClient"/> for the whole application. This call overrides an earlier call with other addresses.
+    /// Registers a singleton <see cref="KevaClient"/>. If an earlier call has given other addresses, the addresses of this call replace
+    /// them.
     /// </summary>
     /// <param name="services">The services of the application.</param>
     /// <param name="addresses">The URLs of nodes, separated by commas: <c>http://a:3800,http://b:3800</c>.</param>
@@ -48,40 +49,45 @@ public static partial class KevaClientServices
     }
 
     /// <summary>
-    /// Adds a <see cref="KevaClient"/> for one of several clusters. Services get it with
-    /// <c>[FromKeyedServices("orders")]</c>. It reads the addresses of the nodes from the connection string with its
-    /// name, and the other options from <c>Keva:orders:Token</c> and so on.
+    /// Adds a <see cref="KevaClient"/> for one of several clusters. Services get it with <c>[FromKeyedServices("orders")]</c>. The client
+    /// reads the addresses of the nodes from the connection string that has the client's name, here <c>orders</c>. It reads the other
+    /// options from <c>Keva:orders:Token</c> and so on.
     /// </summary>
     /// <param name="services">The services of the application.</param>
     /// <param name="name">The name of the client, such as <c>orders</c>.</param>
     /// <param name="configure">Changes the options.</param>
-    public static IServiceCollection AddKeyedKevaClient(this IServiceCollection services, string name, Action<KevaClientOptions>? configure = null)
+    public static IServiceCollection AddKeyedKevaClient(
+        this IServiceCollection services, string name, Action<KevaClientOptions>? configure = null)
     {
         ArgumentException.ThrowIfNullOrEmpty(name);
         AddOptions(services, name, configure ?? (static _ => { }));
         services.TryAddKeyedSingleton(
-            name, static (provider, key) => new KevaClient(provider.GetRequiredService<IOptionsMonitor<KevaClientOptions>>().Get((string)key!)));
+            name,
+            static (provider, key) => new KevaClient(provider.GetRequiredService<IOptionsMonitor<KevaClientOptions>>().Get((string)key!)));
         services.TryAddKeyedSingleton<IKevaClient>(name, static (provider, key) => provider.GetRequiredKeyedService<KevaClient>(key));
         return services;
     }
 
     private static void AddOptions(IServiceCollection services, string name, Action<KevaClientOptions> configure)
     {
-        // The configuration of the application comes first, so that options set in code override it.
+        // The application's configuration is applied first, so that options set in code override it.
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IConfigureOptions<KevaClientOptions>, ClientOptionsSetup>());
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IValidateOptions<KevaClientOptions>, ClientOptionsSetup>());
         object? key = name.Length == 0 ? null : name;
         var isFirst = !services.Any(service => service.ServiceType == typeof(KevaClient) && Equals(service.ServiceKey, key));
         var options = services.AddOptions<KevaClientOptions>(name);
-        _ = isFirst ? options.Configure(configure) : options.Configure<IServiceProvider>((options, provider) => ConfigureAgain(provider, name, options, configure));
+        _ = isFirst
+            ? options.Configure(configure)
+            : options.Configure<IServiceProvider>((options, provider) => ConfigureAgain(provider, name, options, configure));
         options.ValidateOnStart();
     }
 
     /// <summary>
-    /// Applies the options of a repeated registration. If that call names other nodes, the earlier options are discarded, because they may
-    /// contain a token that must not be sent to another cluster.
+    /// Applies the options when the same client is registered again. If the new registration has different addresses, the earlier options
+    /// are discarded, because they may contain a token that must not be sent to another cluster.
     /// </summary>
-    private static void ConfigureAgain(IServiceProvider provider, string name, KevaClientOptions options, Action<KevaClientOptions> configure)
+    private static void ConfigureAgain(
+        IServiceProvider provider, string name, KevaClientOptions options, Action<KevaClientOptions> configure)
     {
         var addresses = options.Addresses;
         configure(options);
@@ -96,9 +102,10 @@ public static partial class KevaClientServices
     [LoggerMessage(
         20,
         LogLevel.Warning,
-        "AddKevaClient was called with the addresses of different nodes. The last call counts: {Addresses}. For several clusters, use AddKeyedKevaClient.")]
+        "AddKevaClient was called with the addresses of different nodes. The last call counts: {Addresses}. "
+        + "For several clusters, use AddKeyedKevaClient.")]
     private static partial void LogSeveralClusters(ILogger logger, string? addresses);
 
-    /// <summary>What a call of <see cref="AddKevaClient(IServiceCollection, string)"/> has asked for.</summary>
+    /// <summary>The addresses that were passed to <see cref="AddKevaClient(IServiceCollection, string)"/>.</summary>
     private sealed record GivenAddresses(string Text);
 }

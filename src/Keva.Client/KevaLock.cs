@@ -12,7 +12,9 @@ public sealed record KevaLockOptions
     /// </summary>
     public TimeSpan? Wait { get; init; } = TimeSpan.Zero;
 
-    /// <summary>How long the lock stays taken after its holder has stopped without releasing it, 2 s to one day.</summary>
+    /// <summary>
+    /// How long the lock stays taken if its holder's process stops without releasing it. The allowed range is 2 s to one day.
+    /// </summary>
     public TimeSpan TimeToLive { get; init; } = TimeSpan.FromSeconds(15);
 
     /// <summary>How often the holder renews the lock. Null means a fifth of <see cref="TimeToLive"/>.</summary>
@@ -20,16 +22,16 @@ public sealed record KevaLockOptions
 }
 
 /// <summary>
-/// A lock of the cluster. This object holds it until it is disposed of. The lock is not reentrant: another attempt to
-/// acquire it waits, even in the same process.
+/// A distributed lock. The lock is held until this object is disposed of. The lock is not reentrant: another attempt to acquire it waits,
+/// even in the same process.
 /// </summary>
 public sealed class KevaLock : IKevaLock
 {
     private const int Conflict = 409;
 
     /// <summary>
-    /// The longest wait of one request. When such a request times out, the client sends another one. The client keeps its place in the
-    /// lock's queue, because the place belongs to its session.
+    /// The longest time that a single request waits for the lock. When such a request times out, the client sends another one. The client
+    /// keeps its position in the lock's queue, because the queue contains sessions and not requests.
     /// </summary>
     private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(5);
 
@@ -43,16 +45,18 @@ public sealed class KevaLock : IKevaLock
 
     /// <summary>
     /// The fencing token: a number that grows with each new holder of the lock. A holder whose process was paused may not know that it has
-    /// lost the lock. So the protected resource should refuse requests with a smaller number than it has already seen.
+    /// lost the lock. So the protected resource should refuse any request whose fencing token is lower than the highest one that the
+    /// resource has seen.
     /// </summary>
     public long Fence { get; }
 
-    /// <summary>Cancelled when another holder may have the lock.</summary>
+    /// <summary>A token that is cancelled as soon as the lock may have passed to another holder.</summary>
     public CancellationToken LostToken => session.LostToken;
 
     /// <summary>
-    /// How long the lock is guaranteed to stay with this holder, even if no further renewal succeeds. Zero once another holder may have the
-    /// lock. After the process or the machine was suspended, this value is correct at once, while <see cref="LostToken"/> may be late.
+    /// How long the lock is guaranteed to stay with this holder, even if no further renewal succeeds. The value is zero once the lock may
+    /// have passed to another holder. When the process or the machine resumes after a suspension, this value is correct immediately,
+    /// whereas <see cref="LostToken"/> may be cancelled late.
     /// </summary>
     public TimeSpan TimeLeft => session.TimeLeft;
 
@@ -63,7 +67,8 @@ public sealed class KevaLock : IKevaLock
     public void Dispose() => session.Dispose();
 
     /// <summary>Acquires the lock. Returns null if the wait times out.</summary>
-    internal static async Task<KevaLock?> TakeAsync(Requester requester, string name, KevaLockOptions options, CancellationToken cancellation)
+    internal static async Task<KevaLock?> TakeAsync(
+        Requester requester, string name, KevaLockOptions options, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(options);
         var path = "/v1/locks/" + KevaText.Escape(name);
@@ -72,7 +77,8 @@ public sealed class KevaLock : IKevaLock
         var began = requester.Clock.GetTimestamp();
         while (true)
         {
-            var own = await KevaSession.OpenAsync(requester, options.TimeToLive, options.RenewalInterval, cancellation).ConfigureAwait(false);
+            var own = await KevaSession.OpenAsync(requester, options.TimeToLive, options.RenewalInterval, cancellation)
+                .ConfigureAwait(false);
             KevaLock? taken = null;
             try
             {
@@ -98,8 +104,8 @@ public sealed class KevaLock : IKevaLock
     }
 
     /// <summary>
-    /// Waits for the lock and returns its fence. If there is no fence, the second result gives the reason: true if the wait timed out,
-    /// false if the session has ended.
+    /// Waits for the lock and returns its fencing token. If the lock was not acquired, <c>IsOver</c> gives the reason: true if the wait
+    /// timed out, false if the session has ended.
     /// </summary>
     private static async Task<(long? Fence, bool IsOver)> WaitAsync(
         Requester requester, string path, KevaSession session, TimeSpan? wait, long began, CancellationToken cancellation)
@@ -109,7 +115,13 @@ public sealed class KevaLock : IKevaLock
             var left = (wait ?? TimeSpan.MaxValue) - requester.Clock.GetElapsedTime(began);
             var next = left > LongestWait ? LongestWait : left > TimeSpan.Zero ? left : TimeSpan.Zero;
             var message = new LockMessage(session.Id) { Wait = next > TimeSpan.Zero ? KevaText.Of(next) : null };
-            var request = new NodeRequest("lock", HttpMethod.Post, path) { Body = KevaJson.Write(message, KevaJson.Default.LockMessage), IsJson = true, Wait = next, KeepsPlace = true };
+            var request = new NodeRequest("lock", HttpMethod.Post, path)
+            {
+                Body = KevaJson.Write(message, KevaJson.Default.LockMessage),
+                IsJson = true,
+                Wait = next,
+                KeepsPlace = true,
+            };
             var answer = await requester.AskAsync(request, cancellation, Conflict).ConfigureAwait(false);
             if (answer.Status != Conflict)
             {

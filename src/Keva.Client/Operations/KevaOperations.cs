@@ -8,19 +8,22 @@ using Keva.Client.Watching;
 namespace Keva.Client.Operations;
 
 /// <summary>
-/// The operations that administrators need. If the cluster requires tokens, backups and tokens need the right
-/// <c>admin</c>, and everything else needs <c>operate</c>.
+/// The operations that administrators need. If the cluster requires tokens, the caller's token needs the right <c>admin</c> to take backups
+/// and to manage tokens. All other operations need the right <c>operate</c>.
 /// </summary>
 public sealed class KevaOperations
 {
     private const int NotFound = 404;
     private const string SpacesPath = "/v1/spaces";
 
-    /// <summary>How long a node may take until a backup begins. Before that, the node brings its data on disk up to date.</summary>
+    /// <summary>
+    /// How long a node may take before it begins to send a backup. The node must first bring its data on disk up to date.
+    /// </summary>
     internal static readonly TimeSpan BackupPatience = TimeSpan.FromMinutes(6);
 
     /// <summary>
-    /// How long a node may take for a change of members or spaces, which involves several nodes, or to send the next part of a backup.
+    /// The timeout for a change of members or spaces, which involves several nodes. It also limits how long a node may pause while it sends
+    /// a backup.
     /// </summary>
     private static readonly TimeSpan LongWork = TimeSpan.FromSeconds(30);
 
@@ -29,14 +32,16 @@ public sealed class KevaOperations
     internal KevaOperations(Requester requester) => this.requester = requester;
 
     /// <summary>Returns the cluster as a node sees it. This also works without a leader.</summary>
-    public Task<KevaCluster> GetClusterAsync(CancellationToken cancellationToken = default) => GetAsync("cluster", "/v1/cluster", OperationsJson.Default.KevaCluster, cancellationToken);
+    public Task<KevaCluster> GetClusterAsync(CancellationToken cancellationToken = default) =>
+        GetAsync("cluster", "/v1/cluster", OperationsJson.Default.KevaCluster, cancellationToken);
 
-    /// <summary>Returns the events of the cluster as they happen, even if nodes fail.</summary>
+    /// <summary>Returns the events of the cluster as they happen. The watch continues even if nodes fail.</summary>
     /// <param name="since">
     /// The id of the last event that the caller knows; 0 for all stored events. If this is null, the watch begins now.
     /// </param>
     /// <param name="cancellationToken">Ends the watch.</param>
-    public async IAsyncEnumerable<KevaClusterEvent> WatchEventsAsync(long? since = null, [EnumeratorCancellation] CancellationToken cancellationToken = default)
+    public async IAsyncEnumerable<KevaClusterEvent> WatchEventsAsync(
+        long? since = null, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
         var reader = new EventReader(requester, since);
         await using (reader.ConfigureAwait(false))
@@ -48,37 +53,47 @@ public sealed class KevaOperations
         }
     }
 
-    /// <summary>Returns the members of the gossip with their tags.</summary>
+    /// <summary>Returns the participants in the gossip protocol, including their tags.</summary>
     public async Task<IReadOnlyList<KevaGossipMember>> GetGossipMembersAsync(CancellationToken cancellationToken = default) =>
         (await GetAsync("gossip", "/v1/members", OperationsJson.Default.GossipMessage, cancellationToken).ConfigureAwait(false)).Members;
 
     /// <summary>Returns the problems that a node has noticed and that an operator should look at.</summary>
     public async Task<IReadOnlyList<KevaWarning>> GetWarningsAsync(CancellationToken cancellationToken = default) =>
-        (await GetAsync("warnings", "/v1/warnings", OperationsJson.Default.WarningsMessage, cancellationToken).ConfigureAwait(false)).Warnings;
+        (await GetAsync("warnings", "/v1/warnings", OperationsJson.Default.WarningsMessage, cancellationToken)
+            .ConfigureAwait(false)).Warnings;
 
     /// <summary>Makes the node at this address leave the cluster and stop. The client sends the request only to that node.</summary>
     /// <param name="address">The URL of the node.</param>
-    /// <param name="force">Whether the node leaves even if the remaining voters are barely enough (<c>quorum_at_risk</c>).</param>
+    /// <param name="force">
+    /// Whether the node leaves even if the remaining voters could not survive a failure. If this is false, the cluster refuses such a
+    /// change with <c>quorum_at_risk</c>.
+    /// </param>
     /// <param name="cancellationToken">Cancels the call.</param>
     public async Task LeaveAsync(string address, bool force = false, CancellationToken cancellationToken = default) =>
         await ChangeAsync(requester.For(NodeAddresses.Read(address)), "leave", null, force, cancellationToken).ConfigureAwait(false);
 
     /// <summary>Removes a member from the cluster. If the member is running, it stops.</summary>
     /// <param name="member">The name of the member.</param>
-    /// <param name="force">Whether to remove the member even if the remaining voters are barely enough (<c>quorum_at_risk</c>).</param>
+    /// <param name="force">
+    /// Whether to remove the member even if the remaining voters could not survive a failure. If this is false, the cluster refuses such a
+    /// change with <c>quorum_at_risk</c>.
+    /// </param>
     /// <param name="cancellationToken">Cancels the call.</param>
     /// <returns>Whether there was such a member.</returns>
-    public Task<bool> RemoveAsync(string member, bool force = false, CancellationToken cancellationToken = default) => ChangeAsync(requester, "remove", member, force, cancellationToken);
+    public Task<bool> RemoveAsync(string member, bool force = false, CancellationToken cancellationToken = default) =>
+        ChangeAsync(requester, "remove", member, force, cancellationToken);
 
     /// <summary>Removes a member that has failed. The cluster refuses this if the member still answers (<c>member_is_up</c>).</summary>
     /// <inheritdoc cref="RemoveAsync"/>
-    public Task<bool> DownAsync(string member, bool force = false, CancellationToken cancellationToken = default) => ChangeAsync(requester, "down", member, force, cancellationToken);
+    public Task<bool> DownAsync(string member, bool force = false, CancellationToken cancellationToken = default) =>
+        ChangeAsync(requester, "down", member, force, cancellationToken);
 
     /// <summary>Begins to hand over the leadership, and returns without waiting for the new leader.</summary>
     /// <param name="member">The name of the next leader; null for the member whose log is most up to date.</param>
     /// <param name="cancellationToken">Cancels the call.</param>
     /// <returns>Whether there is such a member.</returns>
-    public Task<bool> TransferLeadershipAsync(string? member = null, CancellationToken cancellationToken = default) => ChangeAsync(requester, "transfer", member, force: false, cancellationToken);
+    public Task<bool> TransferLeadershipAsync(string? member = null, CancellationToken cancellationToken = default) =>
+        ChangeAsync(requester, "transfer", member, force: false, cancellationToken);
 
     /// <summary>Returns all spaces: the parts of the key tree that have a Raft group of their own.</summary>
     public async Task<IReadOnlyList<KevaSpace>> GetSpacesAsync(CancellationToken cancellationToken = default) =>
@@ -89,21 +104,23 @@ public sealed class KevaOperations
         (await GetSpacesAsync(cancellationToken).ConfigureAwait(false)).FirstOrDefault(space => space.Prefix == prefix);
 
     /// <summary>
-    /// Gives all keys with this prefix a Raft group of their own, if they do not have one yet. No key with this prefix may exist yet
-    /// (<c>precondition_failed</c>).
+    /// Creates a space, which gives all keys with this prefix a Raft group of their own. Does nothing if the space exists already. A new
+    /// space must be empty: if a key with this prefix exists, the call fails with <c>precondition_failed</c>.
     /// </summary>
-    /// <param name="prefix">The beginning of the keys. It ends with a slash.</param>
+    /// <param name="prefix">The key prefix. It ends with a slash.</param>
     /// <param name="cancellationToken">Cancels the call.</param>
     public async Task<KevaSpace> CreateSpaceAsync(string prefix, CancellationToken cancellationToken = default) =>
-        KevaJson.Read((await requester.AskAsync(SpaceRequest("create", HttpMethod.Put, prefix), cancellationToken).ConfigureAwait(false)).Body.Span, OperationsJson.Default.KevaSpace);
+        KevaJson.Read(
+            (await requester.AskAsync(SpaceRequest("create", HttpMethod.Put, prefix), cancellationToken).ConfigureAwait(false)).Body.Span,
+            OperationsJson.Default.KevaSpace);
 
     /// <summary>
     /// Begins to move a replica of a space, and returns without waiting for the move to finish. During the move,
     /// <see cref="KevaSpace.MovingTo"/> is not null.
     /// </summary>
     /// <param name="prefix">The prefix of the space.</param>
-    /// <param name="from">The name of the node that has a replica.</param>
-    /// <param name="to">The name of the node that gets it.</param>
+    /// <param name="from">The name of the node that gives up its replica.</param>
+    /// <param name="to">The name of the node that gets the replica.</param>
     /// <param name="cancellationToken">Cancels the call.</param>
     /// <returns>The space; null if there is none.</returns>
     public async Task<KevaSpace?> MoveSpaceAsync(string prefix, string from, string to, CancellationToken cancellationToken = default)
@@ -116,7 +133,9 @@ public sealed class KevaOperations
 
     /// <summary>Deletes a space with all its keys.</summary>
     /// <param name="prefix">The prefix of the space.</param>
-    /// <param name="force">Whether to delete a space that is unavailable because a majority of its nodes is lost for good.</param>
+    /// <param name="force">
+    /// Whether to delete the space even if it has permanently lost a majority of its nodes and is therefore unavailable.
+    /// </param>
     /// <param name="cancellationToken">Cancels the call.</param>
     /// <returns>Whether there was such a space.</returns>
     public async Task<bool> DeleteSpaceAsync(string prefix, bool force = false, CancellationToken cancellationToken = default)
@@ -130,19 +149,25 @@ public sealed class KevaOperations
     public async Task<IReadOnlyList<KevaToken>> GetTokensAsync(CancellationToken cancellationToken = default)
     {
         var message = await GetAsync("tokens", "/v1/tokens", OperationsJson.Default.TokensMessage, cancellationToken).ConfigureAwait(false);
-        return [.. message.Tokens.Select(token => new KevaToken(token.Name, token.Allow, token.Created, token.By, token.Ttl is { } seconds ? TimeSpan.FromSeconds(seconds) : null))];
+        return [.. message.Tokens.Select(token => new KevaToken(
+            token.Name, token.Allow, token.Created, token.By, token.Ttl is { } seconds ? TimeSpan.FromSeconds(seconds) : null))];
     }
 
     /// <summary>Creates a token.</summary>
-    /// <param name="name">The name of the token. No other token may have it (<c>precondition_failed</c>).</param>
+    /// <param name="name">The name of the token. If another token has this name, the call fails with <c>precondition_failed</c>.</param>
     /// <param name="allow">The rights of the token, such as <c>read:app/*</c>.</param>
     /// <param name="ttl">How long the token is valid; null if it never expires.</param>
     /// <param name="cancellationToken">Cancels the call.</param>
     /// <returns>The secret of the token. Nobody can read it later.</returns>
-    public async Task<string> CreateTokenAsync(string name, IReadOnlyCollection<string> allow, TimeSpan? ttl = null, CancellationToken cancellationToken = default)
+    public async Task<string> CreateTokenAsync(
+        string name, IReadOnlyCollection<string> allow, TimeSpan? ttl = null, CancellationToken cancellationToken = default)
     {
         var message = new NewTokenMessage(name, allow, ttl is { } time ? KevaText.Of(time) : null);
-        var request = new NodeRequest("token.create", HttpMethod.Post, "/v1/tokens") { Body = KevaJson.Write(message, OperationsJson.Default.NewTokenMessage), IsJson = true };
+        var request = new NodeRequest("token.create", HttpMethod.Post, "/v1/tokens")
+        {
+            Body = KevaJson.Write(message, OperationsJson.Default.NewTokenMessage),
+            IsJson = true,
+        };
         var answer = await requester.AskAsync(request, cancellationToken).ConfigureAwait(false);
         return KevaJson.Read(answer.Body.Span, OperationsJson.Default.SecretMessage).Token;
     }
@@ -156,8 +181,8 @@ public sealed class KevaOperations
     }
 
     /// <summary>
-    /// Returns the rights of requests without a token in a cluster that has tokens. If there are none, such requests
-    /// are refused.
+    /// Returns the rights of anonymous requests, which carry no token. These rights apply when the cluster uses tokens. If the list is
+    /// empty, the cluster refuses anonymous requests.
     /// </summary>
     public async Task<IReadOnlyList<string>> GetAnonymousRightsAsync(CancellationToken cancellationToken = default)
     {
@@ -166,7 +191,10 @@ public sealed class KevaOperations
     }
 
     /// <summary>Sets the rights of requests without a token.</summary>
-    /// <param name="allow">The rights, as for tokens, except <c>admin</c>. If there are none, the cluster refuses such requests.</param>
+    /// <param name="allow">
+    /// The rights, in the same form as the rights of a token. <c>admin</c> is not allowed. If the list is empty, the cluster refuses such
+    /// requests.
+    /// </param>
     /// <param name="cancellationToken">Cancels the call.</param>
     public async Task SetAnonymousRightsAsync(IReadOnlyCollection<string> allow, CancellationToken cancellationToken = default)
     {
@@ -175,14 +203,17 @@ public sealed class KevaOperations
         await requester.AskAsync(request, cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>Writes a backup of the whole store, as it is at one moment.</summary>
+    /// <summary>Writes a point-in-time backup of the whole store.</summary>
     /// <param name="destination">The stream to write to. If this method fails, the stream's content is not a valid backup.</param>
     /// <param name="cancellationToken">Cancels the backup.</param>
-    /// <returns>The revision of the store at that moment.</returns>
+    /// <returns>The revision of the store in the backup.</returns>
     public async Task<long> BackupAsync(Stream destination, CancellationToken cancellationToken = default)
     {
-        using var response = await requester.OpenAsync(new NodeRequest("backup", HttpMethod.Get, "/v1/backup") { Wait = BackupPatience }, cancellationToken).ConfigureAwait(false);
-        var source = new PatientStream(await response.Content.ReadAsStreamAsync(cancellationToken).ConfigureAwait(false), LongWork, requester.Clock);
+        using var response = await requester
+            .OpenAsync(new NodeRequest("backup", HttpMethod.Get, "/v1/backup") { Wait = BackupPatience }, cancellationToken)
+            .ConfigureAwait(false);
+        var source = new PatientStream(
+            await response.Content.ReadAsStreamAsync(cancellationToken).ConfigureAwait(false), LongWork, requester.Clock);
         await using (source.ConfigureAwait(false))
         {
             var buffer = new byte[81_920];
@@ -195,7 +226,10 @@ public sealed class KevaOperations
         return long.Parse(response.Headers.GetValues("Keva-Revision").Single(), CultureInfo.InvariantCulture);
     }
 
-    /// <summary>Turns a failure of the node into a KevaException. Failures of the destination reach the caller unchanged.</summary>
+    /// <summary>
+    /// Reads part of the backup, and turns a read error into a KevaException. Errors from writing to the destination stream reach the
+    /// caller unchanged.
+    /// </summary>
     private static async ValueTask<int> ReadAsync(Stream source, byte[] buffer, CancellationToken cancellation)
     {
         try
@@ -212,13 +246,21 @@ public sealed class KevaOperations
         new("space." + operation, method, $"{SpacesPath}/{KevaText.Escape(prefix)}") { Wait = LongWork };
 
     private async Task<T> GetAsync<T>(string operation, string path, JsonTypeInfo<T> type, CancellationToken cancellation) =>
-        KevaJson.Read((await requester.AskAsync(new NodeRequest(operation, HttpMethod.Get, path), cancellation).ConfigureAwait(false)).Body.Span, type);
+        KevaJson.Read(
+            (await requester.AskAsync(new NodeRequest(operation, HttpMethod.Get, path), cancellation).ConfigureAwait(false)).Body.Span,
+            type);
 
     /// <summary>Returns whether there is such a member.</summary>
-    private static async Task<bool> ChangeAsync(Requester requester, string change, string? member, bool force, CancellationToken cancellation)
+    private static async Task<bool> ChangeAsync(
+        Requester requester, string change, string? member, bool force, CancellationToken cancellation)
     {
         var body = KevaJson.Write(new ChangeMessage(member, force), OperationsJson.Default.ChangeMessage);
-        var request = new NodeRequest("cluster." + change, HttpMethod.Post, "/v1/cluster/" + change) { Body = body, IsJson = true, Wait = LongWork };
+        var request = new NodeRequest("cluster." + change, HttpMethod.Post, "/v1/cluster/" + change)
+        {
+            Body = body,
+            IsJson = true,
+            Wait = LongWork,
+        };
         return (await requester.AskAsync(request, cancellation, expected: NotFound).ConfigureAwait(false)).Status != NotFound;
     }
 }

@@ -8,18 +8,22 @@ using Keva.Client.Telemetry;
 namespace Keva.Client.Requests;
 
 /// <summary>
-/// Reads single keys. Reads that arrive while others are under way share a request, which costs hardly more than a single read. Each result
-/// is as recent as that of a single read, because the shared request is sent after all its reads were requested.
+/// Reads single keys. Reads that arrive while earlier reads still wait for their answers are batched into one request. That request costs
+/// hardly more than a single read. A batched read is still linearizable, because the batch is sent only after every read in it has begun.
 /// </summary>
 internal sealed class GatheredReads
 {
     /// <summary>
-    /// About how many bytes of values one request should return. The client estimates this from the last answers. Without this limit, short
-    /// values would have to wait for long ones.
+    /// The approximate limit on the total size of the values in one batch, in bytes. The client estimates the size of the values from the
+    /// last answers. Without this limit, reads of small values would be delayed by large values in the same batch.
     /// </summary>
     private const int MostBytes = 256 * 1024;
 
-    private static readonly JsonWriterOptions AsItIs = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping, SkipValidation = true };
+    private static readonly JsonWriterOptions AsItIs = new()
+    {
+        Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
+        SkipValidation = true,
+    };
 
     private readonly Requester requester;
     private readonly KeyRequests keys;
@@ -38,7 +42,7 @@ internal sealed class GatheredReads
         KevaText.CheckKey(key);
         if (ClientTelemetry.IsTraced)
         {
-            // In a shared request, the read would not appear in its caller's trace.
+            // Send a traced read on its own, because a batched read would not appear in its caller's trace.
             return keys.GetAsync(key, KevaConsistency.Linearizable, cancellation);
         }
 
@@ -87,7 +91,13 @@ internal sealed class GatheredReads
 
     private async Task<KevaEntry?[]> SendTogetherAsync(List<WaitingRead> reads)
     {
-        var request = new NodeRequest("get", HttpMethod.Post, "/v1/storage/txn") { Body = BodyFor(reads), IsJson = true, BatchSize = reads.Count, Began = reads[0].Began };
+        var request = new NodeRequest("get", HttpMethod.Post, "/v1/storage/txn")
+        {
+            Body = BodyFor(reads),
+            IsJson = true,
+            BatchSize = reads.Count,
+            Began = reads[0].Began,
+        };
         var answer = await requester.AskAsync(request, CancellationToken.None).ConfigureAwait(false);
         var entries = ReadAnswers(answer.Body.Span, reads);
         Volatile.Write(ref averageBytes, answer.Body.Length / reads.Count);
@@ -131,7 +141,9 @@ internal sealed class GatheredReads
         var entries = new KevaEntry?[reads.Count];
         for (var i = 0; i < entries.Length; i++)
         {
-            entries[i] = json.Read() && json.TokenType == JsonTokenType.StartObject ? ReadEntry(ref json, reads[i].Key) : throw new JsonException("a result is missing");
+            entries[i] = json.Read() && json.TokenType == JsonTokenType.StartObject
+                ? ReadEntry(ref json, reads[i].Key)
+                : throw new JsonException("a result is missing");
         }
 
         return entries;
@@ -142,7 +154,8 @@ internal sealed class GatheredReads
         var (value, revision) = (Array.Empty<byte>(), 0L);
         while (json.Read() && json.TokenType == JsonTokenType.PropertyName)
         {
-            var (isText, isBytes, isRevision) = (json.ValueTextEquals("val"u8), json.ValueTextEquals("val64"u8), json.ValueTextEquals("revision"u8));
+            var (isText, isBytes, isRevision) =
+                (json.ValueTextEquals("val"u8), json.ValueTextEquals("val64"u8), json.ValueTextEquals("revision"u8));
             json.Read();
             value = isText ? TextBytesConverter.ReadText(ref json) : isBytes ? json.GetBytesFromBase64() : value;
             revision = isRevision ? json.GetInt64() : revision;
@@ -151,5 +164,6 @@ internal sealed class GatheredReads
         return revision == 0 ? null : new KevaEntry(key, value, revision);
     }
 
-    private sealed class WaitingRead(string key, long began, CancellationToken cancellation) : WaitingCall<KevaEntry?>(key, began, cancellation);
+    private sealed class WaitingRead(string key, long began, CancellationToken cancellation)
+        : WaitingCall<KevaEntry?>(key, began, cancellation);
 }

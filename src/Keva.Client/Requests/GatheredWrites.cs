@@ -9,25 +9,31 @@ using Keva.Client.Telemetry;
 namespace Keva.Client.Requests;
 
 /// <summary>
-/// Sets single keys. Writes that arrive while others are under way share one transaction, which costs the cluster hardly more than a single
-/// write. These writes then have the same revision.
+/// Sets single keys. Writes that arrive while earlier writes still wait for their answers are batched into one transaction. That
+/// transaction costs the cluster hardly more than a single write. All writes in a batch get the same revision.
 /// </summary>
 internal sealed class GatheredWrites
 {
     /// <summary>
-    /// The longest value that shares a transaction. A longer value would gain little from sharing, and would delay the others.
+    /// A write is batched only if its value has at most this many bytes. A larger value would gain little from batching, and would delay
+    /// the other writes in the batch.
     /// </summary>
     private const int LongestValue = 16 * 1024;
 
     private const int MostBytes = 256 * 1024;
 
     /// <summary>
-    /// After a refused transaction, each set is sent alone for this long. The transaction's keys may be in different spaces, or a member
-    /// may run a release that does not support transactions. Further transactions would probably be refused, too.
+    /// After the cluster has refused a transaction, batching is turned off for this long. The cluster refuses a transaction whose keys
+    /// belong to different Raft groups (spaces). It also refuses transactions while a member runs a release that does not support them. In
+    /// both cases, the next transactions would probably be refused, too.
     /// </summary>
     private static readonly TimeSpan PauseAfterRefusal = TimeSpan.FromSeconds(10);
 
-    private static readonly JsonWriterOptions AsItIs = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping, SkipValidation = true };
+    private static readonly JsonWriterOptions AsItIs = new()
+    {
+        Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
+        SkipValidation = true,
+    };
 
     private readonly Requester requester;
     private readonly KeyRequests keys;
@@ -47,7 +53,7 @@ internal sealed class GatheredWrites
     {
         KevaText.CheckKey(key);
 
-        // In a shared request, the write would not appear in its caller's trace.
+        // A traced write is sent on its own, because a batched write would not appear in its caller's trace.
         if (value.Length > LongestValue || ClientTelemetry.IsTraced || IsPaused)
         {
             return keys.SetAsync(key, value, ttl, cancellation);
@@ -58,7 +64,10 @@ internal sealed class GatheredWrites
             return SetAloneAsync(key, value, ttl, cancellation);
         }
 
-        var write = new WaitingWrite(key, value, ttl is { } time ? KevaText.Of(time) : null, requester.Clock.GetTimestamp(), cancellation) { TimeToLive = ttl };
+        var write = new WaitingWrite(key, value, ttl is { } time ? KevaText.Of(time) : null, requester.Clock.GetTimestamp(), cancellation)
+        {
+            TimeToLive = ttl,
+        };
         gathering.Add(write);
         return cancellation.CanBeCanceled ? write.Task.WaitAsync(cancellation) : write.Task;
     }
@@ -91,8 +100,8 @@ internal sealed class GatheredWrites
                 continue;
             }
 
-            // If a transaction sets a key twice, both calls get the same revision, but only the last value exists. So each key occurs only
-            // once in a transaction.
+            // Put each key into a transaction only once. If a transaction set a key twice, both of the application's writes would get the
+            // same revision, but only the last value would be stored at that revision.
             if (taken.Add(write.Key))
             {
                 writes.Add(write);
@@ -132,7 +141,7 @@ internal sealed class GatheredWrites
         }
     }
 
-    /// <summary>Ends the cancelled calls, and returns whether others are left.</summary>
+    /// <summary>Completes the cancelled calls and removes them from the list. Returns whether any calls are left.</summary>
     private static bool TakeOutCancelled(List<WaitingWrite> writes)
     {
         writes.RemoveAll(static write => write.Cancellation.IsCancellationRequested && write.TrySetCanceled(write.Cancellation));
@@ -175,14 +184,19 @@ internal sealed class GatheredWrites
         return buffer.WrittenMemory;
     }
 
-    /// <summary>Reads <c>{"succeeded":true,"revision":9,"results":[…]}</c>. All sets have the revision of the transaction.</summary>
+    /// <summary>
+    /// Reads <c>{"succeeded":true,"revision":9,"results":[…]}</c>. All writes in the transaction have the transaction's revision.
+    /// </summary>
     /// <exception cref="JsonException">The body has another form.</exception>
     private static long RevisionIn(ReadOnlySpan<byte> body)
     {
         var json = new Utf8JsonReader(body);
         while (json.Read())
         {
-            if (json.TokenType == JsonTokenType.PropertyName && json.ValueTextEquals("revision"u8) && json.Read() && json.TryGetInt64(out var revision))
+            if (json.TokenType == JsonTokenType.PropertyName
+                && json.ValueTextEquals("revision"u8)
+                && json.Read()
+                && json.TryGetInt64(out var revision))
             {
                 return revision;
             }

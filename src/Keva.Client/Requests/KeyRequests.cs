@@ -21,19 +21,25 @@ internal sealed class KeyRequests(Requester requester, string also = "")
     public async Task<KevaEntry?> GetAsync(string key, KevaConsistency consistency, CancellationToken cancellation, long? began = null)
     {
         var path = consistency == KevaConsistency.Linearizable ? PathOf(key) : $"{PathOf(key)}?consistency={NameOf(consistency)}";
-        var answer = await requester.AskAsync(new NodeRequest("get", HttpMethod.Get, path) { Began = began }, cancellation).ConfigureAwait(false);
+        var answer = await requester.AskAsync(new NodeRequest("get", HttpMethod.Get, path) { Began = began }, cancellation)
+            .ConfigureAwait(false);
         return answer.Status == 200 ? new KevaEntry(key, answer.Body, answer.Revision) : null;
     }
 
     public async Task<bool> WaitForChangeAsync(string key, long revision, TimeSpan wait, CancellationToken cancellation)
     {
-        var request = new NodeRequest("wait", HttpMethod.Get, $"{PathOf(key)}?wait={KevaText.Of(wait)}") { KnownRevision = revision, Wait = wait };
+        var request = new NodeRequest("wait", HttpMethod.Get, $"{PathOf(key)}?wait={KevaText.Of(wait)}")
+        {
+            KnownRevision = revision,
+            Wait = wait,
+        };
         return (await requester.AskAsync(request, cancellation).ConfigureAwait(false)).Status != 304;
     }
 
     public async Task<int> DeletePrefixAsync(string prefix, CancellationToken cancellation)
     {
-        var request = new NodeRequest("delete", HttpMethod.Delete, "/v1/storage/keys?prefix=" + KevaText.EscapePart(prefix)) { IsNumbered = true };
+        var request =
+            new NodeRequest("delete", HttpMethod.Delete, "/v1/storage/keys?prefix=" + KevaText.EscapePart(prefix)) { IsNumbered = true };
         var answer = await requester.AskAsync(request, cancellation).ConfigureAwait(false);
         return KevaJson.Read(answer.Body.Span, KevaJson.Default.DeletedMessage).Deleted;
     }
@@ -41,10 +47,12 @@ internal sealed class KeyRequests(Requester requester, string also = "")
     public async Task<long> SetAsync(string key, ReadOnlyMemory<byte> value, TimeSpan? ttl, CancellationToken cancellation) =>
         RevisionIn(await requester.AskAsync(Set(key, value, ttl), cancellation).ConfigureAwait(false));
 
-    public async Task<long?> TrySetAsync(string key, ReadOnlyMemory<byte> value, long ifRevision, TimeSpan? ttl, CancellationToken cancellation)
+    public async Task<long?> TrySetAsync(
+        string key, ReadOnlyMemory<byte> value, long ifRevision, TimeSpan? ttl, CancellationToken cancellation)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(ifRevision);
-        var answer = await requester.AskAsync(Set(key, value, ttl) with { IfRevision = ifRevision }, cancellation, PreconditionFailed).ConfigureAwait(false);
+        var answer = await requester.AskAsync(Set(key, value, ttl) with { IfRevision = ifRevision }, cancellation, PreconditionFailed)
+            .ConfigureAwait(false);
         return answer.Status == PreconditionFailed ? null : RevisionIn(answer);
     }
 
@@ -58,7 +66,11 @@ internal sealed class KeyRequests(Requester requester, string also = "")
     /// <summary>Returns whether the key exists and has this revision.</summary>
     public async Task<bool> TouchAsync(string key, TimeSpan ttl, long? ifRevision, CancellationToken cancellation)
     {
-        var request = new NodeRequest("touch", HttpMethod.Patch, $"{PathOf(key)}?ttl={KevaText.Of(ttl)}") { IfRevision = ifRevision, IsNumbered = true };
+        var request = new NodeRequest("touch", HttpMethod.Patch, $"{PathOf(key)}?ttl={KevaText.Of(ttl)}")
+        {
+            IfRevision = ifRevision,
+            IsNumbered = true,
+        };
         return (await requester.AskAsync(request, cancellation, PreconditionFailed).ConfigureAwait(false)).Status == 200;
     }
 
@@ -67,6 +79,10 @@ internal sealed class KeyRequests(Requester requester, string also = "")
     private NodeRequest Set(string key, ReadOnlyMemory<byte> value, TimeSpan? ttl)
     {
         var query = (ttl is { } time ? "&ttl=" + KevaText.Of(time) : "") + also;
-        return new NodeRequest("set", HttpMethod.Put, PathOf(key) + (query.Length == 0 ? "" : "?" + query[1..])) { Body = value, IsNumbered = true };
+        return new NodeRequest("set", HttpMethod.Put, PathOf(key) + (query.Length == 0 ? "" : "?" + query[1..]))
+        {
+            Body = value,
+            IsNumbered = true,
+        };
     }
 }

@@ -15,8 +15,8 @@ internal sealed class MemberSearch(NodeRing nodes, NodeConnections connections, 
     private int hasEnded;
 
     /// <summary>
-    /// A node has answered a request. <paramref name="wasFirst"/> says whether the client had asked no other node
-    /// before.
+    /// Call this when a node has answered a request. <paramref name="wasFirst"/> is true if the first attempt of the request succeeded, and
+    /// false after a failover.
     /// </summary>
     public void OnAnswer(Uri node, bool wasFirst)
     {
@@ -26,22 +26,31 @@ internal sealed class MemberSearch(NodeRing nodes, NodeConnections connections, 
         }
     }
 
-    /// <summary>Asks this node for the members. If the node does not answer, nothing changes.</summary>
+    /// <summary>Asks this node for the members of the cluster. If the node does not answer, nothing changes.</summary>
     public async Task SearchAsync(Uri node)
     {
         try
         {
             using var patience = new CancellationTokenSource(Patience, clock);
-            var response = await connections.SendAsync(node, new NodeRequest("cluster", HttpMethod.Get, "/v1/cluster"), Patience, patience.Token).ConfigureAwait(false);
+            var response = await connections
+                .SendAsync(node, new NodeRequest("cluster", HttpMethod.Get, "/v1/cluster"), Patience, patience.Token)
+                .ConfigureAwait(false);
             var answer = await NodeConnections.ReadAsync(response, patience.Token).ConfigureAwait(false);
             Volatile.Write(ref hasEnded, 1);
-            if (answer.Status == 200)
+            var members = answer.Status == 200 ? KevaJson.Read(answer.Body.Span, OperationsJson.Default.KevaCluster).Members : null;
+            if (members is [])
             {
-                var members = KevaJson.Read(answer.Body.Span, OperationsJson.Default.KevaCluster).Members;
+                // The node is still loading its data. Keep the known members, and search again after the next answered request.
+                Volatile.Write(ref hasEnded, 0);
+            }
+            else if (members is not null)
+            {
                 nodes.Learn(members.Select(member => UrlOf(node, member)).OfType<Uri>());
             }
         }
-        catch (Exception exception) when (exception is HttpRequestException or IOException or OperationCanceledException or KevaException or ObjectDisposedException)
+        catch (Exception exception)
+            when (exception is HttpRequestException or IOException or OperationCanceledException
+                or KevaException or ObjectDisposedException)
         {
             // Until the next search, the client uses the nodes that it knows.
         }

@@ -7,19 +7,26 @@ internal static class NodeAddresses
     public static Uri[] Read(string addresses)
     {
         var parts = addresses.Split([',', ';', ' ', '\t', '\r', '\n'], StringSplitOptions.RemoveEmptyEntries);
-        return parts.Length > 0 ? [.. parts.Select(ReadOne).Distinct()] : throw new ArgumentException("There is no address of a node. Example: http://127.0.0.1:3800.", nameof(addresses));
+        return parts.Length > 0
+            ? [.. parts.Select(ReadOne).Distinct()]
+            : throw new ArgumentException("There is no address of a node. Example: http://127.0.0.1:3800.", nameof(addresses));
     }
 
     private static Uri ReadOne(string text)
     {
         if (!Uri.TryCreate(text, UriKind.Absolute, out var url) || url.Scheme is not ("http" or "https"))
         {
-            throw new ArgumentException($"'{text}' is not the address of a node. Example: http://127.0.0.1:3800. Separate several addresses by commas.", nameof(text));
+            throw new ArgumentException(
+                $"'{text}' is not the address of a node. Example: http://127.0.0.1:3800. Separate several addresses by commas.",
+                nameof(text));
         }
 
         // Requests append their path to the URL.
         return url.Query.Length == 0 && url.Fragment.Length == 0 && url.UserInfo.Length == 0
             ? new Uri(url.GetLeftPart(UriPartial.Path).TrimEnd('/'))
-            : throw new ArgumentException($"The address of the node at {url.Authority} may only have a scheme, a host, a port and a path. Pass a token as a separate option.", nameof(text));
+            : throw new ArgumentException(
+                $"The address of the node at {url.Authority} may only have a scheme, a host, a port and a path. "
+                + "Pass a token as a separate option.",
+                nameof(text));
     }
 }

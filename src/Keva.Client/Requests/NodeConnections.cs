@@ -1,12 +1,15 @@
 using System.Globalization;
 using System.Net;
 using System.Net.Http.Headers;
+using System.Net.Sockets;
 using System.Runtime.CompilerServices;
 using Keva.Client.Requests.Blocking;
 
 namespace Keva.Client.Requests;
 
-/// <summary>Sends a request to a node, once. Accepts only answers that contain the header of a Keva node.</summary>
+/// <summary>
+/// Sends a request to a node, without retrying. Accepts an answer only if it has the HTTP header that identifies a Keva node.
+/// </summary>
 internal sealed class NodeConnections : IDisposable
 {
     private const string NodeHeader = "Keva-Node";
@@ -37,7 +40,9 @@ internal sealed class NodeConnections : IDisposable
     /// <summary>Cancelled when the connections are disposed of. Streams and long waits must end then.</summary>
     public CancellationToken Ended => ended.Token;
 
-    /// <summary>Connections to the same nodes, for use on the calling thread. They are disposed of together with this object.</summary>
+    /// <summary>
+    /// Connections to the same nodes that use blocking I/O on the calling thread. They are disposed of together with this object.
+    /// </summary>
     public NodeConnections Blocking => blocking.Value;
 
     public void Dispose()
@@ -54,7 +59,7 @@ internal sealed class NodeConnections : IDisposable
     /// <summary>Sends the request and returns the answer as soon as the answer's headers have arrived.</summary>
     /// <param name="node">The node.</param>
     /// <param name="request">The request.</param>
-    /// <param name="patience">After this time, the caller cancels the request.</param>
+    /// <param name="patience">The time limit of the request, after which the caller cancels it.</param>
     /// <param name="cancellation">Cancels the request.</param>
     /// <exception cref="HttpRequestException">No Keva node answers at this address. <see cref="NodeFailure"/> says why.</exception>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
@@ -67,7 +72,18 @@ internal sealed class NodeConnections : IDisposable
             message.Options.Set(BlockingHandler.Patience, patience);
         }
 
-        var response = await invoker.SendAsync(message, cancellation).ConfigureAwait(false);
+        HttpResponseMessage response;
+        try
+        {
+            response = await invoker.SendAsync(message, cancellation).ConfigureAwait(false);
+        }
+        catch (SocketException exception)
+        {
+            // SocketsHttpHandler does not wrap this exception if the server resets a connection right after accepting it. That happens when
+            // a client connects to a node whose process is just being killed.
+            throw new HttpRequestException(exception.Message, exception);
+        }
+
         if (response.Headers.NonValidated.Contains(NodeHeader))
         {
             return response;
@@ -75,10 +91,13 @@ internal sealed class NodeConnections : IDisposable
 
         using (response)
         {
-            // A node's web server refuses such a URL before Keva's own code sees it.
+            // A node's web server refuses an overlong URL before Keva's own code sees it, so that answer lacks the header that identifies a
+            // Keva node.
             throw response.StatusCode == HttpStatusCode.RequestUriTooLong
                 ? new KevaException("key_too_large", $"The key is longer than {node} accepts.") { Status = (int)response.StatusCode }
-                : new HttpRequestException(HttpRequestError.InvalidResponse, response.IsSuccessStatusCode ? "" : $"{(int)response.StatusCode} {response.ReasonPhrase}");
+                : new HttpRequestException(
+                    HttpRequestError.InvalidResponse,
+                    response.IsSuccessStatusCode ? "" : $"{(int)response.StatusCode} {response.ReasonPhrase}");
         }
     }
 
@@ -105,7 +124,8 @@ internal sealed class NodeConnections : IDisposable
         return new NodeAnswer(status, revision, body);
     }
 
-    private static long RevisionOf(ReadOnlySpan<char> tag) => long.TryParse(tag.Trim('"'), NumberStyles.None, CultureInfo.InvariantCulture, out var revision) ? revision : 0;
+    private static long RevisionOf(ReadOnlySpan<char> tag) =>
+        long.TryParse(tag.Trim('"'), NumberStyles.None, CultureInfo.InvariantCulture, out var revision) ? revision : 0;
 
     private static string Quoted(long revision) => string.Create(CultureInfo.InvariantCulture, $"\"{revision}\"");
 

@@ -11,7 +11,8 @@ internal static class NodeFailure
     /// <param name="node">The node.</param>
     /// <param name="exception">The exception that ended the attempt.</param>
     /// <param name="patience">How long the node had for its answer.</param>
-    public static KevaException Of(Uri node, Exception exception, TimeSpan patience) => new(KevaException.NoAnswer, Describe(node, exception, patience), exception);
+    public static KevaException Of(Uri node, Exception exception, TimeSpan patience) =>
+        new(KevaException.NoAnswer, Describe(node, exception, patience), exception);
 
     /// <summary>Returns the failure that is most informative, when several attempts have failed.</summary>
     /// <param name="earlier">The failure of an earlier attempt; null if there was none.</param>
@@ -21,7 +22,8 @@ internal static class NodeFailure
         earlier is not null && WeightOf(earlier, isWrite) > WeightOf(latest, isWrite) ? earlier : latest;
 
     /// <summary>
-    /// A refusal is more informative than no answer. But if a write may have happened, the caller must know that, whatever other nodes say.
+    /// A refusal is more informative than no answer. But a failure that leaves the outcome of a write unknown ranks highest: the caller
+    /// must learn that the write may have happened, even if other nodes refused it.
     /// </summary>
     private static int WeightOf(KevaException failure, bool isWrite) => failure switch
     {
@@ -32,19 +34,25 @@ internal static class NodeFailure
         _ => 1,
     };
 
-    /// <summary>Whether the request has certainly not reached a node.</summary>
+    /// <summary>Whether it is certain that the request never reached a node.</summary>
     private static bool IsUnsent(Exception? cause) => cause is OperationCanceledException { InnerException: TimeoutException }
-        or HttpRequestException { HttpRequestError: HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError or HttpRequestError.SecureConnectionError or HttpRequestError.InvalidResponse };
+        || (cause as HttpRequestException)?.HttpRequestError is HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError
+            or HttpRequestError.SecureConnectionError or HttpRequestError.InvalidResponse;
 
     private static string Describe(Uri node, Exception exception, TimeSpan patience) => exception switch
     {
         OperationCanceledException { InnerException: TimeoutException } => $"No node answers at {node} (it takes no connection).",
-        OperationCanceledException => string.Create(CultureInfo.InvariantCulture, $"The node at {node} did not answer within {patience.TotalSeconds:0.#} s."),
-        HttpRequestException { HttpRequestError: HttpRequestError.InvalidResponse, Message: "" } => $"The server at {node} is not a Keva node.",
-        HttpRequestException { HttpRequestError: HttpRequestError.InvalidResponse } => $"The server at {node} is not a Keva node ({exception.Message}).",
-        HttpRequestException { InnerException: UntrustedCertificateException untrusted } => $"The certificate at {node} is not trusted: {untrusted.Message}.",
+        OperationCanceledException =>
+            string.Create(CultureInfo.InvariantCulture, $"The node at {node} did not answer within {patience.TotalSeconds:0.#} s."),
+        HttpRequestException { HttpRequestError: HttpRequestError.InvalidResponse, Message: "" } =>
+            $"The server at {node} is not a Keva node.",
+        HttpRequestException { HttpRequestError: HttpRequestError.InvalidResponse } =>
+            $"The server at {node} is not a Keva node ({exception.Message}).",
+        HttpRequestException { InnerException: UntrustedCertificateException untrusted } =>
+            $"The certificate at {node} is not trusted: {untrusted.Message}.",
         HttpRequestException { HttpRequestError: HttpRequestError.SecureConnectionError } =>
-            $"The server at {node} does not speak HTTPS ({exception.InnerException?.Message ?? exception.Message}); if the node has no certificate, write its address with http://.",
+            $"The server at {node} does not speak HTTPS ({exception.InnerException?.Message ?? exception.Message}); "
+            + "if the node has no certificate, write its address with http://.",
         HttpRequestException { InnerException: SocketException socket } => $"No node answers at {node} ({socket.Message}).",
         _ => $"No node answers at {node} ({exception.GetBaseException().Message.TrimEnd('.')}).",
     };

@@ -4,7 +4,9 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace Keva.Client.Requests;
 
-/// <summary>The certificate of a server does not prove that the server is the node with this address. The message says why.</summary>
+/// <summary>
+/// Thrown if a server's certificate does not prove that the server is the node that the client meant to reach. The message says why.
+/// </summary>
 internal sealed class UntrustedCertificateException(string message) : AuthenticationException(message)
 {
     /// <summary>Checks the certificate of a server. Throws if it is not the certificate of the node.</summary>
@@ -12,7 +14,10 @@ internal sealed class UntrustedCertificateException(string message) : Authentica
     /// <param name="certificate">The certificate; null if the server has none.</param>
     /// <param name="chain">The chain that .NET has built.</param>
     /// <param name="errors">The errors that .NET has found.</param>
-    /// <param name="authorities">Where the trusted authorities are, as a phrase that follows "which is not" in an error message.</param>
+    /// <param name="authorities">
+    /// A phrase that says where the client looks for trusted certificate authorities. The phrase completes the error message for a
+    /// certificate with an unknown issuer: "it was issued by ISSUER, which is not PHRASE".
+    /// </param>
     public static bool Judge(object connection, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors, string authorities)
     {
         errors = AuthorityTrust.Correct(chain, errors);
@@ -24,6 +29,7 @@ internal sealed class UntrustedCertificateException(string message) : Authentica
         throw new UntrustedCertificateException(
             certificate is not X509Certificate2 shown || chain is null ? "there is none"
             : errors.HasFlag(SslPolicyErrors.RemoteCertificateChainErrors) ? CertificateText.ProblemOf(chain, authorities)
-            : $"it is for {string.Join(", ", CertificateText.NamesOf(shown))}, and not for {((SslStream)connection).TargetHostName}; use one of those names, or give the node a certificate with this one");
+            : $"it is for {string.Join(", ", CertificateText.NamesOf(shown))}, and not for {((SslStream)connection).TargetHostName}; "
+                + "use one of those names, or give the node a certificate with this one");
     }
 }

@@ -49,7 +49,13 @@ internal static class ClientTelemetry
     /// <param name="error">The name of the error; null if there was none.</param>
     public static void End(NodeRequest request, Activity? span, Uri node, TimeSpan duration, string? error)
     {
-        var tags = new TagList { { SystemName, System }, { OperationName, request.Operation }, { "server.address", node.Host }, { "server.port", node.Port } };
+        var tags = new TagList
+        {
+            { SystemName, System },
+            { OperationName, request.Operation },
+            { "server.address", node.Host },
+            { "server.port", node.Port },
+        };
         if (error is not null)
         {
             tags.Add(ErrorType, error);

@@ -5,12 +5,15 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace Keva;
 
-/// <summary>Describes certificates for people. Nodes and clients share this code.</summary>
+/// <summary>Creates human-readable descriptions of certificates. Nodes and clients share this code.</summary>
 internal static class CertificateText
 {
     /// <summary>Says what is wrong with a chain that was refused.</summary>
-    /// <param name="chain">A chain that .NET has built by <see cref="AuthorityTrust.PolicyFor"/>.</param>
-    /// <param name="trusted">Where the authorities are, as a phrase that follows "which is not" in an error message.</param>
+    /// <param name="chain">A chain that .NET has built with the policy from <see cref="AuthorityTrust.PolicyFor"/>.</param>
+    /// <param name="trusted">
+    /// A phrase that says where the trusted certificate authorities come from. The phrase completes the error message for a certificate
+    /// with an unknown issuer: "it was issued by ISSUER, which is not PHRASE".
+    /// </param>
     public static string ProblemOf(X509Chain chain, string trusted)
     {
         foreach (var element in chain.ChainElements)
@@ -19,7 +22,8 @@ internal static class CertificateText
             var problems = FlagsOf(element.ChainElementStatus);
             if (!AuthorityTrust.IsInTime(chain, certificate))
             {
-                return $"{certificate.Subject} is valid from {TimeOf(certificate.NotBefore)} to {TimeOf(certificate.NotAfter)}, and not now";
+                return $"{certificate.Subject} is valid from {TimeOf(certificate.NotBefore)} to "
+                    + $"{TimeOf(certificate.NotAfter)}, and not now";
             }
 
             if (problems.HasFlag(X509ChainStatusFlags.NotSignatureValid))
@@ -36,7 +40,8 @@ internal static class CertificateText
         var flags = FlagsOf(chain.ChainStatus) & ~AuthorityTrust.Ignored;
         return flags switch
         {
-            X509ChainStatusFlags.NoError => $"it was issued by {chain.ChainElements.LastOrDefault()?.Certificate.Issuer ?? "nobody known"}, which is not {trusted}",
+            X509ChainStatusFlags.NoError =>
+                $"it was issued by {chain.ChainElements.LastOrDefault()?.Certificate.Issuer ?? "nobody known"}, which is not {trusted}",
             _ when flags.HasFlag(X509ChainStatusFlags.NotValidForUsage) => "it is not for servers (extended key usage)",
             _ => flags.ToString(),
         };
@@ -50,7 +55,11 @@ internal static class CertificateText
         try
         {
             var names = certificate.Extensions.OfType<X509SubjectAlternativeNameExtension>().ToList();
-            return [.. names.SelectMany(list => list.EnumerateDnsNames()), .. names.SelectMany(list => list.EnumerateIPAddresses()).Select(address => address.ToString())];
+            return
+            [
+                .. names.SelectMany(list => list.EnumerateDnsNames()),
+                .. names.SelectMany(list => list.EnumerateIPAddresses()).Select(address => address.ToString()),
+            ];
         }
         catch (Exception exception) when (exception is CryptographicException or AsnContentException)
         {
@@ -58,5 +67,6 @@ internal static class CertificateText
         }
     }
 
-    private static X509ChainStatusFlags FlagsOf(X509ChainStatus[] found) => found.Aggregate(X509ChainStatusFlags.NoError, (all, status) => all | status.Status);
+    private static X509ChainStatusFlags FlagsOf(X509ChainStatus[] found) =>
+        found.Aggregate(X509ChainStatusFlags.NoError, (all, status) => all | status.Status);
 }

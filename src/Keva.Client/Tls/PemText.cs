@@ -5,8 +5,8 @@ using System.Text;
 namespace Keva;
 
 /// <summary>
-/// Reads certificates in PEM (RFC 7468), in all encodings in which editors and other programs save them. If a file has no certificate, the
-/// error says what the file contains instead. Nodes and clients share this code, so that both accept the same files.
+/// Reads certificates in PEM format (RFC 7468), whichever text encoding an editor or another program has used for the file. If a file has
+/// no certificate, the error says what the file contains instead. Nodes and clients share this code, so that both accept the same files.
 /// </summary>
 internal static class PemText
 {
@@ -15,7 +15,8 @@ internal static class PemText
 
     /// <summary>Returns the certificates in a file. Ignores private keys.</summary>
     /// <exception cref="FormatException">
-    /// The file contains no certificate, or one that cannot be used. The message gives the reason, worded to follow the name of the file.
+    /// The file contains no certificate, or one that cannot be used. The message gives the reason, and is worded so that the caller can put
+    /// the file name in front of it.
     /// </exception>
     public static X509Certificate2Collection ReadCertificates(byte[] content)
     {
@@ -28,17 +29,19 @@ internal static class PemText
                     certificates.Add(ReadCertificate(text, certificates.Count + 1));
                     break;
 
-                // This format also says for which purposes the certificate must not be trusted. Reading only the certificate would lose
-                // that.
+                // A TRUSTED CERTIFICATE block can also list purposes for which the certificate must not be trusted. Refuse the format,
+                // because reading only the certificate would drop these restrictions.
                 case "TRUSTED CERTIFICATE":
-                    throw new FormatException("it has a TRUSTED CERTIFICATE, a form that only OpenSSL reads; openssl x509 -in FILE -out NEW writes a CERTIFICATE");
+                    throw new FormatException(
+                        "it has a TRUSTED CERTIFICATE, a form that only OpenSSL reads; "
+                        + "openssl x509 -in FILE -out NEW writes a CERTIFICATE");
             }
         }
 
         return certificates.Count > 0 ? certificates : throw new FormatException(WhyNoCertificate(content));
     }
 
-    /// <summary>Returns all blocks with their labels. Text between the blocks is ignored.</summary>
+    /// <summary>Returns all PEM blocks, each with its label. Text between the blocks is ignored.</summary>
     /// <exception cref="FormatException">A block has no end.</exception>
     public static List<(string Label, string Text)> ReadBlocks(byte[] content)
     {
@@ -67,20 +70,26 @@ internal static class PemText
         return blocks;
     }
 
-    /// <summary>Describes the content of a binary file, with the command that converts it to PEM. Returns null for other files.</summary>
+    /// <summary>
+    /// Describes the content of a binary file, and names the command that converts the file to PEM. Returns null for other files.
+    /// </summary>
     public static string? DescribeBinary(byte[] content) => content is not [0x30, ..] ? null : TypeOf(content) switch
     {
         X509ContentType.Cert => "it has a certificate in DER, not in PEM; openssl x509 -inform der -in FILE -out NEW writes it in PEM",
-        X509ContentType.Pkcs12 => "it is a PKCS#12 file, not PEM; openssl pkcs12 -in FILE -nodes -out NEW writes its certificates and its key in PEM",
-        X509ContentType.Pkcs7 => "it is a PKCS#7 file, not PEM; openssl pkcs7 -inform der -in FILE -print_certs -out NEW writes its certificates in PEM",
+        X509ContentType.Pkcs12 =>
+            "it is a PKCS#12 file, not PEM; openssl pkcs12 -in FILE -nodes -out NEW writes its certificates and its key in PEM",
+        X509ContentType.Pkcs7 =>
+            "it is a PKCS#7 file, not PEM; openssl pkcs7 -inform der -in FILE -print_certs -out NEW writes its certificates in PEM",
         _ => "it is in DER, not in PEM; if it is a key, openssl pkey -inform der -in FILE -out NEW writes it in PEM",
     };
 
     private static string WhyNoCertificate(byte[] content)
     {
         var labels = ReadBlocks(content).ConvertAll(block => block.Label);
-        return labels.Contains("PKCS7") ? "it has its certificates in a PKCS#7 block; openssl pkcs7 -in FILE -print_certs -out NEW writes each as a CERTIFICATE"
-            : labels.Exists(label => label.EndsWith("CERTIFICATE REQUEST", StringComparison.Ordinal)) ? "it has a request for a certificate; the authority answers it with the certificate"
+        return labels.Contains("PKCS7")
+            ? "it has its certificates in a PKCS#7 block; openssl pkcs7 -in FILE -print_certs -out NEW writes each as a CERTIFICATE"
+            : labels.Exists(label => label.EndsWith("CERTIFICATE REQUEST", StringComparison.Ordinal))
+                ? "it has a request for a certificate; the authority answers it with the certificate"
             : DescribeBinary(content) ?? "it has no certificate in PEM, which begins with -----BEGIN CERTIFICATE-----";
     }
 
@@ -88,7 +97,8 @@ internal static class PemText
     {
         try
         {
-            var body = text[(text.IndexOf(Dashes, Begin.Length, StringComparison.Ordinal) + Dashes.Length)..text.LastIndexOf("-----END ", StringComparison.Ordinal)];
+            var body = text[(text.IndexOf(Dashes, Begin.Length, StringComparison.Ordinal) + Dashes.Length)..text.LastIndexOf(
+                "-----END ", StringComparison.Ordinal)];
             return X509CertificateLoader.LoadCertificate(Convert.FromBase64String(body));
         }
         catch (Exception exception) when (exception is FormatException or CryptographicException)
@@ -110,12 +120,12 @@ internal static class PemText
     }
 
     /// <summary>
-    /// Whether a block may begin after this text. A block must begin at the start of a line, because a comment in the file may also contain
-    /// the marker of a block.
+    /// Whether a block may begin after this text. A block must begin at the start of a line. Otherwise, a BEGIN marker inside a comment
+    /// would be mistaken for a block.
     /// </summary>
     private static bool IsLineStart(ReadOnlySpan<char> before) => before[(before.LastIndexOfAny('\r', '\n') + 1)..].IsWhiteSpace();
 
-    // Some editors add a byte order mark to UTF-8, and some on Windows save UTF-16.
+    // Some editors add a byte order mark to UTF-8, and some Windows editors save files as UTF-16.
     private static string Decode(byte[] content)
     {
         using var reader = new StreamReader(new MemoryStream(content), Encoding.UTF8, detectEncodingFromByteOrderMarks: true);

@@ -63,7 +63,12 @@ public sealed class BlockingCallTests
         await using var client = new KevaClient(new KevaClientOptions { Addresses = silent.Url, Timeout = TimeSpan.FromHours(1) });
         var time = TimeSpan.FromMilliseconds(100);
 
-        foreach (var keva in new[] { client.OnCallingThread().WithTimeout(time), client.WithTimeout(time).OnCallingThread(), client.OnCallingThread().OnCallingThread().WithTimeout(time) })
+        foreach (var keva in new[]
+        {
+            client.OnCallingThread().WithTimeout(time),
+            client.WithTimeout(time).OnCallingThread(),
+            client.OnCallingThread().OnCallingThread().WithTimeout(time),
+        })
         {
             Assert.Throws<KevaException>(() => Result(keva.GetAsync("a")));
             Assert.Throws<KevaException>(() => Result(keva.SetAsync("a", "1")));
@@ -75,7 +80,8 @@ public sealed class BlockingCallTests
     public async Task Watches_and_backups_arrive_piece_by_piece()
     {
         using var server = new ScriptedServer(
-            Head + "Keva-Revision: 7\r\nContent-Length: 1000000\r\n\r\nid: 4\nevent: set\ndata: {\"key\":\"a\",\"revision\":4}\n\n", answersPerConnection: int.MaxValue);
+            Head + "Keva-Revision: 7\r\nContent-Length: 1000000\r\n\r\nid: 4\nevent: set\ndata: {\"key\":\"a\",\"revision\":4}\n\n",
+            answersPerConnection: int.MaxValue);
         await using var client = new KevaClient(server.Url);
         var keva = client.OnCallingThread();
         using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(30));
@@ -85,7 +91,8 @@ public sealed class BlockingCallTests
 
         using var begun = new CancellationTokenSource();
         var destination = new FirstBytes(begun);
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => keva.Operations.BackupAsync(destination, begun.Token).WaitAsync(patience.Token));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() =>
+            keva.Operations.BackupAsync(destination, begun.Token).WaitAsync(patience.Token));
         Assert.True(begun.IsCancellationRequested);
     }
 
@@ -128,14 +135,21 @@ public sealed class BlockingCallTests
     {
         using var silent = new ScriptedServer("", answersPerConnection: int.MaxValue);
         await using var client = new KevaClient(new KevaClientOptions { Addresses = silent.Url, Timeout = TimeSpan.FromMilliseconds(300) });
-        Assert.Contains("did not answer within", Assert.Throws<KevaException>(() => Result(client.OnCallingThread().GetAsync("a"))).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "did not answer within",
+            Assert.Throws<KevaException>(() => Result(client.OnCallingThread().GetAsync("a"))).Message,
+            StringComparison.Ordinal);
 
         using var stop = new CancellationTokenSource(TimeSpan.FromMilliseconds(100));
         var patient = client.WithTimeout(TimeSpan.FromHours(1)).OnCallingThread();
         Assert.ThrowsAny<OperationCanceledException>(() => Result(patient.GetAsync("a", stop.Token)));
 
-        await using var nobody = new KevaClient(new KevaClientOptions { Addresses = "http://127.0.0.1:1", Timeout = TimeSpan.FromMilliseconds(100) });
-        Assert.Contains("Connection refused", Assert.Throws<KevaException>(() => Result(nobody.OnCallingThread().GetAsync("a"))).Message, StringComparison.Ordinal);
+        await using var nobody = new KevaClient(
+            new KevaClientOptions { Addresses = "http://127.0.0.1:1", Timeout = TimeSpan.FromMilliseconds(100) });
+        Assert.Contains(
+            "Connection refused",
+            Assert.Throws<KevaException>(() => Result(nobody.OnCallingThread().GetAsync("a"))).Message,
+            StringComparison.Ordinal);
     }
 
     /// <summary>The timer of a cancellation token needs a free thread in the thread pool.</summary>

@@ -12,6 +12,7 @@ public sealed class CancelledWriteTests : IDisposable
 
     private readonly CancellationTokenSource cancel = new();
     private readonly TaskCompletionSource areAllAsked = new();
+    private readonly TaskCompletionSource isBatchSent = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource areLastUnderWay = new();
     private readonly ConcurrentQueue<string> transactions = new();
     private int lastUnderWay;
@@ -56,7 +57,7 @@ public sealed class CancelledWriteTests : IDisposable
         using var network = new StandIn(async (request, cancellation) =>
         {
             var isShared = request.Method == HttpMethod.Post;
-            await (isShared ? Task.CompletedTask : areAllAsked.Task);
+            await HoldAsync(request);
             var answer = await real.SendAsync(request, cancellation);
             if (isShared && !cancel.IsCancellationRequested)
             {
@@ -82,9 +83,9 @@ public sealed class CancelledWriteTests : IDisposable
     /// <summary>Leaves the first transaction without an answer, and cancels.</summary>
     private StandIn CreateNodes() => new(async (request, _) =>
     {
+        await HoldAsync(request);
         if (request.Method == HttpMethod.Put)
         {
-            await areAllAsked.Task;
             if (request.RequestUri!.AbsolutePath.Contains("last", StringComparison.Ordinal))
             {
                 if (Interlocked.Increment(ref lastUnderWay) == AtOnce)
@@ -108,10 +109,26 @@ public sealed class CancelledWriteTests : IDisposable
         throw new HttpRequestException("the connection broke");
     });
 
+    /// <summary>
+    /// Lets only one of the individual sets end before the batch is sent. Each request that ends takes the waiting sets from the queue, so
+    /// two requests that end together could split the batch.
+    /// </summary>
+    private Task HoldAsync(HttpRequestMessage request)
+    {
+        if (request.Method == HttpMethod.Post)
+        {
+            isBatchSent.TrySetResult();
+        }
+
+        return request.RequestUri!.AbsolutePath.EndsWith("/key0", StringComparison.Ordinal) ? areAllAsked.Task : isBatchSent.Task;
+    }
+
     /// <summary>The client sends the first sets individually, and the remaining sets as a batch.</summary>
     private Task<long>[] SetTogether(KevaClient keva, Func<int, bool> isCancelled)
     {
-        var sets = Enumerable.Range(0, 20).Select(number => keva.SetAsync($"key{number}", "1", cancellationToken: isCancelled(number) ? cancel.Token : default)).ToArray();
+        var sets = Enumerable.Range(0, 20)
+            .Select(number => keva.SetAsync($"key{number}", "1", cancellationToken: isCancelled(number) ? cancel.Token : default))
+            .ToArray();
         areAllAsked.SetResult();
         return sets;
     }

@@ -14,9 +14,16 @@ public sealed class ClientTelemetryTests
     {
         await using var gateway = await TestGateway.StartAsync();
         await using var keva = new KevaClient(gateway.Client.BaseAddress!.ToString());
-        using var meters = new MeterListener { InstrumentPublished = (instrument, it) => { if (instrument.Meter.Name == KevaClient.TelemetryName) { it.EnableMeasurementEvents(instrument); } } };
+        using var meters = new MeterListener
+        {
+            InstrumentPublished = (instrument, it) =>
+            {
+                if (instrument.Meter.Name == KevaClient.TelemetryName) { it.EnableMeasurementEvents(instrument); }
+            },
+        };
         var durations = new ConcurrentQueue<string>();
-        meters.SetMeasurementEventCallback<double>((instrument, _, tags, _) => durations.Enqueue($"{instrument.Name} {string.Join(' ', tags.ToArray().Select(tag => $"{tag.Key}={tag.Value}"))}"));
+        meters.SetMeasurementEventCallback<double>((instrument, _, tags, _) =>
+            durations.Enqueue($"{instrument.Name} {string.Join(' ', tags.ToArray().Select(tag => $"{tag.Key}={tag.Value}"))}"));
         meters.Start();
 
         using var mine = new RecordedTrace();
@@ -27,7 +34,10 @@ public sealed class ClientTelemetryTests
         Assert.Equal(20, mine.Spans.Count(span => span.OperationName == "get" && span.ParentSpanId == mine.RootId));
         Assert.Equal("value_too_large", Assert.Single(mine.Spans, span => span.OperationName == "set").GetTagItem("error.type"));
         var port = gateway.Port;
-        Assert.Contains($"db.client.operation.duration db.system.name=keva db.operation.name=set server.address=127.0.0.1 server.port={port} error.type=value_too_large", durations);
+        Assert.Contains(
+            "db.client.operation.duration db.system.name=keva db.operation.name=set server.address=127.0.0.1 "
+            + $"server.port={port} error.type=value_too_large",
+            durations);
     }
 
     [Fact]

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Globalization;
 using System.Net;
+using System.Net.Sockets;
 using System.Text;
 using Keva.Client;
 using Keva.Tests.Gateway;
@@ -26,21 +27,72 @@ public sealed class NodeFailureTests
         Assert.Equal("1", (await keva.GetAsync("a"))?.Text);
     }
 
+    /// <summary>.NET reports a reset with one of several exceptions, depending on the moment at which the reset arrives.</summary>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task It_goes_on_at_the_next_node_at_whatever_moment_a_dying_node_resets_a_new_connection(bool isOnCallingThread)
+    {
+        await using var gateway = await TestGateway.StartAsync();
+        using var dying = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        dying.Bind(new IPEndPoint(IPAddress.Loopback, 0));
+        dying.Listen();
+        new Thread(() => ResetAllConnections(dying)) { IsBackground = true }.Start();
+
+        for (var attempt = 0; attempt < 200; attempt++)
+        {
+            await using var client = new KevaClient($"http://{dying.LocalEndPoint}, {gateway.Client.BaseAddress}");
+            Assert.Null(await (isOnCallingThread ? client.OnCallingThread() : client).GetAsync("a"));
+        }
+
+        static void ResetAllConnections(Socket listener)
+        {
+            try
+            {
+                while (true)
+                {
+                    listener.Accept().Close(timeout: 0);
+                }
+            }
+            catch (Exception exception) when (exception is SocketException or ObjectDisposedException)
+            {
+                // The test is over.
+            }
+        }
+    }
+
     [Fact]
-    public async Task It_finds_the_other_members_for_when_none_of_its_own_nodes_serves()
+    public async Task A_bare_socket_error_counts_as_no_answer()
+    {
+        using var nodes = new StandIn((_, _) => throw new SocketException((int)SocketError.NotConnected));
+        await using var keva = nodes.CreateClient(timeout: Short);
+
+        Assert.Equal(KevaException.NoAnswer, (await Assert.ThrowsAsync<KevaException>(() => keva.GetAsync("a"))).Code);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task It_finds_the_other_members_for_when_none_of_its_own_nodes_serves(bool listsNoneAtFirst)
     {
         var asked = new ConcurrentQueue<string>();
         var isDead = false;
         using var nodes = new StandIn((request, _) =>
         {
             asked.Enqueue(request.RequestUri!.GetLeftPart(UriPartial.Authority));
-            return isDead && request.RequestUri.Host == "host1" ? throw new HttpRequestException("dead") : Task.FromResult(StandIn.Json("""{"revision":1}"""));
-        })
-        {
-            Members = """[{"id":"1","name":"a","role":"leader","status":"up","http_address":"host1:3800","tls":"off"},{"id":"2","name":"b","role":"voter","status":"up","http_address":"host2:3800","tls":"required"}]""",
-        };
+            return isDead && request.RequestUri.Host == "host1"
+                ? throw new HttpRequestException("dead")
+                : Task.FromResult(StandIn.Json("""{"revision":1}"""));
+        });
         await using var keva = nodes.CreateClient();
+        if (listsNoneAtFirst)
+        {
+            await keva.SetAsync("a", "0");
+            asked.Clear();
+        }
 
+        nodes.Members =
+            """[{"id":"1","name":"a","role":"leader","status":"up","http_address":"host1:3800","tls":"off"},{"id":"2","name":"b","role":"voter","status":"up","http_address":"host2:3800","tls":"required"}]""";
         await keva.SetAsync("a", "1");
         isDead = true;
         await keva.SetAsync("a", "2");
@@ -104,18 +156,24 @@ public sealed class NodeFailureTests
     [Fact]
     public async Task What_is_no_node_is_not_believed()
     {
-        using var stranger = new StandIn((_, _) => Task.FromResult(new HttpResponseMessage(HttpStatusCode.OK) { Content = new StringContent("<html>") }));
+        using var stranger = new StandIn((_, _) =>
+            Task.FromResult(new HttpResponseMessage(HttpStatusCode.OK) { Content = new StringContent("<html>") }));
         await using var keva = stranger.CreateClient(timeout: Short);
 
-        Assert.Contains("is not a Keva node", (await Assert.ThrowsAsync<KevaException>(() => keva.GetAsync("a"))).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "is not a Keva node", (await Assert.ThrowsAsync<KevaException>(() => keva.GetAsync("a"))).Message, StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task An_error_names_the_node_and_the_reason()
     {
-        await using var keva = new KevaClient(new KevaClientOptions { Addresses = Nobody, Timeout = Short });
+        // The reason is known only if a real connection attempt ends before the timeout. On a busy machine, that can take a second.
+        await using var keva = new KevaClient(new KevaClientOptions { Addresses = Nobody, Timeout = TimeSpan.FromSeconds(8) });
 
-        Assert.StartsWith("No node answers at http://127.0.0.1:1/ (", (await Assert.ThrowsAsync<KevaException>(() => keva.GetAsync("a"))).Message, StringComparison.Ordinal);
+        Assert.StartsWith(
+            "No node answers at http://127.0.0.1:1/ (",
+            (await Assert.ThrowsAsync<KevaException>(() => keva.GetAsync("a"))).Message,
+            StringComparison.Ordinal);
     }
 
     /// <summary>The first node refuses each request, and the second one leaves them without an answer.</summary>
@@ -160,7 +218,9 @@ public sealed class NodeFailureTests
 
         gate.SetResult();
 
-        Assert.All(reads[4..], read => Assert.Equal(KevaException.NoAnswer, Assert.ThrowsAsync<KevaException>(() => read).WaitAsync(TimeSpan.FromSeconds(20)).GetAwaiter().GetResult().Code));
+        Assert.All(reads[4..], read => Assert.Equal(
+            KevaException.NoAnswer,
+            Assert.ThrowsAsync<KevaException>(() => read).WaitAsync(TimeSpan.FromSeconds(20)).GetAwaiter().GetResult().Code));
     }
 
     [Fact]
@@ -209,7 +269,9 @@ public sealed class NodeFailureTests
     {
         var time = new ManualTime();
         var isCutOff = false;
-        using var nodes = new StandIn((_, _) => isCutOff ? throw new HttpRequestException("cut off") : Task.FromResult(StandIn.Json("""{"id":"00000000000000000000000000000001","ttl":10}""")));
+        using var nodes = new StandIn((_, _) => isCutOff
+            ? throw new HttpRequestException("cut off")
+            : Task.FromResult(StandIn.Json("""{"id":"00000000000000000000000000000001","ttl":10}""")));
         await using var keva = nodes.CreateClient(clock: time);
         await using var session = await keva.OpenSessionAsync(TimeSpan.FromSeconds(10));
 
@@ -231,7 +293,10 @@ public sealed class NodeFailureTests
     {
         var time = new ManualTime();
         using var nodes = new StandIn((request, _) =>
-            Task.FromResult(StandIn.Json(request.RequestUri!.AbsolutePath.StartsWith("/v1/locks/", StringComparison.Ordinal) ? """{"fence":7}""" : """{"id":"00000000000000000000000000000001"}""")));
+            Task.FromResult(StandIn.Json(
+                request.RequestUri!.AbsolutePath.StartsWith("/v1/locks/", StringComparison.Ordinal)
+                    ? """{"fence":7}"""
+                    : """{"id":"00000000000000000000000000000001"}""")));
         await using var keva = nodes.CreateClient(clock: time);
         await using var held = await keva.AcquireLockAsync("a");
         Assert.Equal(TimeSpan.FromSeconds(15), held.TimeLeft);
@@ -248,7 +313,8 @@ public sealed class NodeFailureTests
         if (OperatingSystem.IsLinux())
         {
             var clock = SuspendAwareClock.InPlaceOf(TimeProvider.System);
-            TimeSpan Uptime() => TimeSpan.FromSeconds(double.Parse(File.ReadAllText("/proc/uptime").Split(' ')[0], CultureInfo.InvariantCulture));
+            TimeSpan Uptime() =>
+                TimeSpan.FromSeconds(double.Parse(File.ReadAllText("/proc/uptime").Split(' ')[0], CultureInfo.InvariantCulture));
 
             var before = Uptime();
             var now = clock.GetElapsedTime(0);
@@ -263,7 +329,8 @@ public sealed class NodeFailureTests
         string[] streams =
         [
             "id: 3\n\nevent: set\ndata: {\"key\":\"a\",\"revision\":4,\"val\":\"1\"}\n\n",
-            "id: 3\n\nevent: set\ndata: {\"key\":\"a\",\"revision\":4,\"val\":\"1\"}\n\nid: 4\nevent: delete\ndata: {\"key\":\"b\",\"revision\":4}\n\n",
+            "id: 3\n\nevent: set\ndata: {\"key\":\"a\",\"revision\":4,\"val\":\"1\"}\n\nid: 4\nevent: delete\n"
+            + "data: {\"key\":\"b\",\"revision\":4}\n\n",
             "id: 4\n\nid: 9\n\n|id: 10\nevent: expire\ndata: {\"key\":\"c\",",
             "id: 9\n\nid: 10\nevent: expire\ndata: {\"key\":\"c\",\"revision\":10}\n\n",
         ];

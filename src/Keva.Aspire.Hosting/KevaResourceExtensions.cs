@@ -7,19 +7,19 @@ namespace Aspire.Hosting;
 /// <summary>Adds Keva to an app host.</summary>
 public static class KevaResourceExtensions
 {
-    /// <summary>A node's port for other nodes is its user port minus this number, as with <c>keva dev</c>.</summary>
+    /// <summary>A node listens for other nodes on its client port minus this number. <c>keva dev</c> uses the same rule.</summary>
     private const int PortDistance = 100;
 
     private const string OtlpSetting = "ASPIRE_DASHBOARD_OTLP_HTTP_ENDPOINT_URL";
 
     /// <summary>
-    /// Adds a Keva cluster that runs on this machine as long as the app host runs. Applications with a reference to it
-    /// find it with <c>AddKevaClient()</c>. The data stays below <c>obj/keva</c> in the directory of the app host.
+    /// Adds a Keva cluster that runs on this machine as long as the app host runs. Applications that reference this resource connect to the
+    /// cluster with <c>AddKevaClient()</c>. The data is stored under <c>obj/keva</c> in the directory of the app host.
     /// </summary>
     /// <param name="builder">The app host.</param>
     /// <param name="name">The name of the resource, and of the connection string in the applications.</param>
     /// <param name="nodes">How many nodes the cluster has. With three nodes, the cluster keeps working if you stop one.</param>
-    /// <param name="port">The first node's port for clients. The other nodes have the next ports.</param>
+    /// <param name="port">The first node's port for clients. The other nodes use the port numbers that follow it.</param>
     /// <param name="command">The <c>keva</c> program, which <c>dotnet tool install --global keva</c> installs.</param>
     public static IResourceBuilder<KevaResource> AddKeva(
         this IDistributedApplicationBuilder builder, [ResourceName] string name, int nodes = 3, int port = 3800, string command = "keva")
@@ -36,7 +36,8 @@ public static class KevaResourceExtensions
         AddNode(cluster, cluster.Resource, number: 1, port);
         for (var number = 2; number <= nodes; number++)
         {
-            var node = builder.AddResource(new ExecutableResource(string.Create(CultureInfo.InvariantCulture, $"{name}-{number}"), command, directory));
+            var node = builder.AddResource(
+                new ExecutableResource(string.Create(CultureInfo.InvariantCulture, $"{name}-{number}"), command, directory));
             AddNode(node, cluster.Resource, number, port + number - 1);
             node.WithParentRelationship(cluster.Resource);
         }
@@ -68,7 +69,8 @@ public static class KevaResourceExtensions
             var userPort = port + number - 1;
             configuration.Append(
                 CultureInfo.InvariantCulture,
-                $"\n[[node]]\nidentity = '{NameOf(number)}'\naddress = '127.0.0.1'\nkeva_port = {userPort - PortDistance}\nuser_port = {userPort}\n");
+                $"\n[[node]]\nidentity = '{NameOf(number)}'\naddress = '127.0.0.1'\n"
+                + $"keva_port = {userPort - PortDistance}\nuser_port = {userPort}\n");
         }
 
         return configuration.ToString();

@@ -4,31 +4,36 @@ using System.Text.Unicode;
 namespace Keva.Cli;
 
 /// <summary>
-/// Checks that the arguments are what the user typed. .NET reads arguments as UTF-8 and replaces invalid bytes by U+FFFD. Two different
-/// keys could then become the same key.
+/// Checks that the command-line arguments have reached the program unchanged. .NET reads arguments as UTF-8 and replaces invalid bytes with
+/// U+FFFD. Two different keys could then become the same key.
 /// </summary>
 internal static class ArgumentText
 {
     private const char Replacement = '\uFFFD';
     private const string WrittenArguments = "/proc/self/cmdline"; // proc(5)
 
-    /// <summary>What is wrong with the arguments; null if they are what the user typed.</summary>
+    /// <summary>Returns what is wrong with the arguments; null if they have reached the program unchanged.</summary>
     public static string? FindProblem(IReadOnlyList<string> arguments)
     {
-        var written = arguments.Any(argument => argument.Contains(Replacement, StringComparison.Ordinal)) ? ReadWritten(arguments.Count) : null;
+        var written = arguments.Any(argument => argument.Contains(Replacement, StringComparison.Ordinal))
+            ? ReadWritten(arguments.Count)
+            : null;
         for (var i = 0; i < arguments.Count; i++)
         {
             var isDoubtful = arguments[i].EnumerateRunes().Contains(Rune.ReplacementChar);
             if (isDoubtful && (written is null || !Utf8.IsValid(written[i])))
             {
-                return $"'{(written is null ? arguments[i] : Terminal.TextOf(written[i]))}' is not UTF-8 text, but arguments must be; a value of any bytes can come from the standard input, as in 'keva kv set KEY - < FILE'";
+                return $"'{(written is null ? arguments[i] : Terminal.TextOf(written[i]))}' is not UTF-8 text, but arguments must be; "
+                    + "a value of any bytes can come from the standard input, as in 'keva kv set KEY - < FILE'";
             }
         }
 
         return null;
     }
 
-    /// <summary>The last arguments with which the process was started, as bytes; null if the system does not provide them.</summary>
+    /// <summary>
+    /// The original bytes of the last <paramref name="count"/> arguments of this process; null if the system does not provide them.
+    /// </summary>
     private static byte[][]? ReadWritten(int count)
     {
         if (!File.Exists(WrittenArguments))

@@ -4,7 +4,8 @@ using System.Text;
 namespace Keva.Cli;
 
 /// <summary>
-/// Access to the standard input. It carries either a value that was given as <c>-</c>, or the commands for <c>keva shell</c>.
+/// Provides access to the standard input. A command reads a value from the standard input if the user passes <c>-</c> in place of that
+/// value. <c>keva shell</c> reads its commands from the standard input.
 /// </summary>
 internal sealed class CommandInput
 {
@@ -18,10 +19,12 @@ internal sealed class CommandInput
     /// <summary>The command may read the standard input.</summary>
     public static CommandInput Standard { get; } = new(hasCommands: false);
 
-    /// <summary>The command may not read the standard input, because the shell reads commands from it.</summary>
+    /// <summary>The command may not read the standard input, because <c>keva shell</c> reads commands from it.</summary>
     public static CommandInput Commands { get; } = new(hasCommands: true);
 
-    /// <summary>Whether commands are read from the standard input, so that the results of many commands follow each other.</summary>
+    /// <summary>
+    /// Whether commands are read from the standard input. If so, the output contains the results of many commands, one after the other.
+    /// </summary>
     public bool HasCommands { get; }
 
     /// <exception cref="InputException">The standard input cannot be read.</exception>
@@ -29,7 +32,9 @@ internal sealed class CommandInput
     {
         if (HasCommands)
         {
-            throw new InputException("'-' does not work in this shell, because the shell itself reads the standard input; give the value, or run 'keva kv set' outside of the shell");
+            throw new InputException(
+                "'-' does not work in this shell, because the shell itself reads the standard input; "
+                + "give the value, or run 'keva kv set' outside of the shell");
         }
 
         try
@@ -57,7 +62,8 @@ internal sealed class CommandInput
         for (var number = 1; await ReadLineAsync(reader, cancellation) is { } line; number++)
         {
             var text = Decode(Encoding.Latin1.GetBytes(line))
-                ?? throw new InputException(FormattableString.Invariant($"line {number} is not UTF-8 text; this line and all lines after it were not run"));
+                ?? throw new InputException(
+                    FormattableString.Invariant($"line {number} is not UTF-8 text; this line and all lines after it were not run"));
             yield return number == 1 ? text.TrimStart('\uFEFF') : text;
         }
     }
@@ -88,5 +94,6 @@ internal sealed class CommandInput
 
     private static bool IsUnreadable(Exception exception) => exception is IOException or UnauthorizedAccessException;
 
-    private static InputException Unreadable(Exception exception) => new($"the standard input cannot be read: {exception.Message}", ExitCode.Failure);
+    private static InputException Unreadable(Exception exception) =>
+        new($"the standard input cannot be read: {exception.Message}", ExitCode.Failure);
 }

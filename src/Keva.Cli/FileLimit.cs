@@ -3,9 +3,9 @@ using Keva.Node;
 namespace Keva.Cli;
 
 /// <summary>
-/// Checks how many files the process may open. If the limit is too low, the runtime cannot load parts of the program, and fails at any
-/// place with errors that do not name the cause. So the program checks the limit before it begins. .NET itself raises the soft limit to the
-/// hard one.
+/// Checks how many files the process may open. If the limit is too low, the runtime cannot load parts of the program, and fails at
+/// unpredictable points, with errors that do not name the cause. So the program checks the limit before it begins. .NET itself raises the
+/// soft limit to the hard limit.
 /// </summary>
 internal static class FileLimit
 {
@@ -15,7 +15,7 @@ internal static class FileLimit
     /// <summary>Enough open files for a node that serves a few clients.</summary>
     public const int OfNode = 256;
 
-    /// <summary>Prints an error if the process may open fewer files than this.</summary>
+    /// <summary>Prints an error if the process may open fewer than <paramref name="needed"/> files.</summary>
     public static bool IsTooLow(int needed)
     {
         if (OpenFiles.Limit is not { } limit || limit >= needed)
@@ -23,7 +23,9 @@ internal static class FileLimit
             return false;
         }
 
-        Terminal.Error($"this process may open only {limit} files, and needs {needed} or more: raise the limit (ulimit -n, LimitNOFILE= in a unit of systemd)");
+        Terminal.Error(
+            $"this process may open only {limit} files, and needs {needed} or more: "
+            + "raise the limit (ulimit -n, LimitNOFILE= in a unit of systemd)");
         return true;
     }
 }

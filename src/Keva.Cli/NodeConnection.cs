@@ -6,8 +6,8 @@ using Keva.Client.Requests;
 namespace Keva.Cli;
 
 /// <summary>
-/// Sends requests to one node, with the connections of the .NET client. Each request is sent once, so that the user learns at once what is
-/// wrong. Long-running commands use <see cref="ForCluster"/> instead, which retries on other nodes.
+/// Sends requests to one node, using the connection code of Keva's client library. Each request is sent once, so that the user learns at
+/// once what is wrong. Long-running commands use <see cref="ForCluster"/> instead, which retries on other nodes.
 /// </summary>
 internal sealed class NodeConnection : IDisposable
 {
@@ -43,7 +43,10 @@ internal sealed class NodeConnection : IDisposable
         connections = new NodeConnections(settings with { Handler = sockets });
         cluster = new NodeRing(settings.Nodes);
         members = new MemberSearch(cluster, connections, TimeProvider.System);
-        Requester = new Requester(new NodeRing([node.Url]), connections, new WriteNumbers(), settings.Timeout, TimeProvider.System) { AsksOnce = true };
+        Requester = new Requester(new NodeRing([node.Url]), connections, new WriteNumbers(), settings.Timeout, TimeProvider.System)
+        {
+            AsksOnce = true,
+        };
         Keys = new KevaClient(Requester);
     }
 
@@ -56,7 +59,8 @@ internal sealed class NodeConnection : IDisposable
     public KevaClient Keys { get; }
 
     /// <summary>
-    /// Moves the first node that answers to the front of the given addresses. If no node answers, returns the addresses unchanged.
+    /// Finds the first node that answers, and moves its address to the front of the given addresses. If no node answers, returns the
+    /// addresses unchanged.
     /// </summary>
     public static async Task<NodeAddress> ChooseAsync(NodeAddress given)
     {
@@ -80,7 +84,7 @@ internal sealed class NodeConnection : IDisposable
     }
 
     /// <summary>
-    /// Returns a requester that continues with other members of the cluster if a node fails. It uses the connections of this object.
+    /// Returns a requester that fails over to other members of the cluster if a node fails. It uses the connections of this object.
     /// </summary>
     /// <param name="timeout">How long a request may take.</param>
     /// <param name="asksOnce">Whether a request fails as soon as each node has failed once.</param>
@@ -96,13 +100,13 @@ internal sealed class NodeConnection : IDisposable
         new(new Requester(new NodeRing([url]), connections, new WriteNumbers(), timeout, TimeProvider.System) { AsksOnce = true });
 
     /// <summary>
-    /// Prepares a long-running command that must continue if the chosen node fails. If none of the given nodes answers now, the addresses
-    /// may be wrong, and the user should learn that at once. If a node answers, this method finds the other members.
+    /// Prepares a long-running command that must continue if the chosen node fails. If none of the given nodes answers now, this method
+    /// fails at once, because the addresses may be wrong. If a node answers, this method asks it for the other members of the cluster.
     /// </summary>
     /// <exception cref="KevaException">None of the given nodes answers.</exception>
     public async Task CheckAsync(CancellationToken cancellation)
     {
-        // The chosen node may have stopped since it was chosen.
+        // Try all given nodes, because the chosen node may have stopped in the meantime.
         var given = new Requester(cluster, connections, new WriteNumbers(), patience, TimeProvider.System) { AsksOnce = true };
         await given.AskAsync(RequestOf(HttpMethod.Get, HealthPath), cancellation);
         await members.SearchAsync(cluster.Current);
@@ -110,7 +114,8 @@ internal sealed class NodeConnection : IDisposable
 
     public Task<T> GetAsync<T>(string path, CancellationToken cancellation) => AskAsync<T>(HttpMethod.Get, path, cancellation);
 
-    public Task<T> PostAsync<T>(string path, object body, CancellationToken cancellation) => AskAsync<T>(HttpMethod.Post, path, cancellation, body);
+    public Task<T> PostAsync<T>(string path, object body, CancellationToken cancellation) =>
+        AskAsync<T>(HttpMethod.Post, path, cancellation, body);
 
     /// <summary>Sends a request, and reads the JSON of the answer.</summary>
     public async Task<T> AskAsync<T>(HttpMethod method, string path, CancellationToken cancellation, object? body = null) =>
@@ -130,5 +135,9 @@ internal sealed class NodeConnection : IDisposable
     }
 
     private static NodeRequest RequestOf(HttpMethod method, string path, object? body = null) =>
-        new(path, method, path) { Body = body is null ? null : JsonSerializer.SerializeToUtf8Bytes(body, CliJson.LineOptions), IsJson = true };
+        new(path, method, path)
+        {
+            Body = body is null ? null : JsonSerializer.SerializeToUtf8Bytes(body, CliJson.LineOptions),
+            IsJson = true,
+        };
 }

@@ -25,9 +25,9 @@ internal sealed class StopSignals : IDisposable
         stop.Dispose();
     }
 
-    private void OnSignal(PosixSignalContext context)
+    internal void OnSignal(PosixSignalContext context)
     {
         context.Cancel = true;
-        stop.Cancel();
+        stop.CancelUnlessDisposed();
     }
 }

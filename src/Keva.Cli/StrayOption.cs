@@ -5,8 +5,8 @@ using Keva.Node.Configuration;
 namespace Keva.Cli;
 
 /// <summary>
-/// Finds misspelt options that would be taken for a key, a value or a name. For example, <c>--formt json</c> is not a key and its value.
-/// Words after <c>--</c> are not checked.
+/// Finds misspelt options that would be taken for a key, a value or a name. For example, <c>--formt json</c> must not be read as the key
+/// <c>--formt</c> with the value <c>json</c>. Words after <c>--</c> are not checked.
 /// </summary>
 internal static class StrayOption
 {
@@ -20,11 +20,12 @@ internal static class StrayOption
             var name = words[i].Split('=')[0];
             var suggestion = name.StartsWith('-') ? NearMiss.Suggest(name, options) : "";
 
-            // Arguments after the first may be values, which often contain options for other programs. So refuse them only if they resemble
-            // a known option.
+            // Any argument after the first may be a value to store, and such values often contain options for other programs. So refuse
+            // such an argument only if it resembles one of this command's options.
             if (LooksLikeOption(name) && (i == 0 || suggestion.Length > 0))
             {
-                return $"there is no option '{name}'{(suggestion.Length > 0 ? $"{suggestion} To" : "; to")} use it as a word, write it after --";
+                return $"there is no option '{name}'{(suggestion.Length > 0 ? $"{suggestion} To" : "; to")} use it as a word, "
+                    + "write it after --";
             }
         }
 
@@ -32,7 +33,8 @@ internal static class StrayOption
     }
 
     /// <summary>
-    /// Whether the command has arguments and accepts at least one more. If so, the user may have meant <c>-h</c> as an argument.
+    /// Whether the user has given at least one argument, and the command accepts another one. If so, the user may have meant <c>-h</c> as
+    /// that argument and not as a request for help.
     /// </summary>
     public static bool MayBeWord(ParseResult parsed)
     {
@@ -46,5 +48,9 @@ internal static class StrayOption
     private static int CountAfterDashes(ParseResult parsed) =>
         parsed.Tokens.SkipWhile(token => token.Type != TokenType.DoubleDash).Count(token => token.Type == TokenType.Argument);
 
-    private static bool LooksLikeOption(string word) => word.StartsWith('-') && word.TrimStart('-') is [var first, ..] && char.IsAsciiLetter(first) && !word.StartsWith("---", StringComparison.Ordinal);
+    private static bool LooksLikeOption(string word) =>
+        word.StartsWith('-')
+        && word.TrimStart('-') is [var first, ..]
+        && char.IsAsciiLetter(first)
+        && !word.StartsWith("---", StringComparison.Ordinal);
 }

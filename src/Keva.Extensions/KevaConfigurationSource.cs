@@ -5,13 +5,15 @@ using Microsoft.Extensions.Configuration;
 
 namespace Keva.Extensions;
 
-/// <summary>Settings of an application that are keys of Keva. They can change while the application runs.</summary>
+/// <summary>
+/// A configuration source that reads an application's settings from Keva keys. The settings can change while the application runs.
+/// </summary>
 /// <param name="prefix">
-/// The beginning of the keys. With <c>app/</c>, the key <c>app/Feature/Limit</c> is the setting <c>Feature:Limit</c>.
+/// The key prefix. With <c>app/</c>, the key <c>app/Feature/Limit</c> is the setting <c>Feature:Limit</c>.
 /// </param>
 public sealed class KevaConfigurationSource(string prefix) : IConfigurationSource
 {
-    /// <summary>The beginning of the keys.</summary>
+    /// <summary>The key prefix.</summary>
     public string Prefix { get; } = prefix;
 
     /// <summary>
@@ -27,19 +29,19 @@ public sealed class KevaConfigurationSource(string prefix) : IConfigurationSourc
     public string? Token { get; set; }
 
     /// <summary>
-    /// A PEM file with the authorities of the nodes' certificates. Null means the value of <c>Keva:AuthorityFile</c> in
+    /// A PEM file with the certificate authorities that issue the nodes' certificates. Null means the value of <c>Keva:AuthorityFile</c> in
     /// an earlier configuration source, or else <c>KEVA_CA</c>.
     /// </summary>
     public string? AuthorityFile { get; set; }
 
     /// <summary>
-    /// Whether the application can start without Keva. If it does, the settings arrive as a configuration change as soon as a node answers.
+    /// Whether the application can start without Keva. If the application has started without Keva, the settings arrive as a configuration
+    /// change as soon as a node answers.
     /// </summary>
     public bool Optional { get; set; }
 
     /// <summary>
-    /// How long the start of the application waits for the settings. <see cref="Timeout.InfiniteTimeSpan"/> means no
-    /// limit.
+    /// How long the application waits for the settings at startup. <see cref="Timeout.InfiniteTimeSpan"/> means no limit.
     /// </summary>
     public TimeSpan LoadTimeout { get; set; } = TimeSpan.FromSeconds(15);
 
@@ -50,8 +52,8 @@ public sealed class KevaConfigurationSource(string prefix) : IConfigurationSourc
     internal TimeSpan ReloadTimeout { get; set; } = TimeSpan.FromMilliseconds(300);
 
     /// <summary>
-    /// Receives a sentence about each problem that does not stop the application. The default is <see cref="Trace"/>,
-    /// because there is no logger yet when the configuration is read.
+    /// Receives a message about each problem that does not stop the application. By default, the messages go to <see cref="Trace"/>,
+    /// because no logger exists yet when the configuration is read.
     /// </summary>
     public Action<string> OnWarning { get; set; } = static message => Trace.TraceWarning(message);
 
@@ -59,7 +61,12 @@ public sealed class KevaConfigurationSource(string prefix) : IConfigurationSourc
     public IConfigurationProvider Build(IConfigurationBuilder builder)
     {
         var earlier = EarlierSources.Read(builder, this, "ConnectionStrings:keva", "Keva:Token", "Keva:AuthorityFile");
-        var nodes = new KevaClientOptions { Addresses = Addresses ?? earlier[0], Token = Token ?? earlier[1], AuthorityFile = AuthorityFile ?? earlier[2] };
+        var nodes = new KevaClientOptions
+        {
+            Addresses = Addresses ?? earlier[0],
+            Token = Token ?? earlier[1],
+            AuthorityFile = AuthorityFile ?? earlier[2],
+        };
         return new KevaConfigurationProvider(this, nodes, TimeProvider.System);
     }
 }

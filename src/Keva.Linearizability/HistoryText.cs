@@ -3,14 +3,17 @@ using System.Text;
 
 namespace Keva.Linearizability;
 
-/// <summary>Formats operations as lines that people can compare.</summary>
+/// <summary>Formats each operation as one line of text, so that a reader can compare operations easily.</summary>
 internal static class HistoryText
 {
     /// <summary>Formats one operation. Its times are relative to <paramref name="origin"/>.</summary>
     public static string Line(Operation operation, long origin)
     {
         var text = new StringBuilder();
-        text.Append(CultureInfo.InvariantCulture, $"client {operation.Client,-3} {Moment(operation.Invoked, origin),13} to {Moment(operation.Completed, origin),13}  {What(operation)}");
+        text.Append(
+            CultureInfo.InvariantCulture,
+            $"client {operation.Client,-3} {Moment(operation.Invoked, origin),13} to "
+            + $"{Moment(operation.Completed, origin),13}  {What(operation)}");
         if (operation.StoreRevision is { } store)
         {
             text.Append(CultureInfo.InvariantCulture, $"  (store revision {store}");

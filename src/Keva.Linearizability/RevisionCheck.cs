@@ -10,7 +10,9 @@ namespace Keva.Linearizability;
 public static class RevisionCheck
 {
     /// <param name="history">The operations in any order. Answers without revisions are not checked.</param>
-    /// <param name="hasAllKeys">Whether the history contains the writes on all keys of the store. Then no revision may be missing.</param>
+    /// <param name="hasAllKeys">
+    /// Whether the history contains the writes on all keys of the store. If so, the history must account for every revision.
+    /// </param>
     /// <param name="startRevision">The revision of the store at the beginning.</param>
     public static CheckResult Check(IEnumerable<Operation> history, bool hasAllKeys = true, long startRevision = 0)
     {
@@ -26,10 +28,13 @@ public static class RevisionCheck
     private static Violation? SameRevision(RevisionOrder order) =>
         order.Conflict is { } both ? Describe("Two writes have the same revision.", both[^1], both) : null;
 
-    /// <summary>If one operation was completed before another one was invoked, the first must also come first by its revision.</summary>
+    /// <summary>If operation A was completed before operation B was invoked, A must also come before B in revision order.</summary>
     private static Violation? AgainstTime(RevisionOrder order)
     {
-        var byCompletion = order.Placed.Where(placed => placed.Operation.IsOutcomeKnown).OrderBy(placed => placed.Operation.Completed).ToArray();
+        var byCompletion = order.Placed
+            .Where(placed => placed.Operation.IsOutcomeKnown)
+            .OrderBy(placed => placed.Operation.Completed)
+            .ToArray();
         var completed = 0;
         PlacedOperation? highest = null;
         foreach (var placed in order.Placed.OrderBy(placed => placed.Operation.Invoked))
@@ -51,7 +56,7 @@ public static class RevisionCheck
         return null;
     }
 
-    /// <summary>An answer about a key must match the last write on this key before it.</summary>
+    /// <summary>The answer of an operation must be consistent with the preceding write to the same key.</summary>
     private static Violation? WrongSight(RevisionOrder order, PlacedOperation placed)
     {
         var operation = placed.Operation;
@@ -65,12 +70,16 @@ public static class RevisionCheck
             && (last?.Revision != modRevision || !Holds(last) || last.Operation.Value != operation.Value))
         {
             var what = order.WriteAt(modRevision) is null
-                ? $"A read at revision {placed.Revision} saw a value of revision {modRevision}, but no write of that value has that revision."
-                : $"A read at revision {placed.Revision} saw the value of revision {modRevision}, but the last write before it left something else.";
+                ? $"A read at revision {placed.Revision} saw a value of revision {modRevision}, "
+                    + "but no write of that value has that revision."
+                : $"A read at revision {placed.Revision} saw the value of revision {modRevision}, "
+                    + "but the last write before it left something else.";
             return Describe(what, operation, Together(order.WriteAt(modRevision), last, operation));
         }
 
-        if (operation.ExpectedRevision is > 0 and var wanted && !(Holds(last) && last!.Revision == wanted) && !CouldHaveMade(order, operation, last, wanted))
+        if (operation.ExpectedRevision is > 0 and var wanted
+            && !(Holds(last) && last!.Revision == wanted)
+            && !CouldHaveMade(order, operation, last, wanted))
         {
             return Describe(
                 $"The write at revision {placed.Revision} required that the key's last change was revision {wanted}, but it was not.",
@@ -87,22 +96,25 @@ public static class RevisionCheck
     }
 
     /// <summary>
-    /// Whether the operation can have found what its answer says. A write of unknown outcome and unknown revision may have come between.
-    /// This method does not decide which of these writes came between, so it finds fewer errors than <see cref="LinearizabilityChecker"/>.
+    /// Whether the key could have been in the state that the operation's answer reports. Writes whose outcome and revision are both unknown
+    /// may have come between the last known write and the operation. If one of these writes sets the key, this method accepts an answer
+    /// that the key existed. If one of them deletes the key, the method accepts an answer that the key was missing. So this method finds
+    /// fewer errors than <see cref="LinearizabilityChecker"/>.
     /// </summary>
     private static bool IsExplained(RevisionOrder order, Operation operation, PlacedOperation? last) => ExistedBefore(operation) switch
     {
-        true => (Holds(last) && (operation.Kind == OperationKind.Set || operation.Value is null || operation.Value == last!.Operation.Value))
-            || CouldHave(order, operation, OperationKind.Set),
+        true =>
+            (Holds(last) && (operation.Kind == OperationKind.Set || operation.Value is null || operation.Value == last!.Operation.Value))
+                || CouldHave(order, operation, OperationKind.Set),
         false => !Holds(last) || CouldHave(order, operation, OperationKind.Delete),
         null => true,
     };
 
     /// <summary>
-    /// If no known write has a certain revision, a write of unknown outcome must have made it. Each of these writes can
-    /// explain only one revision, and it must have been invoked before the store had reached that revision. By Hall's
-    /// theorem, all missing revisions can be explained if there are enough such writes for the revisions up to each
-    /// one.
+    /// A revision is missing if no known write created it. A write of unknown outcome must then have created that revision. Each such write
+    /// can explain only one revision, and only if the write was invoked before the store reached that revision. By Hall's theorem, counting
+    /// these writes is enough to show that each missing revision can be matched with a different write. If n revisions are missing up to
+    /// revision R, at least n such writes must have been invoked before the store reached R. This must hold for every missing revision R.
     /// </summary>
     private static Violation? MissingRevision(RevisionOrder order, long startRevision)
     {
@@ -110,8 +122,8 @@ public static class RevisionCheck
         var (missing, possible, revision) = (0, 0, startRevision);
         foreach (var placed in order.Placed)
         {
-            // If the operation made its revision, only earlier revisions can be missing. If it only saw its revision, that revision can be
-            // missing, too.
+            // If the operation created its revision, only earlier revisions can be missing. If it only saw its revision, that revision can
+            // be missing, too.
             for (var last = placed.MadeRevision ? placed.Revision - 1 : placed.Revision; revision < last;)
             {
                 if (order.WriteAt(++revision) is not null)
@@ -127,7 +139,8 @@ public static class RevisionCheck
                 if (missing > possible)
                 {
                     return Describe(
-                        $"No known write made revision {revision}. Up to there, {missing} revisions have no known write, but at most {possible} writes of unknown outcome can have made them. So a write took effect twice, or somebody else wrote.",
+                        $"No known write made revision {revision}. Up to there, {missing} revisions have no known write, but at most "
+                        + $"{possible} writes of unknown outcome can have made them. So a write took effect twice, or somebody else wrote.",
                         placed.Operation,
                         Together(order.WriteAt(revision - 1), order.WriteAt(revision + 1), placed.Operation));
                 }
@@ -138,16 +151,22 @@ public static class RevisionCheck
     }
 
     /// <summary>
-    /// For each write without a revision, returns the highest known revision of the store before that write. The result is sorted.
+    /// For each write without a revision, returns the highest revision that any answer had reported before that write was invoked. The
+    /// result is sorted.
     /// </summary>
     private static long[] LowestRevisions(RevisionOrder order)
     {
-        var byCompletion = order.Placed.Where(placed => placed.Operation.IsOutcomeKnown).OrderBy(placed => placed.Operation.Completed).ToArray();
+        var byCompletion = order.Placed
+            .Where(placed => placed.Operation.IsOutcomeKnown)
+            .OrderBy(placed => placed.Operation.Completed)
+            .ToArray();
         var lowest = new long[order.Unplaced.Count];
         var (completed, highest) = (0, 0L);
         for (var index = 0; index < lowest.Length; index++)
         {
-            for (; completed < byCompletion.Length && byCompletion[completed].Operation.Completed < order.Unplaced[index].Invoked; completed++)
+            for (;
+                completed < byCompletion.Length && byCompletion[completed].Operation.Completed < order.Unplaced[index].Invoked;
+                completed++)
             {
                 highest = Math.Max(highest, byCompletion[completed].Revision);
             }
@@ -166,11 +185,16 @@ public static class RevisionCheck
 
     private static bool Holds(PlacedOperation? last) => last is { Operation.Kind: OperationKind.Set };
 
-    /// <summary>Whether a write of unknown outcome and unknown revision can have come between.</summary>
+    /// <summary>
+    /// Whether a write of unknown outcome and unknown revision could have changed the key before <paramref name="seen"/>.
+    /// </summary>
     private static bool CouldHave(RevisionOrder order, Operation seen, OperationKind kind) =>
-        order.Unplaced.Any(write => write.Kind == kind && write.Invoked <= seen.Completed && string.Equals(write.Key, seen.Key, StringComparison.Ordinal));
+        order.Unplaced.Any(write =>
+            write.Kind == kind && write.Invoked <= seen.Completed && string.Equals(write.Key, seen.Key, StringComparison.Ordinal));
 
-    /// <summary>Whether a set of unknown outcome can have made this revision, after the last write that has a place in the order.</summary>
+    /// <summary>
+    /// Whether a set of unknown outcome could have created this revision, after the key's last write with a known revision.
+    /// </summary>
     private static bool CouldHaveMade(RevisionOrder order, Operation seen, PlacedOperation? last, long revision) =>
         revision > (last?.Revision ?? 0) && order.WriteAt(revision) is null && CouldHave(order, seen, OperationKind.Set);
 

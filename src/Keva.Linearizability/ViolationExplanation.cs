@@ -4,16 +4,16 @@ using System.Text;
 namespace Keva.Linearizability;
 
 /// <summary>
-/// Reduces thousands of contradictory operations to the few that a person should look at. It uses one fact: if an answer is left out, so
-/// that its operation has an unknown outcome, the history can only become easier to explain. So if the rest still cannot be explained
-/// without an answer, that answer is not the cause.
+/// A history that is not linearizable may have thousands of operations. This class picks the few that a person should look at. It uses one
+/// fact: if an answer is left out, so that its operation has an unknown outcome, the history can only become easier to explain. So if the
+/// history still cannot be explained after one answer was left out, that answer is not needed to show the violation.
 /// </summary>
 internal sealed class ViolationExplanation
 {
     private const int ShownOfPrefix = 8;
 
-    // Finding the few operations takes hundreds of searches. A search that takes longer than this is abandoned, and a
-    // few more operations are shown.
+    // Narrowing a violation down to a few operations takes hundreds of searches. A search that takes more steps than this is abandoned. The
+    // explanation then shows a few more operations than necessary.
     private const long ShrinkStepLimit = 20_000;
 
     private readonly Operation[] byCompletion;
@@ -34,13 +34,14 @@ internal sealed class ViolationExplanation
         var answers = explanation.FirstImpossibleAnswer();
         var offender = explanation.byCompletion[answers - 1];
         var prefix = explanation.Search(explanation.byCompletion[..(answers - 1)], stepLimit).Order;
-        var conflict = explanation.WithoutNeedlessReads(explanation.WithWhatTheySaw(explanation.Shrink(explanation.byCompletion[..answers])), offender);
+        var conflict = explanation.WithoutNeedlessReads(
+            explanation.WithWhatTheySaw(explanation.Shrink(explanation.byCompletion[..answers])), offender);
         return new Violation(offender.Key, prefix, offender, conflict, Describe(offender, answers, operations.Count, prefix, conflict));
     }
 
     /// <summary>
-    /// Returns how many answers are needed, in the order of their arrival, so that no order explains the history. With
-    /// one answer less, it can still be explained.
+    /// Returns the smallest n for which no order of the operations explains the first n answers. The answers are counted in the order of
+    /// their arrival.
     /// </summary>
     private int FirstImpossibleAnswer()
     {
@@ -62,9 +63,9 @@ internal sealed class ViolationExplanation
     }
 
     /// <summary>
-    /// Leaves out answers as long as the rest still cannot be explained. It begins with large groups, continues with smaller ones, and ends
-    /// with single answers, until every remaining answer is necessary (after Zeller and Hildebrandt, 2002, "Simplifying and isolating
-    /// failure-inducing input").
+    /// Leaves out answers as long as the rest still cannot be explained. It first leaves out large groups of answers, then smaller groups,
+    /// and finally single answers, until every remaining answer is necessary (after Zeller and Hildebrandt, 2002, "Simplifying and
+    /// isolating failure-inducing input").
     /// </summary>
     private Operation[] Shrink(Operation[] known)
     {
@@ -93,7 +94,10 @@ internal sealed class ViolationExplanation
         }
     }
 
-    /// <summary>Searches all operations, but uses only these answers. All other operations count as if their answer was lost.</summary>
+    /// <summary>
+    /// Searches all operations, but uses only the answers of the operations in <paramref name="known"/>. All other operations are treated
+    /// as if their answers were lost.
+    /// </summary>
     private KeySearch Search(Operation[] known, long limit)
     {
         var kept = known.ToHashSet(ReferenceEqualityComparer.Instance);
@@ -101,7 +105,7 @@ internal sealed class ViolationExplanation
         return KeySearch.Of([.. known, .. forgotten, .. unknown], limit);
     }
 
-    /// <summary>Adds the sets whose values occur in the answers.</summary>
+    /// <summary>Returns the given operations, together with the writes that produced the values which those operations saw.</summary>
     private Operation[] WithWhatTheySaw(Operation[] known)
     {
         var kept = known.ToHashSet(ReferenceEqualityComparer.Instance);
@@ -112,13 +116,17 @@ internal sealed class ViolationExplanation
             .ToArray();
     }
 
-    /// <summary>Leaves out reads that only showed when a set took effect, if the answer to that set shows it, too.</summary>
+    /// <summary>
+    /// Leaves out reads that the contradiction no longer needs. For example, a read may serve only to prove that a set had taken effect by
+    /// a certain time. If the set's own answer proves that too, the read can be left out.
+    /// </summary>
     private Operation[] WithoutNeedlessReads(Operation[] conflict, Operation offender)
     {
         foreach (var read in conflict.Where(operation => operation.Kind == OperationKind.Read && operation != offender))
         {
             Operation[] fewer = [.. conflict.Where(operation => operation != read)];
-            if (Search([.. fewer.Where(operation => operation.IsOutcomeKnown)], Math.Min(stepLimit, ShrinkStepLimit)).Verdict == Verdict.Violation)
+            if (Search([.. fewer.Where(operation => operation.IsOutcomeKnown)], Math.Min(stepLimit, ShrinkStepLimit)).Verdict
+                == Verdict.Violation)
             {
                 conflict = fewer;
             }
@@ -132,7 +140,10 @@ internal sealed class ViolationExplanation
     {
         var origin = conflict.Min(operation => operation.Invoked);
         var text = new StringBuilder();
-        text.Append(CultureInfo.InvariantCulture, $"Key \"{offender.Key}\" is not linearizable. An order of its {count} operations explains the first {answers - 1} answers, but no order also explains the next one:\n");
+        text.Append(
+            CultureInfo.InvariantCulture,
+            $"Key \"{offender.Key}\" is not linearizable. "
+            + $"An order of its {count} operations explains the first {answers - 1} answers, but no order also explains the next one:\n");
         HistoryText.AppendLines(text, [offender], origin);
         text.Append("These operations contradict each other, whatever the others did (invoked, completed, operation):\n");
         HistoryText.AppendLines(text, conflict, origin);

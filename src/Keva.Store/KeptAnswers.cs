@@ -7,18 +7,17 @@ using Keva.Store.Snapshots;
 namespace Keva.Store;
 
 /// <summary>
-/// The results of transactions with an idempotency key. If a client sends such a transaction again, the store returns
-/// the kept result and does not apply the transaction a second time. Each result is a record that expires:
+/// The results of transactions with an idempotency key. If a client sends such a transaction again, the store returns the kept result and
+/// does not apply the transaction a second time. Each result is stored as a record that expires, with this layout:
 /// <code>
 /// hash of the transaction : 16 bytes | term in which the expiry was set : int64 | flags : byte | deleted : int32 | revision : int64
 /// | for each step: 1 and its record, or 0 for none
 /// </code>
-/// The records of the steps have the form that they have in snapshots. A record that the step has written is kept
-/// without its value, because the client knows the value. Flag 1 means that all conditions held, flag 2 that the values
-/// are missing.
-/// Every member of the cluster holds the kept results in memory and may have to send them in a snapshot, so a
-/// <see cref="CommandKind.RepeatableTransaction"/> keeps only the values that the client gets in the answer. If these
-/// are more than <see cref="MostValueBytes"/>, it keeps none.
+/// The steps' records use the same format as records in snapshots. If a step wrote a record, that record is kept without its value, because
+/// the client knows the value. Flag 1 means that all conditions held. Flag 2 means that the values were too large to keep. Every member of
+/// the cluster holds the kept results in memory and may have to send them in a snapshot. So for a
+/// <see cref="CommandKind.RepeatableTransaction"/>, the store saves space by keeping only those values that are sent to the client. If the
+/// remaining values total more than <see cref="MostValueBytes"/>, the store keeps none of them.
 /// </summary>
 public static class KeptAnswers
 {
@@ -28,7 +27,7 @@ public static class KeptAnswers
     public const int Most = 100_000;
     public const long MostBytes = 64 << 20;
 
-    /// <summary>The limit for all values of one answer together.</summary>
+    /// <summary>The limit for the total size of the values in one answer, in bytes.</summary>
     public const long MostValueBytes = 1 << 20;
 
     private const byte Succeeded = 1;
@@ -42,8 +41,8 @@ public static class KeptAnswers
     private const int HeaderSize = RevisionAt + sizeof(long);
 
     /// <summary>
-    /// Returns the kept result of the transaction with the same idempotency key, or the reason to refuse this one. Null
-    /// if the transaction is new.
+    /// Looks up the transaction's idempotency key. If the transaction is a retry, returns the kept result. Returns a refusal if a different
+    /// transaction has used the key, or if there is no room to keep another result. Otherwise returns null.
     /// </summary>
     /// <param name="revision">The revision of the store after the first execution; 0 if there is no kept result.</param>
     internal static TransactionResult? Find(RecordTable table, Transaction transaction, out long revision)
@@ -64,7 +63,8 @@ public static class KeptAnswers
 
         revision = BinaryPrimitives.ReadInt64LittleEndian(answer[RevisionAt..]);
         var flags = answer[FlagsAt];
-        return new TransactionResult((flags & Succeeded) != 0, ReadSteps(answer[HeaderSize..]), BinaryPrimitives.ReadInt32LittleEndian(answer[DeletedAt..]))
+        return new TransactionResult(
+            (flags & Succeeded) != 0, ReadSteps(answer[HeaderSize..]), BinaryPrimitives.ReadInt32LittleEndian(answer[DeletedAt..]))
         {
             LacksValues = (flags & HasNoValues) != 0,
         };
@@ -74,7 +74,9 @@ public static class KeptAnswers
     {
         var steps = result.Succeeded ? transaction.Then : transaction.Else;
         var isBrief = transaction.IsKeptInBrief;
-        var lacksValues = isBrief && result.Steps.Where((step, i) => IsRead(steps, i, isBrief) && !step.IsNone).Sum(step => (long)step.Value.Length) > MostValueBytes;
+        var lacksValues = isBrief
+            && result.Steps.Where((step, i) => IsRead(steps, i, isBrief) && !step.IsNone).Sum(step => (long)step.Value.Length)
+                > MostValueBytes;
         var parts = new ReadOnlyMemory<byte>[steps.Length];
         for (var i = 0; i < parts.Length; i++)
         {
@@ -94,17 +96,24 @@ public static class KeptAnswers
             at += part.Length;
         }
 
-        table.Set(SystemKeys.Answer(transaction.IdempotencyKey.Span), answer, new Lifetime(transaction.Time + TimeToLive, UInt128.Zero), keptAt, out _);
+        table.Set(
+            SystemKeys.Answer(transaction.IdempotencyKey.Span),
+            answer,
+            new Lifetime(transaction.Time + TimeToLive, UInt128.Zero),
+            keptAt,
+            out _);
     }
 
     /// <summary>
-    /// If an answer is about to expire and its expiry time was set in an earlier term, gives the answer its whole time to live again. The
-    /// clock of this term's leader may be ahead of the earlier leader's clock. Without the extension, an answer could expire too early, and
-    /// a write that a client sends again would be applied twice.
+    /// If an answer is about to expire and its expiry time was set in an earlier term, restarts the answer's time to live. The clock of
+    /// this term's leader may be ahead of the earlier leader's clock. Without the extension, an answer could expire too early, and a write
+    /// that a client sends again would be applied twice.
     /// </summary>
     internal static bool TryProlong(RecordTable table, KeyValueRecord record, long time, long term)
     {
-        if (!SystemKeys.IsAnswer(record.KeySpan) || record.Value.Length < HeaderSize || BinaryPrimitives.ReadInt64LittleEndian(record.Value.Span[TermAt..]) == term)
+        if (!SystemKeys.IsAnswer(record.KeySpan)
+            || record.Value.Length < HeaderSize
+            || BinaryPrimitives.ReadInt64LittleEndian(record.Value.Span[TermAt..]) == term)
         {
             return false;
         }
@@ -116,8 +125,12 @@ public static class KeptAnswers
     }
 
     // A client that deletes one key may get the deleted value in its answer. A client that deletes several keys gets none of the values.
-    private static bool IsRead(ImmutableArray<TransactionStep> steps, int i, bool isBrief) =>
-        steps[i].Kind == StepKind.Get || (steps[i].Kind == StepKind.Delete && (!isBrief || steps.Length == 1));
+    private static bool IsRead(ImmutableArray<TransactionStep> steps, int i, bool isBrief) => steps[i].Form.Answer switch
+    {
+        StepAnswer.Value => true,
+        StepAnswer.DeletedValue => !isBrief || steps.Length == 1,
+        _ => false,
+    };
 
     private static ReadOnlySpan<byte> HashOf(Transaction transaction) => SHA256.HashData(transaction.Content.Span).AsSpan(0, HashSize);
 
@@ -128,7 +141,9 @@ public static class KeptAnswers
             return [0];
         }
 
-        var view = withValue ? record.View : new RecordView(record.Key.Span, default, record.CreateRevision, record.ModRevision, record.Version);
+        var view = withValue
+            ? record.View
+            : new RecordView(record.Key.Span, default, record.CreateRevision, record.ModRevision, record.Version);
         var bytes = new byte[1 + SnapshotChunkCodec.RecordOverhead + view.Key.Length + view.Value.Length];
         bytes[0] = 1;
         SnapshotChunkCodec.WriteRecord(bytes.AsSpan(1), view);

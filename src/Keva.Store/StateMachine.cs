@@ -20,7 +20,9 @@ public sealed class StateMachine
     {
     }
 
-    /// <summary>The state of a space that has no entry of its own yet.</summary>
+    /// <summary>
+    /// The initial state of a space (a key prefix with its own Raft group), before the first entry of the space's own log.
+    /// </summary>
     public StateMachine(SpaceStart start)
         : this(
             new RecordTable(new KeyValueMap(), new RecordMemory(), new DerivedState(), start.Index),
@@ -53,10 +55,10 @@ public sealed class StateMachine
     /// </summary>
     public long Revision { get; private set; }
 
-    /// <summary>How many keys users have. The store's own records do not count.</summary>
+    /// <summary>The number of user keys. The store's internal records do not count.</summary>
     public int Count => table.Records.Count - table.Derived.SystemCount;
 
-    /// <summary>Bytes of all keys and values, including the store's own records.</summary>
+    /// <summary>The total size of all keys and values, including the store's own records.</summary>
     public long ContentBytes => table.Records.ContentBytes;
 
     /// <summary>How many sessions there are.</summary>
@@ -71,12 +73,14 @@ public sealed class StateMachine
     /// </summary>
     public long? FirstEnd => table.Derived.Lifetimes.FirstEnd;
 
-    /// <summary>The parts of the key tree that have a Raft group of their own. Only the state of group 0 has such a table.</summary>
+    /// <summary>
+    /// The spaces, which are key prefixes that have a Raft group of their own. Only the main Raft group (group 0) has this table.
+    /// </summary>
     public SpaceTable Spaces => table.Derived.Spaces;
 
     /// <summary>
-    /// The version of commands that a cluster with this state needs. A request to use spaces is stored in the state, so the next leader
-    /// also knows of it.
+    /// The command version to which the cluster should move. It is higher once a client has asked to create a space. That request is stored
+    /// in the replicated state, so that it survives a change of leader.
     /// </summary>
     public int WantedCommands => table.Derived.AreSpacesWanted
         ? Math.Max(CommandVersions.Of(CommandKind.SpaceTransaction), CommandVersions.Automatic)
@@ -85,7 +89,9 @@ public sealed class StateMachine
     /// <summary>A hash of all records and of the revision. It is equal on all replicas that have the same applied index.</summary>
     public UInt128 StateHash => table.Derived.HashAt(Revision);
 
-    /// <summary>The last hashes that other replicas can compare with theirs, oldest first. At most 16.</summary>
+    /// <summary>
+    /// The most recent marks, oldest first. There are at most 16. A mark is the state hash at one log index. Replicas compare their marks.
+    /// </summary>
     public IReadOnlyList<StateMark> Marks => marks.All;
 
     /// <summary>The newest mark; null if there is none yet.</summary>
@@ -94,12 +100,12 @@ public sealed class StateMachine
     /// <summary>How many keys changed since the last call of <see cref="TakeDelta"/>.</summary>
     public int DirtyCount => table.Dirty.Count;
 
-    /// <summary>Bytes of the keys that changed since the last call of <see cref="TakeDelta"/>, and of their values.</summary>
+    /// <summary>The total size of the keys that changed since the last call of <see cref="TakeDelta"/>, plus their values.</summary>
     public long DirtyBytes => table.Dirty.ContentBytes;
 
     /// <summary>
-    /// Returns the last changes of keys before the checkpoint or snapshot from which this state was loaded. The list
-    /// begins with the oldest change that was kept and has no gaps. The state machine forgets the list with this call.
+    /// Returns the history of recent key changes that was stored in the checkpoint or snapshot from which this state was loaded. The list
+    /// begins with the oldest change that was kept and has no gaps. The state machine keeps no copy of the list after this call.
     /// </summary>
     public IReadOnlyList<KeyChange> TakeChangesBefore()
     {
@@ -109,7 +115,8 @@ public sealed class StateMachine
     }
 
     /// <summary>
-    /// Finds the mark at this index. There is none if the index is too old, or is not a multiple of the interval between marks.
+    /// Finds the mark (the recorded state hash) for this log index. There is none if the index is too old, or is not a multiple of the
+    /// interval between marks.
     /// </summary>
     public bool TryGetMark(long index, out StateMark mark) => marks.TryGet(index, out mark);
 
@@ -122,13 +129,13 @@ public sealed class StateMachine
     public RecordRange From(ReadOnlySpan<byte> key) => key.IsEmpty ? table.Records.All() : table.Records.From(key);
 
     /// <summary>
-    /// Applies the next committed entry. The payload must be a command in the form of <see cref="CommandCodec"/>. The
-    /// state machine keeps no reference to it.
+    /// Applies the next committed entry. The payload must be a command as encoded by <see cref="CommandCodec"/>. The state machine keeps no
+    /// reference to the payload.
     /// </summary>
     /// <exception cref="StoreInvariantException">
     /// The entry is not the next one, or its command cannot be read. Nothing was changed, and the node must stop.
     /// </exception>
-    /// <param name="changes">The list to which the changes of keys are added; null if nobody wants them.</param>
+    /// <param name="changes">The list to which the changes of keys are added; null if the changes need not be recorded.</param>
     public ApplyResult Apply(long index, long term, ReadOnlyMemory<byte> payload, List<KeyChange>? changes = null)
     {
         table.Changes = changes;
@@ -172,22 +179,31 @@ public sealed class StateMachine
                     Sessions.BeginTerm(table, transaction.Time, term, Revision);
                 }
 
-                var before = envelope.Kind == CommandKind.SpaceTransaction ? Math.Max(Revision, TransactionRun.RevisionBefore(transaction)) : Revision;
+                var before = envelope.Kind >= CommandKind.SpaceTransaction
+                    ? Math.Max(Revision, TransactionRun.RevisionBefore(transaction))
+                    : Revision;
                 var result = Execute(transaction, index, term, checked(before + 1), out var revisionAfter);
                 Advance(index, term);
-                return new ApplyResult(envelope.Origin, envelope.Kind, revisionAfter, Existed: false, Previous: default) { Transaction = result, Time = transaction.Time };
+                return new ApplyResult(envelope.Origin, envelope.Kind, revisionAfter, Existed: false, Previous: default)
+                {
+                    Transaction = result,
+                    Time = transaction.Time,
+                };
             case CommandKind.EndDue when CommandCodec.TryReadEndDue(envelope.Body, out var due):
                 Sessions.BeginTerm(table, due.Time, term, Revision);
                 Revision += DueRecords.End(table, due.Time, term, checked(Revision + 1)) ? 1 : 0;
                 Advance(index, term);
-                return new ApplyResult(envelope.Origin, CommandKind.EndDue, Revision, Existed: false, Previous: default) { Time = due.Time };
+                return new ApplyResult(envelope.Origin, CommandKind.EndDue, Revision, Existed: false, Previous: default)
+                {
+                    Time = due.Time,
+                };
             default:
                 FailUnreadable(index);
                 return default;
         }
     }
 
-    /// <summary>Applies the next committed entry if it is not a command. Only the applied index and term change.</summary>
+    /// <summary>Like <see cref="Apply"/>, but for an entry that contains no command. Only the applied index and term change.</summary>
     /// <exception cref="StoreInvariantException">The entry is not the next one.</exception>
     public void ApplyEmpty(long index, long term)
     {
@@ -199,9 +215,9 @@ public sealed class StateMachine
     public StoreMetadata Describe() => new(AppliedIndex, AppliedTerm, Revision, table.Records.Count, StateHash);
 
     /// <summary>
-    /// Returns the changes since the last delta. A delta without changes is useful, too: the checkpoint also stores the
-    /// applied index. The call takes the same short time however many changes there are. A caller may take the next
-    /// delta before the last one is written.
+    /// Returns a delta for the checkpoint: all changes since the previous call. Even a delta without changes is useful, because it advances
+    /// the applied index that the checkpoint stores. The call takes the same short time however many changes there are. A caller may take
+    /// the next delta before the previous one is written.
     /// </summary>
     public CheckpointDelta TakeDelta() => table.Dirty.Take(Describe());
 
@@ -237,7 +253,7 @@ public sealed class StateMachine
         StoreInvariant.Check(scanned.At(Revision) == StateHash, "the state hash is the hash of the content");
     }
 
-    /// <summary>Refuses a change of a key that belongs to a space.</summary>
+    /// <summary>Refuses a change of a key that another Raft group holds.</summary>
     private ApplyResult RefuseElsewhere(in CommandEnvelope envelope, long index, long term)
     {
         Advance(index, term);
@@ -257,7 +273,8 @@ public sealed class StateMachine
         revisionAfter = result.HasChanged ? next : Revision;
         if (isRepeatable && result.Refusal == TransactionRefusal.None)
         {
-            // The kept answer is a record, and the revision of a record is at least 1 and at most that of the store.
+            // The result that is kept for retries is stored as a record, and a record's revision must be between 1 and the store's
+            // revision. So the store's revision must be at least 1.
             Revision = Math.Max(1, revisionAfter);
             KeptAnswers.Keep(table, transaction, result, term, revisionAfter, Revision);
             return result;
@@ -271,7 +288,8 @@ public sealed class StateMachine
     {
         if (index != AppliedIndex + 1 || term < AppliedTerm || term < 1)
         {
-            StoreInvariant.Fail($"entries are applied in order: entry {index} of term {term} came after entry {AppliedIndex} of term {AppliedTerm}");
+            StoreInvariant.Fail(
+                $"entries are applied in order: entry {index} of term {term} came after entry {AppliedIndex} of term {AppliedTerm}");
         }
     }
 

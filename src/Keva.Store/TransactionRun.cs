@@ -10,7 +10,8 @@ namespace Keva.Store;
 internal readonly struct TransactionRun(RecordTable table, Transaction transaction, long index, long term, long revision)
 {
     /// <summary>
-    /// The highest revision of the spaces that the transaction removes. The transaction's own revision must be higher.
+    /// If the transaction removes spaces, returns the highest revision that any of those spaces has reached. The transaction's own revision
+    /// must be higher than that.
     /// </summary>
     public static long RevisionBefore(Transaction transaction) => transaction.Then
         .Where(step => step.Kind == StepKind.DropSpace && step.Value.Length == sizeof(long))
@@ -46,17 +47,20 @@ internal readonly struct TransactionRun(RecordTable table, Transaction transacti
         return new TransactionResult(succeeded, results, deleted) { HasChanged = hasChanged };
     }
 
-    /// <summary>Whether the transaction needs keys of a space. The state of group 0 does not have them.</summary>
+    /// <summary>
+    /// Whether the transaction needs keys that are in a space. Those keys are in the space's own Raft group, not in this state.
+    /// </summary>
     private bool IsElsewhere()
     {
         var spaces = table.Derived.Spaces;
         return !spaces.IsEmpty
-            && (transaction.If.Any(condition => spaces.Find(condition.Key.Span) is not null) || transaction.Then.Concat(transaction.Else).Any(IsStepElsewhere));
+            && (transaction.If.Any(condition => spaces.Find(condition.Key.Span) is not null)
+                || transaction.Then.Concat(transaction.Else).Any(IsStepElsewhere));
 
-        bool IsStepElsewhere(TransactionStep step) => step.Kind switch
+        bool IsStepElsewhere(TransactionStep step) => step.Form.Target switch
         {
-            StepKind.CreateSpace or StepKind.DropSpace => false,
-            StepKind.DeletePrefix => spaces.Overlapping(step.Key).Any(),
+            StepTarget.Space => false,
+            StepTarget.Prefix => spaces.Overlapping(step.Key).Any(),
             _ => spaces.Find(step.Key.Span) is not null,
         };
     }
@@ -84,7 +88,9 @@ internal readonly struct TransactionRun(RecordTable table, Transaction transacti
 
         if (step.Kind == StepKind.Set && SystemKeys.IsSession(step.Key.Span, out _))
         {
-            return table.Derived.SessionCount + steps > StoreLimits.MostSessions ? TransactionRefusal.TooManySessions : TransactionRefusal.None;
+            return table.Derived.SessionCount + steps > StoreLimits.MostSessions
+                ? TransactionRefusal.TooManySessions
+                : TransactionRefusal.None;
         }
 
         return step.Session == UInt128.Zero || step.Kind == StepKind.Leave ? TransactionRefusal.None
@@ -93,7 +99,7 @@ internal readonly struct TransactionRun(RecordTable table, Transaction transacti
             : TransactionRefusal.None;
     }
 
-    /// <returns>Whether the step changed something and so takes a revision.</returns>
+    /// <returns>Whether the step changed something and so needs a new revision.</returns>
     private bool Do(in TransactionStep step, out KeyValueRecord result, ref int deleted)
     {
         var key = step.Key.Span;
@@ -140,8 +146,11 @@ internal readonly struct TransactionRun(RecordTable table, Transaction transacti
             case StepKind.First:
                 result = table.FirstOf(key);
                 return false;
-            default:
+            case StepKind.Get:
                 result = table.Records.TryGet(key, out var record) ? record : default;
+                return false;
+            default:
+                StoreInvariant.Fail("every kind of step has an effect in TransactionRun");
                 return false;
         }
     }
@@ -171,11 +180,13 @@ internal readonly struct TransactionRun(RecordTable table, Transaction transacti
     }
 
     private KeyValueRecord PlaceOf(in TransactionStep step) =>
-        table.Derived.Lifetimes.Of(step.Session, step.Key.Span) is [var place, ..] && table.Records.TryGet(place.Span, out var record) ? record : default;
+        table.Derived.Lifetimes.Of(step.Session, step.Key.Span) is [var place, ..] && table.Records.TryGet(place.Span, out var record)
+            ? record
+            : default;
 
     private int DeletePrefix(ReadOnlySpan<byte> prefix)
     {
-        // Collect the keys first: a deletion would end the enumeration.
+        // Collect the keys first: a deletion would invalidate the enumerator.
         var found = new List<ReadOnlyMemory<byte>>();
         foreach (var record in table.Records.From(prefix))
         {

@@ -8,7 +8,11 @@ internal static class BenchRun
 {
     private const int RoundsToCompare = 5;
 
-    public static readonly IScenario[] Scenarios = [new RawDiskScenario(), new IdleScenario(), new LoadScenario(), new ClientScenario(), new FailoverScenario(), new WarmUpScenario(), new ThreeMillionScenario(), new GrowthScenario()];
+    public static readonly IScenario[] Scenarios =
+    [
+        new RawDiskScenario(), new IdleScenario(), new LoadScenario(), new ClientScenario(),
+        new FailoverScenario(), new WarmUpScenario(), new ThreeMillionScenario(), new GrowthScenario(),
+    ];
 
     public static async Task<int> RunAsync(BenchContext context, Machine machine, FileInfo? json)
     {
@@ -67,15 +71,18 @@ internal static class BenchRun
 
     private static IEnumerable<string> Conditions(BenchOptions options)
     {
-        yield return "Three nodes of each store and the load generator run on this machine with default settings, and use the loopback interface.";
+        yield return "Three nodes of each store and the load generator run on this machine with default settings, "
+            + "and use the loopback interface.";
         yield return "Every write is synced to disk on a majority before it is acknowledged; reads are linearizable."
             + (options.IsAgainstEtcd ? " etcd has a larger quota than its default." : "");
         yield return FormattableString.Invariant(
             $"{options.Rounds} rounds of {options.Seconds:0.##} s each, in which the systems take turns; median (minimum–maximum).");
-        yield return "'CPU s/10k': processor seconds of all nodes together for 10,000 requests. 'disk B/B': bytes that the disk wrote, per byte of key and value.";
+        yield return "'CPU s/10k': processor seconds of all nodes together for 10,000 requests. "
+            + "'disk B/B': bytes that the disk wrote, per byte of key and value.";
         if (options.Rounds < RoundsToCompare)
         {
-            yield return FormattableString.Invariant($"WARNING: fewer than {RoundsToCompare} rounds do not show how much the figures vary. Do not compare them.");
+            yield return FormattableString.Invariant(
+                $"WARNING: fewer than {RoundsToCompare} rounds do not show how much the figures vary. Do not compare them.");
         }
     }
 }

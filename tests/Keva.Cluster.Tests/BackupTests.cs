@@ -21,7 +21,7 @@ public sealed class BackupTests(ITestOutputHelper output) : IDisposable
     public void Dispose() => place.Dispose();
 
     [Fact]
-    public async Task A_backup_from_a_follower_under_load_is_of_one_revision_and_a_new_cluster_has_all_of_it_and_mistakes_nothing_old_for_its_own()
+    public async Task A_backup_from_a_busy_follower_is_of_one_revision_and_a_new_cluster_has_all_of_it_and_takes_nothing_old_for_its_own()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output);
         var follower = cluster.AllBut(await cluster.LeaderAsync())[0];
@@ -61,7 +61,10 @@ public sealed class BackupTests(ITestOutputHelper output) : IDisposable
         using var http = new HttpClient();
         foreach (var old in new[] { revision, late })
         {
-            using var request = new HttpRequestMessage(HttpMethod.Put, restored.Nodes[2].Url + "/v1/storage/key/steady%2F0") { Content = new StringContent("lost") };
+            using var request = new HttpRequestMessage(HttpMethod.Put, restored.Nodes[2].Url + "/v1/storage/key/steady%2F0")
+            {
+                Content = new StringContent("lost"),
+            };
             request.Headers.TryAddWithoutValidation("If-Match", $"\"{old}\"");
             using var answer = await http.SendAsync(request);
             Assert.Equal(HttpStatusCode.PreconditionFailed, answer.StatusCode);
@@ -89,7 +92,8 @@ public sealed class BackupTests(ITestOutputHelper output) : IDisposable
         }
 
         var started = await KevaProcess.RunAsync(
-            "start", "--working-directory", directory, "--keva-address", $"127.0.0.1:{FreePorts.Next()}", "--user-address", $"127.0.0.1:{FreePorts.Next()}");
+            "start", "--working-directory", directory, "--keva-address", $"127.0.0.1:{FreePorts.Next()}",
+            "--user-address", $"127.0.0.1:{FreePorts.Next()}");
         Assert.Equal(1, started.ExitCode);
         Assert.Contains("'keva restore' was broken off", started.Errors + started.Output, StringComparison.Ordinal);
 
@@ -132,7 +136,8 @@ public sealed class BackupTests(ITestOutputHelper output) : IDisposable
     {
         var cluster = new ClusterUnderTest(output);
         var first = cluster.Nodes[0];
-        var restore = await KevaProcess.RunAsync("restore", BackupFile, "--working-directory", first.DataDirectory, "--node-identity", first.Name);
+        var restore = await KevaProcess.RunAsync(
+            "restore", BackupFile, "--working-directory", first.DataDirectory, "--node-identity", first.Name);
         Assert.True(restore.ExitCode == 0, restore.Errors);
         first.Start();
         await first.WaitUntilReadyAsync();
@@ -159,7 +164,8 @@ public sealed class BackupTests(ITestOutputHelper output) : IDisposable
         Assert.True((await client.SetAsync("steady/bytes", [0xff, 0])).IsSuccess);
         Assert.True((await client.SendAsync(HttpMethod.Put, "/v1/storage/key/ends?ttl=1h", "x"u8.ToArray())).IsSuccess);
         var session = await BeginSessionAsync(client);
-        Assert.True((await client.SendAsync(HttpMethod.Put, $"/v1/storage/key/of%20a%20session?session={session}", "x"u8.ToArray())).IsSuccess);
+        Assert.True(
+            (await client.SendAsync(HttpMethod.Put, $"/v1/storage/key/of%20a%20session?session={session}", "x"u8.ToArray())).IsSuccess);
     }
 
     /// <summary>Atomically sets two keys to the same value, or deletes both.</summary>
@@ -170,7 +176,10 @@ public sealed class BackupTests(ITestOutputHelper output) : IDisposable
             var pair = round % Pairs;
             string[] steps = round % 7 == 0
                 ? [$$"""{"cmd":"delete","key":"pair/{{pair}}/a"}""", $$"""{"cmd":"delete","key":"pair/{{pair}}/b"}"""]
-                : [$$"""{"cmd":"set","key":"pair/{{pair}}/a","val":"{{writer}}.{{round}}"}""", $$"""{"cmd":"set","key":"pair/{{pair}}/b","val":"{{writer}}.{{round}}"}"""];
+                : [
+                    $$"""{"cmd":"set","key":"pair/{{pair}}/a","val":"{{writer}}.{{round}}"}""",
+                    $$"""{"cmd":"set","key":"pair/{{pair}}/b","val":"{{writer}}.{{round}}"}""",
+                ];
             var answer = await TransactAsync(client, steps);
             if (answer.IsSuccess)
             {
@@ -181,7 +190,8 @@ public sealed class BackupTests(ITestOutputHelper output) : IDisposable
 
     private static async Task AssertPairsAreWholeAsync(NodeClient client)
     {
-        var keys = (await ListAsync(client, "pair/")).ToDictionary(key => key.Split(' ')[0], key => key[key.IndexOf(' ', StringComparison.Ordinal)..], StringComparer.Ordinal);
+        var keys = (await ListAsync(client, "pair/"))
+            .ToDictionary(key => key.Split(' ')[0], key => key[key.IndexOf(' ', StringComparison.Ordinal)..], StringComparer.Ordinal);
         Assert.NotEmpty(keys);
         for (var pair = 0; pair < Pairs; pair++)
         {
@@ -198,7 +208,8 @@ public sealed class BackupTests(ITestOutputHelper output) : IDisposable
         {
             var page = (await client.SendAsync(HttpMethod.Get, $"/v1/storage/keys?values=true&prefix={prefix}&after={after}")).Json;
             keys.AddRange(page.GetProperty("keys").EnumerateArray().Select(key =>
-                $"{key.GetProperty("key")} {key.GetProperty("revision")}/{key.GetProperty("created")}/{key.GetProperty("version")} {(key.TryGetProperty("val", out var text) ? text : key.GetProperty("val64"))}"));
+                $"{key.GetProperty("key")} {key.GetProperty("revision")}/{key.GetProperty("created")}/{key.GetProperty("version")} "
+                + $"{(key.TryGetProperty("val", out var text) ? text : key.GetProperty("val64"))}"));
             after = page.TryGetProperty("next", out var next) ? next.GetString() : null;
         }
 
@@ -206,10 +217,13 @@ public sealed class BackupTests(ITestOutputHelper output) : IDisposable
     }
 
     private static Task<Answer> TransactAsync(NodeClient client, IEnumerable<string> steps) =>
-        client.SendAsync(HttpMethod.Post, "/v1/storage/txn", Encoding.UTF8.GetBytes($$"""{"then":[{{string.Join(',', steps)}}]}"""), "application/json");
+        client.SendAsync(
+            HttpMethod.Post, "/v1/storage/txn", Encoding.UTF8.GetBytes($$"""{"then":[{{string.Join(',', steps)}}]}"""), "application/json");
 
     private static async Task<string> BeginSessionAsync(NodeClient client) =>
-        (await client.SendAsync(HttpMethod.Post, "/v1/sessions", """{"ttl":"1h"}"""u8.ToArray(), "application/json")).Json.GetProperty("id").GetString()!;
+        (await client.SendAsync(HttpMethod.Post, "/v1/sessions", """{"ttl":"1h"}"""u8.ToArray(), "application/json")).Json
+            .GetProperty("id")
+            .GetString()!;
 
     private static async Task<long> LockAsync(NodeClient client)
     {

@@ -36,27 +36,39 @@ public sealed class ClockTests(ITestOutputHelper output)
 
         await cluster.LetLeadAsync(wrong);
         await SetKeyAsync(right, "led");
+        foreach (var node in cluster.Nodes)
+        {
+            // A follower uses the time of the former leader until the new leader's first report has arrived.
+            await Eventually.BecomesTrueAsync(
+                async () => (await node.Client.GetAsync("led")).Headers["Keva-Ttl"] != "0", $"{node.Name} has the new leader's time");
+        }
+
         await Task.WhenAll(cluster.Nodes.Select(node => AssertLeftAsync(node, "led")));
 
         var created = await wrong.OperateAsync(
-            "token", "create", "admin", "--allow", "admin", "--ttl", $"{TimeToLive}s", "--bootstrap", "--working-directory", wrong.DataDirectory);
+            "token", "create", "admin", "--allow", "admin", "--ttl", $"{TimeToLive}s",
+            "--bootstrap", "--working-directory", wrong.DataDirectory);
         Assert.True(created.ExitCode == 0, created.Errors);
         foreach (var node in cluster.Nodes)
         {
             node.Client.Token = created.Output.Trim();
-            await Eventually.BecomesTrueAsync(async () => (await node.Client.SendAsync(HttpMethod.Get, "/v1/tokens")).IsSuccess, $"{node.Name} knows the token");
-            AssertLeft((await node.Client.SendAsync(HttpMethod.Get, "/v1/tokens")).Json.GetProperty("tokens")[0].GetProperty("ttl").GetInt32());
+            await Eventually.BecomesTrueAsync(
+                async () => (await node.Client.SendAsync(HttpMethod.Get, "/v1/tokens")).IsSuccess, $"{node.Name} knows the token");
+            AssertLeft(
+                (await node.Client.SendAsync(HttpMethod.Get, "/v1/tokens")).Json.GetProperty("tokens")[0].GetProperty("ttl").GetInt32());
         }
     }
 
     private static async Task SetKeyAsync(NodeUnderTest node, string key) =>
-        Assert.True((await node.Client.SendAsync(HttpMethod.Put, $"{NodeClient.PathOf(key)}?ttl={TimeToLive}s", "x"u8.ToArray())).IsSuccess);
+        Assert.True(
+            (await node.Client.SendAsync(HttpMethod.Put, $"{NodeClient.PathOf(key)}?ttl={TimeToLive}s", "x"u8.ToArray())).IsSuccess);
 
     private static async Task SetClockAsync(NodeUnderTest node, ProcessClock clock, TimeSpan offset)
     {
         clock.Set(offset);
         await Eventually.BecomesTrueAsync(
-            async () => DateTimeOffset.Parse((await node.Client.SendAsync(HttpMethod.Get, "/health/live")).Headers["Date"], CultureInfo.InvariantCulture) is var shown
+            async () => DateTimeOffset.Parse(
+                (await node.Client.SendAsync(HttpMethod.Get, "/health/live")).Headers["Date"], CultureInfo.InvariantCulture) is var shown
                 && (shown - DateTimeOffset.UtcNow - offset).Duration() < TimeSpan.FromMinutes(1),
             $"the clock of {node.Name} is off by {offset}");
     }
@@ -66,7 +78,10 @@ public sealed class ClockTests(ITestOutputHelper output)
     {
         AssertLeft(int.Parse((await node.Client.GetAsync(key)).Headers["Keva-Ttl"], CultureInfo.InvariantCulture));
         AssertLeft(int.Parse((await node.Client.GetStaleAsync(key)).Headers["Keva-Ttl"], CultureInfo.InvariantCulture));
-        AssertLeft((await node.Client.SendAsync(HttpMethod.Get, $"/v1/storage/keys?prefix={key}")).Json.GetProperty("keys")[0].GetProperty("ttl").GetInt32());
+        AssertLeft((await node.Client.SendAsync(HttpMethod.Get, $"/v1/storage/keys?prefix={key}")).Json
+            .GetProperty("keys")[0]
+            .GetProperty("ttl")
+            .GetInt32());
 
         var exported = await node.OperateAsync("export", key);
         Assert.True(exported.ExitCode == 0, exported.Errors);

@@ -61,7 +61,8 @@ public sealed class ConfigurationErrorTests(ITestOutputHelper output)
     {
         using var directory = new TemporaryDirectory();
         var file = directory.WriteFile("keva.toml", text);
-        var result = await KevaProcess.RunAsync("start", "--config-file", file, "--node-identity", "host1", "--working-directory", directory.Sub("data"));
+        var result = await KevaProcess.RunAsync(
+            "start", "--config-file", file, "--node-identity", "host1", "--working-directory", directory.Sub("data"));
         output.WriteLine(result.Errors);
         Assert.Equal(2, result.ExitCode);
         var only = Assert.Single(result.ErrorLines);
@@ -136,7 +137,8 @@ public sealed class ConfigurationErrorTests(ITestOutputHelper output)
         var port = ((IPEndPoint)taken.LocalEndpoint).Port;
         var (keva, user) = peerPort ? (port, FreePorts.Next()) : (FreePorts.Next(), port);
         var result = await KevaProcess.RunAsync(
-            "start", "--working-directory", directory.Sub("data"), "--keva-address", $"127.0.0.1:{keva}", "--user-address", $"127.0.0.1:{user}");
+            "start", "--working-directory", directory.Sub("data"),
+            "--keva-address", $"127.0.0.1:{keva}", "--user-address", $"127.0.0.1:{user}");
         output.WriteLine(result.Errors);
         Assert.Equal(1, result.ExitCode);
         var said = Assert.Single(result.ErrorLines, line => line.StartsWith("keva: ", StringComparison.Ordinal));
@@ -158,9 +160,16 @@ public sealed class ConfigurationErrorTests(ITestOutputHelper output)
         var show = await KevaProcess.RunAsync(["config", "show", .. options, "--set", "raft.election-timeout=800ms"]);
         Assert.Equal(0, show.ExitCode);
         var lines = show.Output.Split('\n');
-        Assert.Contains(lines, line => line.StartsWith("raft.election-timeout ", StringComparison.Ordinal) && line.Contains("800ms", StringComparison.Ordinal) && line.Contains("--set", StringComparison.Ordinal));
-        Assert.Contains(lines, line => line.StartsWith("http.request-timeout ", StringComparison.Ordinal) && line.Contains("7s", StringComparison.Ordinal) && line.Contains($"{file}:7", StringComparison.Ordinal));
-        Assert.Contains(lines, line => line.StartsWith("raft.heartbeat-interval ", StringComparison.Ordinal) && line.Contains("100ms", StringComparison.Ordinal));
+        Assert.Contains(lines, line =>
+            line.StartsWith("raft.election-timeout ", StringComparison.Ordinal)
+            && line.Contains("800ms", StringComparison.Ordinal)
+            && line.Contains("--set", StringComparison.Ordinal));
+        Assert.Contains(lines, line =>
+            line.StartsWith("http.request-timeout ", StringComparison.Ordinal)
+            && line.Contains("7s", StringComparison.Ordinal)
+            && line.Contains($"{file}:7", StringComparison.Ordinal));
+        Assert.Contains(lines, line =>
+            line.StartsWith("raft.heartbeat-interval ", StringComparison.Ordinal) && line.Contains("100ms", StringComparison.Ordinal));
 
         var bad = await KevaProcess.RunAsync(["config", "check", .. options, "--set", "raft.election-timeout=1ms"]);
         Assert.Equal(2, bad.ExitCode);
@@ -173,25 +182,31 @@ public sealed class ConfigurationErrorTests(ITestOutputHelper output)
     {
         var one = await KevaProcess.RunAsync(["config", "show", "raft.retained-log-bytes"]);
         Assert.Equal(0, one.ExitCode);
-        Assert.Matches(@"^raft\.retained-log-bytes = 16MiB  \(built-in reference\.conf:\d+\)\n  .* retained log .*\n  Size, 0B to 64GiB\.\n$", one.Output);
+        Assert.Matches(
+            @"^raft\.retained-log-bytes = 16MiB  \(built-in reference\.conf:\d+\)\n  .* log .*\n(  .+\n)*  Size, 0B to 64GiB\.\n$",
+            one.Output);
 
         var group = await KevaProcess.RunAsync(["config", "show", "store", "--format", "json"]);
         using var settings = JsonDocument.Parse(group.Output);
         Assert.Equal(
             ["store.history-bytes", "store.max-key-bytes", "store.max-value-bytes"],
             settings.RootElement.EnumerateArray().Select(setting => setting.GetProperty("path").GetString()));
-        Assert.All(settings.RootElement.EnumerateArray(), setting => Assert.Contains("Size, ", setting.GetProperty("description").GetString(), StringComparison.Ordinal));
+        Assert.All(
+            settings.RootElement.EnumerateArray(),
+            setting => Assert.Contains("Size, ", setting.GetProperty("description").GetString(), StringComparison.Ordinal));
 
         var unknown = await KevaProcess.RunAsync(["config", "show", "raft.election-timeuot"]);
         Assert.Equal(2, unknown.ExitCode);
-        Assert.Equal("keva: there is no setting 'raft.election-timeuot'; did you mean 'raft.election-timeout'?", Assert.Single(unknown.ErrorLines));
+        Assert.Equal(
+            "keva: there is no setting 'raft.election-timeuot'; did you mean 'raft.election-timeout'?", Assert.Single(unknown.ErrorLines));
     }
 
     [FactOnLinux]
     public async Task Config_show_tells_what_is_wrong_last_where_it_is_seen()
     {
         using var directory = new TemporaryDirectory();
-        var shown = await BashCommand.RunAsync("keva config show --set raft.election-timeout=1ms 2>&1", directory.Path, new Dictionary<string, string>());
+        var shown = await BashCommand.RunAsync(
+            "keva config show --set raft.election-timeout=1ms 2>&1", directory.Path, new Dictionary<string, string>());
         Assert.Equal(2, shown.ExitCode);
         var lines = shown.Output.TrimEnd().Split('\n');
         Assert.StartsWith("keva: --set raft.election-timeout: ", lines[^1], StringComparison.Ordinal);

@@ -21,7 +21,8 @@ public sealed class GossipCommandTests(ITestOutputHelper output)
         await SucceedsAsync("Event 'deploy' dispatched! Coalescing enabled: true", first, "event", "deploy", "1.4.2");
         await SucceedsAsync("Event 'x y' dispatched! Coalescing enabled: false", first, "event", "-coalesce=false", "x y");
         await Eventually.BecomesTrueAsync(
-            () => monitor.Output.Split('\n').Any(line => line.Contains("\"name\":\"x y\"", StringComparison.Ordinal)), "the other node tells of the event");
+            () => monitor.Output.Split('\n').Any(line => line.Contains("\"name\":\"x y\"", StringComparison.Ordinal)),
+            "the other node tells of the event");
         Assert.Contains("\"payload\":\"1.4.2\"", monitor.Output, StringComparison.Ordinal);
 
         var query = await first.OperateAsync("query", "-timeout", "2s", "uptime");
@@ -30,10 +31,18 @@ public sealed class GossipCommandTests(ITestOutputHelper output)
         Assert.Equal(["Ack from 'host1'", "Ack from 'host2'"], lines[1..^2].Order(StringComparer.Ordinal));
         await SucceedsAsync("Query 'q' dispatched\nTotal Responses: 0", first, "query", "-no-ack", "-timeout=500ms", "-node", "host2", "q");
         await SucceedsAsync(
-            "Total members: 2, live members: 2\nStarting reachability test...\nSuccessfully contacted all live nodes", first, "reachability");
-        await Eventually.BecomesTrueAsync(async () => (await first.OperateAsync("rtt", "host2")).ExitCode == 0, "the nodes have measured each other", pause: Eventually.BetweenPrograms);
+            "Total members: 2, live members: 2\nStarting reachability test...\nSuccessfully contacted all live nodes",
+            first,
+            "reachability");
+        await Eventually.BecomesTrueAsync(
+            async () => (await first.OperateAsync("rtt", "host2")).ExitCode == 0,
+            "the nodes have measured each other",
+            pause: Eventually.BetweenPrograms);
         Assert.Matches(@"^Estimated host2 <-> host1 rtt: \d+\.\d{3} ms\n$", (await first.OperateAsync("rtt", "host2")).Output);
-        Assert.StartsWith("agent:\n\tname = host1\nevent_handlers:\nruntime:\n\tarch = ", (await first.OperateAsync("info")).Output, StringComparison.Ordinal);
+        Assert.StartsWith(
+            "agent:\n\tname = host1\nevent_handlers:\nruntime:\n\tarch = ",
+            (await first.OperateAsync("info")).Output,
+            StringComparison.Ordinal);
 
         await second.KillAsync();
         var ended = await monitor.WaitForEndAsync();
@@ -65,10 +74,18 @@ public sealed class GossipCommandTests(ITestOutputHelper output)
         await FailsAsync(2, "-install", node, "keys");
         await FailsAsync(2, "Only one of", node, "keys", "-list", "-use", FirstKey);
         var plain = await node.OperateAsync("keys", "-list");
-        Assert.Equal((1, "failed:  host1  No keyring to modify (encryption not enabled)\n\nFailed to gather member keys: 1/1 nodes reported failure\n"), (plain.ExitCode, plain.Errors));
+        Assert.Equal(
+            (1,
+                "failed:  host1  No keyring to modify (encryption not enabled)\n\n"
+                + "Failed to gather member keys: 1/1 nodes reported failure\n"),
+            (plain.ExitCode, plain.Errors));
 
         await node.KillAsync();
-        foreach (var command in new string[][] { ["members"], ["event", "e"], ["query", "q"], ["reachability"], ["rtt", "a"], ["info"], ["keys", "-list"], ["monitor"], ["force-leave", "a"] })
+        foreach (var command in new string[][]
+        {
+            ["members"], ["event", "e"], ["query", "q"], ["reachability"], ["rtt", "a"], ["info"],
+            ["keys", "-list"], ["monitor"], ["force-leave", "a"],
+        })
         {
             var result = await node.OperateAsync(command);
             Assert.Equal(1, result.ExitCode);
@@ -85,8 +102,13 @@ public sealed class GossipCommandTests(ITestOutputHelper output)
 
         await SucceedsAsync("==> Installing key on all members...\n==> Successfully installed key!", node, "keys", "-install", SecondKey);
         await SucceedsAsync(
-            $"==> Asking all members for installed keys...\n==> Keys gathered, listing cluster keys...\n\n{FirstKey}  [2/2]\n{SecondKey}  [2/2]", node, "keys", "-list");
-        await SucceedsAsync("==> Changing primary key on all members...\n==> Successfully changed primary key!", node, "keys", "-use", SecondKey);
+            "==> Asking all members for installed keys...\n==> Keys gathered, listing cluster keys...\n\n"
+            + $"{FirstKey}  [2/2]\n{SecondKey}  [2/2]",
+            node,
+            "keys",
+            "-list");
+        await SucceedsAsync(
+            "==> Changing primary key on all members...\n==> Successfully changed primary key!", node, "keys", "-use", SecondKey);
         var refused = await node.OperateAsync("keys", "-remove", SecondKey);
         Assert.Equal(1, refused.ExitCode);
         Assert.EndsWith("\n\nError removing key: 2/2 nodes reported failure\n", refused.Errors, StringComparison.Ordinal);

@@ -44,7 +44,9 @@ public sealed class GrowAndShrinkTests(ITestOutputHelper output)
             await rest.WaitForMembersAsync(rest, voters: left - 1);
             await clients.WaitForMoreAsync(100);
             var gap = clients.LongestGapSince(moment);
-            output.WriteLine($"{leader.Name} left; {clients.MostFailuresInARow} failures in a row; writes stood still for {gap.TotalMilliseconds:f0} ms");
+            output.WriteLine(
+                $"{leader.Name} left; {clients.MostFailuresInARow} failures in a row; "
+                + $"writes stood still for {gap.TotalMilliseconds:f0} ms");
         }
 
         await clients.StopAsync();

@@ -10,13 +10,17 @@ namespace Keva.Cluster.Tests;
 public sealed class ImportTests(ITestOutputHelper output) : IDisposable
 {
     // As the two programs print it; the values are "hello", "" and the bytes ff 00.
-    private const string OfConsul = "[\n\t{\n\t\t\"key\": \"app/name\",\n\t\t\"flags\": 0,\n\t\t\"value\": \"aGVsbG8=\"\n\t},\n\t{\n\t\t\"key\": \"app/\",\n\t\t\"flags\": 42,\n\t\t\"value\": \"\"\n\t},\n"
-        + "\t{\n\t\t\"key\": \"app/ünï\",\n\t\t\"flags\": 0,\n\t\t\"value\": \"/wA=\"\n\t}\n]\n";
+    private const string OfConsul =
+        "[\n\t{\n\t\t\"key\": \"app/name\",\n\t\t\"flags\": 0,\n\t\t\"value\": \"aGVsbG8=\"\n\t},\n\t{\n\t\t\"key\": \"app/\",\n"
+            + "\t\t\"flags\": 42,\n\t\t\"value\": \"\"\n\t},\n"
+            + "\t{\n\t\t\"key\": \"app/ünï\",\n\t\t\"flags\": 0,\n\t\t\"value\": \"/wA=\"\n\t}\n]\n";
 
-    private const string OfEtcd = """{"header":{"cluster_id":14841639068965178418,"member_id":10276657743932975437,"revision":9,"raft_term":2},"kvs":["""
-        + """{"key":"YXBwL25hbWU=","create_revision":2,"mod_revision":2,"version":1,"value":"aGVsbG8="},"""
-        + """{"key":"YXBwLw==","create_revision":3,"mod_revision":3,"version":1,"lease":7587848390000000000},"""
-        + """{"key":"YXBwL8O8bsOv","create_revision":4,"mod_revision":8,"version":2,"value":"/wA="},{"key":"/w==","create_revision":4,"mod_revision":8,"version":2,"value":"YQ=="}],"count":4}""" + "\n";
+    private const string OfEtcd =
+        """{"header":{"cluster_id":14841639068965178418,"member_id":10276657743932975437,"revision":9,"raft_term":2},"kvs":["""
+            + """{"key":"YXBwL25hbWU=","create_revision":2,"mod_revision":2,"version":1,"value":"aGVsbG8="},"""
+            + """{"key":"YXBwLw==","create_revision":3,"mod_revision":3,"version":1,"lease":7587848390000000000},"""
+            + """{"key":"YXBwL8O8bsOv","create_revision":4,"mod_revision":8,"version":2,"value":"/wA="},{"key":"/w==","create_revision":4,"mod_revision":8,"version":2,"value":"YQ=="}],"count":4}"""
+            + "\n";
 
     private readonly TemporaryDirectory place = new();
 
@@ -79,7 +83,8 @@ public sealed class ImportTests(ITestOutputHelper output) : IDisposable
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
         var node = cluster.Nodes[0];
         var (longKey, longValue) = (new string('k', 5_000), new string('v', (1 << 20) + 1));
-        string[] lines = [LineOf("app/a", "1"), LineOf("app/long", longValue), LineOf(longKey, "1"), LineOf("app/b", "22"), LineOf("app/c", "")];
+        string[] lines =
+            [LineOf("app/a", "1"), LineOf("app/long", longValue), LineOf(longKey, "1"), LineOf("app/b", "22"), LineOf("app/c", "")];
         var file = place.WriteFile("keys.jsonl", string.Join('\n', lines));
         var tried = await node.OperateAsync("import", file, "--dry-run");
         Assert.Equal((1, "3 keys can be imported; nothing was changed"), (tried.ExitCode, tried.Output.Trim()));
@@ -89,9 +94,12 @@ public sealed class ImportTests(ITestOutputHelper output) : IDisposable
         Assert.Equal("", (await node.OperateAsync("export")).Output);
 
         var (admin, app) = (place.Sub("admin"), place.Sub("app"));
-        var made = await node.OperateAsync("token", "create", "admin", "--allow", "admin", "--bootstrap", "--working-directory", node.DataDirectory, "--output", admin);
+        var made = await node.OperateAsync(
+            "token", "create", "admin", "--allow", "admin", "--bootstrap", "--working-directory", node.DataDirectory, "--output", admin);
         Assert.True(made.ExitCode == 0, made.Errors);
-        Assert.Equal(0, (await node.OperateAsync("token", "create", "app", "--allow", "write:app/*", "--output", app, "--token-file", admin)).ExitCode);
+        Assert.Equal(
+            0,
+            (await node.OperateAsync("token", "create", "app", "--allow", "write:app/*", "--output", app, "--token-file", admin)).ExitCode);
         place.WriteFile("keys.jsonl", string.Join('\n', LineOf("app/a", "1"), LineOf("shop/a", "1")));
         var forbidden = await node.OperateAsync("import", file, "--dry-run", "--token-file", app);
         Assert.Equal(1, forbidden.ExitCode);
@@ -186,5 +194,6 @@ public sealed class ImportTests(ITestOutputHelper output) : IDisposable
         return "keys deleted";
     }
 
-    private static string WithoutTimes(string exported) => Regex.Replace(exported, "\"ttl\":\"\\d+s\"", "", RegexOptions.None, TimeSpan.FromSeconds(1));
+    private static string WithoutTimes(string exported) =>
+        Regex.Replace(exported, "\"ttl\":\"\\d+s\"", "", RegexOptions.None, TimeSpan.FromSeconds(1));
 }

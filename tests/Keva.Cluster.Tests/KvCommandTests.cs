@@ -16,7 +16,11 @@ public sealed class KvCommandTests(ITestOutputHelper output)
         using var directory = new TemporaryDirectory();
         var port = FreePorts.Next();
         var url = $"http://127.0.0.1:{port}";
-        string[] start = ["start", "--working-directory", "data", "--keva-address", $"127.0.0.1:{FreePorts.Next()}", "--user-address", $"127.0.0.1:{port}"];
+        string[] start =
+        [
+            "start", "--working-directory", "data", "--keva-address", $"127.0.0.1:{FreePorts.Next()}",
+            "--user-address", $"127.0.0.1:{port}",
+        ];
         await using var node = KevaProcess.Start(start, directory: directory.Path);
         using var client = new NodeClient(url);
         await Eventually.BecomesTrueAsync(() => client.IsReadyAsync(), "the cluster of one is ready");
@@ -44,7 +48,12 @@ public sealed class KvCommandTests(ITestOutputHelper output)
         Assert.Equal("value of plain", (await KevaProcess.RunAsync(["kv", "get", "plain"], [], several)).Output);
 
         Assert.Equal(0, (await RunAsync("delete", "plain")).ExitCode);
-        foreach (var missing in new[] { await RunAsync("get", "plain"), await RunAsync("delete", "plain"), await RunAsync("get", "plain", "--stale") })
+        foreach (var missing in new[]
+        {
+            await RunAsync("get", "plain"),
+            await RunAsync("delete", "plain"),
+            await RunAsync("get", "plain", "--stale"),
+        })
         {
             Assert.Equal(4, missing.ExitCode);
             Assert.Empty(missing.Output);
@@ -105,14 +114,17 @@ public sealed class KvCommandTests(ITestOutputHelper output)
             {
             }
 
-            await client.GetStream().WriteAsync(Encoding.UTF8.GetBytes($"HTTP/1.1 200 OK\r\nContent-Length: {answer.Length}\r\nConnection: close\r\n\r\n{answer}"));
+            await client.GetStream().WriteAsync(
+                Encoding.UTF8.GetBytes($"HTTP/1.1 200 OK\r\nContent-Length: {answer.Length}\r\nConnection: close\r\n\r\n{answer}"));
         });
 
         var result = await KevaProcess.RunAsync("kv", "delete", "a", "--address", $"http://{listener.LocalEndpoint}");
 
         await serving;
         Assert.Equal(1, result.ExitCode);
-        Assert.Equal($"keva: the server at http://{listener.LocalEndpoint}/ is not a Keva node; is --address right?", Assert.Single(result.ErrorLines));
+        Assert.Equal(
+            $"keva: the server at http://{listener.LocalEndpoint}/ is not a Keva node; is --address right?",
+            Assert.Single(result.ErrorLines));
     }
 
     [Fact]
@@ -120,7 +132,9 @@ public sealed class KvCommandTests(ITestOutputHelper output)
     {
         var help = await KevaProcess.RunAsync("--help");
         Assert.Equal(0, help.ExitCode);
-        Assert.All(["start", "dev", "kv", "config", "--config-file", "--set"], word => Assert.Contains(word, help.Output, StringComparison.Ordinal));
+        Assert.All(
+            ["start", "dev", "kv", "config", "--config-file", "--set"],
+            word => Assert.Contains(word, help.Output, StringComparison.Ordinal));
         var version = await KevaProcess.RunAsync("--version");
         Assert.Equal(0, version.ExitCode);
         Assert.Matches(@"^\d+\.\d+\.\d+(\+[0-9a-f]{7})?\n$", version.Output);

@@ -16,19 +16,31 @@ public sealed class LockCommandTests(ITestOutputHelper output)
         using var directory = new TemporaryDirectory();
         var go = directory.Sub("go");
         await using var first = KevaProcess.Start(
-            ["lock", "report", "--address", cluster.Nodes[0].Url, "--", "sh", "-c", $"echo $KEVA_FENCE; while [ ! -e '{go}' ]; do sleep 0.1; done; exit 7"]);
+            [
+                "lock",
+                "report",
+                "--address",
+                cluster.Nodes[0].Url,
+                "--",
+                "sh",
+                "-c",
+                $"echo $KEVA_FENCE; while [ ! -e '{go}' ]; do sleep 0.1; done; exit 7",
+            ]);
         await Eventually.BecomesTrueAsync(() => first.Output.EndsWith('\n'), "the first has the lock");
 
         var refused = await KevaProcess.RunAsync("lock", "report", "--wait", "0s", "--address", cluster.Nodes[1].Url, "--", "true");
         Assert.Equal((5, "keva: another client holds the lock 'report'"), (refused.ExitCode, Assert.Single(refused.ErrorLines)));
 
         await cluster.Nodes[0].KillAsync();
-        await using var second = KevaProcess.Start(["lock", "report", "--address", cluster.Nodes[1].Url, "--", "sh", "-c", "echo $KEVA_FENCE"]);
+        await using var second = KevaProcess.Start(
+            ["lock", "report", "--address", cluster.Nodes[1].Url, "--", "sh", "-c", "echo $KEVA_FENCE"]);
 
         // Wait longer than a session lasts without renewal.
         var client = cluster.Nodes[1].Client;
-        await Eventually.BecomesTrueAsync(async () => (await client.SendAsync(HttpMethod.Put, "/v1/storage/key/time?ttl=16s")).IsSuccess, "there is a leader");
-        await Eventually.BecomesTrueAsync(async () => (await client.GetAsync("time")).Status == HttpStatusCode.NoContent, "the time is over");
+        await Eventually.BecomesTrueAsync(
+            async () => (await client.SendAsync(HttpMethod.Put, "/v1/storage/key/time?ttl=16s")).IsSuccess, "there is a leader");
+        await Eventually.BecomesTrueAsync(
+            async () => (await client.GetAsync("time")).Status == HttpStatusCode.NoContent, "the time is over");
         Assert.Equal("", second.Output);
         await File.WriteAllTextAsync(go, "");
         Assert.Equal(7, (await first.WaitForEndAsync()).ExitCode);
@@ -42,17 +54,21 @@ public sealed class LockCommandTests(ITestOutputHelper output)
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, settings: FaultScenario.CalmElections);
         var client = cluster.Nodes[0].Client;
-        async Task<string> OpenAsync() => (await client.SendAsync(HttpMethod.Post, "/v1/sessions", """{"ttl":"1h"}"""u8.ToArray())).Json.GetProperty("id").GetString()!;
-        Task<Answer> AskAsync(string session) => client.SendAsync(HttpMethod.Post, "/v1/locks/report", Encoding.UTF8.GetBytes($$"""{"session":"{{session}}","wait":"1m"}"""));
+        async Task<string> OpenAsync() =>
+            (await client.SendAsync(HttpMethod.Post, "/v1/sessions", """{"ttl":"1h"}"""u8.ToArray())).Json.GetProperty("id").GetString()!;
+        Task<Answer> AskAsync(string session) =>
+            client.SendAsync(HttpMethod.Post, "/v1/locks/report", Encoding.UTF8.GetBytes($$"""{"session":"{{session}}","wait":"1m"}"""));
         async Task PassAsync(string time)
         {
             Assert.True((await client.SendAsync(HttpMethod.Put, $"/v1/storage/key/time?ttl={time}")).IsSuccess);
-            await Eventually.BecomesTrueAsync(async () => (await client.GetAsync("time")).Status == HttpStatusCode.NoContent, "the time is over");
+            await Eventually.BecomesTrueAsync(
+                async () => (await client.GetAsync("time")).Status == HttpStatusCode.NoContent, "the time is over");
         }
 
         var holder = await OpenAsync();
         Assert.True((await AskAsync(holder)).IsSuccess);
-        await using var waiting = KevaProcess.Start(["lock", "report", "--address", cluster.Nodes[1].Url, "--", "sh", "-c", "echo $KEVA_FENCE"]);
+        await using var waiting = KevaProcess.Start(
+            ["lock", "report", "--address", cluster.Nodes[1].Url, "--", "sh", "-c", "echo $KEVA_FENCE"]);
         await WaitForSessionsAsync(cluster.Nodes[0], 2);
         await PassAsync("5s");
         var later = AskAsync(await OpenAsync());
@@ -163,7 +179,8 @@ public sealed class LockCommandTests(ITestOutputHelper output)
 
     /// <summary>Each holder and each program that waits has a session.</summary>
     private static Task WaitForSessionsAsync(NodeUnderTest node, int count) => Eventually.BecomesTrueAsync(
-        async () => (await node.Client.SendAsync(HttpMethod.Get, "/metrics")).Text.Contains($"keva_store_sessions {count}\n", StringComparison.Ordinal),
+        async () => (await node.Client.SendAsync(HttpMethod.Get, "/metrics")).Text
+            .Contains($"keva_store_sessions {count}\n", StringComparison.Ordinal),
         $"there are {count} sessions");
 
     private static long FenceOf(string text) => long.Parse(text.Trim(), CultureInfo.InvariantCulture);

@@ -23,12 +23,16 @@ public sealed class MemberCommandTests(ITestOutputHelper output)
         await DoneAsync(other, "transfer");
         Assert.NotEqual(named, await cluster.LeaderAsync());
 
-        Assert.Contains("No member is called 'nobody'; the members are host1, host2, host3", await RefusedAsync(other, exitCode: 4, "transfer", "nobody"), StringComparison.Ordinal);
+        Assert.Contains(
+            "No member is called 'nobody'; the members are host1, host2, host3",
+            await RefusedAsync(other, exitCode: 4, "transfer", "nobody"),
+            StringComparison.Ordinal);
         var leader = await cluster.LeaderAsync();
         var dead = cluster.AllBut(leader)[0];
         await dead.KillAsync();
         output.WriteLine($"failed after {await leader.WaitForStatusAsync(dead.Name, "failed")}");
-        Assert.Contains($"'{dead.Name}' cannot lead: it does not answer", await RefusedAsync(leader, "transfer", dead.Name), StringComparison.Ordinal);
+        Assert.Contains(
+            $"'{dead.Name}' cannot lead: it does not answer", await RefusedAsync(leader, "transfer", dead.Name), StringComparison.Ordinal);
         Assert.Equal(leader, await cluster.LeaderAsync());
     }
 
@@ -53,7 +57,8 @@ public sealed class MemberCommandTests(ITestOutputHelper output)
         var victim = three.First(node => node != leader && node != operated);
         Assert.Contains($"'{victim.Name}' answers", await RefusedAsync(operated, "down", victim.Name), StringComparison.Ordinal);
         Assert.Contains(
-            $"Without '{victim.Name}' the cluster would survive no failure. Now: 3 of 3 voters serve, 2 are needed. Afterwards: 2 of 2 voters serve, 2 are needed",
+            $"Without '{victim.Name}' the cluster would survive no failure. Now: 3 of 3 voters serve, 2 are needed. "
+            + "Afterwards: 2 of 2 voters serve, 2 are needed",
             await RefusedAsync(operated, "remove", victim.Name),
             StringComparison.Ordinal);
         await AssertRefusedAsync(operated, "remove", victim, "quorum_at_risk");
@@ -78,7 +83,8 @@ public sealed class MemberCommandTests(ITestOutputHelper output)
     public async Task Who_failed_long_ago_is_removed_if_the_operator_wished_so_and_three_voters_stay()
     {
         var cleanup = TimeSpan.FromSeconds(2);
-        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: ["membership.dead-server-cleanup=2s", .. FaultScenario.CalmElections]);
+        await using var cluster = await ClusterUnderTest.StartAsync(
+            output, settings: ["membership.dead-server-cleanup=2s", .. FaultScenario.CalmElections]);
         var fourth = cluster.Add("host4", cluster.Nodes[0]);
         fourth.Start();
         await cluster.Nodes.WaitForMembersAsync(cluster.Nodes, voters: 4);
@@ -93,7 +99,8 @@ public sealed class MemberCommandTests(ITestOutputHelper output)
         await third.KillAsync();
         await leader.WaitForStatusAsync(third.Name, "failed");
         var failed = Stopwatch.GetTimestamp();
-        await Eventually.BecomesTrueAsync(() => Stopwatch.GetElapsedTime(failed) >= 2 * cleanup, "who failed would have been removed by now");
+        await Eventually.BecomesTrueAsync(
+            () => Stopwatch.GetElapsedTime(failed) >= 2 * cleanup, "who failed would have been removed by now");
         Assert.Equal("failed", (await leader.Client.ClusterAsync())[third.Name].Status);
         third.Start();
         await three.WaitForMembersAsync(three, voters: 3);

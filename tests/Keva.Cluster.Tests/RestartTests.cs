@@ -48,10 +48,28 @@ public sealed class RestartTests(ITestOutputHelper output)
         await cluster.WaitUntilReadyAsync();
 
         await second.KillAsync();
-        await Eventually.BecomesTrueAsync(async () => (await first.Client.ClusterAsync())["host2"].Status == "failed", "the first node misses the second");
+        await Eventually.BecomesTrueAsync(
+            async () => (await first.Client.ClusterAsync())["host2"].Status == "failed", "the first node misses the second");
         second.Start();
         await cluster.WaitUntilReadyAsync();
         Assert.True((await second.Client.SetAsync("a", "b")).IsSuccess);
+    }
+
+    [Fact]
+    public async Task A_follower_that_comes_back_is_ready_only_when_it_has_applied_what_it_missed()
+    {
+        const int Missed = 200;
+        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: FaultScenario.CalmElections);
+        var leader = await cluster.LeaderAsync();
+        var follower = cluster.AllBut(leader)[0];
+        await follower.KillAsync();
+        await BulkLoad.RunAsync([leader.UserPort], connections: 8, Missed, new byte[100_000]);
+        Assert.True((await leader.Client.SetAsync("last", "x")).IsSuccess);
+
+        follower.Start();
+        await Eventually.BecomesTrueAsync(follower.Client.IsReadyAsync, "the follower is ready", pause: TimeSpan.FromMilliseconds(5));
+
+        Assert.Equal("x", (await follower.Client.GetStaleAsync("last")).Text);
     }
 
     [Fact]

@@ -25,7 +25,10 @@ public sealed class SharedDirectoryTests(ITestOutputHelper output)
 
         string AnyPort() => string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{FreePorts.Next()}");
         var second = await KevaProcess.RunAsync(
-            ["start", "--node-identity", node.Name, "--working-directory", node.DataDirectory, "--keva-address", AnyPort(), "--user-address", AnyPort()],
+            [
+                "start", "--node-identity", node.Name, "--working-directory", node.DataDirectory,
+                "--keva-address", AnyPort(), "--user-address", AnyPort(),
+            ],
             environment: environment);
 
         Assert.Equal(1, second.ExitCode);
@@ -35,5 +38,8 @@ public sealed class SharedDirectoryTests(ITestOutputHelper output)
     }
 
     private static (string Name, DateTime Changed)[] Files(string directory) =>
-        [.. new DirectoryInfo(directory).GetFiles().OrderBy(file => file.Name, StringComparer.Ordinal).Select(file => (file.Name, file.LastWriteTimeUtc))];
+        [.. new DirectoryInfo(directory)
+            .GetFiles()
+            .OrderBy(file => file.Name, StringComparer.Ordinal)
+            .Select(file => (file.Name, file.LastWriteTimeUtc))];
 }

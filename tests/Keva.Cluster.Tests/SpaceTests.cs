@@ -22,14 +22,17 @@ public sealed class SpaceTests(ITestOutputHelper output)
         var created = await guest.Client.SendAsync(HttpMethod.Put, "/v1/spaces/cache/");
         Assert.True(created.IsSuccess, created.Text);
         var begin = await Eventually.ResultOfAsync(
-            async () => (await cluster.Nodes[0].Client.GetAsync("cache/none")).Headers.GetValueOrDefault("Keva-Revision"), "a member serves the space");
+            async () => (await cluster.Nodes[0].Client.GetAsync("cache/none")).Headers.GetValueOrDefault("Keva-Revision"),
+            "a member serves the space");
         await using var clients = new RecordedClients(cluster.AllBut(guest), "cache/");
         await clients.WaitForMoreAsync(200);
 
         var leader = await LeaderOfSpaceAsync(cluster);
         var moment = Stopwatch.GetTimestamp();
         await leader.KillAsync();
-        output.WriteLine($"{leader.Name} led the space and died; writes stood still for {(await clients.GapAfterAsync(moment)).TotalMilliseconds:f0} ms");
+        output.WriteLine(
+            $"{leader.Name} led the space and died; "
+            + $"writes stood still for {(await clients.GapAfterAsync(moment)).TotalMilliseconds:f0} ms");
         await clients.WaitForMoreAsync(200);
         leader.Start();
         await leader.WaitUntilReadyAsync();
@@ -47,7 +50,8 @@ public sealed class SpaceTests(ITestOutputHelper output)
         Assert.DoesNotContain(guest.Name, await MembersAsync(cluster.Nodes[2]));
         await clients.WaitForMoreAsync(200);
         var pause = clients.LongestGapSince(moment);
-        output.WriteLine($"while a replica moved to {guest.Name}, which then left, writes stood still for {pause.TotalMilliseconds:f0} ms at most");
+        output.WriteLine(
+            $"while a replica moved to {guest.Name}, which then left, writes stood still for {pause.TotalMilliseconds:f0} ms at most");
         Assert.InRange(pause, TimeSpan.Zero, LongestPause);
 
         await Task.WhenAll(cluster.AllBut(guest).Select(node => node.KillAsync()));
@@ -121,7 +125,8 @@ public sealed class SpaceTests(ITestOutputHelper output)
         Assert.Equal(0, (await first.OperateAsync("space", "create", "cache/")).ExitCode);
 
         await Eventually.BecomesTrueAsync(
-            async () => (await MembersAsync(first)).Order(StringComparer.Ordinal).ToArray() is [_, "host3", "host4"], "each zone has a replica");
+            async () => (await MembersAsync(first)).Order(StringComparer.Ordinal).ToArray() is [_, "host3", "host4"],
+            "each zone has a replica");
     }
 
     [Fact]
@@ -158,11 +163,15 @@ public sealed class SpaceTests(ITestOutputHelper output)
         var node = cluster.AllBut(lost)[0];
         await Eventually.BecomesTrueAsync(async () => (await node.Client.SetAsync("outside", "x")).IsSuccess, "the cluster goes on");
         await Eventually.BecomesTrueAsync(
-            async () => (await node.OperateAsync("space", "delete", "cache/", "--yes", "--force")).ExitCode == 0, "the space is deleted", pause: Eventually.BetweenPrograms);
+            async () => (await node.OperateAsync("space", "delete", "cache/", "--yes", "--force")).ExitCode == 0,
+            "the space is deleted",
+            pause: Eventually.BetweenPrograms);
 
         Assert.Equal(HttpStatusCode.NoContent, (await node.Client.GetAsync("cache/x")).Status);
         await Eventually.BecomesTrueAsync(
-            async () => (await node.OperateAsync("space", "create", "cache/")).ExitCode == 0, "the others have a new space", pause: Eventually.BetweenPrograms);
+            async () => (await node.OperateAsync("space", "create", "cache/")).ExitCode == 0,
+            "the others have a new space",
+            pause: Eventually.BetweenPrograms);
         Assert.True(RevisionOf(await node.Client.SetAsync("cache/x", "new")) > RevisionOf(written));
 
         Array.ForEach(lost, back => back.Start());

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Globalization;
+using System.Net.Sockets;
 using System.Text.Json;
 using Keva.Client;
 using Keva.Cluster.Tests.Harness;
@@ -48,7 +49,8 @@ public sealed class SpaceWatchTests(ITestOutputHelper output)
         await stop.CancelAsync();
         await listening;
 
-        int[][] Heard() => [[.. program.Output.Split('\n')[..^1].Select(line => ToNumber(line.Split('\t')[1]))], [.. byClient], [.. byHand]];
+        int[][] Heard() =>
+            [[.. program.Output.Split('\n')[..^1].Select(line => ToNumber(line.Split('\t')[1]))], [.. byClient], [.. byHand]];
 
         async Task WriteAsync()
         {
@@ -108,7 +110,8 @@ public sealed class SpaceWatchTests(ITestOutputHelper output)
         {
             try
             {
-                using var reader = new StreamReader(await http.GetStreamAsync(new Uri($"{node.Url}/v1/storage/watch?prefix=cache/{since}"), stop));
+                using var reader = new StreamReader(
+                    await http.GetStreamAsync(new Uri($"{node.Url}/v1/storage/watch?prefix=cache/{since}"), stop));
                 output.WriteLine($"stream {streams} began at '{since}'");
                 while (await reader.ReadLineAsync(stop) is { } line)
                 {
@@ -122,7 +125,8 @@ public sealed class SpaceWatchTests(ITestOutputHelper output)
                     }
                 }
             }
-            catch (Exception exception) when (exception is HttpRequestException or IOException or OperationCanceledException)
+            catch (Exception exception)
+                when (exception is HttpRequestException or SocketException or IOException or OperationCanceledException)
             {
                 // The node serves again soon, or the test is over.
             }

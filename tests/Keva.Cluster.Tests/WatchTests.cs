@@ -10,7 +10,8 @@ public sealed class WatchTests(ITestOutputHelper output)
     [FactOnLinux]
     public async Task A_watch_misses_nothing_and_repeats_nothing_while_its_nodes_are_killed_and_started_again()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: [.. FaultScenario.CalmElections, "journal.checkpoint-interval=200ms"]);
+        await using var cluster = await ClusterUnderTest.StartAsync(
+            output, settings: [.. FaultScenario.CalmElections, "journal.checkpoint-interval=200ms"]);
         await using var watch = KevaProcess.Start(["kv", "watch", "a/", "--address", cluster.Nodes[0].Url]);
         var written = 0;
         await Eventually.BecomesTrueAsync(
@@ -38,15 +39,21 @@ public sealed class WatchTests(ITestOutputHelper output)
 
         async Task SetAsync(NodeUnderTest node)
         {
-            await Eventually.BecomesTrueAsync(async () => (await node.Client.SetAsync("a/1", $"{written + 1}")).IsSuccess, "there is a leader");
+            await Eventually.BecomesTrueAsync(
+                async () => (await node.Client.SetAsync("a/1", $"{written + 1}")).IsSuccess, "there is a leader");
             written++;
             await node.Client.SetAsync("b", "not watched");
         }
 
         async Task HearsAllAsync()
         {
-            await Eventually.BecomesTrueAsync(() => watch.Output.Contains($"\t{written}\n", StringComparison.Ordinal), $"the watch hears of {written}");
-            Assert.Equal(Enumerable.Range(first, written - first + 1).Select(number => $"set a/1\t{number}"), watch.Output.TrimEnd().Split('\n'));
+            await Eventually.BecomesTrueAsync(
+                () => watch.HasExited
+                    ? throw new InvalidOperationException(watch.Errors)
+                    : watch.Output.Contains($"\t{written}\n", StringComparison.Ordinal),
+                $"the watch hears of {written}");
+            Assert.Equal(
+                Enumerable.Range(first, written - first + 1).Select(number => $"set a/1\t{number}"), watch.Output.TrimEnd().Split('\n'));
         }
     }
 
@@ -65,13 +72,16 @@ public sealed class WatchTests(ITestOutputHelper output)
 
         var load = BulkLoad.RunAsync([.. cluster.AllBut(watched).Select(node => node.UserPort)], connections: 8, Writes, value);
         await Eventually.BecomesTrueAsync(
-            async () => (await leader.Client.GetStaleAsync(BulkLoad.KeyOf(Writes / 2))).Status == HttpStatusCode.OK, "half of the load is written");
+            async () => (await leader.Client.GetStaleAsync(BulkLoad.KeyOf(Writes / 2))).Status == HttpStatusCode.OK,
+            "half of the load is written");
         await watched.KillAsync();
         await load;
 
         Assert.True((await leader.Client.SetAsync("quiet/end", "")).IsSuccess);
         await Eventually.BecomesTrueAsync(
-            () => watch.HasExited ? throw new InvalidOperationException(watch.Errors) : watch.Output.Contains("set quiet/end\t", StringComparison.Ordinal),
+            () => watch.HasExited
+                ? throw new InvalidOperationException(watch.Errors)
+                : watch.Output.Contains("set quiet/end\t", StringComparison.Ordinal),
             "the watch goes on");
     }
 }

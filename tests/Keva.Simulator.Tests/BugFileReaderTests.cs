@@ -33,7 +33,8 @@ public sealed class BugFileReaderTests
         Assert.Equal(
             [
                 new BugEdit(6, "FollowerRole.On(VoteRequest)", PlaceKind.Test, "from", With: null, "true"),
-                new BugEdit(7, "FollowerRole.On(VoteRequest)", PlaceKind.After, "Send", "granted", "if (granted)\n    {\n        return;\n\n    }"),
+                new BugEdit(
+                    7, "FollowerRole.On(VoteRequest)", PlaceKind.After, "Send", "granted", "if (granted)\n    {\n        return;\n\n    }"),
                 new BugEdit(15, "RaftState.VoteFor", PlaceKind.Skip, "Check", With: null, ""),
                 new BugEdit(16, "RaftState.VoteFor", PlaceKind.Begin, Name: null, With: null, "return;"),
             ],
@@ -43,7 +44,10 @@ public sealed class BugFileReaderTests
     [Theory]
     [InlineData("skip Check", "wrong, line 3: 'in' with a type and its member comes first")]
     [InlineData("seed: soon", "wrong, line 3: a seed is a number, not 'soon'")]
-    [InlineData("in A.B\nvaleu x: 1", "wrong, line 4: 'valeu x: 1' is not understood; a change is 'KIND NAME: CODE', and the kinds are value, use, test, result, begin, before, after, skip")]
+    [InlineData(
+        "in A.B\nvaleu x: 1",
+        "wrong, line 4: 'valeu x: 1' is not understood; "
+        + "a change is 'KIND NAME: CODE', and the kinds are value, use, test, result, begin, before, after, skip")]
     [InlineData("in A.B\n<<<", "wrong, line 4: '<<<' is not understood")]
     [InlineData("in A.B\n3 x: 1", "wrong, line 4: '3 x: 1' is not understood")]
     [InlineData("in A.B\ntest: true", "wrong, line 4: 'test' needs a name")]
@@ -57,7 +61,8 @@ public sealed class BugFileReaderTests
     [InlineData("in A.B", "wrong: 'area', 'what', and something that is done otherwise are needed")]
     public void A_wrong_line_is_refused_with_its_number_and_the_reason(string lines, string message)
     {
-        var refusal = Assert.Throws<PlantingException>(() => BugFileReader.Parse("wrong", ["area: election", "what: Something.", .. lines.Split('\n')]));
+        var refusal = Assert.Throws<PlantingException>(() =>
+            BugFileReader.Parse("wrong", ["area: election", "what: Something.", .. lines.Split('\n')]));
 
         Assert.StartsWith(message, refusal.Message, StringComparison.Ordinal);
     }

@@ -133,9 +133,15 @@ public sealed class BugPlanterTests
     [InlineData("in Shop.Note\nbegin: return;", "there is no Shop.Note; Note is in Till")]
     [InlineData("in Till.Sell\nskip Note", "there are several Till.Sell: Shop.Till.Sell(int, int), Shop.Till.Sell(string)")]
     [InlineData("in Till.Note(int)\nskip Add", "there is no Till.Note(int); Till has Coins, Last, Note, Sell; Note is in Till")]
-    [InlineData("in Till.Sell(int)\nvalue rest: 0", "there is no 'value rest' in Till.Sell(int, int); names there are: Total, change, coin, text")]
-    [InlineData("in Till.Sell(int)\nskip Note", "there are several 'skip Note' in Till.Sell(int, int): 'Note($\"for {price}\");', 'Note(text: $\"back {coin}\");'; 'with' and another name in the statement tells them apart")]
-    [InlineData("in Till.Sell(int)\nskip Note with change", "there is no 'skip Note with change' in Till.Sell(int, int); names there are: Note, Total, coin, price, text")]
+    [InlineData(
+        "in Till.Sell(int)\nvalue rest: 0", "there is no 'value rest' in Till.Sell(int, int); names there are: Total, change, coin, text")]
+    [InlineData(
+        "in Till.Sell(int)\nskip Note",
+        "there are several 'skip Note' in Till.Sell(int, int): 'Note($\"for {price}\");', 'Note(text: $\"back {coin}\");'; "
+        + "'with' and another name in the statement tells them apart")]
+    [InlineData(
+        "in Till.Sell(int)\nskip Note with change",
+        "there is no 'skip Note with change' in Till.Sell(int, int); names there are: Note, Total, coin, price, text")]
     public void A_name_that_is_not_there_or_not_once_is_refused_with_those_that_are(string edits, string message)
     {
         var refusal = Assert.Throws<PlantingException>(() => Plant([("wrong", edits)], Till));
@@ -146,7 +152,8 @@ public sealed class BugPlanterTests
     [Fact]
     public void Everything_that_cannot_be_planted_is_told_at_once()
     {
-        var refusal = Assert.Throws<PlantingException>(() => Plant([("one", "in Till.Sale\nskip A"), ("two", "in Till.Last\nresult: null\nskip B")], Till));
+        var refusal = Assert.Throws<PlantingException>(() =>
+            Plant([("one", "in Till.Sale\nskip A"), ("two", "in Till.Last\nresult: null\nskip B")], Till));
 
         Assert.Equal(["one, line 5", "two, line 6"], refusal.Message.Split('\n').Select(line => line.Split(':')[0]));
     }
@@ -159,7 +166,9 @@ public sealed class BugPlanterTests
         var output = string.Concat(new[] { "nothing", "none" }.Select(name =>
         {
             var line = Array.FindIndex(lines, line => line.Contains(name, StringComparison.Ordinal));
-            var error = $"/copy/Till.cs({line + 1},{lines[line].IndexOf(name, StringComparison.Ordinal) + 1}): error CS0103: There is no {name} [/copy/Shop.csproj]\n";
+            var error =
+                $"/copy/Till.cs({line + 1},{lines[line].IndexOf(name, StringComparison.Ordinal) + 1}): error CS0103: "
+                + $"There is no {name} [/copy/Shop.csproj]\n";
             return error + "/copy/Till.cs(1,1): warning CS0649: Never mind [/copy/Shop.csproj]\n" + error;
         }));
 
@@ -169,7 +178,9 @@ public sealed class BugPlanterTests
 
     private static string Sell(Assembly shop, string? awake)
     {
-        shop.GetType("Keva.PlantedBug", throwOnError: true)!.GetField(Awakening.Field, BindingFlags.Static | BindingFlags.NonPublic)!.SetValue(obj: null, awake);
+        shop.GetType("Keva.PlantedBug", throwOnError: true)!
+            .GetField(Awakening.Field, BindingFlags.Static | BindingFlags.NonPublic)!
+            .SetValue(obj: null, awake);
         var till = shop.GetTypes().Single(type => type.Name == "Till");
         return (string)till.GetMethod("Sell", [typeof(int), typeof(int)])!.Invoke(Activator.CreateInstance(till, [true]), [3, 5])!;
     }
@@ -179,19 +190,26 @@ public sealed class BugPlanterTests
         var planted = Plant([.. Bugs.Select(bug => (bug.Name, bug.Edits))], sources);
         var compilation = CSharpCompilation.Create(
             Guid.NewGuid().ToString("N"),
-            [.. planted.Append(PlantedCopy.Switch).Append("global using System; global using System.Collections.Generic; global using System.Linq;").Select(text => CSharpSyntaxTree.ParseText(text))],
-            ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator).Select(path => MetadataReference.CreateFromFile(path)),
+            [.. planted.Append(PlantedCopy.Switch)
+                .Append("global using System; global using System.Collections.Generic; global using System.Linq;")
+                .Select(text => CSharpSyntaxTree.ParseText(text))],
+            ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!)
+                .Split(Path.PathSeparator)
+                .Select(path => MetadataReference.CreateFromFile(path)),
             new CSharpCompilationOptions(OutputKind.DynamicallyLinkedLibrary));
         using var program = new MemoryStream();
         var result = compilation.Emit(program);
-        Assert.True(result.Success, string.Join('\n', result.Diagnostics.Where(diagnostic => diagnostic.Severity == DiagnosticSeverity.Error)));
+        Assert.True(
+            result.Success, string.Join('\n', result.Diagnostics.Where(diagnostic => diagnostic.Severity == DiagnosticSeverity.Error)));
         return Assembly.Load(program.ToArray());
     }
 
     private static IEnumerable<string> Plant(IEnumerable<(string Name, string Edits)> bugs, params string[] sources)
     {
         var files = sources.Index().ToDictionary(source => $"{source.Index}.cs", source => source.Item, StringComparer.Ordinal);
-        var planted = BugPlanter.Plant([.. bugs.Select(bug => BugFileReader.Parse(bug.Name, ["area: a shop", "what: Something.", "", .. bug.Edits.Split('\n')]))], files);
+        var planted = BugPlanter.Plant(
+            [.. bugs.Select(bug => BugFileReader.Parse(bug.Name, ["area: a shop", "what: Something.", "", .. bug.Edits.Split('\n')]))],
+            files);
         return files.Select(file => planted.GetValueOrDefault(file.Key, file.Value));
     }
 }

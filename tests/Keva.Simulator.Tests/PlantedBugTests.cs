@@ -21,7 +21,11 @@ public sealed class PlantedBugTests(ITestOutputHelper output)
         }
 
         Assert.True(catches.Count >= 25, "bugs of all kinds are planted");
-        Assert.True(catches.All(caught => caught.Rule is not null), $"not caught by {Seeds} seeds: {string.Join(", ", catches.Where(caught => caught.Rule is null).Select(caught => caught.Bug.Name))}. Look for other seeds with scripts/simulate --planted --quick --note.");
+        Assert.True(
+            catches.All(caught => caught.Rule is not null),
+            $"not caught by {Seeds} seeds: "
+            + $"{string.Join(", ", catches.Where(caught => caught.Rule is null).Select(caught => caught.Bug.Name))}. "
+            + "Look for other seeds with scripts/simulate --planted --quick --note.");
     }
 
     [Theory]
@@ -29,7 +33,8 @@ public sealed class PlantedBugTests(ITestOutputHelper output)
     [InlineData(null)]
     public void What_the_program_of_the_copy_says_of_a_bug_is_understood(string? broken)
     {
-        var result = new SeedResult(17, broken, broken, [], 0, new RunCounts { SimulatedTime = TimeSpan.FromSeconds(12.34) }, new SituationCounts(), 0, 0);
+        var result = new SeedResult(
+            17, broken, broken, [], 0, new RunCounts { SimulatedTime = TimeSpan.FromSeconds(12.34) }, new SituationCounts(), 0, 0);
 
         Assert.True(Awakening.TryRead(Awakening.Line("some-bug", result), out var name, out var seed, out var time, out var rule));
 

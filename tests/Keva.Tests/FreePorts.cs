@@ -45,7 +45,8 @@ internal static class FreePorts
         {
             while (true)
             {
-                var first = Left.FirstOrDefault(port => Array.TrueForAll(offsets, offset => Left.Contains(port + offset) && IsFree(port + offset)));
+                var first = Left.FirstOrDefault(port =>
+                    Array.TrueForAll(offsets, offset => Left.Contains(port + offset) && IsFree(port + offset)));
                 if (first != 0)
                 {
                     Left.ExceptWith(offsets.Select(offset => first + offset));
@@ -76,7 +77,8 @@ internal static class FreePorts
         }
 
         throw new InvalidOperationException(
-            $"no block of {BlockSize} ports is left from {First} up; the system keeps {low} to {high} for outgoing connections (net.ipv4.ip_local_port_range)");
+            $"no block of {BlockSize} ports is left from {First} up; "
+            + $"the system keeps {low} to {high} for outgoing connections (net.ipv4.ip_local_port_range)");
     }
 
     private static bool IsFree(int port)

@@ -3,9 +3,9 @@ namespace Keva.Tests;
 /// <summary>A clock that only the test advances. Its timers fire inside <see cref="Advance"/>.</summary>
 internal sealed class ManualTime : TimeProvider
 {
-    private readonly Lock _gate = new();
-    private readonly List<ManualTimer> _timers = [];
-    private TimeSpan _now = TimeSpan.FromHours(1);
+    private readonly Lock gate = new();
+    private readonly List<ManualTimer> timers = [];
+    private TimeSpan now = TimeSpan.FromHours(1);
 
     /// <summary>How often any timer was set.</summary>
     public int TimersSet { get; private set; }
@@ -15,9 +15,9 @@ internal sealed class ManualTime : TimeProvider
     {
         get
         {
-            lock (_gate)
+            lock (gate)
             {
-                return _timers.Any(timer => timer.Due is not null);
+                return timers.Any(timer => timer.Due is not null);
             }
         }
     }
@@ -26,9 +26,9 @@ internal sealed class ManualTime : TimeProvider
 
     public override long GetTimestamp()
     {
-        lock (_gate)
+        lock (gate)
         {
-            return _now.Ticks;
+            return now.Ticks;
         }
     }
 
@@ -38,9 +38,9 @@ internal sealed class ManualTime : TimeProvider
     {
         var timer = new ManualTimer(this, callback, state);
         timer.Change(dueTime, period);
-        lock (_gate)
+        lock (gate)
         {
-            _timers.Add(timer);
+            timers.Add(timer);
         }
 
         return timer;
@@ -52,13 +52,13 @@ internal sealed class ManualTime : TimeProvider
         while (true)
         {
             ManualTimer? next;
-            lock (_gate)
+            lock (gate)
             {
-                next = _timers.Where(timer => timer.Due <= TimeSpan.FromTicks(end)).MinBy(timer => timer.Due);
-                _now = next?.Due > _now ? next.Due.Value : _now;
+                next = timers.Where(timer => timer.Due <= TimeSpan.FromTicks(end)).MinBy(timer => timer.Due);
+                now = next?.Due > now ? next.Due.Value : now;
                 if (next is null)
                 {
-                    _now = TimeSpan.FromTicks(end);
+                    now = TimeSpan.FromTicks(end);
                     return;
                 }
 
@@ -79,9 +79,9 @@ internal sealed class ManualTime : TimeProvider
     /// <summary>Simulates the end of a pause: the time jumps forward, and no timer has fired yet.</summary>
     public void Skip(TimeSpan duration)
     {
-        lock (_gate)
+        lock (gate)
         {
-            _now += duration;
+            now += duration;
         }
     }
 
@@ -94,10 +94,10 @@ internal sealed class ManualTime : TimeProvider
         public bool Change(TimeSpan dueTime, TimeSpan period)
         {
             Assert.True(period <= TimeSpan.Zero, "Periodic timers are not imitated");
-            lock (time._gate)
+            lock (time.gate)
             {
                 time.TimersSet++;
-                Due = dueTime < TimeSpan.Zero ? null : time._now + dueTime;
+                Due = dueTime < TimeSpan.Zero ? null : time.now + dueTime;
             }
 
             return true;
@@ -105,10 +105,10 @@ internal sealed class ManualTime : TimeProvider
 
         public void Dispose()
         {
-            lock (time._gate)
+            lock (time.gate)
             {
                 Due = null;
-                time._timers.Remove(this);
+                time.timers.Remove(this);
             }
         }
 

@@ -9,16 +9,17 @@ using Keva.Client;
 namespace Keva.Coordination;
 
 /// <summary>
-/// A lease of Akka.Coordination in a Keva cluster: <c>lease-class = "Keva.Coordination.KevaLease, Keva.Akka"</c>.
-/// <c>WithKevaLease</c> adds its settings at <c>akka.coordination.lease.keva</c>.
+/// An Akka.Coordination lease that is stored in a Keva cluster. Select it with <c>lease-class = "Keva.Coordination.KevaLease,
+/// Keva.Akka"</c>. <c>WithKevaLease</c> adds its settings at <c>akka.coordination.lease.keva</c>.
 /// </summary>
 /// <remarks>
-/// The lease is a key whose value is the owner's name. The owner writes the key only if it still has the revision that the owner has read.
+/// The lease is a key whose value is the owner's name. The owner writes the key only if the key has not changed since the owner read it.
 /// The key belongs to a session. A Keva lock would not work here: a lock stays with its session, so after a restart an owner would have to
-/// wait until its old session ends. With a plain key, the restarted owner finds its own name in the value and takes the key over. A key
-/// with a time to live would not do, either: it keeps its expiry time if another node of Keva becomes leader, and that node's clock may be
-/// ahead. A session instead gets its whole time to live again under a new leader. So the lease never ends in Keva before the owner believes
-/// that it has ended. The owner counts by its own clock, from when it sent the last successful renewal.
+/// wait until its old session ends. Because the lease is a key, the restarted owner finds its own name in the value and takes the key over.
+/// A key with its own time to live instead of a session would not work either. Such a key keeps its expiry time when another Keva node
+/// becomes leader. If the new leader's clock is ahead, the key expires too early. By contrast, a new leader restarts the time to live of
+/// each session. So the lease never expires in Keva while the owner still believes that it holds the lease. The owner measures the time to
+/// live on its own clock, starting when it sent the last successful renewal.
 /// </remarks>
 public sealed class KevaLease : Lease
 {
@@ -28,7 +29,7 @@ public sealed class KevaLease : Lease
     private const string DefaultKeyPrefix = "akka-lease/";
     private const int MostKeyBytes = 4096;
 
-    // The shortest and the longest time to live that Keva allows for a session. It is safe to use a longer one than requested.
+    // The shortest and the longest time to live that Keva allows for a session. It is safe to raise a shorter time to live to this minimum.
     private static readonly TimeSpan ShortestTimeToLive = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan LongestTimeToLive = TimeSpan.FromDays(1);
 
@@ -42,7 +43,11 @@ public sealed class KevaLease : Lease
 
     /// <summary>Used by Akka.Coordination, which creates the leases of an actor system.</summary>
     public KevaLease(LeaseSettings settings, ExtendedActorSystem system)
-        : this(settings, ClusterClients.Of(system).For(settings.LeaseConfig), TimeProvider.System, Logging.GetLogger(system, typeof(KevaLease))) =>
+        : this(
+            settings,
+            ClusterClients.Of(system).For(settings.LeaseConfig),
+            TimeProvider.System,
+            Logging.GetLogger(system, typeof(KevaLease))) =>
         _ = TryAddressAsync();
 
     internal KevaLease(LeaseSettings settings, KevaClient client, TimeProvider clock, ILoggingAdapter log)
@@ -94,7 +99,8 @@ public sealed class KevaLease : Lease
         }
         catch (Exception exception) when (exception is OperationCanceledException or KevaException { Code: KevaException.NoAnswer })
         {
-            throw new LeaseTimeoutException($"Keva did not answer within {limit} about the lease '{Settings.LeaseName}'. It may be taken or free.", exception);
+            throw new LeaseTimeoutException(
+                $"Keva did not answer within {limit} about the lease '{Settings.LeaseName}'. It may be taken or free.", exception);
         }
         catch (KevaException exception)
         {
@@ -116,7 +122,7 @@ public sealed class KevaLease : Lease
                 return true;
             }
 
-            // Do not acquire the lease again silently: the code that relied on the lease must learn about the loss.
+            // Do not acquire the lease again silently: the code that relied on the lease must learn that the lease was lost.
             Lose(known, HeldLease.TimeIsOver);
         }
 
@@ -131,13 +137,19 @@ public sealed class KevaLease : Lease
                     return false;
                 }
 
-                session ??= await client.OpenSessionAsync(timeToLive, Settings.TimeoutSettings.HeartbeatInterval, cancellation).ConfigureAwait(false);
-                if (await session.TrySetAsync(key, Settings.OwnerName, entry?.Revision ?? 0, cancellation).ConfigureAwait(false) is { } revision)
+                session ??= await client.OpenSessionAsync(timeToLive, Settings.TimeoutSettings.HeartbeatInterval, cancellation)
+                    .ConfigureAwait(false);
+                if (await session.TrySetAsync(key, Settings.OwnerName, entry?.Revision ?? 0, cancellation).ConfigureAwait(false)
+                    is { } revision)
                 {
-                    var taken = new HeldLease(client, session, key, revision, timeToLive, Settings.TimeoutSettings.HeartbeatInterval, clock) { WhenLost = whenLost };
+                    var taken = new HeldLease(client, session, key, revision, timeToLive, Settings.TimeoutSettings.HeartbeatInterval, clock)
+                    {
+                        WhenLost = whenLost,
+                    };
                     if (!taken.IsFresh)
                     {
-                        throw new LeaseTimeoutException($"Keva's answer about the lease '{Settings.LeaseName}' came so late that the lease may soon be lost again.");
+                        throw new LeaseTimeoutException(
+                            $"Keva's answer about the lease '{Settings.LeaseName}' came so late that the lease may soon be lost again.");
                     }
 
                     session = null;
@@ -148,14 +160,14 @@ public sealed class KevaLease : Lease
         }
         finally
         {
-            // Ending the session removes the key, even if the request that writes the key is still on its way.
+            // Ending the session removes the key, even if the request that writes the key is still in flight.
             _ = session?.DisposeAsync().AsTask();
         }
     }
 
     private async Task<bool> ReleaseAsync(CancellationToken cancellation)
     {
-        // Stop holding the lease before another owner can acquire it.
+        // Mark the lease as not held first, because another owner can acquire it as soon as it is released.
         if (Interlocked.Exchange(ref held, null) is { } given)
         {
             await given.GiveBackAsync(cancellation).ConfigureAwait(false);
@@ -165,11 +177,12 @@ public sealed class KevaLease : Lease
     }
 
     /// <summary>
-    /// Begins to watch the lease only after the caller has learned that it holds the lease. So the caller never hears of a loss first.
+    /// Starts watching for the loss of the lease, but only after the call that acquires the lease has returned. So the caller is always
+    /// told that it holds the lease before it is told that it has lost the lease.
     /// </summary>
     private async Task WatchAfterAsync(Task acquiring)
     {
-        // The watch lives longer than the work that has acquired the lease, so its requests do not belong to that work's trace.
+        // The watch outlives the operation that acquired the lease, so keep the watch's requests out of that operation's trace.
         Activity.Current = null;
         await acquiring.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (Volatile.Read(ref held) is { } lease && await lease.WatchAsync().ConfigureAwait(false) is { } reason)
@@ -191,8 +204,8 @@ public sealed class KevaLease : Lease
     }
 
     /// <summary>
-    /// Tries to reach Keva when the lease object is created. The split brain resolver acquires its lease only when the cluster is split,
-    /// and that is too late to find out that Keva does not answer.
+    /// Tries to reach Keva when the lease object is created. The split brain resolver acquires its lease only when the Akka cluster is
+    /// split, and that is too late to find out that Keva does not answer.
     /// </summary>
     internal async Task TryAddressAsync()
     {
@@ -202,7 +215,11 @@ public sealed class KevaLease : Lease
         }
         catch (KevaException exception)
         {
-            log.Warning("The lease '{0}' cannot be acquired at present, because Keva refuses or does not answer requests for it ({1}): {2}", Settings.LeaseName, exception.Code, exception.Message);
+            log.Warning(
+                "The lease '{0}' cannot be acquired at present, because Keva refuses or does not answer requests for it ({1}): {2}",
+                Settings.LeaseName,
+                exception.Code,
+                exception.Message);
         }
     }
 }

@@ -11,10 +11,11 @@ internal static class CertCommand
     private const int DefaultDays = 365;
 
     private const string Description = """
-        Makes certificates for the nodes, a key for gossip, and the lines for keva.toml. If the directory has no authority yet, the
-        command makes one, too. Otherwise it keeps the authority, and renews or adds certificates. Without names, it renews all
-        certificates. A name is the identity of a node. Add the addresses at which users reach the node after commas, or let
-        --config-file supply them.
+        Creates certificates for the nodes, a gossip key, and the matching settings for keva.toml. If the directory has no certificate
+        authority yet, the command creates one, too. Otherwise the command uses the existing authority to renew or add certificates. Give
+        each node's name exactly as in its --node-identity. After the name, add the addresses at which clients reach the node, separated by
+        commas. With --config-file, names and addresses can come from that file. Without names and without --config-file, the command renews
+        all certificates in the directory.
 
         Example:
           keva cert create certs --config-file ./keva.toml
@@ -32,14 +33,31 @@ internal static class CertCommand
     private static Command CreateCreate()
     {
         var directory = new Argument<string>("directory") { Description = "the directory for the certificates and keys" };
-        var names = new Argument<string[]>("name") { Description = "the nodes: identity, or identity,address,…", Arity = ArgumentArity.ZeroOrMore };
-        var configFile = new Option<string?>("--config-file") { HelpName = "file", Description = "keva.toml with the nodes and their addresses" };
-        var days = new Option<int>("--days") { HelpName = "number", Description = "how many days the certificates are valid", DefaultValueFactory = _ => DefaultDays };
+        var names = new Argument<string[]>("name")
+        {
+            Description = "the nodes; each is a name, optionally followed by its addresses, as in host1,10.0.0.1,10.0.1.1",
+            Arity = ArgumentArity.ZeroOrMore,
+        };
+        var configFile = new Option<string?>("--config-file")
+        {
+            HelpName = "file",
+            Description = "keva.toml with the nodes and their addresses",
+        };
+        var days = new Option<int>("--days")
+        {
+            HelpName = "number",
+            Description = "how many days the certificates are valid",
+            DefaultValueFactory = _ => DefaultDays,
+        };
         var format = new OutputFormatOption();
         var create = new Command("create", Description) { directory, names, configFile, days };
         format.AddTo(create);
         create.SetAction(parsed => Run(
-            parsed.GetValue(directory)!, parsed.GetValue(names) ?? [], parsed.GetValue(configFile), parsed.GetValue(days), format.Read(parsed)));
+            parsed.GetValue(directory)!,
+            parsed.GetValue(names) ?? [],
+            parsed.GetValue(configFile),
+            parsed.GetValue(days),
+            format.Read(parsed)));
         return create;
     }
 
@@ -61,9 +79,16 @@ internal static class CertCommand
 
         try
         {
-            var made = certificates.Make(nodes, TimeSpan.FromDays(days), configFile is null ? "." : Path.GetDirectoryName(Path.GetFullPath(configFile))!);
+            var made = certificates.Make(
+                nodes, TimeSpan.FromDays(days), configFile is null ? "." : Path.GetDirectoryName(Path.GetFullPath(configFile))!);
             output.Show(
-                new { authority = certificates.AuthorityFile, settings = certificates.SettingsFile, certificates = made.Select(one => new { node = one.Node, file = one.File, names = one.Names, ends = one.Ends.UtcDateTime }) },
+                new
+                {
+                    authority = certificates.AuthorityFile,
+                    settings = certificates.SettingsFile,
+                    certificates = made.Select(one =>
+                        new { node = one.Node, file = one.File, names = one.Names, ends = one.Ends.UtcDateTime }),
+                },
                 TextOf(certificates, made));
             return ExitCode.Ok;
         }
@@ -75,8 +100,8 @@ internal static class CertCommand
     }
 
     /// <summary>
-    /// Returns the nodes named in the command. If there are none, returns the nodes of the configuration file, or else the nodes that have
-    /// a certificate.
+    /// Returns the nodes named on the command line. If none are named, returns the nodes listed in the configuration file. Without a
+    /// configuration file, returns the nodes that already have a certificate.
     /// </summary>
     private static List<(string Identity, IReadOnlyList<string> Addresses)> NodesOf(
         string[] names, string? configFile, CertificateDirectory certificates, List<string> problems)
@@ -99,7 +124,8 @@ internal static class CertCommand
         {
             // The user may also name a node by its address, if the configuration file contains that address.
             var parts = name.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
-            var known = listed.FirstOrDefault(node => parts.Length > 0 && (node.Member.Name == parts[0] || node.Member.PeerEndpoint.Host == parts[0]))?.Member;
+            var known = listed.FirstOrDefault(node =>
+                parts.Length > 0 && (node.Member.Name == parts[0] || node.Member.PeerEndpoint.Host == parts[0]))?.Member;
             var identity = known?.Name ?? parts.FirstOrDefault("");
             string[] addresses = [.. known is null ? Array.Empty<string>() : [known.HttpEndpoint.Host], .. parts.Skip(1)];
             if (FindProblem(identity, addresses) is { } problem)
@@ -125,7 +151,8 @@ internal static class CertCommand
             return $"the authority's files are called '{identity}' here: give the node another identity";
         }
 
-        // Between two dots, a DNS name in a certificate has at most 63 characters. The name of a node may have more.
+        // The node's name becomes a DNS name in the certificate. Each label of a DNS name has at most 63 characters, but the name of a node
+        // may be longer.
         return Uri.CheckHostName(identity) == UriHostNameType.Unknown
             ? $"'{identity}' cannot stand in a certificate: between two dots there may be 1 to 63 characters"
             : addresses.Select(HostAndPort.ProblemWithHost).FirstOrDefault(wrong => wrong is not null);

@@ -8,8 +8,8 @@ namespace Keva.Cli.Commands;
 internal static class ConfigCommand
 {
     private const string ShowDescription = """
-        Prints every setting with its value, and where the value comes from. If you name a setting or a group, the command also
-        describes those settings. Pass the same options as to 'keva start'.
+        Prints every setting with its value, and where the value comes from. If you name a setting or a group of settings, the command
+        prints only those settings, each with its description. Pass the same options as to 'keva start'.
 
         Example:
           keva config show --config-file ./keva.toml --node-identity host1
@@ -44,7 +44,8 @@ internal static class ConfigCommand
             Description = "a setting such as raft.election-timeout, or a group such as raft (default: all settings)",
             Arity = ArgumentArity.ZeroOrMore,
         };
-        names.CompletionSources.Add(_ => SettingsLoader.Load(new StartOptions()).Effective.Values.Select(value => new CompletionItem(value.Path)));
+        names.CompletionSources.Add(_ =>
+            SettingsLoader.Load(new StartOptions()).Effective.Values.Select(value => new CompletionItem(value.Path)));
         var options = new StartOptionSet();
         var format = new OutputFormatOption();
         var show = new Command("show", ShowDescription);
@@ -100,7 +101,8 @@ internal static class ConfigCommand
             if (problems.Length == 0 || output.IsJson)
             {
                 output.Show(
-                    new { valid = problems.Length == 0, problems = problems.Select(problem => problem.ToString()) }, "The configuration is good.");
+                    new { valid = problems.Length == 0, problems = problems.Select(problem => problem.ToString()) },
+                    "The configuration is good.");
             }
 
             return problems.Length == 0 ? ExitCode.Ok : ExitCode.Usage;
@@ -117,7 +119,7 @@ internal static class ConfigCommand
         return string.Join('\n', values.Select(value => LineOf(value, width)));
     }
 
-    /// <summary>Formats a setting, with its description below.</summary>
+    /// <summary>Formats a setting, followed by the indented lines of its description.</summary>
     private static string Describe(EffectiveValue value) =>
         string.Join("\n  ", SettingDescriptions.Of(value.Path).Prepend(LineOf(value, width: 0)));
 

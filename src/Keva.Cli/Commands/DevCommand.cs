@@ -12,10 +12,10 @@ internal static class DevCommand
     private const int MaxNodes = 9;
 
     private const string Description = """
-        Starts a cluster on this machine, one process per node, until Ctrl-C. Prints the addresses, and commands to try. If a
-        node has stopped, Enter starts it again. The data stays on the disk for the next start. With --verify, keva itself
-        kills and pauses nodes, and at the end says whether writes were lost or reads were wrong. The exit codes are those of
-        'keva verify'.
+        Runs a cluster on this machine, one process per node, until Ctrl-C. Prints the nodes' addresses, and some commands to try. If
+        a node has stopped, press Enter to start it again. The data stays on the disk for the next start. With --verify, keva itself
+        kills and pauses nodes, and at the end says whether writes were lost or reads were wrong. It then exits with the same codes as 'keva
+        verify'.
 
         Example:
           keva dev
@@ -25,19 +25,30 @@ internal static class DevCommand
 
     public static Command Create()
     {
-        var nodes = new Option<int>("--nodes") { HelpName = "number", Description = "how many nodes, unless the directory has a cluster already", DefaultValueFactory = _ => 3, CustomParser = ParseNumber };
-        var directory = new Option<string>("--directory") { HelpName = "directory", Description = "where the nodes keep their data", DefaultValueFactory = _ => "./keva-dev" };
+        var nodes = new Option<int>("--nodes")
+        {
+            HelpName = "number",
+            Description = "how many nodes; without this option, an existing cluster keeps its size",
+            DefaultValueFactory = _ => 3,
+            CustomParser = ParseNumber,
+        };
+        var directory = new Option<string>("--directory")
+        {
+            HelpName = "directory",
+            Description = "where the nodes keep their data",
+            DefaultValueFactory = _ => "./keva-dev",
+        };
         var basePort = new Option<int>("--base-port")
         {
             HelpName = "port",
-            Description = "the first node's port for other nodes; its port for users is 100 higher",
+            Description = "the port at which other nodes reach the first node; that node's HTTP port is 100 higher",
             DefaultValueFactory = _ => 3700,
             CustomParser = ParseNumber,
         };
         var verify = new Option<string?>("--verify")
         {
             HelpName = "time",
-            Description = "make nodes fail on purpose and verify the cluster, for a time such as 2m or until Ctrl-C",
+            Description = "make nodes fail on purpose and verify the cluster, for the given time (such as 2m) or until Ctrl-C",
             Arity = ArgumentArity.ZeroOrOne,
         };
         verify.Validators.Add(VerifyCommand.CheckTime);
@@ -45,7 +56,9 @@ internal static class DevCommand
         command.SetAction(async (parsed, cancellation) =>
         {
             var place = new DevPlace(Path.GetFullPath(parsed.GetValue(directory)!));
-            var count = parsed.GetResult(nodes) is { Implicit: false } ? parsed.GetValue(nodes) : place.KnownNodes ?? parsed.GetValue(nodes);
+            var count = parsed.GetResult(nodes) is { Implicit: false }
+                ? parsed.GetValue(nodes)
+                : place.KnownNodes ?? parsed.GetValue(nodes);
             var port = parsed.GetValue(basePort);
             if (count is < 1 or > MaxNodes)
             {
@@ -61,7 +74,11 @@ internal static class DevCommand
 
             var duration = parsed.GetValue(verify) is { } text ? VerifyCommand.ReadTime(text) : null;
             return await DevCluster.RunAsync(
-                place, count, port, parsed.GetResult(verify) is null ? null : (cluster, stop) => DevVerification.RunAsync(cluster, duration, stop), cancellation);
+                place,
+                count,
+                port,
+                parsed.GetResult(verify) is null ? null : (cluster, stop) => DevVerification.RunAsync(cluster, duration, stop),
+                cancellation);
         });
         return command;
     }

@@ -7,7 +7,7 @@ namespace Keva.Cli.Commands;
 internal static class HealthCommand
 {
     private const string Description = """
-        Checks whether a node can serve. Exits with 0 only if it can.
+        Checks whether a node can serve requests. Exits with 0 only if it can.
 
         Example:
           keva health
@@ -20,7 +20,10 @@ internal static class HealthCommand
     public static Command Create()
     {
         var node = new NodeOptions();
-        var live = new Option<bool>("--live") { Description = "check only whether the process answers; a supervisor should restart a node that fails this check" };
+        var live = new Option<bool>("--live")
+        {
+            Description = "check only whether the process answers; a supervisor should restart a node that fails this check",
+        };
         var command = new Command("health", Description);
         command.Options.Add(live);
         node.AddTo(command);
@@ -37,8 +40,9 @@ internal static class HealthCommand
     }
 
     /// <summary>
-    /// Asks a node for its health. A node on this machine may speak HTTP or HTTPS and show any certificate, because the request contains no
-    /// secret. So the health check of a container needs neither the CA certificate nor a certificate for 127.0.0.1.
+    /// Asks a node for its health. If the node is on this machine, the command accepts any certificate. That is safe, because the request
+    /// contains no secret. If such a local node refuses HTTP, the command also retries with HTTPS. So the health check of a container needs
+    /// neither the CA certificate nor a certificate for 127.0.0.1.
     /// </summary>
     private static async Task<Health> AskAsync(NodeConnection connection, string path, CancellationToken cancellation)
     {
@@ -56,7 +60,8 @@ internal static class HealthCommand
         catch (KevaException refusal) when (refusal.Code == "bad_request" && node.Url.Scheme == Uri.UriSchemeHttp)
         {
             // The node accepts only HTTPS.
-            using var secured = new NodeConnection(node with { Url = new Uri(Uri.UriSchemeHttps + node.Url.OriginalString[Uri.UriSchemeHttp.Length..]) }, Patience);
+            using var secured = new NodeConnection(
+                node with { Url = new Uri(Uri.UriSchemeHttps + node.Url.OriginalString[Uri.UriSchemeHttp.Length..]) }, Patience);
             return await secured.GetAsync<Health>(path, cancellation);
         }
     }

@@ -14,7 +14,7 @@ namespace Keva.Cli.Commands;
 internal static class KevaCommands
 {
     private const string Description = """
-        Keva: a distributed key-value store. Without a command: starts a node, as 'keva start' does.
+        Keva: a distributed key-value store. Without a command, keva starts a node, as 'keva start' does.
 
         Example:
           keva dev
@@ -80,14 +80,16 @@ internal static class KevaCommands
     }
 
     /// <summary>
-    /// Adds <c>/h</c> and <c>/?</c>, which show the help in many Windows programs. Leaves out commands with arguments, because a key may
-    /// begin with a slash. Commands that take only the name of a setting get both options, because such a name never begins with a slash.
+    /// Adds <c>/h</c> and <c>/?</c>, which show the help in many Windows programs. Commands with arguments do not get these options,
+    /// because an argument such as a key may itself be <c>/h</c>. However, a command does get them if its only argument is the name of a
+    /// setting, because such a name never begins with a slash.
     /// </summary>
     private static void AddSlashHelp(Command command)
     {
         if (command.Arguments.All(argument => argument.Name == ConfigCommand.SettingArgument))
         {
-            command.Options.Add(new Option<bool>("/h", "/?") { Description = "shows the help", Hidden = true, Action = new HelpTextAction() });
+            command.Options.Add(
+                new Option<bool>("/h", "/?") { Description = "shows the help", Hidden = true, Action = new HelpTextAction() });
         }
 
         foreach (var sub in command.Subcommands)

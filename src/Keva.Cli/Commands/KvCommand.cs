@@ -11,7 +11,8 @@ namespace Keva.Cli.Commands;
 internal static class KvCommand
 {
     private const string GetDescription = """
-        Prints the value of a key. Exits with 4 if the key does not exist. In a pipe, the output has only the bytes of the value.
+        Prints the value of a key. Exits with 4 if the key does not exist. If the output is piped, it contains only the bytes of the
+        value.
 
         Example:
           keva kv get greeting
@@ -19,7 +20,7 @@ internal static class KvCommand
         """;
 
     private const string SetDescription = """
-        Sets a key, and prints the revision of the change. By then, the change is on the disks of a majority.
+        Sets a key, and prints the revision of the change. When the command returns, a majority of the voters has the change on disk.
         Exits with 5 if the condition of --if-revision or --create does not hold.
 
         Example:
@@ -64,12 +65,13 @@ internal static class KvCommand
     private static Command CreateGet(NodeOptions node, CommandInput input)
     {
         var key = KeyArgument();
-        var stale = new Option<bool>("--stale") { Description = "read this node's copy, which may be out of date; works without a leader" };
+        var stale = new Option<bool>("--stale") { Description = "read the node's local copy, which may be out of date; needs no leader" };
         var get = new Command("get", GetDescription) { key, stale };
         get.SetAction((parsed, cancellation) => node.RunAsync(parsed, async (connection, output) =>
         {
             var name = parsed.GetValue(key)!;
-            var answer = await connection.SendAsync(HttpMethod.Get, PathOf(name) + (parsed.GetValue(stale) ? "?consistency=stale" : ""), cancellation);
+            var answer = await connection.SendAsync(
+                HttpMethod.Get, PathOf(name) + (parsed.GetValue(stale) ? "?consistency=stale" : ""), cancellation);
             if (answer.Status == NoSuchKey)
             {
                 Terminal.Error($"there is no key '{name}'");
@@ -85,8 +87,8 @@ internal static class KvCommand
 
             if (Console.IsOutputRedirected)
             {
-                // If the output is a pipe, write only the bytes of the value. In a script for keva shell, add a line end, because more
-                // results follow.
+                // If the output is a pipe, write only the bytes of the value. In a script for keva shell, add a newline, because the output
+                // of the next command follows.
                 StandardStreams.Output.Write(input.HasCommands ? [.. value, (byte)'\n'] : value);
             }
             else
@@ -105,7 +107,11 @@ internal static class KvCommand
         var value = new Argument<string>("value") { Description = "the value, or - to read it from the standard input" };
         var ifRevision = RevisionOption();
         var create = new Option<bool>("--create") { Description = "only if the key does not exist" };
-        var ttl = new Option<string?>("--ttl") { HelpName = "time", Description = "the key expires this long after its last write, such as 30s; without it, the key is permanent" };
+        var ttl = new Option<string?>("--ttl")
+        {
+            HelpName = "time",
+            Description = "the key expires this long after its last write, such as 30s (default: never)",
+        };
         var set = new Command("set", SetDescription) { key, value, ifRevision, create, ttl };
         set.Validators.Add(result =>
         {
@@ -132,7 +138,12 @@ internal static class KvCommand
         var ttl = new Argument<string>("ttl") { Description = "how long after its last write the key expires, such as 30s" };
         var touch = new Command("touch", TouchDescription) { key, ttl };
         touch.SetAction((parsed, cancellation) => node.RunAsync(parsed, (connection, output) =>
-            WriteAsync(connection, Write(HttpMethod.Patch, parsed.GetValue(key)!, parsed.GetValue(ttl)), parsed.GetValue(key)!, output, cancellation)));
+            WriteAsync(
+                connection,
+                Write(HttpMethod.Patch, parsed.GetValue(key)!, parsed.GetValue(ttl)),
+                parsed.GetValue(key)!,
+                output,
+                cancellation)));
         return touch;
     }
 
@@ -144,7 +155,8 @@ internal static class KvCommand
         var delete = new Command("delete", DeleteDescription) { key, ifRevision, prefix };
         delete.Validators.Add(result =>
         {
-            if (result.GetValue(key) is null == result.GetValue(prefix) is null || (result.GetValue(prefix) is not null && result.GetValue(ifRevision) is not null))
+            if (result.GetValue(key) is null == result.GetValue(prefix) is null
+                || (result.GetValue(prefix) is not null && result.GetValue(ifRevision) is not null))
             {
                 result.AddError("name a key, or give --prefix alone");
             }
@@ -153,8 +165,11 @@ internal static class KvCommand
         {
             if (parsed.GetValue(prefix) is { } begin)
             {
-                var (deleted, last) = await connection.AskAsync<DeletedKeys>(HttpMethod.Delete, "/v1/storage/keys?prefix=" + Uri.EscapeDataString(begin), cancellation);
-                output.Show(new { prefix = begin, deleted, revision = last }, string.Create(CultureInfo.InvariantCulture, $"{deleted} deleted, revision {last}"));
+                var (deleted, last) = await connection.AskAsync<DeletedKeys>(
+                    HttpMethod.Delete, "/v1/storage/keys?prefix=" + Uri.EscapeDataString(begin), cancellation);
+                output.Show(
+                    new { prefix = begin, deleted, revision = last },
+                    string.Create(CultureInfo.InvariantCulture, $"{deleted} deleted, revision {last}"));
                 return ExitCode.Ok;
             }
 
@@ -166,7 +181,8 @@ internal static class KvCommand
 
     private static Argument<string> KeyArgument() => new("key") { Description = "the key, without any escaping" };
 
-    private static Option<long?> RevisionOption() => new("--if-revision") { Description = "only if the key has this revision", HelpName = "n" };
+    private static Option<long?> RevisionOption() =>
+        new("--if-revision") { Description = "only if the key has this revision", HelpName = "n" };
 
     private static string PathOf(string key) => "/v1/storage/key/" + Uri.EscapeDataString(key);
 
@@ -174,7 +190,8 @@ internal static class KvCommand
         new("write", method, PathOf(key) + (timeToLive is null ? "" : "?ttl=" + Uri.EscapeDataString(timeToLive)));
 
     /// <summary>Writes a key, and prints the revision of the change.</summary>
-    private static async Task<int> WriteAsync(NodeConnection connection, NodeRequest request, string key, CommandOutput output, CancellationToken cancellation)
+    private static async Task<int> WriteAsync(
+        NodeConnection connection, NodeRequest request, string key, CommandOutput output, CancellationToken cancellation)
     {
         var answer = await connection.Requester.AskAsync(request, cancellation);
         if (answer.Status == NoSuchKey)

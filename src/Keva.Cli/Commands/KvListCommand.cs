@@ -13,8 +13,8 @@ namespace Keva.Cli.Commands;
 internal static class KvListCommand
 {
     private const string Description = """
-        Lists keys in the order of their bytes, one per line. With --values, a tab and the value follow. Line ends, tabs and bytes
-        that are not text appear as escapes, such as \x0a. With --format json, keys and values are exact.
+        Lists keys in bytewise order, one per line. With --values, a tab and the value follow each key. Line breaks, tabs and non-text bytes
+        in keys and values appear as escapes, such as \x0a. With --format json, keys and values appear without these escapes.
 
         Example:
           keva kv list
@@ -23,10 +23,19 @@ internal static class KvListCommand
 
     public static Command Create(NodeOptions node)
     {
-        var prefix = new Argument<string?>("prefix") { Description = "the beginning of the keys; without it, all keys", Arity = ArgumentArity.ZeroOrOne };
+        var prefix = new Argument<string?>("prefix")
+        {
+            Description = "only keys with this prefix (default: all keys)",
+            Arity = ArgumentArity.ZeroOrOne,
+        };
         var values = new Option<bool>("--values") { Description = "print the values, too" };
-        var limit = new Option<int>("--limit") { HelpName = "number", Description = "print at most this many keys (default: all)", CustomParser = ParseLimit };
-        var stale = new Option<bool>("--stale") { Description = "list this node's copy, which may be out of date; works without a leader" };
+        var limit = new Option<int>("--limit")
+        {
+            HelpName = "number",
+            Description = "print at most this many keys (default: all)",
+            CustomParser = ParseLimit,
+        };
+        var stale = new Option<bool>("--stale") { Description = "list the node's local copy, which may be out of date; needs no leader" };
         var list = new Command("list", Description) { prefix, values, limit, stale };
         list.SetAction((parsed, cancellation) => node.RunAsync(parsed, async (connection, output) =>
         {
@@ -36,15 +45,20 @@ internal static class KvListCommand
                 WithValues = parsed.GetValue(values),
                 Consistency = parsed.GetValue(stale) ? KevaConsistency.Stale : KevaConsistency.Linearizable,
             };
-            var pages = ReadAsync(connection.Keys, range, parsed.GetResult(limit) is null ? int.MaxValue : parsed.GetValue(limit), cancellation);
+            var pages = ReadAsync(
+                connection.Keys, range, parsed.GetResult(limit) is null ? int.MaxValue : parsed.GetValue(limit), cancellation);
             await (output.IsJson ? PrintJsonAsync(pages, range.WithValues) : PrintLinesAsync(pages, range.WithValues));
             return ExitCode.Ok;
         }));
         return list;
     }
 
-    /// <summary>Reads page by page, up to a number of keys. Each page shows the store at the time of its own request.</summary>
-    private static async IAsyncEnumerable<IReadOnlyList<KevaKey>> ReadAsync(KevaClient client, KevaRange range, int most, [EnumeratorCancellation] CancellationToken cancellation)
+    /// <summary>
+    /// Reads the keys page by page, until the requested number of keys is reached. The pages are not one snapshot: each page shows the
+    /// store as it was when that page was requested.
+    /// </summary>
+    private static async IAsyncEnumerable<IReadOnlyList<KevaKey>> ReadAsync(
+        KevaClient client, KevaRange range, int most, [EnumeratorCancellation] CancellationToken cancellation)
     {
         do
         {
@@ -72,7 +86,7 @@ internal static class KvListCommand
     /// </summary>
     private static async Task PrintJsonAsync(IAsyncEnumerable<IReadOnlyList<KevaKey>> pages, bool withValues)
     {
-        // Hold each page back until the next one has arrived, because only then is it known whether a comma must follow.
+        // Print each page only after the next page has arrived. Only then is it known whether a comma must follow the page.
         var (held, comma) = ("{\"keys\":[", "");
         await foreach (var page in pages)
         {

@@ -4,12 +4,16 @@ using Keva.Client;
 
 namespace Keva.Cli.Commands;
 
-/// <summary><c>keva kv watch</c>: shows changes of keys as they happen. If the node stops, continues at another member.</summary>
+/// <summary>
+/// <c>keva kv watch</c>: shows changes of keys as they happen. If the node that reports the changes stops, the command switches to another
+/// member.
+/// </summary>
 internal static class KvWatchCommand
 {
     private const string Description = """
-        Shows the changes of keys as they happen, until Ctrl-C. Each line has the kind of change (set, delete or expire) and the key. For set, a
-        tab and the value follow. If the node stops, the command continues at another node, and misses nothing.
+        Shows the changes of keys as they happen, until Ctrl-C. Each line has the kind of change (set, delete or expire) and the key. On
+        a set line, a tab and the value follow the key. If the node that reports the changes stops, the command continues with another
+        node, and misses nothing.
 
         Example:
           keva kv watch
@@ -18,13 +22,21 @@ internal static class KvWatchCommand
 
     private static readonly TimeSpan FirstAnswerPatience = TimeSpan.FromSeconds(5);
 
-    /// <summary>Once a node has answered, the watch goes on until the user ends it.</summary>
+    /// <summary>Once a node has answered, the watch runs until the user ends it.</summary>
     private static readonly TimeSpan Forever = TimeSpan.FromDays(36_500);
 
     public static Command Create(NodeOptions node)
     {
-        var prefix = new Argument<string?>("prefix") { Description = "the beginning of the keys; without it, all keys", Arity = ArgumentArity.ZeroOrOne };
-        var since = new Option<long?>("--since") { HelpName = "revision", Description = "begin with the changes after this revision; without it, with the next change" };
+        var prefix = new Argument<string?>("prefix")
+        {
+            Description = "only keys with this prefix (default: all keys)",
+            Arity = ArgumentArity.ZeroOrOne,
+        };
+        var since = new Option<long?>("--since")
+        {
+            HelpName = "revision",
+            Description = "show all changes after this revision (default: only new changes)",
+        };
         var watch = new Command("watch", Description) { prefix, since };
         watch.SetAction((parsed, cancellation) => node.RunAsync(
             parsed,
@@ -46,7 +58,8 @@ internal static class KvWatchCommand
         return watch;
     }
 
-    private static async Task FollowAsync(NodeConnection connection, string prefix, long? since, CommandOutput output, CancellationToken cancellation)
+    private static async Task FollowAsync(
+        NodeConnection connection, string prefix, long? since, CommandOutput output, CancellationToken cancellation)
     {
         await connection.CheckAsync(cancellation);
         await using var client = new KevaClient(connection.ForCluster(Forever));
@@ -68,11 +81,19 @@ internal static class KvWatchCommand
         if (output.IsJson)
         {
             var value = isSet && Utf8.IsValid(change.Value.Span) ? change.Text : null;
-            Terminal.Line(CommandOutput.LineOf(new { change = name, key = change.Key, value, value64 = isSet ? change.Value : (ReadOnlyMemory<byte>?)null, revision = change.Revision }));
+            Terminal.Line(CommandOutput.LineOf(new
+            {
+                change = name,
+                key = change.Key,
+                value,
+                value64 = isSet ? change.Value : (ReadOnlyMemory<byte>?)null,
+                revision = change.Revision,
+            }));
         }
         else
         {
-            Terminal.Line($"{name} {Terminal.OneLine(change.Key)}{(isSet ? "\t" + Terminal.OneLine(Terminal.TextOf(change.Value.Span)) : "")}");
+            Terminal.Line(
+                $"{name} {Terminal.OneLine(change.Key)}{(isSet ? "\t" + Terminal.OneLine(Terminal.TextOf(change.Value.Span)) : "")}");
         }
     }
 }

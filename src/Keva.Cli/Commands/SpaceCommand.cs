@@ -9,8 +9,8 @@ namespace Keva.Cli.Commands;
 internal static class SpaceCommand
 {
     private const string CreateDescription = """
-        Gives all keys with the given prefix a Raft group of their own, on three nodes. There must be no such keys yet. Once the
-        cluster has a space, its nodes cannot go back to an older release.
+        Gives all keys with the given prefix a Raft group of their own, on three nodes. Such a prefix is called a space. The command fails
+        if a key with the prefix already exists. Once the cluster has a space, its nodes cannot be downgraded to an older release.
 
         Example:
           keva space create cache/
@@ -31,18 +31,18 @@ internal static class SpaceCommand
         """;
 
     private const string MoveDescription = """
-        Moves a replica of a space to another node, and waits until it is there. Clients notice nothing. The cluster moves replicas by itself
-        when nodes come and go, so use this command only to take load off a node.
+        Moves a replica of a space to another node, and waits until the move is complete. Clients notice nothing. The cluster moves replicas
+        automatically when nodes join or leave, so use this command only to take load off a node.
 
         Example:
           keva space move cache/ --from host1 --to host4
         """;
 
     private const string DeleteDescription = """
-        Deletes a space. If it has keys, they are deleted with it, and the command needs --yes.
+        Deletes a space. If the space has keys, the command needs --yes, and deletes the keys too.
 
-        If most nodes of the space are lost for good, add --force. This also deletes the replicas that are left. To keep their keys, first
-        stop a node that has a replica, and take a backup: keva backup FILE --working-directory DIRECTORY
+        If most nodes of the space are lost for good, add --force. The command then also deletes the surviving replicas. To save the keys in
+        these replicas, first stop a node that has one, and back it up: keva backup FILE --working-directory DIRECTORY
 
         Example:
           keva space delete cache/ --yes
@@ -52,7 +52,7 @@ internal static class SpaceCommand
 
     public static Command Create()
     {
-        var command = new Command("space", "Manages parts of the key tree that have a Raft group of their own.");
+        var command = new Command("space", "Manages spaces: key prefixes that have a Raft group of their own.");
         command.Subcommands.Add(CreateCreate());
         command.Subcommands.Add(CreateList());
         command.Subcommands.Add(CreateShow());
@@ -61,12 +61,13 @@ internal static class SpaceCommand
         return command;
     }
 
-    private static Command CreateCreate() => OfOne("create", CreateDescription, [], async (parsed, prefix, connection, output, cancellation) =>
-    {
-        var space = await connection.Keys.Operations.CreateSpaceAsync(prefix, cancellation);
-        output.Show(space, $"{space.Prefix} is a space on {string.Join(", ", space.Members)}");
-        return ExitCode.Ok;
-    });
+    private static Command CreateCreate() =>
+        OfOne("create", CreateDescription, [], async (parsed, prefix, connection, output, cancellation) =>
+        {
+            var space = await connection.Keys.Operations.CreateSpaceAsync(prefix, cancellation);
+            output.Show(space, $"{space.Prefix} is a space on {string.Join(", ", space.Members)}");
+            return ExitCode.Ok;
+        });
 
     private static Command CreateList()
     {
@@ -76,7 +77,10 @@ internal static class SpaceCommand
         command.SetAction((parsed, cancellation) => node.RunAsync(parsed, async (connection, output) =>
         {
             var spaces = await connection.Keys.Operations.GetSpacesAsync(cancellation);
-            output.Show(new { spaces }, () => string.Join('\n', spaces.Select(space => $"{space.Prefix}  {string.Join(' ', space.Members)}")), () => TableOf(spaces));
+            output.Show(
+                new { spaces },
+                () => string.Join('\n', spaces.Select(space => $"{space.Prefix}  {string.Join(' ', space.Members)}")),
+                () => TableOf(spaces));
             return ExitCode.Ok;
         }));
         return command;
@@ -95,7 +99,7 @@ internal static class SpaceCommand
 
     private static Command CreateMove()
     {
-        var from = new Option<string>("--from") { Description = "the node that has a replica", Required = true };
+        var from = new Option<string>("--from") { Description = "the node that gives up its replica", Required = true };
         var to = new Option<string>("--to") { Description = "the node that gets the replica", Required = true };
         from.CompletionSources.Add(MemberNames.Known);
         to.CompletionSources.Add(MemberNames.Known);
@@ -126,14 +130,20 @@ internal static class SpaceCommand
     private static Command CreateDelete()
     {
         var yes = new Option<bool>("--yes") { Description = "delete the space even if it has keys" };
-        var force = new Option<bool>("--force") { Description = "delete the space even if it no longer serves because most of its nodes are lost for good" };
+        var force = new Option<bool>("--force")
+        {
+            Description = "delete the space even if it is unavailable because most of its nodes are lost for good",
+        };
         return OfOne("delete", DeleteDescription, [yes, force], async (parsed, prefix, connection, output, cancellation) =>
         {
-            // Without a leader, a replica does not know whether its last entries are committed, so it may say that it has no keys.
+            // Without a leader, a replica does not know whether its last entries are committed, and may wrongly report no keys. So --force
+            // always needs --yes, whatever the key count is.
             var isForced = parsed.GetValue(force);
             if (!parsed.GetValue(yes) && await FindAsync(connection, prefix, cancellation) is { } space && (isForced || space.Keys != 0))
             {
-                var keys = space.Keys is { } count && !isForced ? string.Create(CultureInfo.InvariantCulture, $"has {count:n0} {(count == 1 ? "key" : "keys")}") : "may have keys";
+                var keys = space.Keys is { } count && !isForced
+                    ? string.Create(CultureInfo.InvariantCulture, $"has {count:n0} {(count == 1 ? "key" : "keys")}")
+                    : "may have keys";
                 return Fail($"'{prefix}' {keys}, which would be deleted with it; nothing was done. To delete the space anyway, add --yes");
             }
 
@@ -148,9 +158,12 @@ internal static class SpaceCommand
     }
 
     private static Command OfOne(
-        string name, string description, IEnumerable<Option> options, Func<ParseResult, string, NodeConnection, CommandOutput, CancellationToken, Task<int>> run)
+        string name,
+        string description,
+        IEnumerable<Option> options,
+        Func<ParseResult, string, NodeConnection, CommandOutput, CancellationToken, Task<int>> run)
     {
-        var prefix = new Argument<string>("prefix") { Description = "the beginning of the keys, which ends with a slash" };
+        var prefix = new Argument<string>("prefix") { Description = "the space's key prefix; it must end with a slash" };
         var node = new NodeOptions();
         var command = new Command(name, description) { prefix };
         foreach (var option in options)

@@ -7,8 +7,8 @@ namespace Keva.Cli.Commands;
 internal static class StartCommand
 {
     private const string Description = """
-        Runs a node until Ctrl-C or SIGTERM. Without options, the node is a cluster of one at 127.0.0.1:3700 and 127.0.0.1:3800,
-        with its data in ./keva-data.
+        Runs a node until Ctrl-C or SIGTERM. Without options, the node forms a single-node cluster, and keeps its data in ./keva-data. It
+        listens at 127.0.0.1:3700 for other nodes, and at 127.0.0.1:3800 for clients.
 
         Example:
           keva start

@@ -12,9 +12,10 @@ internal static class TokenCommand
     private const string Path = "/v1/tokens";
 
     private const string CreateDescription = """
-        Creates a token and shows it. Nobody can read it later. From the first token on, every node refuses requests without a token, except
-        for what --anonymous allows. The rights are: read:KEY; write:KEY, which includes reading; metrics; operate, for members, gossip,
-        events and warnings; and admin, for everything. With a star at the end, KEY stands for all keys with this prefix.
+        Creates a token and shows it. The token cannot be shown again later. Once the cluster has a token, requests without a token have
+        only the rights given with --anonymous or 'keva token anonymous'. The possible rights are read:KEY, write:KEY (includes reading),
+        metrics, operate (for members, gossip, events and warnings) and admin (for everything). If KEY ends with a star, it stands for
+        all keys that begin with the text before the star.
 
         Example:
           keva token create ci --allow 'read:app/*' --allow 'write:app/ci/*' --ttl 90d
@@ -29,9 +30,8 @@ internal static class TokenCommand
         """;
 
     private const string AnonymousDescription = """
-        Shows or sets the rights of requests without a token, in a cluster that has tokens. Such requests can have all rights
-        except admin.
-        'keva cluster status' shows from which addresses such requests still come.
+        Shows or sets the rights of requests without a token, in a cluster that has tokens. You can give such requests any right except
+        admin. 'keva cluster status' shows which client addresses still send requests without a token.
 
         Example:
           keva token anonymous
@@ -58,15 +58,26 @@ internal static class TokenCommand
 
     private static Command CreateCreate()
     {
-        var name = new Argument<string>("name") { Description = "the name of the token, for people and logs" };
+        var name = new Argument<string>("name") { Description = "a name that identifies the token in lists and logs" };
         var allow = CreateAllow(required: true);
-        var ttl = new Option<string?>("--ttl") { HelpName = "time", Description = "how long the token is valid, such as 90d (default: until it is revoked)" };
-        var bootstrap = new Option<bool>("--bootstrap") { Description = "create the first token; you must be able to read the node's working directory" };
-        var directory = new Option<string?>("--working-directory") { HelpName = "directory", Description = "with --bootstrap: the working directory of the node at --address" };
+        var ttl = new Option<string?>("--ttl")
+        {
+            HelpName = "time",
+            Description = "how long the token is valid, such as 90d (default: until it is revoked)",
+        };
+        var bootstrap = new Option<bool>("--bootstrap")
+        {
+            Description = "create the first token; requires read access to the node's working directory",
+        };
+        var directory = new Option<string?>("--working-directory")
+        {
+            HelpName = "directory",
+            Description = "with --bootstrap: the directory in which the node at --address keeps its data",
+        };
         var anonymous = new Option<string[]>("--anonymous")
         {
             HelpName = "right",
-            Description = "with --bootstrap: a right that requests without a token keep; may be given several times",
+            Description = "with --bootstrap: a right to give to requests that have no token; may be given several times",
         };
         var file = new Option<string?>("--output")
         {
@@ -108,7 +119,7 @@ internal static class TokenCommand
     }
 
     private static Option<string[]> CreateAllow(bool required = false) =>
-        new("--allow") { HelpName = "right", Description = "a right; may be given several times", Required = required };
+        new("--allow") { HelpName = "right", Description = "a right to grant; repeat the option for more rights", Required = required };
 
     /// <param name="path">The file that gets the token; null to print the token.</param>
     private static async Task<int> CreateAsync(
@@ -163,7 +174,11 @@ internal static class TokenCommand
         command.SetAction((parsed, cancellation) => node.RunAsync(parsed, async (connection, output) =>
         {
             var list = await connection.GetAsync<TokenList>(Path, cancellation);
-            output.Show(list, () => string.Join('\n', list.Tokens.Select(token => $"{token.Name}  {string.Join(' ', token.Allow)}{EndOf(token, "  ends in ")}")), () => TableOf(list));
+            output.Show(
+                list,
+                () => string.Join(
+                    '\n', list.Tokens.Select(token => $"{token.Name}  {string.Join(' ', token.Allow)}{EndOf(token, "  ends in ")}")),
+                () => TableOf(list));
             return ExitCode.Ok;
         }));
         return command;
@@ -236,14 +251,16 @@ internal static class TokenCommand
 
                 output.Show(
                     new { anonymous = rights },
-                    rights.Count == 0 ? "requests without a token are refused" : $"requests without a token may: {string.Join(' ', rights)}");
+                    rights.Count == 0
+                        ? "requests without a token are refused"
+                        : $"requests without a token may: {string.Join(' ', rights)}");
                 return ExitCode.Ok;
             });
         });
         return command;
     }
 
-    /// <param name="Anonymous">Null leaves the property out, because older nodes refuse properties that they do not know.</param>
+    /// <param name="Anonymous">If null, the JSON omits this property, because nodes of older releases refuse unknown properties.</param>
     private sealed record NewToken(
         string Name,
         string[] Allow,
@@ -254,5 +271,6 @@ internal static class TokenCommand
 
     private sealed record TokenList(IReadOnlyList<ListedToken> Tokens, IReadOnlyList<string>? Anonymous);
 
-    private sealed record ListedToken(string Name, IReadOnlyList<string> Allow, DateTimeOffset Created, string? By, [property: JsonPropertyName("ttl")] long? TimeToLive);
+    private sealed record ListedToken(
+        string Name, IReadOnlyList<string> Allow, DateTimeOffset Created, string? By, [property: JsonPropertyName("ttl")] long? TimeToLive);
 }

@@ -1,13 +1,16 @@
 namespace Keva.Cli.Files;
 
 /// <summary>
-/// Writes a file as a whole or not at all. The content goes to a temporary file in the same directory. When the temporary file is complete,
-/// it replaces the older file, if there is one. If the path is a link, the link stays, and the file to which it leads is replaced. Pipes
-/// and devices get the content directly, without a temporary file.
+/// Writes a file atomically. The content goes to a temporary file in the same directory. When the temporary file is complete, it replaces
+/// any existing file at the destination path. If the path is a symbolic link, the link stays, and its target is replaced. Pipes and devices
+/// get the content directly, without a temporary file.
 /// </summary>
 internal sealed class NewFile : IDisposable
 {
-    /// <summary>The end of the temporary file's name. If the program is killed, the temporary file stays until the next run.</summary>
+    /// <summary>
+    /// The suffix of the temporary file's name. If the program is killed, the temporary file stays until the program writes the same file
+    /// again.
+    /// </summary>
     private const string Suffix = ".new";
 
     private const int MostLinks = 40;
@@ -22,7 +25,7 @@ internal sealed class NewFile : IDisposable
 
     /// <param name="target">The temporary file, pipe or device that gets the content.</param>
     /// <param name="place">The path of the finished file; null for a pipe or a device.</param>
-    /// <param name="access">The owner and the mode of the finished file; null for those of the temporary file.</param>
+    /// <param name="access">The owner and the mode of the finished file; null to keep the owner and the mode of the temporary file.</param>
     private NewFile(Stream target, string? place = null, UnixFile? access = null)
     {
         content = new PassingStream(target);
@@ -37,8 +40,8 @@ internal sealed class NewFile : IDisposable
 
     /// <param name="path">The path of the file.</param>
     /// <param name="isSecret">
-    /// Whether only the owner may read the file. If an older file is readable by its group but not by everybody, the new file keeps that
-    /// mode.
+    /// Whether only the owner may read the file. There is one exception: if the file already exists and is readable by its group but not by
+    /// everybody, the new file gets the same mode.
     /// </param>
     /// <exception cref="IOException">The file cannot be written.</exception>
     public static NewFile Create(string path, bool isSecret = true)
@@ -57,18 +60,19 @@ internal sealed class NewFile : IDisposable
         var target = FollowLinks(path);
         if (File.Exists(target))
         {
-            // If the user may not write the older file, do not replace it.
+            // If the user has no permission to write to the existing file, do not replace it.
             new FileStream(target, FileMode.Open, FileAccess.Write, FileShare.ReadWrite).Dispose();
         }
 
-        // If all users have access to the older file, assume that it has the default mode, which nobody chose for a secret.
+        // If all users have access to the existing file, assume that its mode is just the default and was not chosen deliberately. In that
+        // case, a new file with secret content is made accessible only to its owner.
         var isByDefault = older is not null && (older.Mode & ForOthers) != UnixFileMode.None;
         return new NewFile(CreateBeside(target, isSecret), target, isSecret && isByDefault ? older! with { Mode = ForOwner } : older);
     }
 
     /// <summary>
-    /// Drops what was written, for another attempt. Returns false if that is impossible, because a pipe or a device has already received
-    /// the data.
+    /// Discards what was written, so that the caller can write the file again from the beginning. Returns false if that is impossible,
+    /// because a pipe or a device has already received the data.
     /// </summary>
     public bool TryBeginAgain()
     {
@@ -117,7 +121,8 @@ internal sealed class NewFile : IDisposable
 
     private static FileStream CreateBeside(string target, bool isSecret)
     {
-        var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write, Share = FileShare.None, BufferSize = 1 << 16 };
+        var options =
+            new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write, Share = FileShare.None, BufferSize = 1 << 16 };
         if (isSecret && !OperatingSystem.IsWindows())
         {
             options.UnixCreateMode = ForOwner;
@@ -137,12 +142,15 @@ internal sealed class NewFile : IDisposable
         catch (UnauthorizedAccessException exception)
         {
             throw new IOException(
-                $"you may not make files in {Path.GetDirectoryName(target)}: {Path.GetFileName(target)}{Suffix} is written there first, and then replaces the older file",
+                $"you may not make files in {Path.GetDirectoryName(target)}: "
+                + $"{Path.GetFileName(target)}{Suffix} is written there first, and then replaces the older file",
                 exception);
         }
     }
 
-    /// <summary>Follows links as the system does, and returns the path of the file to which they lead. The file need not exist.</summary>
+    /// <summary>
+    /// Follows symbolic links as the operating system does, and returns the path of the file to which they lead. The file need not exist.
+    /// </summary>
     private static string FollowLinks(string path)
     {
         path = Path.Combine(Environment.CurrentDirectory, path);
@@ -169,7 +177,7 @@ internal sealed class NewFile : IDisposable
 
     private static void GiveAccess(string file, UnixFile access)
     {
-        // Only root may give a file to another user. Other users may give it to one of their own groups.
+        // Only root may change the owner of a file. Other users may change only its group, and only to a group that they belong to.
         var hasGroup = UnixFile.TryChangeOwner(file, access.Owner, access.Group) || UnixFile.TryChangeOwner(file, owner: -1, access.Group);
         if (!OperatingSystem.IsWindows())
         {
@@ -178,8 +186,8 @@ internal sealed class NewFile : IDisposable
     }
 
     /// <summary>
-    /// Flushes a file to the disk after each mebibyte. A node may have its journal on the same disk. If a large file were flushed only at
-    /// its end, the node's writes would have to wait for all of it.
+    /// Flushes a file to the disk after each mebibyte. A Keva node may keep its Raft log on the same disk. If a large file were flushed
+    /// only at its end, the node's writes would have to wait until the whole file is on the disk.
     /// </summary>
     private sealed class PassingStream(Stream target) : WriteOnlyStream
     {

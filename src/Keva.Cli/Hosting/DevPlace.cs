@@ -10,12 +10,12 @@ namespace Keva.Cli.Hosting;
 /// <summary>The directory and the ports of a cluster on this machine.</summary>
 internal sealed class DevPlace(string directory)
 {
-    // The first line of the configuration file, which 'keva dev' rewrites at every start.
+    // The first line of the configuration file. 'keva dev' rewrites that file at every start.
     private const string OwnFile = "# Written by 'keva dev' at every start.";
     private const string NodeHeading = "[[node]]";
 
     /// <summary>
-    /// If a 'keva dev' was killed, its nodes stop by themselves. This is how long the next 'keva dev' waits for them to stop.
+    /// If a 'keva dev' process was killed, its nodes stop by themselves. This is how long the next 'keva dev' waits for them to stop.
     /// </summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
@@ -24,13 +24,15 @@ internal sealed class DevPlace(string directory)
 
     public string ConfigFile => Path.Combine(directory, "keva.toml");
 
-    /// <summary>The number of nodes of the cluster in the directory; null if there is no cluster.</summary>
-    public int? KnownNodes => ReadConfiguration() is [OwnFile, ..] and var lines && lines.Count(line => line == NodeHeading) is > 0 and var count ? count : null;
+    /// <summary>How many nodes the cluster in this directory has; null if the directory contains no cluster.</summary>
+    public int? KnownNodes =>
+        ReadConfiguration() is [OwnFile, ..] and var lines && lines.Count(line => line == NodeHeading) is > 0 and var count ? count : null;
 
     /// <summary>
-    /// Prepares directory and ports for these nodes. Changes nothing until it is certain that the directory and all ports are free.
+    /// Creates the directory and the configuration file for these nodes. Changes nothing until it is certain that no other process uses the
+    /// nodes' data or ports.
     /// </summary>
-    /// <returns>Null, or an exit code if this failed. The reason has been printed.</returns>
+    /// <returns>Null on success. After a failure, the method prints the reason and returns an exit code.</returns>
     public async Task<int?> PrepareAsync(IReadOnlyList<DevNode> nodes, CancellationToken cancellation)
     {
         try
@@ -73,7 +75,8 @@ internal sealed class DevPlace(string directory)
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
-            // The file does not exist, or cannot be read. In the latter case, overwriting it will fail and give the reason.
+            // The file does not exist, or cannot be read. In the latter case, overwriting the file will fail later, and that error will
+            // give the reason.
             return null;
         }
     }
@@ -92,17 +95,21 @@ internal sealed class DevPlace(string directory)
             return exception.Message;
         }
 
-        // Check this before any node starts. If another cluster used these ports, its nodes would answer instead of ours.
+        // Check that the ports are free before any node starts. If another cluster used these ports, its nodes would answer instead of
+        // ours.
         int[] ports = [.. nodes.SelectMany(node => new[] { node.PeerPort, node.UserPort })];
         if (ports.Where(port => !IsFree(port)).Select(port => (int?)port).FirstOrDefault() is not { } taken)
         {
             return null;
         }
 
-        var free = Enumerable.Range(1, 20).Select(step => 10 * step).FirstOrDefault(step => ports.All(port => port + step <= IPEndPoint.MaxPort && IsFree(port + step)));
+        var free = Enumerable.Range(1, 20)
+            .Select(step => 10 * step)
+            .FirstOrDefault(step => ports.All(port => port + step <= IPEndPoint.MaxPort && IsFree(port + step)));
         return string.Create(
             CultureInfo.InvariantCulture,
-            $"port {taken} on 127.0.0.1 is in use, perhaps by another 'keva dev'; stop it, or choose other ports, as with --base-port {ports[0] + free}");
+            $"port {taken} on 127.0.0.1 is in use, perhaps by another 'keva dev'; "
+            + $"stop it, or choose other ports, as with --base-port {ports[0] + free}");
     }
 
     private static bool IsFree(int port)
@@ -124,7 +131,10 @@ internal sealed class DevPlace(string directory)
         var text = new StringBuilder(OwnFile).Append('\n');
         foreach (var node in nodes)
         {
-            text.Append(CultureInfo.InvariantCulture, $"\n{NodeHeading}\nidentity = '{node.Name}'\naddress = '127.0.0.1'\nkeva_port = {node.PeerPort}\nuser_port = {node.UserPort}\n");
+            text.Append(
+                CultureInfo.InvariantCulture,
+                $"\n{NodeHeading}\nidentity = '{node.Name}'\naddress = '127.0.0.1'\nkeva_port = {node.PeerPort}\n"
+                + $"user_port = {node.UserPort}\n");
         }
 
         return text.ToString();

@@ -10,16 +10,18 @@ using Microsoft.Extensions.Logging;
 
 namespace Keva.Cli.Hosting;
 
-/// <summary>Runs a node as a process of its own, with logs on the standard error, signals, and an exit code.</summary>
+/// <summary>
+/// Runs a node as a standalone process. This class logs to the standard error, handles signals, and returns an exit code.
+/// </summary>
 internal static class NodeProcess
 {
     /// <summary>
-    /// A parent process that holds this process's standard input open sets this variable. When the input closes, the node stops, no matter
-    /// how the parent ended.
+    /// If this variable is set, the node stops when its standard input closes. A parent process sets the variable and holds that input
+    /// open, so that the node stops with the parent, no matter how the parent ends.
     /// </summary>
     public const string StopWithInputVariable = "KEVA_STOP_WITH_INPUT";
 
-    /// <summary>If this variable is set, the node goes on after SIGINT. The parent process decides when Ctrl-C ends the node.</summary>
+    /// <summary>If this variable is set, the node ignores SIGINT. The parent process decides when Ctrl-C ends the node.</summary>
     public const string IgnoreInterruptVariable = "KEVA_IGNORE_INTERRUPT";
 
     public static async Task<int> RunAsync(NodeSettings settings, CancellationToken cancellation)
@@ -51,18 +53,7 @@ internal static class NodeProcess
             return ExitCode.Ok;
         }
 
-        var node = host.Services.GetRequiredService<KevaNode>();
-        _ = StartMemory.GiveBackAsync(TimeProvider.System, stop.Token);
-        _ = CatchUpReport.RunAsync(node.Store, logger, TimeProvider.System, stop.Token);
-        var stopRequested = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        await using var registration = stop.Token.Register(() => stopRequested.TrySetResult());
-        if (await Task.WhenAny(node.Ended, stopRequested.Task) == node.Ended && await node.Ended is { } cause)
-        {
-            return Fail(cause);
-        }
-
-        await host.StopAsync(CancellationToken.None);
-        return ExitCode.Ok;
+        return await ServeAsync(host, logger, stop);
 
         void OnSignal(PosixSignalContext context)
         {
@@ -79,7 +70,7 @@ internal static class NodeProcess
                 Environment.Exit(ExitCode.Failure);
             }
 
-            stop.Cancel();
+            stop.CancelUnlessDisposed();
         }
 
         // A terminal sends SIGHUP when it closes. Tools send it to rotate logs or to make a program reload its settings. Neither is a
@@ -91,12 +82,37 @@ internal static class NodeProcess
         }
     }
 
-    // If the node was no longer a member when it started, starting it was a usage error. The exit code says so, so that a service manager
+    // Waits until the node fails or is asked to stop, and returns the exit code.
+    private static async Task<int> ServeAsync(IHost host, ILogger logger, CancellationTokenSource stop)
+    {
+        var node = host.Services.GetRequiredService<KevaNode>();
+        _ = StartMemory.GiveBackAsync(TimeProvider.System, stop.Token);
+        _ = IdleGarbage.CollectAsync(TimeProvider.System, stop.Token);
+        var catchUp = CatchUpReport.RunAsync(node.Store, logger, TimeProvider.System, stop.Token);
+        var stopRequested = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        await using var registration = stop.Token.Register(() => stopRequested.TrySetResult());
+        if (await Task.WhenAny(node.Ended, stopRequested.Task) == node.Ended && await node.Ended is { } cause)
+        {
+            // The error must be the last line that the operator sees. So end the progress messages first. Then dispose of the host, which
+            // makes the console logger write the lines that are still in its queue.
+            await stop.CancelAsync();
+            await catchUp;
+            host.Dispose();
+            return Fail(cause);
+        }
+
+        await host.StopAsync(CancellationToken.None);
+        return ExitCode.Ok;
+    }
+
+    // If the node had been removed from its cluster before it started, return the exit code for a usage error, so that a service manager
     // does not restart the node again and again.
     private static int Fail(Exception cause)
     {
         Terminal.Error(cause.Message);
-        return (cause as NodeRemovedException ?? cause.InnerException) is NodeRemovedException { SawRemoval: false } ? ExitCode.Usage : ExitCode.Failure;
+        return (cause as NodeRemovedException ?? cause.InnerException) is NodeRemovedException { WasReady: false }
+            ? ExitCode.Usage
+            : ExitCode.Failure;
     }
 
     private static void StopWithInput(CancellationTokenSource stop)
@@ -108,14 +124,7 @@ internal static class NodeProcess
             {
             }
 
-            try
-            {
-                stop.Cancel();
-            }
-            catch (ObjectDisposedException)
-            {
-                // The node has already stopped.
-            }
+            stop.CancelUnlessDisposed();
         })
         {
             IsBackground = true,
@@ -126,7 +135,8 @@ internal static class NodeProcess
 
     private static IHost CreateHost(NodeSettings settings)
     {
-        // An empty builder, because a node reads only its own configuration, and this class handles the signals.
+        // Use a builder without the host's defaults, because a node needs neither the host's configuration sources nor its signal handling.
+        // A node reads only its own settings, and this class handles signals.
         var builder = Host.CreateEmptyApplicationBuilder(settings: null);
         builder.Services.AddSingleton<IHostLifetime, SignalsElsewhere>();
         builder.Services.Configure<HostOptions>(options => options.ShutdownTimeout = Timeout.InfiniteTimeSpan);
@@ -141,7 +151,7 @@ internal static class NodeProcess
         builder.SetMinimumLevel(LogLevel.Information);
         builder.AddFilter("Microsoft", LogLevel.Warning);
 
-        // If a node does not start, the reason is printed once, without a stack trace.
+        // Turn off the host's own log, so that the reason for a failed start is printed only once, and without a stack trace.
         builder.AddFilter("Microsoft.Extensions.Hosting", LogLevel.None);
         if (settings.Logging.Format == LogFormat.Json)
         {

@@ -17,12 +17,13 @@ namespace Keva.Cli;
 internal sealed record MadeCertificate(string Node, string File, IReadOnlyList<string> Names, DateTimeOffset Ends);
 
 /// <summary>
-/// A directory with the authority of a cluster, the certificates that the authority has issued, and the gossip encryption key. Existing
-/// files are kept: a renewal changes only the certificates that it renews. Only the owner of the directory can ever read the secrets in it.
+/// A directory that contains the certificate authority of a cluster, the certificates that the authority has issued, and the gossip
+/// encryption key. Renewing a node's certificate leaves the authority, the gossip key and the other nodes' certificates unchanged. Files
+/// with secrets are created so that only their owner can read them.
 /// </summary>
 internal sealed class CertificateDirectory(string path, TimeProvider clock)
 {
-    /// <summary>The name of the authority's files. No node can get a certificate under this name.</summary>
+    /// <summary>The base name of the certificate authority's files. No node can get a certificate under this name.</summary>
     public const string AuthorityName = "ca";
 
     private const int GossipKeyBytes = 32;
@@ -31,7 +32,7 @@ internal sealed class CertificateDirectory(string path, TimeProvider clock)
 
     public string AuthorityFile => Path.Combine(path, AuthorityName + ".pem");
 
-    /// <summary>The file with the lines for keva.toml.</summary>
+    /// <summary>The file with the security settings that the user copies into keva.toml.</summary>
     public string SettingsFile => Path.Combine(path, "security.toml");
 
     public string AuthorityKeyFile => Path.Combine(path, AuthorityName + ".key");
@@ -40,18 +41,22 @@ internal sealed class CertificateDirectory(string path, TimeProvider clock)
 
     /// <summary>The nodes that have a certificate.</summary>
     public IReadOnlyList<string> Nodes => Directory.Exists(path)
-        ? [.. Directory.GetFiles(path, "*.pem").Select(file => Path.GetFileNameWithoutExtension(file)).Where(name => name != AuthorityName).Order(StringComparer.Ordinal)]
+        ? [.. Directory.GetFiles(path, "*.pem")
+            .Select(file => Path.GetFileNameWithoutExtension(file))
+            .Where(name => name != AuthorityName)
+            .Order(StringComparer.Ordinal)]
         : [];
 
     /// <summary>Creates the missing files, and a new certificate for each of these nodes.</summary>
     /// <param name="nodes">
-    /// The names of the nodes, each with its addresses for users. Without addresses, the new certificate has the same addresses as the
-    /// node's previous certificate.
+    /// The names of the nodes, each with the addresses at which clients reach that node. If a node is listed without addresses, its new
+    /// certificate has the same addresses as the node's previous certificate.
     /// </param>
     /// <param name="validity">How long the certificates are valid.</param>
     /// <param name="settingsFolder">The directory of the keva.toml that will contain the paths of the certificates.</param>
     /// <exception cref="IOException">A file is missing or cannot be used or written.</exception>
-    public IReadOnlyList<MadeCertificate> Make(IReadOnlyList<(string Identity, IReadOnlyList<string> Addresses)> nodes, TimeSpan validity, string settingsFolder)
+    public IReadOnlyList<MadeCertificate> Make(
+        IReadOnlyList<(string Identity, IReadOnlyList<string> Addresses)> nodes, TimeSpan validity, string settingsFolder)
     {
         Directory.CreateDirectory(path);
         using var authority = OpenAuthority();
@@ -65,19 +70,26 @@ internal sealed class CertificateDirectory(string path, TimeProvider clock)
         var (hasCertificate, hasKey) = (File.Exists(AuthorityFile), File.Exists(AuthorityKeyFile));
         if (hasCertificate != hasKey)
         {
-            throw new IOException($"{(hasKey ? AuthorityFile : AuthorityKeyFile)} is missing: restore it, or begin with an empty directory and give every node its new files");
+            throw new IOException(
+                $"{(hasKey ? AuthorityFile : AuthorityKeyFile)} is missing: "
+                + "restore it, or begin with an empty directory and give every node its new files");
         }
 
         if (!hasKey)
         {
             var now = clock.GetUtcNow();
-            var issued = CertificateAuthority.Create(string.Create(System.Globalization.CultureInfo.InvariantCulture, $"Keva authority of {now:yyyy-MM-dd HH:mm:ss}"), now, AuthorityValidity);
+            var issued = CertificateAuthority.Create(
+                string.Create(System.Globalization.CultureInfo.InvariantCulture, $"Keva authority of {now:yyyy-MM-dd HH:mm:ss}"),
+                now,
+                AuthorityValidity);
             Write(AuthorityKeyFile, issued.Key, isSecret: true);
             Write(AuthorityFile, issued.Certificate);
         }
 
         var authority = CertificateAuthority.Open(PemFile.Read("the authority", AuthorityFile), PemFile.Read("its key", AuthorityKeyFile));
-        return authority.Ends > clock.GetUtcNow() ? authority : throw new IOException($"the authority in {AuthorityFile} has expired; begin with an empty directory");
+        return authority.Ends > clock.GetUtcNow()
+            ? authority
+            : throw new IOException($"the authority in {AuthorityFile} has expired; begin with an empty directory");
     }
 
     private MadeCertificate Make(CertificateAuthority authority, string identity, IReadOnlyList<string> addresses, TimeSpan validity)
@@ -88,7 +100,8 @@ internal sealed class CertificateDirectory(string path, TimeProvider clock)
         Write(Path.Combine(path, identity + ".key"), issued.Key, isSecret: true);
         Write(file, issued.Certificate);
         using var certificate = X509Certificate2.CreateFromPem(issued.Certificate);
-        return new MadeCertificate(identity, file, PeerTrust.NamesOf(certificate), new DateTimeOffset(certificate.NotAfter.ToUniversalTime(), TimeSpan.Zero));
+        return new MadeCertificate(
+            identity, file, PeerTrust.NamesOf(certificate), new DateTimeOffset(certificate.NotAfter.ToUniversalTime(), TimeSpan.Zero));
     }
 
     private static IReadOnlyList<string> FormerNames(string file) =>
@@ -114,14 +127,14 @@ internal sealed class CertificateDirectory(string path, TimeProvider clock)
         Write(SettingsFile, settings, isSecret: true);
     }
 
-    // The escapes of JSON are also valid in TOML.
+    // JSON's escape sequences are also valid in TOML.
     private static string Quoted(string text) => text.Any(c => c is '\'' || char.IsControl(c))
         ? $"\"{JsonEncodedText.Encode(text, JavaScriptEncoder.UnsafeRelaxedJsonEscaping)}\""
         : $"'{text}'";
 
     /// <summary>
-    /// Replaces a file as a whole, so that readers see either the old or the new content. From the first moment on, only the owner can read
-    /// a secret.
+    /// Replaces a file atomically, so that readers see either the old or the new content. A file with a secret is readable only by its
+    /// owner from the moment it is created.
     /// </summary>
     private static void Write(string file, string text, bool isSecret = false)
     {

@@ -4,8 +4,8 @@ using System.Text;
 namespace Keva.Journal.Directories;
 
 /// <summary>
-/// The exclusive lock on a working directory. It is a lock of the operating system on open files, so it ends with the
-/// process, even if the process crashes. On Unix the lock is advisory, and every Keva process takes it.
+/// The exclusive lock on a working directory. It is an operating system lock on open files, so it is released when the process exits or
+/// crashes. On Unix the lock is only advisory, so it keeps out only processes that try to take it. Every Keva process does.
 /// </summary>
 internal sealed class DirectoryLock : IDisposable
 {
@@ -24,7 +24,8 @@ internal sealed class DirectoryLock : IDisposable
         DirectoryLock? taken = null;
         try
         {
-            taken = new DirectoryLock(new FileStream(Path.Combine(directory, "lock"), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None));
+            taken = new DirectoryLock(
+                new FileStream(Path.Combine(directory, "lock"), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None));
             taken.LockOwner(directory, ownerPath);
             return taken;
         }
@@ -32,7 +33,8 @@ internal sealed class DirectoryLock : IDisposable
         {
             taken?.Dispose();
             throw new WorkingDirectoryException(
-                $"{directory} is in use by another process{Owner(ownerPath)}. Two nodes cannot share a working directory. Stop the other one, or use another directory.",
+                $"{directory} is in use by another process{Owner(ownerPath)}. Two nodes cannot share a working directory. "
+                + "Stop the other one, or use another directory.",
                 e);
         }
         catch
@@ -49,23 +51,24 @@ internal sealed class DirectoryLock : IDisposable
     }
 
     /// <summary>
-    /// The lock on the first file uses flock(2). A network file system may not support flock, and .NET then goes on without a lock. So this
-    /// method also takes a lock with fcntl(2), which SQLite needs, too. If the file system refuses that lock, the node must stop before it
-    /// has written anything.
+    /// The main lock, on the file "lock", uses flock(2). A network file system may not support flock, and .NET then goes on without a lock.
+    /// So this method also locks the file "lock.pid" with fcntl(2). If the file system refuses that lock, the node must stop before it
+    /// writes anything, because SQLite needs fcntl locks, too.
     /// </summary>
     private void LockOwner(string directory, string ownerPath)
     {
         try
         {
-            owner = new FileStream(ownerPath, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete, bufferSize: 0);
+            owner = new FileStream(
+                ownerPath, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete, bufferSize: 0);
         }
         catch (IOException)
         {
-            // The disk may be full, for example. The lock on the first file is enough.
+            // The file "lock.pid" cannot be opened, for example because the disk is full. The lock on the file "lock" is enough.
             return;
         }
 
-        // On Windows the first lock never fails silently, and on macOS .NET has no such lock.
+        // Only Linux gets the second lock. On Windows the main lock never fails silently, and on macOS .NET cannot lock a byte range.
         if (OperatingSystem.IsLinux())
         {
             try
@@ -75,14 +78,16 @@ internal sealed class DirectoryLock : IDisposable
             catch (IOException e) when (!IsHeldByAnother(e))
             {
                 throw new WorkingDirectoryException(
-                    $"{directory} is on a file system without locks ({e.Message}), so a second node could use the same data. Use a local disk.", e);
+                    $"{directory} is on a file system without locks ({e.Message}), so a second node could use the same data. "
+                    + "Use a local disk.",
+                    e);
             }
         }
 
         NameOwner(owner);
     }
 
-    // Writes the process id into the file, only for the error message that another process shows.
+    // Writes the process id into the file. Another process that finds the directory locked shows the id in its error message.
     private static void NameOwner(FileStream owner)
     {
         try
@@ -92,7 +97,7 @@ internal sealed class DirectoryLock : IDisposable
         }
         catch (IOException)
         {
-            // The disk may be full, for example. Only the lock matters.
+            // The write may fail, for example on a full disk. That does no harm, because the lock works without the process id.
         }
     }
 
@@ -101,7 +106,9 @@ internal sealed class DirectoryLock : IDisposable
         const int windowsSharingViolation = unchecked((int)0x80070020);
         const int linuxWouldBlock = 11;
         const int macWouldBlock = 35;
-        return e.HResult == (OperatingSystem.IsWindows() ? windowsSharingViolation : OperatingSystem.IsMacOS() ? macWouldBlock : linuxWouldBlock);
+        return e.HResult == (OperatingSystem.IsWindows() ? windowsSharingViolation
+            : OperatingSystem.IsMacOS() ? macWouldBlock
+            : linuxWouldBlock);
     }
 
     private static string Owner(string ownerPath)

@@ -19,7 +19,8 @@ internal static class NodeIdentityFile
     // The longest timeout that can be configured, in milliseconds.
     private const long LongestTimeout = 600_000;
 
-    // Format 1 does not say whether the node was admitted. In that release, every node that belonged to a cluster counted as admitted.
+    // Format 1 does not say whether the node was admitted. In the release that wrote format 1, every node that belonged to a cluster
+    // counted as admitted.
     private const int FormatWithoutAdmission = 1;
 
     public static ReadOnlyMemory<byte> Encode(NodeIdentity identity)
@@ -35,9 +36,9 @@ internal static class NodeIdentityFile
             json.WriteBase64String("first_configuration", identity.FirstConfiguration.Span);
             json.WriteBoolean("admitted", identity.IsAdmitted);
 
-            // The timeout and the cluster's name are not part of the checksum, because older releases read the file without
-            // knowing these fields. If the timeout is damaged, the node at worst waits too long, or votes while an old
-            // leader still answers reads by its lease. If the name is damaged, the other nodes refuse this one.
+            // The timeout and the cluster's name are not part of the checksum, because older releases do not know these fields and must
+            // still be able to verify the file. If the timeout is damaged, the node at worst waits too long, or votes while an old leader
+            // still relies on its lease to answer reads. If the name is damaged, the other nodes refuse to talk to this node.
             json.WriteNumber("election_timeout_ms", (long)identity.ElectionTimeout.TotalMilliseconds);
             if (identity.ClusterName is { } clusterName)
             {
@@ -46,7 +47,7 @@ internal static class NodeIdentityFile
 
             if (identity.Journal == JournalKind.Sql)
             {
-                // Releases that do not know this field find no journal.db and refuse the directory.
+                // Older releases ignore this field. That is safe: they find no journal.db and refuse the directory.
                 json.WriteString("journal", SqlJournal);
             }
 
@@ -68,7 +69,8 @@ internal static class NodeIdentityFile
             if (format > Format)
             {
                 throw new WorkingDirectoryException(
-                    $"{path} has format {format}, and this program knows formats up to {Format}. Use the version of Keva that wrote it, or a newer one.");
+                    $"{path} has format {format}, and this program knows formats up to {Format}. "
+                    + "Use the version of Keva that wrote it, or a newer one.");
             }
 
             var identity = new NodeIdentity(
@@ -78,16 +80,23 @@ internal static class NodeIdentityFile
                 json.GetProperty("first_configuration").GetBytesFromBase64(),
                 format == FormatWithoutAdmission || json.GetProperty("admitted").GetBoolean())
             {
-                ElectionTimeout = TimeSpan.FromMilliseconds(json.TryGetProperty("election_timeout_ms", out var timeout) ? Math.Clamp(timeout.GetInt64(), 0, LongestTimeout) : 0),
+                ElectionTimeout = TimeSpan.FromMilliseconds(
+                    json.TryGetProperty("election_timeout_ms", out var timeout) ? Math.Clamp(timeout.GetInt64(), 0, LongestTimeout) : 0),
                 ClusterName = json.TryGetProperty("cluster_name", out var clusterName) ? clusterName.GetString() : null,
-                Journal = json.TryGetProperty("journal", out var journal) && journal.GetString() is { } kind ? KindOf(kind, path) : JournalKind.Keva,
+                Journal = json.TryGetProperty("journal", out var journal) && journal.GetString() is { } kind
+                    ? KindOf(kind, path)
+                    : JournalKind.Keva,
             };
-            if (format is Format or FormatWithoutAdmission && !identity.Node.IsNone && string.Equals(json.GetProperty("crc").GetString(), Checksum(identity, format), StringComparison.Ordinal))
+            if (format is Format or FormatWithoutAdmission
+                && !identity.Node.IsNone
+                && string.Equals(json.GetProperty("crc").GetString(), Checksum(identity, format), StringComparison.Ordinal))
             {
                 return identity;
             }
         }
-        catch (Exception e) when (e is JsonException or KeyNotFoundException or FormatException or InvalidOperationException or OverflowException or ArgumentNullException)
+        catch (Exception e)
+            when (e is JsonException or KeyNotFoundException or FormatException
+                or InvalidOperationException or OverflowException or ArgumentNullException)
         {
             throw Damaged(path, e);
         }
@@ -97,7 +106,8 @@ internal static class NodeIdentityFile
 
     private static JournalKind KindOf(string text, string path) => text == SqlJournal
         ? JournalKind.Sql
-        : throw new WorkingDirectoryException($"{path} names the journal '{text}', which this version of Keva does not know. Use the version that wrote the file.");
+        : throw new WorkingDirectoryException(
+            $"{path} names the journal '{text}', which this version of Keva does not know. Use the version that wrote the file.");
 
     private static WorkingDirectoryException Damaged(string path, Exception? cause) => new(
         $"{path} is damaged or was edited, so Keva cannot tell which node the directory belongs to. Restore the file, or "

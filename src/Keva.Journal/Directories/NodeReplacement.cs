@@ -4,10 +4,10 @@ namespace Keva.Journal.Directories;
 public static class NodeReplacement
 {
     /// <summary>
-    /// The advice, worded as the end of a sentence. It names <c>--join</c>, because a node without data whose configuration names no other
-    /// member would otherwise start a second cluster.
+    /// The advice, worded so that it can be appended to an error message. It tells the operator to use <c>--join</c>. Without that option,
+    /// a node that has no data, and whose settings list no other members, would start a second cluster.
     /// </summary>
     public const string Advice =
-        "move the working directory away and start the node again with --join and the address of another member: it comes back as a new member and "
-        + "copies the data from the others. If there is no other member, restore a backup (keva restore)";
+        "move the working directory away and start the node again with --join and the address of another member: "
+        + "it comes back as a new member and copies the data from the others. If there is no other member, restore a backup (keva restore)";
 }

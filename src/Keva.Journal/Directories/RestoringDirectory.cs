@@ -13,9 +13,11 @@ public sealed class RestoringDirectory : IDisposable
 {
     private const string MarkName = "restore-unfinished";
 
-    private const string MarkText = "'keva restore' has not finished here. Run the same command again: it starts from the beginning. This directory contains nothing else.\n";
+    private const string MarkText =
+        "'keva restore' has not finished here. Run the same command again: it starts from the beginning. "
+        + "This directory contains nothing else.\n";
 
-    // The name prefixes of all files that a restore and the lock create.
+    // The name prefixes of all files that a restore creates, including the lock files.
     private static readonly string[] OwnBeginnings = ["checkpoint.", "journal.db", "node.json", "lock", MarkName];
     private static readonly string[] LockNames = ["lock", "lock.pid"];
 
@@ -45,7 +47,7 @@ public sealed class RestoringDirectory : IDisposable
         var fullPath = Path.GetFullPath(path);
         try
         {
-            // Check this before taking the lock, because the lock creates files.
+            // Check whether the directory is new or empty before locking it, because locking creates files.
             var isNew = !Directory.Exists(fullPath);
             RequireFree(fullPath);
             WorkingDirectory.Create(fullPath);
@@ -72,7 +74,7 @@ public sealed class RestoringDirectory : IDisposable
     }
 
     /// <summary>
-    /// Turns the directory into a node's working directory. Checkpoint and journal must be durable and closed.
+    /// Turns the directory into a node's working directory. The checkpoint and the journal must already be durable and closed.
     /// </summary>
     /// <param name="identity">The node. It must belong to a cluster.</param>
     /// <exception cref="IOException">The directory could not be written, and the restore is not finished.</exception>
@@ -85,7 +87,7 @@ public sealed class RestoringDirectory : IDisposable
         DirectorySync.Flush(DirectoryPath);
     }
 
-    /// <summary>Releases the directory. If the restore is not complete, deletes everything that it has created.</summary>
+    /// <summary>Releases the directory. If the restore is not complete, deletes everything that the restore has created.</summary>
     public void Dispose()
     {
         if (!isComplete)
@@ -96,13 +98,14 @@ public sealed class RestoringDirectory : IDisposable
         held.Dispose();
     }
 
-    /// <exception cref="WorkingDirectoryException">A restore has not finished in this directory.</exception>
+    /// <exception cref="WorkingDirectoryException">The directory contains an unfinished restore.</exception>
     internal static void RequireNone(string path)
     {
         if (File.Exists(MarkPathIn(path)))
         {
             throw new WorkingDirectoryException(
-                $"{path} is incomplete: 'keva restore' was broken off before it had finished. Run it again with the same directory; it starts from the beginning.");
+                $"{path} is incomplete: 'keva restore' was broken off before it had finished. "
+                + "Run it again with the same directory; it starts from the beginning.");
         }
     }
 
@@ -122,7 +125,8 @@ public sealed class RestoringDirectory : IDisposable
         if (found is not null)
         {
             throw new WorkingDirectoryException(
-                $"{path} is not empty: it contains '{found}'. A backup can only be restored into a new or an empty directory, so that nothing is lost. Use another one.");
+                $"{path} is not empty: it contains '{found}'. "
+                + "A backup can only be restored into a new or an empty directory, so that nothing is lost. Use another one.");
         }
     }
 

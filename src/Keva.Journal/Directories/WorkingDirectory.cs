@@ -6,8 +6,8 @@ namespace Keva.Journal.Directories;
 
 /// <summary>
 /// The directory that contains everything a node must not lose. Only one process at a time can use it, and it belongs
-/// to one node and one cluster. If anything is missing or wrong, Keva refuses the directory and explains why. A node
-/// must never start with only a part of its data, because it could then vote twice in one term.
+/// to one node and one cluster. If anything is missing or wrong, Keva refuses the directory and explains why. A node must never start with
+/// only part of its data, because it could forget a vote and then vote twice in one term.
 /// </summary>
 public sealed class WorkingDirectory : IDisposable
 {
@@ -22,22 +22,25 @@ public sealed class WorkingDirectory : IDisposable
 
     public string DirectoryPath { get; }
 
-    /// <summary>The journal's main file. If the journal is a SQL database, the data may also be on another machine.</summary>
+    /// <summary>The journal's main file. If the journal is a SQL database, the data may be on another machine instead.</summary>
     public string JournalPath => Path.Combine(DirectoryPath, Identity.Journal == JournalKind.Sql ? "journal-sql.db" : "journal.db");
 
     /// <summary>
-    /// The file with the last acknowledged event of each group, if the journal is a SQL database (see
-    /// <see cref="Storage.TailFile"/>). The database itself manages its other files.
+    /// If the journal is a SQL database, this file records the number of the last journal event that was acknowledged for each Raft group
+    /// (see <see cref="Storage.TailFile"/>). All other files of such a journal are managed by the database.
     /// </summary>
     public string JournalTailPath => JournalPath + "-tail";
 
     /// <summary>The checkpoint's main file.</summary>
     public string CheckpointPath => Path.Combine(DirectoryPath, "checkpoint.db");
 
-    /// <summary>The checkpoint of a space, by the number of its Raft group.</summary>
-    public string CheckpointPathOf(GroupId space) => Path.Combine(DirectoryPath, string.Create(CultureInfo.InvariantCulture, $"space-{space}.db"));
+    /// <summary>The checkpoint file of a key space that has its own Raft group. The file name contains the group's number.</summary>
+    public string CheckpointPathOf(GroupId space) =>
+        Path.Combine(DirectoryPath, string.Create(CultureInfo.InvariantCulture, $"space-{space}.db"));
 
-    /// <summary>Deletes the checkpoint files of a space. Close the checkpoint first. A file that cannot be deleted does no harm.</summary>
+    /// <summary>
+    /// Deletes the checkpoint files of a space. Close the checkpoint first. If a file cannot be deleted, it stays and does no harm.
+    /// </summary>
     public void DeleteCheckpointOf(GroupId space)
     {
         try
@@ -54,7 +57,7 @@ public sealed class WorkingDirectory : IDisposable
     /// <summary>The node that owns the directory. <see cref="Form"/> and <see cref="FoundAnew"/> change it.</summary>
     public NodeIdentity Identity { get; private set; }
 
-    /// <summary>Whether this call of <see cref="Open"/> has created the identity, because the directory was new or empty.</summary>
+    /// <summary>Whether <see cref="Open"/> has just created the node's identity, because the directory was new or empty.</summary>
     public bool IsNew { get; private init; }
 
     // The file that must exist once the node belongs to a cluster.
@@ -66,13 +69,14 @@ public sealed class WorkingDirectory : IDisposable
     /// <param name="name">The name of the node that is starting. The directory must belong to it.</param>
     /// <param name="newId">The node's id if the directory is new.</param>
     /// <param name="cluster">
-    /// The id of the cluster that the operator expects; null for any. The node must belong to this cluster or to none.
+    /// The id of the cluster that the operator expects; null for any. The node must belong to this cluster, or to no cluster yet.
     /// </param>
     /// <param name="journal">The journal that is configured. It must be the one that has stored the node's log so far.</param>
     /// <exception cref="WorkingDirectoryException">
     /// The directory is in use, belongs to another node, is incomplete, or cannot be used.
     /// </exception>
-    public static WorkingDirectory Open(string path, string name, NodeId newId, ulong? cluster = null, JournalKind journal = JournalKind.Keva)
+    public static WorkingDirectory Open(
+        string path, string name, NodeId newId, ulong? cluster = null, JournalKind journal = JournalKind.Keva)
     {
         var fullPath = Path.GetFullPath(path);
         return Locked(
@@ -81,7 +85,7 @@ public sealed class WorkingDirectory : IDisposable
             taken => Open(fullPath, taken, name, newId, cluster, journal));
     }
 
-    /// <summary>Locks the directory of any node that was started before, and reads its identity. Creates nothing.</summary>
+    /// <summary>Locks an existing working directory, whichever node owns it, and reads the node's identity. Creates nothing.</summary>
     /// <exception cref="WorkingDirectoryException">
     /// The directory is not a working directory, is in use, is incomplete, or cannot be used.
     /// </exception>
@@ -105,11 +109,13 @@ public sealed class WorkingDirectory : IDisposable
     }
 
     /// <summary>
-    /// Stores durably that the node now belongs to a cluster. Call this only once. Create the journal first: from now on, Keva refuses the
+    /// Durably records that the node now belongs to a cluster. Call this only once. Create the journal first: from now on, Keva refuses the
     /// directory if the journal is missing.
     /// </summary>
     /// <param name="cluster">The cluster's id, not zero.</param>
-    /// <param name="firstConfiguration">The encoded configuration with which the cluster was formed; empty on a node that joins.</param>
+    /// <param name="firstConfiguration">
+    /// The encoded Raft configuration with which the cluster was formed; empty on a node that joins.
+    /// </param>
     /// <param name="clusterName">The cluster's name.</param>
     /// <exception cref="IOException">The identity could not be written. Nothing has changed.</exception>
     public void Form(ulong cluster, ReadOnlyMemory<byte> firstConfiguration, string? clusterName = null)
@@ -117,15 +123,21 @@ public sealed class WorkingDirectory : IDisposable
         Invariant.Check(cluster != 0, "a cluster's id is not zero");
         Invariant.Check(!Identity.IsFormed, "a node joins one cluster in its life");
         Invariant.Check(HasContent(EssentialJournalPath), "the journal exists before the node belongs to a cluster");
-        Save(Identity with { Cluster = cluster, FirstConfiguration = firstConfiguration, IsAdmitted = !firstConfiguration.IsEmpty, ClusterName = clusterName });
+        Save(Identity with
+        {
+            Cluster = cluster,
+            FirstConfiguration = firstConfiguration,
+            IsAdmitted = !firstConfiguration.IsEmpty,
+            ClusterName = clusterName,
+        });
     }
 
     /// <summary>
-    /// Stores durably that the node leaves its cluster and begins a new one. An operator does this after giving up the
-    /// old cluster. From now on, no member of the old cluster communicates with this node.
+    /// Durably records that the node leaves its cluster and founds a new one. An operator does this after abandoning the old cluster. From
+    /// now on, no member of the old cluster communicates with this node.
     /// </summary>
-    /// <param name="cluster">The new cluster's id. No other cluster may ever have had it.</param>
-    /// <param name="firstConfiguration">The encoded configuration with which the new cluster begins.</param>
+    /// <param name="cluster">The new cluster's id. It must be an id that no cluster has had before.</param>
+    /// <param name="firstConfiguration">The encoded Raft configuration with which the new cluster begins.</param>
     /// <exception cref="IOException">The identity could not be written. Nothing has changed.</exception>
     public void FoundAnew(ulong cluster, ReadOnlyMemory<byte> firstConfiguration)
     {
@@ -135,7 +147,7 @@ public sealed class WorkingDirectory : IDisposable
         Save(Identity with { Cluster = cluster, FirstConfiguration = firstConfiguration, IsAdmitted = true });
     }
 
-    /// <summary>Stores durably whether the node is a member of its cluster. False means that the node has to join it again.</summary>
+    /// <summary>Durably records whether the node is a member of its cluster. False means that the node has to rejoin the cluster.</summary>
     /// <exception cref="IOException">The identity could not be written. Nothing has changed.</exception>
     public void SetAdmitted(bool isAdmitted)
     {
@@ -143,7 +155,9 @@ public sealed class WorkingDirectory : IDisposable
         Save(Identity with { IsAdmitted = isAdmitted });
     }
 
-    /// <summary>Stores durably the election timeout with which the node may have confirmed a leader's lease.</summary>
+    /// <summary>
+    /// Durably records the election timeout on which a leader's lease may depend (see <see cref="NodeIdentity.ElectionTimeout"/>).
+    /// </summary>
     /// <exception cref="IOException">The identity could not be written. Nothing has changed.</exception>
     public void SetElectionTimeout(TimeSpan timeout) => Save(Identity with { ElectionTimeout = timeout });
 
@@ -173,7 +187,7 @@ public sealed class WorkingDirectory : IDisposable
         return directory;
     }
 
-    /// <summary>Creates the directory if it does not exist. On Unix, only the user of this process can access it.</summary>
+    /// <summary>Creates the directory if it does not exist. On Unix, only the user who runs this process can access it.</summary>
     public static void Create(string path)
     {
         if (OperatingSystem.IsWindows())
@@ -239,8 +253,8 @@ public sealed class WorkingDirectory : IDisposable
         if (File.Exists(EssentialJournalPath) || File.Exists(CheckpointPath))
         {
             throw new WorkingDirectoryException(
-                $"{DirectoryPath} contains data, but {IdentityPath} is missing, so Keva cannot tell which node the data belongs to. Restore "
-                + $"that file, or {NodeReplacement.Advice}.");
+                $"{DirectoryPath} contains data, but {IdentityPath} is missing, so Keva cannot tell which node the data belongs to. "
+                + $"Restore that file, or {NodeReplacement.Advice}.");
         }
     }
 
@@ -249,15 +263,16 @@ public sealed class WorkingDirectory : IDisposable
         if (!string.Equals(Identity.Name, name, StringComparison.Ordinal))
         {
             throw new WorkingDirectoryException(
-                $"{DirectoryPath} belongs to the node '{Identity.Name}' and was given to the node '{name}'. Give each node its own directory, or "
-                + $"start it as '{Identity.Name}'.");
+                $"{DirectoryPath} belongs to the node '{Identity.Name}' and was given to the node '{name}'. "
+                + $"Give each node its own directory, or start it as '{Identity.Name}'.");
         }
 
         if (cluster is { } expected && Identity.IsFormed && Identity.Cluster != expected)
         {
             throw new WorkingDirectoryException(string.Create(
                 CultureInfo.InvariantCulture,
-                $"{DirectoryPath} belongs to the cluster {Identity.Cluster:x16}, but the node is configured for the cluster {expected:x16}. Use another directory."));
+                $"{DirectoryPath} belongs to the cluster {Identity.Cluster:x16}, "
+                + $"but the node is configured for the cluster {expected:x16}. Use another directory."));
         }
     }
 
@@ -267,8 +282,8 @@ public sealed class WorkingDirectory : IDisposable
         {
             var (kept, wanted) = (Identity.Journal.ToString().ToLowerInvariant(), journal.ToString().ToLowerInvariant());
             throw new WorkingDirectoryException(
-                $"{DirectoryPath} belongs to a node with journal.plugin = {kept}, but the node was started with {wanted}. Start it with {kept}, or "
-                + $"{NodeReplacement.Advice}.");
+                $"{DirectoryPath} belongs to a node with journal.plugin = {kept}, but the node was started with {wanted}. "
+                + $"Start it with {kept}, or {NodeReplacement.Advice}.");
         }
     }
 
@@ -277,8 +292,8 @@ public sealed class WorkingDirectory : IDisposable
         if (Identity.IsFormed && !HasContent(EssentialJournalPath))
         {
             throw new WorkingDirectoryException(
-                $"{EssentialJournalPath} is missing or empty, but this node is a member of a cluster. Without its journal it could vote twice in one term. "
-                + $"So {NodeReplacement.Advice}.");
+                $"{EssentialJournalPath} is missing or empty, but this node is a member of a cluster. "
+                + $"Without its journal it could vote twice in one term. So {NodeReplacement.Advice}.");
         }
     }
 }

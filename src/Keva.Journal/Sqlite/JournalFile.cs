@@ -15,7 +15,7 @@ internal sealed class JournalFile : IJournalStorage
 {
     private const int PageSize = 4096;
 
-    // Rows are deleted in steps of this many. After each step, the deletion checks how long it has taken.
+    // Rows are deleted in batches of this size. After each batch, the deletion checks whether it has used up its time.
     private const long DeletionStep = 8;
     private static readonly SqliteFormat Format = new(
         "journal",
@@ -70,8 +70,8 @@ internal sealed class JournalFile : IJournalStorage
         {
             if (!File.Exists(path))
             {
-                // Create the tables and close the file before the next step creates the write-ahead log, because SQLite
-                // deletes a log beside an empty file.
+                // Create the tables and close the file before PreallocateWal creates the write-ahead log. If the main file were still
+                // empty, SQLite would delete that log.
                 Connect(path).Dispose();
             }
 
@@ -110,7 +110,8 @@ internal sealed class JournalFile : IJournalStorage
         {
             VerifyStructure();
             using var select = database.Prepare(
-                "SELECT row_nr, persistence_id, sequence_nr, kind, first_index, last_index, term, payload, crc FROM journal ORDER BY row_nr");
+                "SELECT row_nr, persistence_id, sequence_nr, kind, first_index, last_index, term, payload, "
+                + "crc FROM journal ORDER BY row_nr");
             while (select.Step())
             {
                 ReplayRow(select, ledger);
@@ -129,7 +130,8 @@ internal sealed class JournalFile : IJournalStorage
         var deletedUpTo = 0L;
         if (deletion is { EndsGroup: true, Group: var ended })
         {
-            // Update the tail file before deleting the rows. Otherwise, the next start would report the rows as lost.
+            // The tail file records each group's last durable event. Remove the group from that file before deleting the group's last rows.
+            // Otherwise, the next start would report the rows as lost.
             Translate(() => tail.Forget(ended), "a change of the file that remembers acknowledged events");
         }
 
@@ -183,7 +185,8 @@ internal sealed class JournalFile : IJournalStorage
         }
     }
 
-    // After a write-ahead log was copied into the main file, SQLite writes it again from its beginning, in the space that it already has.
+    // Once the write-ahead log is copied into the main file, SQLite overwrites the log from its beginning. So the next writes need no new
+    // disk space.
     public void MakeRoom() => CheckpointWal();
 
     public void Abandon() => database.LeaveFilesOnClose();
@@ -217,10 +220,9 @@ internal sealed class JournalFile : IJournalStorage
     }
 
     /// <summary>
-    /// Fills the write-ahead log with zeros, which SQLite treats as an empty log. Synchronising a write within a file
-    /// takes half the time of a write that makes the file longer, because the file's metadata does not change.
-    /// Preallocating the space without writing to it would not help: the first write to each block changes the
-    /// metadata, too.
+    /// Fills the write-ahead log with zeros, which SQLite treats as an empty log. Later commits then overwrite the zeros and do not make
+    /// the file longer. That halves the time to synchronise a commit to disk, because the file's metadata does not change. Reserving the
+    /// space without writing the zeros would not help: the first write to each block changes the metadata, too.
     /// </summary>
     private static void PreallocateWal(string walPath, long bytes)
     {
@@ -262,17 +264,18 @@ internal sealed class JournalFile : IJournalStorage
             throw database.Failure(SQLitePCL.raw.SQLITE_CANTOPEN, "switch to the write-ahead log");
         }
 
-        // With NORMAL, SQLite does not synchronise the write-ahead log after a commit: Synchronise does that. When
-        // SQLite copies the log into the main file, it synchronises as with FULL.
+        // With NORMAL, SQLite does not synchronise the write-ahead log after a commit. This class does that itself, in Synchronise. When
+        // SQLite copies the log into the main file, it still synchronises the files, just as it does with synchronous=FULL.
         database.Execute("PRAGMA synchronous=NORMAL; PRAGMA fullfsync=ON; PRAGMA secure_delete=OFF; PRAGMA temp_store=MEMORY");
 
-        // The journal itself decides when to copy the log. By default, SQLite does it during a commit, after every thousand pages.
+        // The journal itself decides when to copy the write-ahead log into the main file. By default, SQLite does it during a commit, after
+        // every thousand pages.
         database.Execute("PRAGMA wal_autocheckpoint=0");
     }
 
     /// <summary>
-    /// Makes SQLite search for pages that are used twice or linked wrongly. The checksums of the rows do not reveal
-    /// these, and an insert into a page from a damaged free list would overwrite another row.
+    /// Makes SQLite search for pages that are used twice or linked wrongly. The checksums of the rows do not reveal such damage. If the
+    /// list of free pages is damaged, an insert could reuse a page that is in use and overwrite another row.
     /// </summary>
     private void VerifyStructure()
     {
@@ -289,13 +292,18 @@ internal sealed class JournalFile : IJournalStorage
             select.Integer(0),
             new GroupId(unchecked((uint)select.Integer(1))),
             new LogEvent(
-                select.Integer(2), (LogEventKind)select.Integer(3), select.Integer(4), select.Integer(5), select.Integer(6), select.Blob(7).ToArray()));
+                select.Integer(2),
+                (LogEventKind)select.Integer(3),
+                select.Integer(4),
+                select.Integer(5),
+                select.Integer(6),
+                select.Blob(7).ToArray()));
         ledger.Replay(row, unchecked((uint)select.Integer(8)));
     }
 
     /// <summary>
-    /// Synchronises the write-ahead log, which makes a commit durable. SQLite itself would use fsync(2), which also forces the disk to
-    /// write the file's modification time, up to 250 times per second.
+    /// Synchronises the write-ahead log, which makes a commit durable. On Linux, this uses fdatasync(2). SQLite itself would use fsync(2),
+    /// which also writes the file's modification time to disk. That would cause as many as 250 extra disk writes per second.
     /// </summary>
     private void Synchronise() => Translate(log.Flush, "synchronisation of the write-ahead log");
 
@@ -346,7 +354,7 @@ internal sealed class JournalFile : IJournalStorage
     {
         for (var i = 0; i < writes.Count; i++)
         {
-            // If several writes of one group follow each other, only the last one counts.
+            // If several writes of one group follow each other, the tail file needs only the sequence number of the last write.
             if (i + 1 == writes.Count || writes[i + 1].Group != writes[i].Group)
             {
                 tail.Acknowledge(writes[i].Group, writes[i].LastSequence);

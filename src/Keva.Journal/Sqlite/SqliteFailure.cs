@@ -6,7 +6,7 @@ namespace Keva.Journal.Sqlite;
 /// <summary>Translates SQLite's result codes into <see cref="StorageProblem"/>s.</summary>
 internal static class SqliteFailure
 {
-    // Error numbers of Linux that SQLite reports as a failed write, although the write may succeed later.
+    // Linux error numbers for failed writes that may succeed if they are retried later. SQLite reports them only as a general write error.
     private const int FileTooLarge = 27;
     private const int NoSpace = 28;
     private const int ReadOnlyFileSystem = 30;
@@ -14,15 +14,16 @@ internal static class SqliteFailure
 
     private const int NoSpaceOnWindows = unchecked((int)0x80070070);
 
-    // Error numbers of Linux that mean that the process has reached its limits.
+    // Linux error numbers that mean that memory or file descriptors have run out.
     private const int NoMemory = 12;
     private const int SystemHasTooManyFiles = 23;
     private const int TooManyFiles = 24;
 
     private const string OutOfResources =
-        "the process got no more memory, or may not open more files. The disk is fine. Raise the limits (the container's memory, ulimit -n) and start the node again";
+        "the process got no more memory, or may not open more files. The disk is fine. "
+        + "Raise the limits (the container's memory, ulimit -n) and start the node again";
 
-    /// <summary>The process got no memory for an operation on the file.</summary>
+    /// <summary>The process ran out of memory during an operation on the file.</summary>
     public static StorageProblem OutOfMemory(string path) => new(StorageProblemKind.OutOfResources, $"{path}: {OutOfResources}.");
 
     public static StorageException Translate(string path, int extendedCode, int systemError, string text, string doing)
@@ -63,7 +64,8 @@ internal static class SqliteFailure
 
         // After a failed synchronisation, nobody knows what the disk contains, whatever the reason was.
         raw.SQLITE_IOERR or raw.SQLITE_CANTOPEN
-            when extendedCode != raw.SQLITE_IOERR_FSYNC && systemError is NoMemory or SystemHasTooManyFiles or TooManyFiles => StorageProblemKind.OutOfResources,
+            when extendedCode != raw.SQLITE_IOERR_FSYNC && systemError is NoMemory or SystemHasTooManyFiles or TooManyFiles =>
+            StorageProblemKind.OutOfResources,
         raw.SQLITE_IOERR when extendedCode == raw.SQLITE_IOERR_WRITE => systemError switch
         {
             QuotaExceeded or FileTooLarge => StorageProblemKind.DiskFull,

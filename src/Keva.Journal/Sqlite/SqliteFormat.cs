@@ -1,7 +1,7 @@
 namespace Keva.Journal.Sqlite;
 
-/// <summary>The kind and version of a file of Keva. SQLite stores both in the file's header.</summary>
-/// <param name="What">The kind in words, for error messages.</param>
+/// <summary>The kind and version of one of Keva's SQLite files. SQLite stores both in the file's header.</summary>
+/// <param name="What">The name of this kind of file, for use in error messages.</param>
 /// <param name="ApplicationId">The number that marks a file as this kind.</param>
 /// <param name="Version">The version that this release reads and writes.</param>
 /// <param name="Schema">The statements that create the tables.</param>
@@ -29,7 +29,8 @@ internal sealed record SqliteFormat(string What, int ApplicationId, int Version,
         {
             throw new StorageException(new StorageProblem(
                 StorageProblemKind.UnsupportedFormat,
-                $"{path} has format {version}, and this program knows formats up to {Version}. Use the version of Keva that wrote it, or a newer one"));
+                $"{path} has format {version}, and this program knows formats up to {Version}. "
+                + "Use the version of Keva that wrote it, or a newer one"));
         }
 
         if (version != Version)

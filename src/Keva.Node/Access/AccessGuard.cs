@@ -5,8 +5,8 @@ using Microsoft.Extensions.Logging;
 namespace Keva.Node.Access;
 
 /// <summary>
-/// Admits or refuses each request by its token and the route's <see cref="RouteAccess"/>. Gives an admitted request a store that checks the
-/// token's rights on keys.
+/// Admits or refuses each request based on its token and the route's <see cref="RouteAccess"/>. An admitted request accesses keys through a
+/// <see cref="GuardedStore"/>, which enforces the token's rights.
 /// </summary>
 /// <param name="store">The store, without any check of rights.</param>
 /// <param name="book">The tokens.</param>
@@ -18,35 +18,46 @@ internal sealed class AccessGuard(
     IKeyValueStore store, TokenBook book, IAccessMemory memory, AnonymousClients clients, TimeSpan patience, ILogger logger)
 {
     public static readonly KevaFailure AnotherIsAdmin = new(
-        KevaError.Forbidden, $"The cluster has a token with the right 'admin' already: create all other tokens with it. If that token is lost, put an empty file '{AccessFiles.AgainFile}' into the node's working directory and try again.") { Right = "admin" };
+        KevaError.Forbidden,
+        "The cluster has a token with the right 'admin' already: create all other tokens with it. "
+        + $"If that token is lost, put an empty file '{AccessFiles.AgainFile}' into the node's working directory and try again.")
+    {
+        Right = "admin",
+    };
 
     /// <summary>
-    /// How many times a request that waits for the tokens checks whether to send its client to another node. One check is not enough: a
-    /// node learns of the other nodes only after it has loaded its data.
+    /// While a request waits for the node to learn the cluster's tokens, the node checks this many times whether it should refuse the
+    /// request. A refusal makes the client try another node. One check is not enough: until the node has loaded its data, it may not know
+    /// that other nodes exist.
     /// </summary>
     private const int Looks = 10;
 
     private static readonly KevaFailure NoToken = new(
-        KevaError.Unauthenticated, "This cluster asks for a token: send 'Authorization: Bearer TOKEN', or the token as the password of Basic.");
+        KevaError.Unauthenticated,
+        "This cluster asks for a token: send 'Authorization: Bearer TOKEN', or the token as the password of Basic.");
 
     private static readonly KevaFailure NoTokenInHeader = new(
         KevaError.Unauthenticated,
         "The header 'Authorization' has no token: send 'Authorization: Bearer TOKEN', or the token as the password of Basic.");
 
-    private static readonly KevaFailure WrongToken = new(KevaError.Unauthenticated, "There is no such token: it is misspelt, was revoked, or has expired.");
+    private static readonly KevaFailure WrongToken = new(
+        KevaError.Unauthenticated, "There is no such token: it is misspelt, was revoked, or has expired.");
 
-    private static readonly KevaFailure NotKnown = new(KevaError.NotReady, "This node does not know yet which tokens the cluster has; nothing was done, try again.");
+    private static readonly KevaFailure NotKnown = new(
+        KevaError.NotReady, "This node does not know yet which tokens the cluster has; nothing was done, try again.");
 
     private static readonly KevaFailure NoLeader = new(KevaError.NoLeader, "no leader was found in time; nothing was done");
 
     private static readonly KevaFailure NoFounder = new(
-        KevaError.Unauthenticated, "To create the first token, run 'keva token create NAME --allow admin --bootstrap --working-directory DIR' with the working directory of this node.");
+        KevaError.Unauthenticated,
+        "To create the first token, "
+        + "run 'keva token create NAME --allow admin --bootstrap --working-directory DIR' with the working directory of this node.");
 
     private static readonly AccessToken Nobody = new("nobody", "", new AccessRights([]), default, CreatedBy: null, EndsAt: null);
 
     private readonly GuardedStore nothing = new(store, Nobody);
 
-    /// <summary>The error for a token that does not have the right.</summary>
+    /// <summary>The error for a request whose token lacks a required right.</summary>
     public static KevaFailure LacksRight(AccessToken token, string right)
     {
         var failure = token.IsAnonymous
@@ -64,7 +75,8 @@ internal sealed class AccessGuard(
         book.IsKnown || (IsOfNode(exchange, access) && !DependsOnAnonymousRights(exchange, access));
 
     /// <summary>
-    /// Waits until a node that has just started knows the cluster's tokens. Returns null, or an error if the request cannot go on.
+    /// Waits until a node that has just started knows the cluster's tokens. Returns null if the request may proceed, and an error
+    /// otherwise.
     /// </summary>
     public async ValueTask<KevaFailure?> WaitAsync(HttpExchange exchange, RouteAccess access)
     {
@@ -87,11 +99,11 @@ internal sealed class AccessGuard(
             }
         }
 
-        // Without a leader, the node still answers questions about itself, and still accepts requests to the gossip API.
+        // Without a leader, the node still serves its own status, and still accepts requests to the gossip API.
         return store.View.LeaderMember is not null ? NotKnown : needsCluster ? NoLeader : null;
     }
 
-    /// <summary>Returns null if the request may go on. The exchange then holds a store that enforces the rights of the request.</summary>
+    /// <summary>Returns null if the request may proceed. The exchange then holds a store that enforces the rights of the request.</summary>
     public KevaFailure? Admit(HttpExchange exchange, RouteAccess access)
     {
         var tokens = book.Current;
@@ -112,8 +124,8 @@ internal sealed class AccessGuard(
             return tokens.AreAsked ? NoTokenInHeader : NoFounder;
         }
 
-        // This node forwards writes, and other nodes do not check their tokens again. So refuse the request until the cluster has confirmed
-        // the tokens: a token may have been revoked while this node was stopped.
+        // A token may have been revoked while this node was stopped. This node forwards writes to the leader, which does not check the
+        // request's token again. So refuse the request until the cluster has confirmed this node's list of tokens.
         if (!tokens.AreCertain && !IsOfNode(exchange, access))
         {
             return NotKnown;
@@ -129,7 +141,7 @@ internal sealed class AccessGuard(
         {
             if (access != RouteAccess.Founders || !memory.IsBootstrapSecret(secret))
             {
-                // A client that hears that its token is wrong may discard the token. So report a wrong token only if the cluster has
+                // A client that is told that its token is wrong may discard the token. So report a wrong token only if the cluster has
                 // confirmed this node's list of tokens.
                 return !tokens.AreCertain ? NotKnown : tokens.AreAsked ? WrongToken : NoFounder;
             }
@@ -145,8 +157,8 @@ internal sealed class AccessGuard(
 
     private KevaFailure? AdmitAnonymous(HttpExchange exchange, RouteAccess access, Tokens tokens)
     {
-        // Requests without a token need no secret, so the rights stored on this node's disk must not admit them: the cluster may have
-        // withdrawn these rights while the node was stopped.
+        // Anybody can send a request without a token, and the rights of such requests may have been reduced while this node was stopped. So
+        // do not rely on the rights stored on this node's disk until the cluster has confirmed them.
         var mayBeLoading = !book.IsLoaded && store.View.ClusterId is not null;
         if (!tokens.AreCertain && (mayBeLoading || tokens.Anonymous is not null))
         {
@@ -167,15 +179,16 @@ internal sealed class AccessGuard(
         return Decide(exchange, anonymous, access);
     }
 
-    // After a restart, a node must first ask the cluster what requests without a token may do. A node without a cluster has nobody to ask.
+    // After a restart, a node must first ask the cluster what requests without a token may do. A node that belongs to no cluster skips this
+    // step, because it has nobody to ask.
     private bool DependsOnAnonymousRights(HttpExchange exchange, RouteAccess access) =>
         access != RouteAccess.Anyone
         && book.Current.AreAsked
         && exchange.RequestHeaders.Authorization.Count == 0
         && store.View.ClusterId is not null;
 
-    // The node answers requests about its own data and status without a leader. While it belongs to no cluster, it also accepts requests
-    // that tell it where a cluster is.
+    // Whether the node can serve the request without a leader. That is true for reads of the node's own data and status. While the node
+    // belongs to no cluster, it is also true for requests that tell the node which cluster to join.
     private bool IsOfNode(HttpExchange exchange, RouteAccess access)
     {
         var isRead = exchange.Method is "GET" or "HEAD";

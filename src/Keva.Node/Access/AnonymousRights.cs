@@ -11,12 +11,13 @@ using Microsoft.Extensions.Logging;
 namespace Keva.Node.Access;
 
 /// <summary>
-/// Sets what requests without a token may do in a cluster that has tokens. Once the cluster requires tokens, the store contains a marker
-/// record, whose value holds these rights. Older releases look only at whether the record exists, and refuse all requests without a token.
+/// Sets what requests without a token may do in a cluster that has tokens. These rights are stored in a marker record, which exists once
+/// the cluster requires tokens. Older releases ignore the rights in the record: if the record exists, they refuse all requests without a
+/// token.
 /// </summary>
-/// <param name="store">The store, without any check of rights: the route admits only administrators.</param>
+/// <param name="store">The store, without any check of rights. No check is needed, because only administrators may use the route.</param>
 /// <param name="book">The tokens.</param>
-/// <param name="clock">Dates the rights.</param>
+/// <param name="clock">Gives the time at which the rights are set.</param>
 /// <param name="logger">Logs who sets the rights.</param>
 internal sealed class AnonymousRights(IKeyValueStore store, TokenBook book, TimeProvider clock, ILogger logger)
 {
@@ -29,7 +30,10 @@ internal sealed class AnonymousRights(IKeyValueStore store, TokenBook book, Time
         """The body is like {"anonymous":["read:app/*","metrics"]}: the rights of requests without a token, or [] for none.""");
 
     private static readonly KevaFailure NoTokenYet = new(
-        KevaError.Forbidden, "Requests without a token have all rights until the cluster has a token: create the first token.") { Right = "admin" };
+        KevaError.Forbidden, "Requests without a token have all rights until the cluster has a token: create the first token.")
+    {
+        Right = "admin",
+    };
 
     /// <summary>Handles <c>PATCH /v1/tokens</c>.</summary>
     public async ValueTask SetAsync(HttpExchange exchange)
@@ -83,7 +87,8 @@ internal sealed class AnonymousRights(IKeyValueStore store, TokenBook book, Time
             + "answer. Nothing was done.");
     }
 
-    // The members not known to support anonymous rights. They could refuse anonymous requests that other nodes serve.
+    // The members whose release may not support rights for requests without a token. Such members might refuse those requests, while other
+    // nodes serve them.
     private string[] MembersWithoutThem() =>
     [
         .. store.View.Members

@@ -7,8 +7,9 @@ using Keva.Store.Commands;
 namespace Keva.Node.Access;
 
 /// <summary>
-/// The store with the rights of one token. All interfaces read and write keys through this class, so that only this class decides which
-/// keys a token may read and write. A lock needs the rights for the key with the same name as the lock.
+/// Wraps the store, and allows only what the rights of one token permit. All of the node's APIs read and write keys through this class, so
+/// that only this class decides which keys a token may read and write. To use a lock, a token needs the rights for the key that has the
+/// lock's name.
 /// </summary>
 internal sealed class GuardedStore(IKeyValueStore store, AccessToken token) : IKeyValueStore
 {
@@ -31,13 +32,19 @@ internal sealed class GuardedStore(IKeyValueStore store, AccessToken token) : IK
         rights.MayWrite(key.Span) ? store.DeleteAsync(key, routing) : Refuse(Missing(Write, key.Span));
 
     public Task<ReadOutcome> GetAsync(ReadOnlyMemory<byte> key, ReadConsistency consistency = ReadConsistency.Linearizable) =>
-        rights.MayRead(key.Span) ? store.GetAsync(key, consistency) : Task.FromResult(new ReadOutcome(Missing(Read, key.Span), false, default, 0, 0, consistency, null));
+        rights.MayRead(key.Span)
+            ? store.GetAsync(key, consistency)
+            : Task.FromResult(new ReadOutcome(Missing(Read, key.Span), false, default, 0, 0, consistency, null));
 
     public Task<ListOutcome> ListAsync(KeyRange range, ReadConsistency consistency = ReadConsistency.Linearizable) =>
-        WhyNotBelow(range.Prefix.Span) is { } refusal ? Task.FromResult(new ListOutcome { Error = refusal, Served = consistency }) : store.ListAsync(range, consistency);
+        WhyNotBelow(range.Prefix.Span) is { } refusal
+            ? Task.FromResult(new ListOutcome { Error = refusal, Served = consistency })
+            : store.ListAsync(range, consistency);
 
     public Task<KeyWatch> WatchAsync(ReadOnlyMemory<byte> prefix, long? since = null, CancellationToken cancellation = default) =>
-        WhyNotBelow(prefix.Span) is { } refusal ? Task.FromResult(KeyWatch.Refused(refusal)) : store.WatchAsync(prefix, since, cancellation);
+        WhyNotBelow(prefix.Span) is { } refusal
+            ? Task.FromResult(KeyWatch.Refused(refusal))
+            : store.WatchAsync(prefix, since, cancellation);
 
     public Task<WriteOutcome> TransactAsync(Transaction transaction, WriteRouting routing = WriteRouting.Forward)
     {
@@ -63,11 +70,11 @@ internal sealed class GuardedStore(IKeyValueStore store, AccessToken token) : IK
 
     private static Task<WriteOutcome> Refuse(KevaFailure failure) => Task.FromResult(new WriteOutcome(failure, 0, false, default));
 
-    private KevaFailure? WhyNot(in TransactionStep step) => step.Kind switch
+    private KevaFailure? WhyNot(in TransactionStep step) => step.Form switch
     {
-        StepKind.DeletePrefix => rights.MayWriteAllBelow(step.Key.Span) ? null : Missing(Write, step.Key.Span, "*"),
-        StepKind.Get or StepKind.First => WhyNot(step.Key.Span, isWrite: false),
-        _ => WhyNot(step.Key.Span, isWrite: true),
+        { Target: StepTarget.Prefix, OnlyReads: true } => WhyNotBelow(step.Key.Span),
+        { Target: StepTarget.Prefix } => rights.MayWriteAllBelow(step.Key.Span) ? null : Missing(Write, step.Key.Span, "*"),
+        var form => WhyNot(step.Key.Span, isWrite: !form.OnlyReads),
     };
 
     private KevaFailure? WhyNot(ReadOnlySpan<byte> key, bool isWrite)
@@ -78,8 +85,8 @@ internal sealed class GuardedStore(IKeyValueStore store, AccessToken token) : IK
         }
         else if (SystemKeys.IsSession(key, out _) || SystemKeys.IsAnswer(key))
         {
-            // Session ids and idempotency keys are secrets. So a client that knows such a secret may use its record, provided that the
-            // token may write at least one key.
+            // Session ids and idempotency keys are secrets. So a client that knows a session id or an idempotency key may access the record
+            // stored under it, provided that the client's token may write at least one key.
             return rights.IsWriter ? null : Missing(Write, []);
         }
 

@@ -15,12 +15,13 @@ namespace Keva.Node.Access;
 /// requests without a token may do.
 /// </summary>
 /// <param name="store">
-/// The store, without any check of rights: the routes admit only administrators and the creator of the first token.
+/// The store, without any check of rights. No check is needed, because only administrators and the creator of the first token may use these
+/// routes.
 /// </param>
 /// <param name="book">The tokens.</param>
 /// <param name="anonymous">Sets what requests without a token may do.</param>
 /// <param name="memory">Knows whether an operator may create another token with the right <c>admin</c>.</param>
-/// <param name="clock">Dates the tokens.</param>
+/// <param name="clock">Gives the time at which a token is created.</param>
 /// <param name="logger">Logs who creates and revokes tokens.</param>
 internal sealed class TokensEndpoint(
     IKeyValueStore store, TokenBook book, AnonymousRights anonymous, IAccessMemory memory, TimeProvider clock, ILogger logger)
@@ -36,7 +37,8 @@ internal sealed class TokensEndpoint(
     private static readonly KevaFailure TooLong = new(KevaError.BadRequest, $"The body has at most {MostBodyBytes} bytes.");
 
     private static readonly KevaFailure NotUnderstood = new(
-        KevaError.BadRequest, """The body is {"name":"…","allow":["read:app/*","write:app/ci/*","metrics","operate","admin"],"ttl":"90d"}. Without 'ttl', the token never expires.""");
+        KevaError.BadRequest,
+        """The body is {"name":"…","allow":["read:app/*","write:app/ci/*","metrics","operate","admin"],"ttl":"90d"}. Without 'ttl', the token never expires.""");
 
     private static readonly KevaFailure NotWithFirst = new(
         KevaError.BadRequest,
@@ -64,10 +66,13 @@ internal sealed class TokensEndpoint(
         TokenRequest? wanted = null;
         var failure = ReadParameters.RefuseAny(exchange.Target.Query) ?? body.Failure ?? Read(body.Bytes!, out wanted, out timeToLive);
         failure ??= exchange.Token is null && !wanted!.Allow!.Contains("admin")
-            ? new KevaFailure(KevaError.BadRequest, "The first token needs the right 'admin': without it, nobody could create another token.") : null;
+            ? new KevaFailure(
+                KevaError.BadRequest, "The first token needs the right 'admin': without it, nobody could create another token.")
+            : null;
         failure ??= wanted!.Anonymous is not { } rights ? null : exchange.Token is null ? anonymous.WhyNot(rights) : NotWithFirst;
 
-        // Check this last, because it uses up the operator's permission. A mistake in the request must not do that.
+        // Check this last, because the check uses up the operator's permission to create one more admin token. An invalid request must not
+        // use up that permission.
         failure ??= exchange.Token is null && book.Current.HasAdmin && !memory.TryTakeFounderWish() ? AccessGuard.AnotherIsAdmin : null;
         if (failure is not null)
         {
@@ -76,7 +81,13 @@ internal sealed class TokensEndpoint(
         }
 
         var secret = TokenSecret.Create();
-        var token = new AccessToken(wanted!.Name!, TokenSecret.HashOf(secret), new AccessRights(wanted.Allow!), clock.GetUtcNow(), exchange.Token?.Name, EndsAt: null);
+        var token = new AccessToken(
+            wanted!.Name!,
+            TokenSecret.HashOf(secret),
+            new AccessRights(wanted.Allow!),
+            clock.GetUtcNow(),
+            exchange.Token?.Name,
+            EndsAt: null);
         var key = SystemKeys.Token(Encoding.UTF8.GetBytes(token.Name));
         var step = TransactionStep.Set(key, token.Write()) with { TimeToLive = (long)(timeToLive?.TotalMilliseconds ?? 0) };
         var making = exchange.Token is null
@@ -94,12 +105,16 @@ internal sealed class TokensEndpoint(
         }
         else if (!outcome.Transaction!.Succeeded)
         {
-            await exchange.SendErrorAsync(KevaError.PreconditionFailed, $"There is a token '{token.Name}' already, or somebody created the first token at the same moment. Revoke the old token, or choose another name.");
+            await exchange.SendErrorAsync(
+                KevaError.PreconditionFailed,
+                $"There is a token '{token.Name}' already, or somebody created the first token at the same moment. "
+                + "Revoke the old token, or choose another name.");
         }
         else
         {
             await book.RefreshAsync();
-            AccessLog.Created(logger, token.Name, string.Join(", ", token.Rights.Texts), token.CreatedBy ?? "somebody who can read this node's data");
+            AccessLog.Created(
+                logger, token.Name, string.Join(", ", token.Rights.Texts), token.CreatedBy ?? "somebody who can read this node's data");
             await SendAsync(exchange, token.Name, secret);
         }
     }
@@ -123,7 +138,8 @@ internal sealed class TokensEndpoint(
             return;
         }
 
-        // The clock of this node may have changed since the tokens were read.
+        // Each read converts the tokens' expiry times to this node's clock. That clock may have been adjusted since the last read, so read
+        // the tokens again.
         await book.RefreshAsync();
         var json = exchange.StartJson();
         json.WriteStartObject();
@@ -172,7 +188,8 @@ internal sealed class TokensEndpoint(
     private async ValueTask RevokeAsync(HttpExchange exchange)
     {
         BodyReader.LeaveUnread(exchange);
-        if (ReadParameters.RefuseAny(exchange.Target.Query) is { } refusal || !KeyDecoder.TryDecode(one!.NameIn(exchange.Target.Path), MostNameBytes, out var name, out refusal))
+        if (ReadParameters.RefuseAny(exchange.Target.Query) is { } refusal
+            || !KeyDecoder.TryDecode(one!.NameIn(exchange.Target.Path), MostNameBytes, out var name, out refusal))
         {
             await exchange.SendErrorAsync(refusal!);
             return;
@@ -181,7 +198,8 @@ internal sealed class TokensEndpoint(
         var text = Encoding.UTF8.GetString(name);
         if (book.Current.ByHash.Values.Where(token => token.Rights.IsAdmin).ToArray() is [var last] && last.Name == text)
         {
-            await exchange.SendErrorAsync(KevaError.PreconditionFailed, $"'{text}' is the last token with the right 'admin'; create another one first.");
+            await exchange.SendErrorAsync(
+                KevaError.PreconditionFailed, $"'{text}' is the last token with the right 'admin'; create another one first.");
             return;
         }
 
@@ -219,10 +237,14 @@ internal sealed class TokensEndpoint(
             return NotUnderstood;
         }
 
-        return allow.Length is 0 or > AccessRights.Most ? new KevaFailure(KevaError.BadRequest, $"A token has from 1 to {AccessRights.Most} rights in 'allow'.")
-            : allow.Select(AccessRights.WhyNot).FirstOrDefault(problem => problem is not null) is { } problem ? new KevaFailure(KevaError.BadRequest, $"'allow' cannot be read: {problem}.")
-            : name.Length == 0 || Encoding.UTF8.GetByteCount(name) > MostNameBytes || name.Any(char.IsControl) ? new KevaFailure(KevaError.BadRequest, $"A token's name is a line of text with 1 to {MostNameBytes} bytes.")
-            : book.Current.ByHash.Count >= Most ? new KevaFailure(KevaError.Busy, $"There are {Most} tokens already; revoke those that nobody needs.")
+        return allow.Length is 0 or > AccessRights.Most
+            ? new KevaFailure(KevaError.BadRequest, $"A token has from 1 to {AccessRights.Most} rights in 'allow'.")
+            : allow.Select(AccessRights.WhyNot).FirstOrDefault(problem => problem is not null) is { } problem
+                ? new KevaFailure(KevaError.BadRequest, $"'allow' cannot be read: {problem}.")
+            : name.Length == 0 || Encoding.UTF8.GetByteCount(name) > MostNameBytes || name.Any(char.IsControl)
+                ? new KevaFailure(KevaError.BadRequest, $"A token's name is a line of text with 1 to {MostNameBytes} bytes.")
+            : book.Current.ByHash.Count >= Most
+                ? new KevaFailure(KevaError.Busy, $"There are {Most} tokens already; revoke those that nobody needs.")
             : wanted.Ttl is { } ttl ? TimeText.Read("ttl", ttl, TimeText.LongestTimeToLive, out timeToLive)
             : null;
     }
@@ -232,6 +254,9 @@ internal sealed class TokensEndpoint(
 /// <param name="Anonymous">What requests without a token may do from now on. Only the request for the first token may contain this.</param>
 internal sealed record TokenRequest(string? Name, string[]? Allow, string? Ttl, string[]? Anonymous);
 
-[JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower, UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow, AllowDuplicateProperties = false)]
+[JsonSourceGenerationOptions(
+    PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower,
+    UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow,
+    AllowDuplicateProperties = false)]
 [JsonSerializable(typeof(TokenRequest))]
 internal sealed partial class TokenRequestJson : JsonSerializerContext;

@@ -11,7 +11,12 @@ namespace Keva.Node.Copies;
 /// <param name="Release">The release of Keva that wrote the backup.</param>
 public sealed record BackupDescription(string Cluster, string ClusterId, string Node, DateTime Time, long Revision, string Release)
 {
-    private static readonly JsonSerializerOptions Json = new() { PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower, RespectNullableAnnotations = true, RespectRequiredConstructorParameters = true };
+    private static readonly JsonSerializerOptions Json = new()
+    {
+        PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower,
+        RespectNullableAnnotations = true,
+        RespectRequiredConstructorParameters = true,
+    };
 
     internal byte[] Encode() => JsonSerializer.SerializeToUtf8Bytes(this, Json);
 
@@ -20,7 +25,9 @@ public sealed record BackupDescription(string Cluster, string ClusterId, string 
     {
         try
         {
-            return JsonSerializer.Deserialize<BackupDescription>(bytes, Json) is { Revision: >= 0 and <= MostRevision } description ? description : null;
+            return JsonSerializer.Deserialize<BackupDescription>(bytes, Json) is { Revision: >= 0 and <= MostRevision } description
+                ? description
+                : null;
         }
         catch (JsonException)
         {
@@ -28,6 +35,7 @@ public sealed record BackupDescription(string Cluster, string ClusterId, string 
         }
     }
 
-    // No store reaches this revision, because revisions grow one by one. Additions to a revision below this limit cannot overflow.
+    // The highest revision that a backup may contain. No real store reaches it, because each change raises the revision by only one. A
+    // restore raises the revision further, and this limit keeps that addition from overflowing.
     private const long MostRevision = long.MaxValue / 4;
 }

@@ -11,6 +11,10 @@ internal static partial class BackupLog
     [LoggerMessage(3201, LogLevel.Warning, "The backup at revision {Revision} failed: {Problem}")]
     public static partial void NotRead(ILogger logger, long revision, string problem);
 
-    [LoggerMessage(3202, LogLevel.Warning, "A backup failed: its client received less than 1 MiB a second for too long. Write the backup to a machine near the node, and copy it from there")]
+    [LoggerMessage(
+        3202,
+        LogLevel.Warning,
+        "A backup failed: its client received less than 1 MiB a second for too long. "
+        + "Write the backup to a machine near the node, and copy it from there")]
     public static partial void ClientTooSlow(ILogger logger);
 }

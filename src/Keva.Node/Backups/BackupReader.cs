@@ -5,14 +5,16 @@ using Keva.Store.Backups;
 namespace Keva.Node.Copies;
 
 /// <summary>
-/// Reads a backup from a stream and verifies it. <see cref="ReadAsync"/> reports the end of the backup only if every byte is as it was
-/// written. Until then, the records read so far may be damaged. The reader's memory use does not grow with the size of the backup.
+/// Reads a backup from a stream and verifies it. <see cref="ReadAsync"/> reports the end of the backup only after it has verified that no
+/// byte has changed since the backup was written. Until then, the records read so far may be damaged. The reader's memory use does not grow
+/// with the size of the backup.
 /// </summary>
 /// <param name="stream">The backup. Stays open.</param>
 /// <param name="name">The name of the backup in error messages.</param>
 public sealed class BackupReader(Stream stream, string name) : IDisposable
 {
-    // The buffer grows only as bytes arrive, because the length of a part may be damaged.
+    // The initial size of the buffer. The buffer grows only as bytes arrive. It is not sized from the length in a part's header, because a
+    // damaged length could be huge.
     private const int FirstRoom = 1 << 20;
 
     private readonly IncrementalHash hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
@@ -20,13 +22,13 @@ public sealed class BackupReader(Stream stream, string name) : IDisposable
     private byte[] buffer = new byte[FirstRoom];
     private byte[] lastKey = [];
 
-    /// <summary>The number of records so far.</summary>
+    /// <summary>The number of records read so far.</summary>
     public long Count { get; private set; }
 
-    /// <summary>The number of users' keys so far.</summary>
+    /// <summary>The number of keys read so far, not counting Keva's internal records.</summary>
     public long Keys { get; private set; }
 
-    /// <summary>The number of bytes so far.</summary>
+    /// <summary>The number of bytes read so far.</summary>
     public long Length { get; private set; }
 
     /// <summary>Reads the description. Call this first, and only once.</summary>
@@ -47,7 +49,9 @@ public sealed class BackupReader(Stream stream, string name) : IDisposable
         var format = BinaryPrimitives.ReadUInt32LittleEndian(begin.Span[BackupFormat.Magic.Length..]);
         if (format > BackupFormat.Latest)
         {
-            throw new BackupException($"{name} has backup format {format}, and this program knows formats up to {BackupFormat.Latest}. Use the version of Keva that wrote it, or a newer one");
+            throw new BackupException(
+                $"{name} has backup format {format}, and this program knows formats up to {BackupFormat.Latest}. "
+                + "Use the version of Keva that wrote it, or a newer one");
         }
 
         hash.AppendData(begin.Span);
@@ -56,7 +60,7 @@ public sealed class BackupReader(Stream stream, string name) : IDisposable
         return description ?? throw Damaged("its description cannot be read");
     }
 
-    /// <summary>Returns the next records. Returns null after the last ones, which proves that the backup is complete.</summary>
+    /// <summary>Returns the next records. Returns null once the whole backup has been read and verified.</summary>
     /// <exception cref="BackupException">The backup is incomplete or damaged.</exception>
     public async Task<BackupRecords?> ReadAsync(CancellationToken cancellation)
     {
@@ -78,7 +82,9 @@ public sealed class BackupReader(Stream stream, string name) : IDisposable
         ReadOnlySpan<byte> previous = lastKey;
         while (!records.IsEmpty)
         {
-            if (!BackupRecord.TryRead(ref records, out var record) || record.ModRevision > description!.Revision || previous.SequenceCompareTo(record.Key) >= 0)
+            if (!BackupRecord.TryRead(ref records, out var record)
+                || record.ModRevision > description!.Revision
+                || previous.SequenceCompareTo(record.Key) >= 0)
             {
                 throw Damaged($"record {Count + 1} is malformed, or not in its place");
             }
@@ -133,7 +139,9 @@ public sealed class BackupReader(Stream stream, string name) : IDisposable
         var length = Length;
         if ((await ReadUpToAsync(1, cancellation)).Length > 0)
         {
-            throw new BackupException($"{name} is a backup of {length} bytes, but the file continues after it. Remove the rest, or copy the file again from the original");
+            throw new BackupException(
+                $"{name} is a backup of {length} bytes, but the file continues after it. "
+                + "Remove the rest, or copy the file again from the original");
         }
     }
 
@@ -168,7 +176,9 @@ public sealed class BackupReader(Stream stream, string name) : IDisposable
     }
 
     private BackupException Cut() =>
-        new($"{name} is not whole: it ends after {Length} bytes, in the middle of a backup. Copy it again from the original, or use another backup");
+        new(
+            $"{name} is not whole: it ends after {Length} bytes, in the middle of a backup. "
+            + "Copy it again from the original, or use another backup");
 
     private BackupException Damaged(string damage) =>
         new($"{name} is damaged: {damage} (at byte {Length}). Copy it again from the original, or use another backup");

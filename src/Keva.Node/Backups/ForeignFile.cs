@@ -1,8 +1,8 @@
 namespace Keva.Node.Copies;
 
 /// <summary>
-/// Guesses from the first bytes of a file that is not a backup what the file is. Users sometimes give the wrong file, or a backup that was changed
-/// when it was copied.
+/// If a file is not a backup, guesses from its first bytes what kind of file it is. Users sometimes pass the wrong file, or a backup that
+/// was altered during copying.
 /// </summary>
 internal static class ForeignFile
 {
@@ -14,13 +14,17 @@ internal static class ForeignFile
         [0xfd, (byte)'7', (byte)'z', ..] => Compressed(name, "xz -dc"),
         [(byte)'B', (byte)'Z', (byte)'h', ..] => Compressed(name, "bzip2 -dc"),
         [(byte)'{' or (byte)'[', ..] => $"{name} is no backup, but may be JSON: 'keva import' imports JSON into a running cluster",
-        _ when begin.StartsWith("SQLite"u8) => $"{name} is a database from a node's working directory, and no backup. docs/BACKUP.md says how to use a whole working directory",
+        _ when begin.StartsWith("SQLite"u8) =>
+            $"{name} is a database from a node's working directory, and no backup. "
+            + "docs/BACKUP.md says how to use a whole working directory",
         _ when IsBackupAsText(begin) =>
-            $"{name} was a backup until a program treated it as text and changed its bytes, as '>' does in PowerShell. Let 'keva backup FILE' write the file itself",
+            $"{name} was a backup until a program treated it as text and changed its bytes, as '>' does in PowerShell. "
+            + "Let 'keva backup FILE' write the file itself",
         _ => $"{name} is no backup of Keva",
     };
 
-    private static string Compressed(string name, string unpack) => $"{name} is compressed. Unpack it first: {unpack} FILE | keva restore - …";
+    private static string Compressed(string name, string unpack) =>
+        $"{name} is compressed. Unpack it first: {unpack} FILE | keva restore - …";
 
     private static bool IsBackupAsText(ReadOnlySpan<byte> begin) =>
         begin.IndexOf("Keva"u8) is >= 0 and <= 4 || begin.IndexOf("K\0e\0v\0"u8) is >= 0 and <= 4;

@@ -3,12 +3,13 @@ using Keva.Journal.Checkpoints;
 namespace Keva.Node.Copies;
 
 /// <summary>
-/// Merges the snapshots of group 0 and of the spaces into one, in the order of the keys. Each snapshot was taken at a different moment. The
-/// merged chunks can only be read one after the other.
+/// Merges the snapshots of Raft group 0 and of the spaces (key prefixes with a Raft group of their own) into one snapshot, in the order of
+/// the keys. Each snapshot was taken at a different moment. The merged chunks can only be read sequentially.
 /// </summary>
 /// <param name="cluster">The snapshot of group 0.</param>
 /// <param name="spaces">The prefix and the snapshot of each space, in the order of the prefixes.</param>
-internal sealed class SnapshotWithSpaces(ICheckpointSnapshot cluster, IReadOnlyList<(ReadOnlyMemory<byte> Prefix, ICheckpointSnapshot Snapshot)> spaces) : ICheckpointSnapshot
+internal sealed class SnapshotWithSpaces(
+    ICheckpointSnapshot cluster, IReadOnlyList<(ReadOnlyMemory<byte> Prefix, ICheckpointSnapshot Snapshot)> spaces) : ICheckpointSnapshot
 {
     // The records of group 0 that were read but not returned yet.
     private CheckpointRecord[] rest = [];
@@ -18,9 +19,12 @@ internal sealed class SnapshotWithSpaces(ICheckpointSnapshot cluster, IReadOnlyL
     private long spaceChunk;
     private bool isInSpace;
 
-    /// <summary>The revision is the highest of all groups.</summary>
+    /// <summary>The metadata of group 0, but with the highest revision of any group.</summary>
     public CheckpointMetadata Metadata { get; } =
-        cluster.Metadata with { Revision = spaces.Select(space => space.Snapshot.Metadata.Revision).Append(cluster.Metadata.Revision).Max() };
+        cluster.Metadata with
+        {
+            Revision = spaces.Select(space => space.Snapshot.Metadata.Revision).Append(cluster.Metadata.Revision).Max(),
+        };
 
     public long RecordCount { get; } = cluster.RecordCount + spaces.Sum(space => space.Snapshot.RecordCount);
 
@@ -98,7 +102,9 @@ internal sealed class SnapshotWithSpaces(ICheckpointSnapshot cluster, IReadOnlyL
         if (nextSpace < spaces.Count)
         {
             var space = spaces[nextSpace].Prefix;
-            count = Array.FindIndex(rest, record => record.Key.Span.SequenceCompareTo(space.Span) >= 0) is >= 0 and var behind ? behind : count;
+            count = Array.FindIndex(rest, record => record.Key.Span.SequenceCompareTo(space.Span) >= 0) is >= 0 and var behind
+                ? behind
+                : count;
             isInSpace = count < rest.Length || isClusterRead;
         }
 

@@ -5,7 +5,10 @@ namespace Keva.Node;
 /// <summary>All lines that a node logs about itself. Event ids are stable.</summary>
 internal static partial class NodeLog
 {
-    [LoggerMessage(100, LogLevel.Information, "Recovered {Keys} keys from the checkpoint at entry {Index}, {Entries} entries from the journal, term {Term}")]
+    [LoggerMessage(
+        100,
+        LogLevel.Information,
+        "Recovered {Keys} keys from the checkpoint at entry {Index}, {Entries} entries from the journal, term {Term}")]
     public static partial void Recovered(ILogger logger, long keys, long index, int entries, long term);
 
     [LoggerMessage(101, LogLevel.Information, "Formed cluster '{Name}' ({Id})")]
@@ -29,7 +32,11 @@ internal static partial class NodeLog
     [LoggerMessage(107, LogLevel.Error, "Actor {Path} failed")]
     public static partial void ActorFailed(ILogger logger, string path, Exception? cause);
 
-    [LoggerMessage(108, LogLevel.Warning, "raft.election-timeout is {Timeout}: the cluster takes no writes for that long when its leader fails. To set milliseconds, give the unit: a wait_time without a unit in keva.toml counts seconds")]
+    [LoggerMessage(
+        108,
+        LogLevel.Warning,
+        "raft.election-timeout is {Timeout}: the cluster takes no writes for that long when its leader fails. "
+        + "To set milliseconds, give the unit: a wait_time without a unit in keva.toml counts seconds")]
     public static partial void LongElectionTimeout(ILogger logger, string timeout);
 
     [LoggerMessage(109, LogLevel.Warning, "{Place}: {Setting} has no effect. {Instead}")]
@@ -80,7 +87,8 @@ internal static partial class NodeLog
     [LoggerMessage(405, LogLevel.Warning, "Could not read the rest of the snapshot for {Peer}: {Problem}")]
     public static partial void SnapshotNotRead(ILogger logger, string peer, string problem);
 
-    [LoggerMessage(406, LogLevel.Information, "This node lags too far behind to catch up from the log; receiving a snapshot of entry {Index}")]
+    [LoggerMessage(
+        406, LogLevel.Information, "This node lags too far behind to catch up from the log; receiving a snapshot of entry {Index}")]
     public static partial void SnapshotReceiving(ILogger logger, long index);
 
     [LoggerMessage(407, LogLevel.Information, "Installed the snapshot of entry {Index} with {Keys} keys")]
@@ -125,7 +133,10 @@ internal static partial class NodeLog
     [LoggerMessage(524, LogLevel.Information, "The space {Space} no longer needs a replica on this node: its data here is deleted")]
     public static partial void ReplicaDeleted(ILogger logger, string space);
 
-    [LoggerMessage(525, LogLevel.Warning, "The space {Space} no longer needs a replica on this node, but its checkpoint could not be deleted: {Problem}")]
+    [LoggerMessage(
+        525,
+        LogLevel.Warning,
+        "The space {Space} no longer needs a replica on this node, but its checkpoint could not be deleted: {Problem}")]
     public static partial void ReplicaNotDeleted(ILogger logger, string space, string problem);
 
     [LoggerMessage(522, LogLevel.Information, "Members are now: {Members}")]
@@ -137,7 +148,8 @@ internal static partial class NodeLog
     [LoggerMessage(524, LogLevel.Information, "Waiting to join a cluster: {Reason}")]
     public static partial void WaitingToJoin(ILogger logger, string reason);
 
-    [LoggerMessage(526, LogLevel.Information, "The nodes to join are in the cluster '{Cluster}', so this node uses that name for its cluster")]
+    [LoggerMessage(
+        526, LogLevel.Information, "The nodes to join are in the cluster '{Cluster}', so this node uses that name for its cluster")]
     public static partial void ClusterNameAdopted(ILogger logger, string cluster);
 
     [LoggerMessage(525, LogLevel.Warning, "This node leaves Akka.Cluster, but remains a member of the store: {Problem}")]
@@ -152,7 +164,8 @@ internal static partial class NodeLog
     [LoggerMessage(602, LogLevel.Error, "One instrument could not be read and is missing from /metrics")]
     public static partial void MetricFailed(ILogger logger, Exception exception);
 
-    [LoggerMessage(603, LogLevel.Warning, "Telemetry cannot be sent to {Endpoint}. Telemetry that waits to be sent may be dropped: {Reason}")]
+    [LoggerMessage(
+        603, LogLevel.Warning, "Telemetry cannot be sent to {Endpoint}. Telemetry that waits to be sent may be dropped: {Reason}")]
     public static partial void TelemetryNotSent(ILogger logger, string endpoint, string reason);
 
     [LoggerMessage(604, LogLevel.Error, "This node has stopped checking for warnings")]

@@ -3,8 +3,8 @@ using System.Collections.Immutable;
 namespace Keva.Node.Configuration;
 
 /// <summary>
-/// Finds out which node to start. It is a node that keva.toml lists, or one that the command line describes. Without any options, it is a
-/// cluster of one node.
+/// Determines which node to start: either a node that keva.toml lists, or one that the command line describes. Without any options, the
+/// node forms a cluster on its own.
 /// </summary>
 internal sealed class NodePlacer
 {
@@ -14,23 +14,23 @@ internal sealed class NodePlacer
     private static readonly HostAndPort DefaultHttpEndpoint = new("127.0.0.1", 3800);
     private static readonly ConfigurationOrigin Default = new(OriginKind.Reference, "default");
 
-    private readonly StartOptions _options;
-    private readonly List<ConfigurationProblem> _problems;
-    private readonly HostAndPort? _kevaAddress;
-    private readonly HostAndPort? _userAddress;
-    private readonly ImmutableArray<HostAndPort> _join;
+    private readonly StartOptions options;
+    private readonly List<ConfigurationProblem> problems;
+    private readonly HostAndPort? kevaAddress;
+    private readonly HostAndPort? userAddress;
+    private readonly ImmutableArray<HostAndPort> join;
 
     private NodePlacer(StartOptions options, List<ConfigurationProblem> problems)
     {
-        _options = options;
-        _problems = problems;
-        _kevaAddress = ParseAddress("--keva-address", options.KevaAddress);
-        _userAddress = ParseAddress("--user-address", options.UserAddress);
+        this.options = options;
+        this.problems = problems;
+        kevaAddress = ParseAddress("--keva-address", options.KevaAddress);
+        userAddress = ParseAddress("--user-address", options.UserAddress);
         var seeds = options.Join.SelectMany(list => list.Split(','));
-        _join = [.. seeds.Select(address => ParseAddress("--join", address)).OfType<HostAndPort>()];
+        join = [.. seeds.Select(address => ParseAddress("--join", address)).OfType<HostAndPort>()];
     }
 
-    private bool HasAddresses => _options.KevaAddress is not null && _options.UserAddress is not null;
+    private bool HasAddresses => options.KevaAddress is not null && options.UserAddress is not null;
 
     /// <summary>Returns the node to start. If the options do not say which node, reports the reason and returns null.</summary>
     public static NodePlacement? Place(StartOptions options, KevaTomlFile? file, List<ConfigurationProblem> problems)
@@ -49,28 +49,28 @@ internal sealed class NodePlacer
 
     private void CheckOptions()
     {
-        if (_options.NodeIdentity is { } identity && NodeName.ProblemWith(identity) is { } problem)
+        if (options.NodeIdentity is { } identity && NodeName.ProblemWith(identity) is { } problem)
         {
             Report("--node-identity", problem);
         }
 
-        if (_options.WorkingDirectory is { } directory && string.IsNullOrWhiteSpace(directory))
+        if (options.WorkingDirectory is { } directory && string.IsNullOrWhiteSpace(directory))
         {
             Report("--working-directory", "the path is empty");
         }
 
-        if (_options.KevaAddress is null != _options.UserAddress is null)
+        if (options.KevaAddress is null != options.UserAddress is null)
         {
-            var missing = _options.KevaAddress is null ? "--keva-address" : "--user-address";
+            var missing = options.KevaAddress is null ? "--keva-address" : "--user-address";
             Report(missing, "--keva-address and --user-address belong together; give both, each as host:port");
         }
 
-        if (_kevaAddress is not null && string.Equals(_kevaAddress.SocketName, _userAddress?.SocketName, StringComparison.Ordinal))
+        if (kevaAddress is not null && string.Equals(kevaAddress.SocketName, userAddress?.SocketName, StringComparison.Ordinal))
         {
-            Report("--user-address", $"{_userAddress} is the --keva-address, too; nodes and users need different ports");
+            Report("--user-address", $"{userAddress} is the --keva-address, too; nodes and users need different ports");
         }
 
-        if (_options.Join.Count > 0 && _options.NodeIdentity is null)
+        if (options.Join.Count > 0 && options.NodeIdentity is null)
         {
             Report("--join", "a node that joins needs a name of its own: --node-identity NAME");
         }
@@ -78,7 +78,7 @@ internal sealed class NodePlacer
 
     private NodePlacement? PlaceWithFile(KevaTomlFile file)
     {
-        var listed = _options.NodeIdentity is { } wanted
+        var listed = options.NodeIdentity is { } wanted
             ? file.Nodes.FirstOrDefault(node => string.Equals(node.Member.Name, wanted, StringComparison.Ordinal))
             : file.Nodes.Count == 1 ? file.Nodes[0] : null;
         if (listed is not null)
@@ -86,7 +86,7 @@ internal sealed class NodePlacer
             return PlaceListed(file, listed);
         }
 
-        if (HasAddresses && (_join.Length > 0 || file.Nodes.Count == 0))
+        if (HasAddresses && (join.Length > 0 || file.Nodes.Count == 0))
         {
             return PlaceByOptions();
         }
@@ -107,17 +107,17 @@ internal sealed class NodePlacer
         }
 
         var members = file.Nodes.OrderBy(node => node.Member.Name, StringComparer.Ordinal).ToList();
-        var directory = _options.WorkingDirectory ?? Path.Combine(DefaultWorkingDirectory, name);
-        var identityOrigin = _options.NodeIdentity is null ? listed.Origin : Option("--node-identity");
+        var directory = options.WorkingDirectory ?? Path.Combine(DefaultWorkingDirectory, name);
+        var identityOrigin = options.NodeIdentity is null ? listed.Origin : Option("--node-identity");
         return new NodePlacement(
             listed.Member,
             directory,
-            _join.Length > 0 ? [] : [.. members.Select(node => node.Member)],
-            _join,
+            join.Length > 0 ? [] : [.. members.Select(node => node.Member)],
+            join,
             listed.WaitTime,
             [
                 .. Describe(listed.Member, identityOrigin, listed.Origin, directory),
-                .. _join.Length > 0 ? [] : members.SelectMany(DescribeMember),
+                .. join.Length > 0 ? [] : members.SelectMany(DescribeMember),
             ]);
     }
 
@@ -125,11 +125,11 @@ internal sealed class NodePlacer
     {
         if (file.Nodes.Count == 0)
         {
-            _problems.Add(new ConfigurationProblem(
+            problems.Add(new ConfigurationProblem(
                 file.Origin,
                 "the file lists no [[node]]; add one, or give --node-identity, --keva-address and --user-address"));
         }
-        else if (_options.NodeIdentity is { } identity)
+        else if (options.NodeIdentity is { } identity)
         {
             var suggestion = NearMiss.Suggest(identity, file.Nodes.Select(node => node.Member.Name));
             Report(
@@ -138,7 +138,7 @@ internal sealed class NodePlacer
         }
         else
         {
-            _problems.Add(new ConfigurationProblem(
+            problems.Add(new ConfigurationProblem(
                 file.Origin,
                 $"the file lists several nodes; choose one of them with --node-identity: {file.Identities}"));
         }
@@ -146,32 +146,36 @@ internal sealed class NodePlacer
 
     private NodePlacement? PlaceWithoutFile()
     {
-        if (HasAddresses || _options.NodeIdentity is null)
+        if (HasAddresses || options.NodeIdentity is null)
         {
             return PlaceByOptions();
         }
 
         Report(
-            _options.Join.Count > 0 ? "--join" : "--node-identity",
-            $"the addresses of '{_options.NodeIdentity}' are not known; give --config-file with a file that lists this node, or --keva-address and --user-address");
+            options.Join.Count > 0 ? "--join" : "--node-identity",
+            $"the addresses of '{options.NodeIdentity}' are not known; "
+            + "give --config-file with a file that lists this node, or --keva-address and --user-address");
         return null;
     }
 
-    /// <summary>Places a node that no file lists. Without --join, it becomes a cluster of one node.</summary>
+    /// <summary>
+    /// Takes the node's name and addresses from the command line, because no file lists the node. Without --join, the node forms a cluster
+    /// on its own.
+    /// </summary>
     private NodePlacement PlaceByOptions()
     {
         var self = new InitialMember(
-            _options.NodeIdentity ?? DefaultIdentity,
-            _kevaAddress ?? DefaultPeerEndpoint,
-            _userAddress ?? DefaultHttpEndpoint);
-        var directory = _options.WorkingDirectory
-            ?? (_options.NodeIdentity is null ? DefaultWorkingDirectory : Path.Combine(DefaultWorkingDirectory, self.Name));
+            options.NodeIdentity ?? DefaultIdentity,
+            kevaAddress ?? DefaultPeerEndpoint,
+            userAddress ?? DefaultHttpEndpoint);
+        var directory = options.WorkingDirectory
+            ?? (options.NodeIdentity is null ? DefaultWorkingDirectory : Path.Combine(DefaultWorkingDirectory, self.Name));
         var values = Describe(
             self,
-            _options.NodeIdentity is null ? Default : Option("--node-identity"),
+            options.NodeIdentity is null ? Default : Option("--node-identity"),
             HasAddresses ? Option("--keva-address, --user-address") : Default,
             directory);
-        return new NodePlacement(self, directory, _join.Length > 0 ? [] : [self], _join, WaitTime: null, [.. values]);
+        return new NodePlacement(self, directory, join.Length > 0 ? [] : [self], join, WaitTime: null, [.. values]);
     }
 
     private IEnumerable<EffectiveValue> Describe(
@@ -186,10 +190,10 @@ internal sealed class NodePlacer
         yield return new EffectiveValue(
             "node.working-directory",
             directory,
-            _options.WorkingDirectory is null ? Default : Option("--working-directory"));
-        if (_join.Length > 0)
+            options.WorkingDirectory is null ? Default : Option("--working-directory"));
+        if (join.Length > 0)
         {
-            yield return new EffectiveValue("node.join", string.Join(",", _join), Option("--join"));
+            yield return new EffectiveValue("node.join", string.Join(",", join), Option("--join"));
         }
     }
 
@@ -215,7 +219,7 @@ internal sealed class NodePlacer
         return address;
     }
 
-    private void Report(string option, string message) => _problems.Add(new ConfigurationProblem(Option(option), message));
+    private void Report(string option, string message) => problems.Add(new ConfigurationProblem(Option(option), message));
 
     private static ConfigurationOrigin Option(string name) => new(OriginKind.CommandLine, name);
 }

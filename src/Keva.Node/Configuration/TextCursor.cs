@@ -18,26 +18,26 @@ internal sealed class TextCursor
     public const string LoneCarriageReturn =
         "a carriage return must be followed by a line feed; save the file with the line ends of Unix or Windows";
 
-    /// <summary>Added to the message about a comma within a number.</summary>
+    /// <summary>Appended to the error message if a number contains a comma.</summary>
     public const string CommaInNumber = "; a number is written without commas: 0.5 or 1000";
 
-    private readonly string _file;
-    private readonly string _text;
-    private int _offset;
-    private int _line = 1;
-    private int _column = 1;
+    private readonly string file;
+    private readonly string text;
+    private int offset;
+    private int line = 1;
+    private int column = 1;
 
     private TextCursor(string file, string text)
     {
-        _file = file;
-        _text = text;
+        this.file = file;
+        this.text = text;
     }
 
-    public SourcePosition Position => new(_file, _line, _column);
+    public SourcePosition Position => new(file, line, column);
 
-    public int Offset => _offset;
+    public int Offset => offset;
 
-    public bool AtEnd => _offset == _text.Length;
+    public bool AtEnd => offset == text.Length;
 
     /// <summary>
     /// Returns a cursor at the beginning of a file in UTF-8. Files in UTF-16 are accepted if they have a byte order mark, because
@@ -50,28 +50,30 @@ internal sealed class TextCursor
         [0xFE, 0xFF, .. var text] => OverUtf16(file, text, bigEndian: true),
         [0xEF, 0xBB, 0xBF, .. var text] => OverUtf8(file, text),
 
-        // Settings begin with an ASCII character. In UTF-16, one of its two bytes is zero.
+        // A configuration file begins with an ASCII character. In UTF-16, one of that character's two bytes is zero.
         [0, _, ..] or [_, 0, ..] => throw new ConfigurationSyntaxException(
             new SourcePosition(file, 1, 1), "the file looks like UTF-16 without a byte order mark; save it as UTF-8"),
         _ => OverUtf8(file, bytes),
     };
 
-    /// <summary>Returns the UTF-16 character <paramref name="ahead"/> places after the cursor, or <see cref="End"/>.</summary>
-    public int Peek(int ahead = 0) => _offset + ahead < _text.Length ? _text[_offset + ahead] : End;
+    /// <summary>
+    /// Returns a UTF-16 character, or <see cref="End"/>. <paramref name="ahead"/> says how many places after the cursor to look.
+    /// </summary>
+    public int Peek(int ahead = 0) => offset + ahead < text.Length ? text[offset + ahead] : End;
 
-    public bool StartsWith(string expected) => string.CompareOrdinal(_text, _offset, expected, 0, expected.Length) == 0;
+    public bool StartsWith(string expected) => string.CompareOrdinal(text, offset, expected, 0, expected.Length) == 0;
 
     public void Advance()
     {
-        var passed = _text[_offset++];
+        var passed = text[offset++];
         if (passed == '\n')
         {
-            _line++;
-            _column = 1;
+            line++;
+            column = 1;
         }
         else if (!char.IsLowSurrogate(passed))
         {
-            _column++;
+            column++;
         }
     }
 
@@ -95,7 +97,7 @@ internal sealed class TextCursor
     }
 
     /// <summary>Returns the text from <paramref name="start"/> up to the cursor.</summary>
-    public string TextSince(int start) => _text[start.._offset];
+    public string TextSince(int start) => text[start..offset];
 
     /// <summary>Describes the next character for a message: in quotes, or as U+XXXX if it is not visible.</summary>
     public string DescribeNext()
@@ -105,7 +107,7 @@ internal sealed class TextCursor
             return "the end of the file";
         }
 
-        Rune.DecodeFromUtf16(_text.AsSpan(_offset), out var rune, out _);
+        Rune.DecodeFromUtf16(text.AsSpan(offset), out var rune, out _);
         return rune.Value switch
         {
             '\n' => "the end of the line",
@@ -126,7 +128,9 @@ internal sealed class TextCursor
         catch (DecoderFallbackException malformed)
         {
             throw new ConfigurationSyntaxException(
-                new SourcePosition(file, 1, 1), "the file is marked as UTF-16, and is cut off or damaged; save it anew, as UTF-8", malformed);
+                new SourcePosition(file, 1, 1),
+                "the file is marked as UTF-16, and is cut off or damaged; save it anew, as UTF-8",
+                malformed);
         }
     }
 

@@ -2,31 +2,42 @@ using Keva.Node.Consensus;
 
 namespace Keva.Node.Gateway;
 
-/// <summary>The latest view of the cluster, readable from any thread. Only the gateway's actor writes it.</summary>
+/// <summary>The latest view of the cluster, readable from any thread. Only the gateway actor writes it.</summary>
 public sealed class ClusterViewHolder(ClusterView initial)
 {
     private volatile ViewPublished latest = new(initial, null);
+    private volatile bool wasReady;
 
     public ClusterView Current => latest.View;
 
-    /// <summary>Statistics of the consensus from the same moment; null while there is no consensus.</summary>
+    /// <summary>Whether this node has been ready to serve at some time since it started.</summary>
+    public bool WasReady => wasReady;
+
+    /// <summary>Raft statistics from the same moment as <see cref="Current"/>; null until Raft runs on this node.</summary>
     public ConsensusStatistics? Statistics => latest.Statistics;
 
-    /// <summary>Adds to each view the reason why other nodes cannot reach this one. Call this before any other view is published.</summary>
+    /// <summary>
+    /// Records why other nodes cannot reach this node. While the node is not ready, this reason is appended to the
+    /// <see cref="ClusterView.NotReadyReason"/> of each published view. Call this before publishing the first view.
+    /// </summary>
     public void Isolate(string reason)
     {
         Isolation = reason;
         Publish(latest);
     }
 
-    public void Publish(ViewPublished view) => latest = view.View is { IsReady: false, NotReadyReason: { } reason } && Isolation is not null
-        ? view with { View = view.View with { NotReadyReason = $"{reason}; {Isolation}" } }
-        : view;
+    public void Publish(ViewPublished view)
+    {
+        wasReady |= view.View.IsReady;
+        latest = view.View is { IsReady: false, NotReadyReason: { } reason } && Isolation is not null
+            ? view with { View = view.View with { NotReadyReason = $"{reason}; {Isolation}" } }
+            : view;
+    }
 
     /// <summary>Why other nodes cannot reach this one; null if they can.</summary>
     public string? Isolation { get; private set; }
 
-    /// <summary>The leader's time, by which keys expire; null if this node does not know it.</summary>
+    /// <summary>The time on the leader's clock, which decides when keys expire; null if this node does not know that time.</summary>
     public DateTimeOffset? LogTimeAt(TimeSpan now) => latest.LogTime?.TimeAt(now);
 
     /// <summary>Time since this node last heard from a leader; null if it never did.</summary>

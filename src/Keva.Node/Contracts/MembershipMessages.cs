@@ -5,23 +5,29 @@ using Keva.Raft;
 
 namespace Keva.Node.Membership;
 
-/// <summary>Sent to the node's actor: the node is part of a cluster from now on. The node's stored identity says which cluster.</summary>
+/// <summary>
+/// Sent to the node's top-level actor: the node is part of a cluster from now on. The node's stored identity says which cluster.
+/// </summary>
 /// <param name="StandsFirst">Whether the node has just founded the cluster, and should become a candidate without waiting.</param>
 /// <param name="ClusterName">The name of the cluster, which the node may just have learned.</param>
 /// <param name="FormerElectionTimeout">
-/// The election timeout before the node's restart. For this long, a leader may rely on the node not to vote for another candidate.
+/// The election timeout before the node's restart. A leader's lease may still rely on this node not voting for another candidate for that
+/// long.
 /// </param>
 public sealed record ClusterEntered(bool StandsFirst, string ClusterName, TimeSpan FormerElectionTimeout);
 
-/// <summary>Sent by the consensus' actor of a group before any other message, to say that the actor has started.</summary>
+/// <summary>
+/// From now on, the sender of this message receives what other nodes send to the Raft group. The group's consensus actor sends this before
+/// any other message. On a node that has no replica of the group, the sender is the actor that forwards requests to the group's members.
+/// </summary>
 public sealed record ConsensusStarted(GroupId Group);
 
-/// <summary>Another node has sent its greeting on a connection that it opened.</summary>
+/// <summary>Another node has opened a connection to this node and introduced itself.</summary>
 public sealed record GreetingReceived(PeerHello Remote);
 
 /// <summary>
-/// Remove this node from the configuration, and then leave the gossip. The answer is <see cref="LeaveEnded"/>. If the node has left, its
-/// host stops it.
+/// Remove this node from the Raft configuration, and then leave the gossip pool. The answer is <see cref="LeaveEnded"/>. Once the node has
+/// left, the program that hosts the node stops it.
 /// </summary>
 public sealed record LeaveCluster
 {
@@ -32,13 +38,14 @@ public sealed record LeaveCluster
 public sealed record LeaveEnded(ConfigurationChangeEnded? Problem);
 
 /// <summary>The node is no longer a member of its cluster.</summary>
-/// <param name="sawRemoval">
-/// Whether the node found its removal in its log while it was running. If not, the node learned of its removal from the leader, and a
-/// restart would end in the same way.
+/// <param name="wasReady">
+/// Whether the node was ready to serve at some time since it started. A node that was removed before it started never becomes ready.
 /// </param>
-public sealed class NodeRemovedException(bool sawRemoval) : NodeEndException(
-    (sawRemoval ? "this node was removed from its cluster" : "this node is no longer a member of its cluster: it left, it was removed, or another node took its place")
+public sealed class NodeRemovedException(bool wasReady) : NodeEndException(
+    (wasReady
+        ? "this node was removed from its cluster"
+        : "this node is no longer a member of its cluster: it left, it was removed, or another node took its place")
     + "; to have it join again, start it with --join and an empty working directory")
 {
-    public bool SawRemoval => sawRemoval;
+    public bool WasReady => wasReady;
 }

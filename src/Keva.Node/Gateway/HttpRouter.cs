@@ -5,31 +5,35 @@ using Keva.Node.Dashboard;
 
 namespace Keva.Node.Gateway.Http;
 
-/// <summary>Finds the handler for the raw path of a request. Checks first whether the path names a key.</summary>
+/// <summary>Finds the handler for the raw path of a request. The router tries the route for single keys first.</summary>
 internal sealed class HttpRouter
 {
-    private readonly IKeyValueStore _service;
-    private readonly AccessGuard? _guard;
-    private readonly StorageEndpoint _storage;
-    private readonly MemberOrigins _members;
-    private readonly MemberSharing _sharing;
-    private readonly FrozenDictionary<string, HttpRoute>.AlternateLookup<ReadOnlySpan<char>> _routes;
-    private readonly HttpRoute[] _routesBelow;
-    private readonly (string Path, string Allow)[] _listed;
+    private readonly IKeyValueStore service;
+    private readonly AccessGuard? guard;
+    private readonly StorageEndpoint storage;
+    private readonly MemberOrigins members;
+    private readonly MemberSharing sharing;
+    private readonly FrozenDictionary<string, HttpRoute>.AlternateLookup<ReadOnlySpan<char>> routes;
+    private readonly HttpRoute[] routesBelow;
+    private readonly (string Path, string Allow)[] listed;
 
     /// <param name="guard">Decides who may send which request; null to allow all requests.</param>
     public HttpRouter(KevaHttpOptions options, IKeyValueStore service, IEnumerable<HttpRoute> more, AccessGuard? guard = null)
     {
-        (_service, _guard) = (service, guard);
-        _storage = new StorageEndpoint(options, new KeyWaiter(service));
-        _members = new MemberOrigins(service);
-        _sharing = new MemberSharing(_members);
-        var page = new DashboardPage(_members);
+        (this.service, this.guard) = (service, guard);
+        storage = new StorageEndpoint(options, new KeyWaiter(service));
+        members = new MemberOrigins(service);
+        sharing = new MemberSharing(members);
+        var page = new DashboardPage(members);
         var health = new HealthEndpoint(service);
         Locks = new LocksEndpoint(options);
         HttpRoute[] own =
         [
-            new("/", RouteAccess.Keys, ("GET", new IndexEndpoint(service, page, WriteRoutes).HandleAsync), ("POST", new CommandEndpoint(options).HandleAsync)),
+            new(
+                "/",
+                RouteAccess.Keys,
+                ("GET", new IndexEndpoint(service, page, WriteRoutes).HandleAsync),
+                ("POST", new CommandEndpoint(options).HandleAsync)),
             new StorageKeysEndpoint(options).Route,
             new WatchEndpoint(options).Route,
             .. new SessionsEndpoint(options).Routes,
@@ -40,11 +44,11 @@ internal sealed class HttpRouter
             new("/health/ready", RouteAccess.Anyone, ("GET", health.HandleReadyAsync)),
             new OpenApiEndpoint().Route,
         ];
-        HttpRoute[] listed = [.. own, .. more];
-        _listed = [.. WithKeys(listed).OrderBy(route => route.Path, StringComparer.Ordinal)];
-        HttpRoute[] all = [.. listed, .. page.Files];
-        _routesBelow = [.. all.Where(route => route.HasName)];
-        _routes = all
+        HttpRoute[] given = [.. own, .. more];
+        listed = [.. WithKeys(given).OrderBy(route => route.Path, StringComparer.Ordinal)];
+        HttpRoute[] all = [.. given, .. page.Files];
+        routesBelow = [.. all.Where(route => route.HasName)];
+        routes = all
             .ToDictionary(route => route.Path, StringComparer.Ordinal) // throws if two routes have the same path
             .ToFrozenDictionary(StringComparer.Ordinal)
             .GetAlternateLookup<ReadOnlySpan<char>>();
@@ -53,9 +57,10 @@ internal sealed class HttpRouter
     public LocksEndpoint Locks { get; }
 
     /// <summary>
-    /// All paths, with a name in braces for each variable part, and their methods in the form of the <c>Allow</c> header.
+    /// All paths and their HTTP methods. A variable part of a path appears as a name in braces. The methods are formatted for the
+    /// <c>Allow</c> header.
     /// </summary>
-    public IEnumerable<(string Path, string Allow)> Served => WithKeys(_routes.Dictionary.Values);
+    public IEnumerable<(string Path, string Allow)> Served => WithKeys(routes.Dictionary.Values);
 
     public ValueTask DispatchAsync(HttpExchange exchange)
     {
@@ -66,42 +71,46 @@ internal sealed class HttpRouter
         {
             exchange.Route = StorageEndpoint.Route;
         }
-        else if (_routes.TryGetValue(path, out route))
+        else if (routes.TryGetValue(path, out route))
         {
             exchange.Route = route.Path;
         }
         else
         {
-            route = Array.Find(_routesBelow, below => below.IsFor(exchange.Target.Path));
+            route = Array.Find(routesBelow, below => below.IsFor(exchange.Target.Path));
             exchange.Route = route?.Path ?? exchange.Route;
         }
 
-        var isShared = exchange.RequestHeaders.Origin.Count > 0 && _sharing.TryShare(exchange);
+        var isShared = exchange.RequestHeaders.Origin.Count > 0 && sharing.TryShare(exchange);
         if (isShared && MemberSharing.IsPreflight(exchange))
         {
             return MemberSharing.AllowAsync(exchange);
         }
 
-        if (!isShared && exchange.Method is not ("GET" or "HEAD") && CrossOriginGuard.Check(exchange.RequestHeaders, _members.Contains) is { } failure)
+        if (!isShared
+            && exchange.Method is not ("GET" or "HEAD")
+            && CrossOriginGuard.Check(exchange.RequestHeaders, members.Contains) is { } failure)
         {
             BodyReader.LeaveUnread(exchange);
             return exchange.SendErrorAsync(failure);
         }
 
         var access = isKey ? RouteAccess.Keys : route is null ? RouteAccess.Anyone : AccessTo(route, exchange);
-        if (_guard is null)
+        if (guard is null)
         {
-            exchange.Enter(token: null, _service);
+            exchange.Enter(token: null, service);
             return ServeAsync(exchange, route, isKey);
         }
 
-        return _guard.CanDecide(exchange, access) ? DecideAsync(exchange, access, route, isKey) : WaitAndDecideAsync(_guard, exchange, access, route, isKey);
+        return guard.CanDecide(exchange, access)
+            ? DecideAsync(exchange, access, route, isKey)
+            : WaitAndDecideAsync(guard, exchange, access, route, isKey);
     }
 
     private static IEnumerable<(string Path, string Allow)> WithKeys(IEnumerable<HttpRoute> routes) =>
         routes.Select(route => (route.Path, route.Allow)).Prepend((StorageEndpoint.Route, StorageEndpoint.Allow));
 
-    // The dashboard's page contains no data of the cluster, and people need the page to sign in. So everybody may load it.
+    // The dashboard's page contains no cluster data, and people need the page to sign in. So everybody may load it.
     private static RouteAccess AccessTo(HttpRoute route, HttpExchange exchange) =>
         route.Path != "/" || exchange.Method == "POST" ? route.Access
         : DashboardPage.IsWanted(exchange.RequestHeaders) ? RouteAccess.Anyone
@@ -121,7 +130,7 @@ internal sealed class HttpRouter
 
     private ValueTask DecideAsync(HttpExchange exchange, RouteAccess access, HttpRoute? route, bool isKey)
     {
-        if (_guard!.Admit(exchange, access) is { } refusal)
+        if (guard!.Admit(exchange, access) is { } refusal)
         {
             BodyReader.LeaveUnread(exchange);
             return exchange.SendErrorAsync(refusal);
@@ -139,13 +148,14 @@ internal sealed class HttpRouter
 
         if (isKey)
         {
-            return _storage.HandleAsync(exchange);
+            return storage.HandleAsync(exchange);
         }
 
         if (route is null)
         {
             BodyReader.LeaveUnread(exchange);
-            return exchange.SendErrorAsync(new KevaFailure(KevaError.NotFound, "There is no such path; 'routes' lists all paths."), WriteRoutes);
+            return exchange.SendErrorAsync(
+                new KevaFailure(KevaError.NotFound, "There is no such path; 'routes' lists all paths."), WriteRoutes);
         }
 
         if (route.HandlerOf(exchange.Method) is { } handler)
@@ -158,13 +168,13 @@ internal sealed class HttpRouter
     }
 
     /// <summary>
-    /// Writes the property <c>routes</c> with all paths and their methods, for people who look for a path. Leaves out the dashboard's
-    /// files, because only its page uses them.
+    /// Writes the property <c>routes</c> with all paths and their methods, to help people find the path they need. Leaves out the
+    /// dashboard's files, because only the dashboard uses them.
     /// </summary>
     private void WriteRoutes(Utf8JsonWriter json)
     {
         json.WriteStartObject("routes"u8);
-        foreach (var (path, allow) in _listed)
+        foreach (var (path, allow) in listed)
         {
             json.WriteString(path, allow);
         }

@@ -14,23 +14,23 @@ namespace Keva.Node.Gateway.Http;
 /// </summary>
 public sealed class KevaHttpServer : IAsyncDisposable
 {
-    private readonly KevaHttpOptions _options;
-    private readonly KestrelServerOptions _kestrelOptions;
-    private readonly KestrelServer _kestrel;
-    private readonly UserConnections _connections;
-    private readonly KevaHttpApplication _application;
-    private readonly LocksEndpoint _locks;
-    private readonly ILogger _logger;
+    private readonly KevaHttpOptions options;
+    private readonly KestrelServerOptions kestrelOptions;
+    private readonly KestrelServer kestrel;
+    private readonly UserConnections connections;
+    private readonly KevaHttpApplication application;
+    private readonly LocksEndpoint locks;
+    private readonly ILogger logger;
 
-    // If Kestrel is disposed while it is starting, the whole process crashes, because Kestrel's timeout thread lacks an object that it
-    // needs.
-    private readonly SemaphoreSlim _startOrEnd = new(1);
-    private readonly CancellationTokenSource _closing = new();
-    private bool _hasEnded;
+    // Keeps the server from being stopped while it is starting. If Kestrel is disposed during its start, its timeout thread is left without
+    // an object that it needs, and the whole process crashes.
+    private readonly SemaphoreSlim startOrEnd = new(1);
+    private readonly CancellationTokenSource closing = new();
+    private bool hasEnded;
 
     /// <param name="moreRoutes">Routes besides those for keys. No two routes may have the same path.</param>
     /// <param name="metrics">Receives the metrics of requests; null for no metrics.</param>
-    /// <param name="requests">Counts the requests that are under way, so that other classes know whether the load is low.</param>
+    /// <param name="requests">Counts the requests in progress, so that other classes can tell whether the load is low.</param>
     /// <param name="guard">Decides who may send which request; null to allow all requests.</param>
     /// <exception cref="ArgumentException">A setting is out of range, or two routes have the same path.</exception>
     internal KevaHttpServer(
@@ -43,25 +43,26 @@ public sealed class KevaHttpServer : IAsyncDisposable
         AccessGuard? guard = null)
     {
         options.Validate();
-        _options = options;
-        _logger = loggerFactory.CreateLogger("Keva.Http");
-        _connections = new UserConnections(options.Settings.MaxConnections, OpenFiles.Limit, loggerFactory, metrics);
+        this.options = options;
+        logger = loggerFactory.CreateLogger("Keva.Http");
+        connections = new UserConnections(options.Settings.MaxConnections, OpenFiles.Limit, loggerFactory, metrics);
         var tls = options.Certificates is { } certificates
-            ? new UserTls(certificates, (connection, reason) => _connections.Refuse(connection.RemoteEndPoint, reason), () => service.View.SelfName)
+            ? new UserTls(
+                certificates, (connection, reason) => connections.Refuse(connection.RemoteEndPoint, reason), () => service.View.SelfName)
             : null;
-        _kestrelOptions = CreateKestrelOptions(options, tls);
-        _kestrel = new KestrelServer(Options.Create(_kestrelOptions), _connections, loggerFactory);
+        kestrelOptions = CreateKestrelOptions(options, tls);
+        kestrel = new KestrelServer(Options.Create(kestrelOptions), connections, loggerFactory);
         var router = new HttpRouter(options, service, moreRoutes ?? [], guard);
         Served = [.. router.Served];
-        _locks = router.Locks;
-        _application = new KevaHttpApplication(
+        locks = router.Locks;
+        application = new KevaHttpApplication(
             router,
-            new NodeHeaders(service, _connections),
+            new NodeHeaders(service, connections),
             new ByteQuota(options.Settings.MaxQueuedBytes),
             metrics,
             requests ?? new RequestsUnderWay(),
-            _logger,
-            _closing.Token);
+            logger,
+            closing.Token);
     }
 
     /// <summary>The URLs at which the server listens; empty before the start.</summary>
@@ -75,24 +76,25 @@ public sealed class KevaHttpServer : IAsyncDisposable
     /// <exception cref="ObjectDisposedException">The server has already been stopped.</exception>
     public async Task StartAsync(CancellationToken cancellation = default)
     {
-        await _startOrEnd.WaitAsync(cancellation);
+        await startOrEnd.WaitAsync(cancellation);
         try
         {
-            ObjectDisposedException.ThrowIf(_hasEnded, this);
+            ObjectDisposedException.ThrowIf(hasEnded, this);
             await AddEndPointsAsync(cancellation);
             KeepFiles();
-            await _kestrel.StartAsync(_application, cancellation);
-            var addresses = _kestrel.Features.Get<IServerAddressesFeature>()!.Addresses.Select(UrlOf).ToList();
+            await kestrel.StartAsync(application, cancellation);
+            var addresses = kestrel.Features.Get<IServerAddressesFeature>()!.Addresses.Select(UrlOf).ToList();
             Addresses = [.. addresses.Select(address => new Uri(address))];
-            HttpLog.Listening(_logger, string.Join(", ", addresses));
+            HttpLog.Listening(logger, string.Join(", ", addresses));
         }
-        catch (Exception exception) when (exception is SocketException or IOException or InvalidOperationException and not ObjectDisposedException)
+        catch (Exception exception)
+            when (exception is SocketException or IOException or InvalidOperationException and not ObjectDisposedException)
         {
-            throw new IOException($"HTTP cannot listen on {_options.Host} port {_options.Port}: {exception.Message}", exception);
+            throw new IOException($"HTTP cannot listen on {options.Host} port {options.Port}: {exception.Message}", exception);
         }
         finally
         {
-            _startOrEnd.Release();
+            startOrEnd.Release();
         }
     }
 
@@ -102,46 +104,48 @@ public sealed class KevaHttpServer : IAsyncDisposable
     /// </summary>
     public async Task StopAsync(CancellationToken cancellation = default)
     {
-        await _startOrEnd.WaitAsync(CancellationToken.None);
+        await startOrEnd.WaitAsync(CancellationToken.None);
         try
         {
-            _hasEnded = true;
-            await _closing.CancelAsync();
-            await _kestrel.StopAsync(cancellation);
+            hasEnded = true;
+            await closing.CancelAsync();
+            await kestrel.StopAsync(cancellation);
         }
         catch (OperationCanceledException)
         {
-            // The server has closed the remaining connections. This also happens if the server could not bind all of its addresses.
+            // The wait was cancelled, and Kestrel has closed the remaining connections. Kestrel also throws this exception if it could not
+            // bind all of its addresses.
         }
         finally
         {
-            _startOrEnd.Release();
+            startOrEnd.Release();
         }
     }
 
     /// <summary>
-    /// Ends all waits for locks, and refuses new ones. Call this while the store still takes writes: the waiting sessions must leave their
-    /// queues, so that the lock does not go to a client that has disconnected.
+    /// Ends all waits for locks, and refuses new waits. Call this while the store still takes writes: the waiting sessions must leave the
+    /// lock queues, so that the lock does not go to a client that has disconnected.
     /// </summary>
-    internal Task EndLockWaitsAsync(CancellationToken patience) => _locks.EndWaitsAsync(patience);
+    internal Task EndLockWaitsAsync(CancellationToken patience) => locks.EndWaitsAsync(patience);
 
     /// <summary>Stops at once. If the server is still starting, stops it as soon as it has started.</summary>
     public async ValueTask DisposeAsync()
     {
         await EndLockWaitsAsync(new CancellationToken(canceled: true));
         await StopAsync(new CancellationToken(canceled: true));
-        _kestrel.Dispose();
-        _connections.Dispose();
-        _closing.Dispose();
+        kestrel.Dispose();
+        connections.Dispose();
+        closing.Dispose();
     }
 
-    // Kestrel does not know that this node adds TLS, so Kestrel reports http URLs.
-    private string UrlOf(string address) => _options.Certificates is null ? address : Uri.UriSchemeHttps + address[Uri.UriSchemeHttp.Length..];
+    // Kestrel does not know that Keva handles TLS itself, so Kestrel reports http URLs.
+    private string UrlOf(string address) =>
+        options.Certificates is null ? address : Uri.UriSchemeHttps + address[Uri.UriSchemeHttp.Length..];
 
     private static KestrelServerOptions CreateKestrelOptions(KevaHttpOptions options, UserTls? tls)
     {
-        var kestrel = new KestrelServerOptions { AddServerHeader = false };
-        kestrel.ConfigureEndpointDefaults(endPoint =>
+        var server = new KestrelServerOptions { AddServerHeader = false };
+        server.ConfigureEndpointDefaults(endPoint =>
         {
             endPoint.Protocols = HttpProtocols.Http1;
             if (tls is not null)
@@ -149,51 +153,52 @@ public sealed class KevaHttpServer : IAsyncDisposable
                 endPoint.Use(tls.Before);
             }
         });
-        kestrel.Limits.MaxRequestLineSize = options.MaxRequestLineBytes;
-        kestrel.Limits.MaxRequestBufferSize = Math.Max(1024 * 1024, 2L * options.MaxRequestLineBytes);
+        server.Limits.MaxRequestLineSize = options.MaxRequestLineBytes;
+        server.Limits.MaxRequestBufferSize = Math.Max(1024 * 1024, 2L * options.MaxRequestLineBytes);
 
         // Keva limits the size of bodies itself, and answers with a JSON error that names the limit. Kestrel would only close the
         // connection.
-        kestrel.Limits.MaxRequestBodySize = null;
+        server.Limits.MaxRequestBodySize = null;
 
-        // Kestrel has no timeout for bodies, only a minimum rate. This rate is so high that no body may take longer than the grace period,
-        // BodyTimeout.
-        kestrel.Limits.MinRequestBodyDataRate = new MinDataRate(options.MaxJsonBytes / options.BodyTimeout.TotalSeconds, options.BodyTimeout);
-        return kestrel;
+        // Kestrel has no timeout for bodies, only a minimum rate. It enforces that rate after a grace period. To get a timeout, set the
+        // grace period to BodyTimeout, and set the rate so high that any body that is still incomplete by then counts as too slow.
+        server.Limits.MinRequestBodyDataRate = new MinDataRate(
+            options.MaxJsonBytes / options.BodyTimeout.TotalSeconds, options.BodyTimeout);
+        return server;
     }
 
     private void KeepFiles()
     {
         OpenFiles.LoadProgram();
-        if (OpenFiles.Limit is { } limit && _connections.KeepFiles(OpenFiles.NextNumber) is { } room)
+        if (OpenFiles.Limit is { } limit && connections.KeepFiles(OpenFiles.NextNumber) is { } room)
         {
-            HttpLog.FewFiles(_logger, room, _options.Settings.MaxConnections, limit);
+            HttpLog.FewFiles(logger, room, options.Settings.MaxConnections, limit);
         }
     }
 
     private async Task AddEndPointsAsync(CancellationToken cancellation)
     {
-        if (IPAddress.TryParse(_options.Host.Trim('[', ']'), out var address))
+        if (IPAddress.TryParse(options.Host.Trim('[', ']'), out var address))
         {
-            _kestrelOptions.Listen(address, _options.Port);
+            kestrelOptions.Listen(address, options.Port);
         }
-        else if (_options.Port == 0)
+        else if (options.Port == 0)
         {
             throw new IOException("a port of 0 needs an IP address, because every address would get a port of its own");
         }
-        else if (_options.Host == KevaHttpOptions.Everywhere)
+        else if (options.Host == KevaHttpOptions.Everywhere)
         {
-            _kestrelOptions.ListenAnyIP(_options.Port);
+            kestrelOptions.ListenAnyIP(options.Port);
         }
-        else if (string.Equals(_options.Host, "localhost", StringComparison.OrdinalIgnoreCase))
+        else if (string.Equals(options.Host, "localhost", StringComparison.OrdinalIgnoreCase))
         {
-            _kestrelOptions.ListenLocalhost(_options.Port);
+            kestrelOptions.ListenLocalhost(options.Port);
         }
         else
         {
-            foreach (var resolved in await Task.Run(() => ListeningAddresses.Of(_options.Host), cancellation))
+            foreach (var resolved in await Task.Run(() => ListeningAddresses.Of(options.Host), cancellation))
             {
-                _kestrelOptions.Listen(resolved, _options.Port);
+                kestrelOptions.Listen(resolved, options.Port);
             }
         }
     }

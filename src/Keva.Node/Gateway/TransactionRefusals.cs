@@ -6,14 +6,17 @@ namespace Keva.Node.Gateway;
 internal static class TransactionRefusals
 {
     /// <summary>
-    /// Returned when a client repeats a request, and the values in the first answer were not kept
+    /// Returned when a client retries a request, but the store did not keep the values of the first answer
     /// (<see cref="TransactionResult.LacksValues"/>).
     /// </summary>
     public static KevaFailure LacksValues { get; } =
-        new(KevaError.AnswerTooLarge, "This request was carried out when it arrived first, but its answer is too large to be repeated. Read the keys again.");
+        new(
+            KevaError.AnswerTooLarge,
+            "This request was carried out when it arrived first, but its answer is too large to be repeated. Read the keys again.");
 
     /// <summary>
-    /// Returned when the keys belong to a space that this node did not know yet. The caller then sends the request to that space.
+    /// Returned when the keys belong to a space (a key prefix with its own Raft group) that this node did not know about yet. The caller
+    /// then sends the request to that space's group.
     /// </summary>
     public static KevaFailure Elsewhere { get; } =
         new(KevaError.NotReady, "The keys have just got a Raft group of their own; nothing was done, try again.");
@@ -21,17 +24,26 @@ internal static class TransactionRefusals
     public static KevaFailure? FailureOf(TransactionResult? result) => result?.Refusal switch
     {
         null or TransactionRefusal.None => null,
-        TransactionRefusal.NoSession => new KevaFailure(KevaError.NoSession, "There is no such session, or it has ended; nothing was done."),
-        TransactionRefusal.TooManySessions => new KevaFailure(KevaError.Busy, $"The cluster has {StoreLimits.MostSessions} sessions already; end those that nobody needs."),
-        TransactionRefusal.TooManyOfSession => new KevaFailure(KevaError.Busy, $"The session has {StoreLimits.MostOfSession} keys and locks already; nothing was done."),
+        TransactionRefusal.NoSession =>
+            new KevaFailure(KevaError.NoSession, "There is no such session, or it has ended; nothing was done."),
+        TransactionRefusal.TooManySessions =>
+            new KevaFailure(KevaError.Busy, $"The cluster has {StoreLimits.MostSessions} sessions already; end those that nobody needs."),
+        TransactionRefusal.TooManyOfSession =>
+            new KevaFailure(KevaError.Busy, $"The session has {StoreLimits.MostOfSession} keys and locks already; nothing was done."),
         TransactionRefusal.TooManyAnswers => new KevaFailure(
-            KevaError.Busy, "The cluster keeps too many answers for idempotency keys; nothing was done. It deletes each answer after ten minutes. Send no Idempotency-Key with writes that may happen twice."),
+            KevaError.Busy,
+            "The cluster keeps too many answers for idempotency keys; nothing was done. It deletes each answer after ten minutes. "
+            + "Send no Idempotency-Key with writes that may happen twice."),
         TransactionRefusal.AnswerOfAnother => new KevaFailure(
-            KevaError.IdempotencyKeyReused, "The idempotency key was used for another request within the last ten minutes; nothing was done."),
+            KevaError.IdempotencyKeyReused,
+            "The idempotency key was used for another request within the last ten minutes; nothing was done."),
         TransactionRefusal.Elsewhere => Elsewhere,
-        TransactionRefusal.SpaceOverlaps => new KevaFailure(KevaError.PreconditionFailed, "Another space contains some of these keys already; nothing was done."),
+        TransactionRefusal.SpaceOverlaps =>
+            new KevaFailure(KevaError.PreconditionFailed, "Another space contains some of these keys already; nothing was done."),
         TransactionRefusal.SpaceHasKeys => new KevaFailure(
-            KevaError.PreconditionFailed, "Keys with this prefix exist already, and a new space must be empty; nothing was done. Export these keys, delete them, create the space, and import them."),
+            KevaError.PreconditionFailed,
+            "Keys with this prefix exist already, and a new space must be empty; nothing was done. "
+            + "Export these keys, delete them, create the space, and import them."),
         var refusal => throw new InvalidOperationException($"a refusal without a sentence: {refusal}"),
     };
 }

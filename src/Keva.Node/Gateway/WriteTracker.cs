@@ -11,10 +11,10 @@ namespace Keva.Node.Gateway;
 
 /// <summary>
 /// Keeps track of the writes of this node's clients, from arrival to answer. A write is proposed for one term. If an entry of a later term
-/// is applied first, that proposal will never be applied (RaftDriver.Propose). The write is then proposed again, and still takes effect
-/// only once. The same holds for a write whose message to the leader was lost (RaftDriver.RequestBarrier). So a change of leader or a
-/// broken connection costs the client only time. The client gets <see cref="KevaError.OutcomeUnknown"/> only if nobody knows at the timeout
-/// whether the write has happened.
+/// is applied before the proposal, the proposal will never be applied (RaftDriver.Propose). The write is then proposed again, and still
+/// takes effect only once. A write is also proposed again if the leader confirms that the write never arrived (RaftDriver.RequestBarrier).
+/// So a change of leader or a broken connection only delays the answer. The client gets <see cref="KevaError.OutcomeUnknown"/> only if the
+/// request times out while it is still unknown whether the write has happened.
 /// </summary>
 /// <typeparam name="TClient">Identifies the client that gets the answer.</typeparam>
 /// <param name="options">Limits and timeouts.</param>
@@ -29,7 +29,7 @@ internal sealed class WriteTracker<TClient>(GatewayOptions options, TracedWrites
     private readonly SortedDictionary<ulong, PendingWrite> pending = [];
     private readonly List<PendingWrite> unsent = [];
 
-    // These writes must wait until all members can read the log commands that the writes use.
+    // A write waits in this list until this node knows that all members can read the kind of log entry that the write needs.
     private readonly List<PendingWrite> early = [];
     private int commandVersion = CommandVersions.First;
     private Leadership leadership;
@@ -74,8 +74,8 @@ internal sealed class WriteTracker<TClient>(GatewayOptions options, TracedWrites
     }
 
     /// <summary>
-    /// This node has learned of a new term or a new leader. If another node leads, refuses the waiting writes that must not be forwarded.
-    /// Writes that the former leader refused are now proposed to the new one.
+    /// This node has learned of a new term or a new leader. If another node leads, refuses those waiting writes that must not be forwarded
+    /// to the leader. Writes that the former leader refused are now proposed to the new one.
     /// </summary>
     public List<(TClient Client, WriteOutcome Outcome)> OnLeadership(Leadership current, bool isSelf)
     {
@@ -136,9 +136,9 @@ internal sealed class WriteTracker<TClient>(GatewayOptions options, TracedWrites
     }
 
     /// <summary>
-    /// Returns the last of the writes that were sent to the leader long ago and may be lost. The leader's answer covers this write and all
-    /// earlier ones. Null if there is no such write. Also null until this node has applied the log up to the index in the leader's last
-    /// answer.
+    /// Finds the writes that were sent to the leader long ago and may be lost. Returns the last of them, so that the caller can ask the
+    /// leader about it. The leader answers with a log index after which neither that write nor any earlier one will appear. Returns null if
+    /// no write is overdue, or if this node has not yet applied the log up to the index in the leader's previous answer.
     /// </summary>
     public (Term Term, ProposalId Last)? TakeOverdue(TimeSpan now)
     {
@@ -157,12 +157,19 @@ internal sealed class WriteTracker<TClient>(GatewayOptions options, TracedWrites
         return last is null ? null : (leadership.Term, new ProposalId(options.Session, last.Sequence));
     }
 
-    /// <summary>The leader has answered the question that <see cref="TakeOverdue"/> returned.</summary>
+    /// <summary>The leader has answered the question about the write that <see cref="TakeOverdue"/> returned.</summary>
     public List<(TClient Client, WriteOutcome Outcome)> OnBarrierSet(BarrierSet message)
     {
         var answers = new List<(TClient Client, WriteOutcome Outcome)>();
-        barrier = message;
-        ProposeLostAgain(answers);
+
+        // This node may have requested the barrier before a restart. Such a barrier says nothing about the writes of this process, because
+        // each process numbers its writes from 1 again.
+        if (message.Last.Session == options.Session)
+        {
+            barrier = message;
+            ProposeLostAgain(answers);
+        }
+
         return answers;
     }
 
@@ -170,7 +177,8 @@ internal sealed class WriteTracker<TClient>(GatewayOptions options, TracedWrites
     /// These writes were proposed for the given term, were refused, and will never be applied. If the reason is temporary, they are
     /// proposed again later.
     /// </summary>
-    public List<(TClient Client, WriteOutcome Outcome)> OnRefused(Term proposedFor, IReadOnlyList<ProposalId> proposals, ProposalRefusal reason)
+    public List<(TClient Client, WriteOutcome Outcome)> OnRefused(
+        Term proposedFor, IReadOnlyList<ProposalId> proposals, ProposalRefusal reason)
     {
         var answers = new List<(TClient Client, WriteOutcome Outcome)>();
         foreach (var id in proposals)
@@ -208,10 +216,16 @@ internal sealed class WriteTracker<TClient>(GatewayOptions options, TracedWrites
             if (pending.TryGetValue(result.Origin.Sequence, out var write))
             {
                 Invariant.Check(write.ProposedFor is not null, "only what was proposed is applied");
-                answers.Add(Finish(write, new WriteOutcome(result.IsElsewhere ? TransactionRefusals.Elsewhere : TransactionRefusals.FailureOf(result.Transaction), result.Revision, result.Existed, result.Previous)
-                {
-                    Transaction = result.Transaction,
-                }));
+                answers.Add(Finish(
+                    write,
+                    new WriteOutcome(
+                        result.IsElsewhere ? TransactionRefusals.Elsewhere : TransactionRefusals.FailureOf(result.Transaction),
+                        result.Revision,
+                        result.Existed,
+                        result.Previous)
+                    {
+                        Transaction = result.Transaction,
+                    }));
             }
         }
 
@@ -230,9 +244,9 @@ internal sealed class WriteTracker<TClient>(GatewayOptions options, TracedWrites
     }
 
     /// <summary>
-    /// A snapshot has replaced the state. The entries that it skipped may include proposed writes, so the outcome of these writes is
-    /// unknown. A write that was proposed for a later term than that of the snapshot's last entry is certainly not among the skipped
-    /// entries.
+    /// A snapshot has replaced the state. This node never applies the log entries that the snapshot covers. They may include writes that
+    /// this node proposed, so the outcome of these writes is unknown. The exception is a write that was proposed for a later term than the
+    /// term of the snapshot's last entry: the snapshot cannot contain that write.
     /// </summary>
     public List<(TClient Client, WriteOutcome Outcome)> OnStateReplaced(EntryId last)
     {
@@ -240,13 +254,15 @@ internal sealed class WriteTracker<TClient>(GatewayOptions options, TracedWrites
         applied = last;
         foreach (var write in pending.Values.Where(write => write.ProposedFor is { } term && term <= last.Term).ToArray())
         {
-            answers.Add(Finish(write, Failed(KevaError.OutcomeUnknown, "this node fell behind while the write was under way: it may or may not have happened")));
+            answers.Add(Finish(
+                write,
+                Failed(KevaError.OutcomeUnknown, "this node fell behind while the write was under way: it may or may not have happened")));
         }
 
         return answers;
     }
 
-    /// <summary>Answers the writes that have waited too long, and proposes refused writes again.</summary>
+    /// <summary>Answers the writes that have waited too long, and retries the writes that were refused.</summary>
     public List<(TClient Client, WriteOutcome Outcome)> OnTick(TimeSpan now)
     {
         var answers = new List<(TClient Client, WriteOutcome Outcome)>();
@@ -256,13 +272,15 @@ internal sealed class WriteTracker<TClient>(GatewayOptions options, TracedWrites
             {
                 if (now - write.Arrived >= options.RequestTimeout)
                 {
-                    answers.Add(Finish(write, Failed(KevaError.OutcomeUnknown, "no answer came in time: the write may or may not have happened")));
+                    answers.Add(
+                        Finish(write, Failed(KevaError.OutcomeUnknown, "no answer came in time: the write may or may not have happened")));
                 }
 
                 continue;
             }
 
-            // If the write was proposed and refused, it was waiting for a leader all the time. So the time counts from its arrival.
+            // A write that was proposed and then refused has in effect been waiting for a leader all along. So measure the wait from the
+            // write's arrival.
             if (now - write.Arrived >= options.LeaderWait)
             {
                 Withhold(write);
@@ -290,10 +308,12 @@ internal sealed class WriteTracker<TClient>(GatewayOptions options, TracedWrites
         return answers;
     }
 
-    // If older members cannot read a command, the write waits for their upgrade. But a transaction with an idempotency key also has an
-    // older form, which the older members can read.
+    // Normally, a write waits until all members have been upgraded to a release that can read its command. But a transaction with an
+    // idempotency key has an older and a newer form. The transaction is proposed in the older form until all members can read the newer
+    // one.
     private ICommand InTodaysForm(ICommand command) =>
-        command is Transaction { IdempotencyKey.IsEmpty: false } transaction && commandVersion >= CommandVersions.Of(CommandKind.RepeatableTransaction)
+        command is Transaction { IdempotencyKey.IsEmpty: false } transaction
+        && commandVersion >= CommandVersions.Of(CommandKind.RepeatableTransaction)
             ? transaction with { IsKeptInBrief = true }
             : command;
 
@@ -307,7 +327,9 @@ internal sealed class WriteTracker<TClient>(GatewayOptions options, TracedWrites
     }
 
     /// <summary>The proposed write has had no effect, and never will. Prepares it to be proposed again.</summary>
-    /// <param name="atOnce">False to wait, because the present leader would probably refuse the write again.</param>
+    /// <param name="atOnce">
+    /// If false, the new proposal is delayed, because the current leader would probably refuse the write again.
+    /// </param>
     private void ProposeAgain(PendingWrite write, bool atOnce, List<(TClient Client, WriteOutcome Outcome)> answers)
     {
         if (isClosing)
@@ -332,7 +354,9 @@ internal sealed class WriteTracker<TClient>(GatewayOptions options, TracedWrites
         }
 
         barrier = null;
-        foreach (var write in pending.Values.Where(write => write.ProposedFor == reached.ProposedFor && write.Sequence <= reached.Last.Sequence).ToArray())
+        foreach (var write in pending.Values
+            .Where(write => write.ProposedFor == reached.ProposedFor && write.Sequence <= reached.Last.Sequence)
+            .ToArray())
         {
             ProposeAgain(write, atOnce: true, answers);
         }
@@ -348,8 +372,8 @@ internal sealed class WriteTracker<TClient>(GatewayOptions options, TracedWrites
     }
 
     /// <summary>
-    /// Gives the write a new number for its second proposal in one term. Otherwise a late message about the first proposal could be
-    /// mistaken for a message about the second.
+    /// Gives the write a new sequence number before it is proposed a second time in the same term. Otherwise a late message about the first
+    /// proposal could be mistaken for a message about the second.
     /// </summary>
     private void GiveNewOrigin(PendingWrite write)
     {

@@ -6,9 +6,9 @@ using Keva.Serf;
 namespace Keva.Node.Gossip;
 
 /// <summary>
-/// Stores the gossip keys in <c>keyring.json</c>, in the format of Serf agents: an array of keys in base 64, the primary key first.
-/// Operators change the keys of all nodes at run time, and after a restart a node knows the current keys only from this file. Therefore the
-/// file takes precedence over the key in the settings.
+/// Stores the gossip keys in <c>keyring.json</c>, in the format of Serf agents: an array of keys in base64, the primary key first.
+/// Operators can change the keys while the nodes are running, and a node records such changes only in this file. Therefore the file takes
+/// precedence over the key in the settings.
 /// </summary>
 public sealed class KeyringFile : IGossipKeys
 {
@@ -47,7 +47,8 @@ public sealed class KeyringFile : IGossipKeys
 
     private static Keyring Read(string file)
     {
-        // No message may quote the file's content, because it is secret. ReadAllText also accepts a byte order mark at the beginning.
+        // No error message may quote the file's content, because it is secret. ReadAllText is used because it accepts a byte order mark at
+        // the beginning of the file.
         try
         {
             if (new FileInfo(file).Length <= MostBytes
@@ -66,8 +67,8 @@ public sealed class KeyringFile : IGossipKeys
         }
 
         throw new IOException(
-            $"{file} is no keyring: it must be a JSON array of keys of 16, 24 or 32 bytes in base 64, the primary first; copy it from another "
-            + "node, or delete it to begin with gossip.encrypt-key");
+            $"{file} is no keyring: it must be a JSON array of keys of 16, 24 or 32 bytes in base 64, the primary first; "
+            + "copy it from another node, or delete it to begin with gossip.encrypt-key");
     }
 
     private string? Write(Keyring keyring, long save)
@@ -76,7 +77,7 @@ public sealed class KeyringFile : IGossipKeys
         {
             if (save != Interlocked.Read(ref lastSave))
             {
-                // Skip this save: a newer save replaces it, and reports its own result.
+                // A newer keyring is waiting to be saved. Skip this save; the newer save reports its own result.
                 return null;
             }
 

@@ -6,14 +6,14 @@ using Keva.Serf;
 namespace Keva.Node.Gossip;
 
 /// <summary>
-/// Runs the node's part of the gossip. The actor passes messages, the time and requests to the <see cref="SerfNode"/>, carries out the
-/// outputs of that object, and tells the membership's actor which nodes there are. Gossip only finds nodes. Raft's log decides who is a
-/// member of the cluster.
+/// Runs the gossip protocol on this node. The actor passes messages, the time and requests to the <see cref="SerfNode"/>, carries out the
+/// actions that this object asks for, and tells the membership actor which nodes there are. Gossip only finds nodes. Raft's log decides who
+/// is a member of the cluster.
 /// </summary>
 public sealed class SerfActor : ReceiveActor, IWithTimers
 {
-    // A node that looks for its cluster must find out whether its seeds belong to two different clusters, and must not simply join the one
-    // that answers first. But the node waits only this long for a seed that does not answer.
+    // The seeds may belong to two different clusters. To detect that, a node that looks for its cluster waits for all seeds, instead of
+    // joining the cluster that answers first. This is the longest time that the node waits for a silent seed.
     private static readonly TimeSpan SeedPatience = TimeSpan.FromSeconds(2);
 
     private readonly IActorRef membership;
@@ -46,7 +46,10 @@ public sealed class SerfActor : ReceiveActor, IWithTimers
         this.setup = setup;
         this.membership = membership;
         cluster = setup.Cluster;
-        serf = new SerfNode(SerfOptionsFrom.Setup(setup, tags => MemberTags.IsOfCluster(this.setup.ClusterName, cluster, tags)), setup.Random, setup.Keys.Nonces);
+        serf = new SerfNode(
+            SerfOptionsFrom.Setup(setup, tags => MemberTags.IsOfCluster(this.setup.ClusterName, cluster, tags)),
+            setup.Random,
+            setup.Keys.Nonces);
         inbox = new GossipInbox(Self);
         seeds = new SeedJoining(setup.PeerAddress, new Random(setup.Random.Next()));
         log = new GossipLog(setup.Logger, setup.Name);
@@ -172,7 +175,7 @@ public sealed class SerfActor : ReceiveActor, IWithTimers
         Carry();
     }
 
-    /// <summary>Runs a request and answers it. If the request returns null, its answer comes later.</summary>
+    /// <summary>Handles a request and answers it. If <paramref name="act"/> returns null, the request is answered later.</summary>
     private void Answer(Func<object?> act)
     {
         try
@@ -195,7 +198,7 @@ public sealed class SerfActor : ReceiveActor, IWithTimers
         Carry();
     }
 
-    /// <summary>Removes the name of the method's parameter, which means nothing to an operator.</summary>
+    /// <summary>The exception's message without the parameter name that .NET appends, which means nothing to an operator.</summary>
     private static string SentenceOf(ArgumentException exception) =>
         exception.Message.Split(" (Parameter '", 2, StringSplitOptions.None)[0];
 
@@ -254,9 +257,12 @@ public sealed class SerfActor : ReceiveActor, IWithTimers
                 Timers.StartSingleTimer(SeedPatienceOver.Instance, SeedPatienceOver.Instance, SeedPatience);
             }
 
-            // A new node ignores events from before its start. But a node that joins the other half of a split cluster asks for the events
-            // that it has missed.
-            Join(new JoinAttempt(next, ignoreOldEvents: !serf.HasOthersAlive, Finished) { IsForStrangers = serf.HasOthersAlive && !isJoining });
+            // A node that knows no other live node is new, and ignores user events from before it joined. Any other node may be
+            // reconnecting to the other half of a split cluster, so it accepts the events that it has missed.
+            Join(new JoinAttempt(next, ignoreOldEvents: !serf.HasOthersAlive, Finished)
+            {
+                IsForStrangers = serf.HasOthersAlive && !isJoining,
+            });
         }
 
         void Finished(GossipJoinOutcome outcome)
@@ -287,8 +293,8 @@ public sealed class SerfActor : ReceiveActor, IWithTimers
 
         if (attempt.IsForStrangers)
         {
-            // One DNS name may resolve to the addresses of all nodes. No node announces that name as its own address, so compare the
-            // resolved addresses.
+            // Skip the nodes that are already known. Compare resolved IP addresses, because a seed may be one DNS name for all nodes, and
+            // no node announces that name as its own address.
             attempt.LeaveOut(serf.Members.Where(member => member.Status == MemberStatus.Alive).Select(member => member.Address));
         }
 
@@ -314,8 +320,8 @@ public sealed class SerfActor : ReceiveActor, IWithTimers
         malformedPeers);
 
     /// <summary>
-    /// Carries out the outputs of the <see cref="SerfNode"/>. If that causes new outputs, they are either appended to the same list, or
-    /// handled after a later message.
+    /// Carries out the actions that the <see cref="SerfNode"/> has queued, such as sending a datagram. An action may cause further actions.
+    /// Those are carried out either in the same loop, or after the actor has handled a later message.
     /// </summary>
     private void Carry()
     {
@@ -393,7 +399,11 @@ public sealed class SerfActor : ReceiveActor, IWithTimers
     private void NoteOtherClusters(IEnumerable<JoinFailure> failures)
     {
         ImmutableArray<string> names = cluster.IsNone
-            ? [.. failures.Select(OtherClusterOf).OfType<string>().Where(name => name != setup.ClusterName).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal)]
+            ? [.. failures.Select(OtherClusterOf)
+                .OfType<string>()
+                .Where(name => name != setup.ClusterName)
+                .Distinct(StringComparer.Ordinal)
+                .Order(StringComparer.Ordinal)]
             : [];
         if (!names.AsSpan().SequenceEqual(otherClusters.AsSpan()))
         {

@@ -12,16 +12,16 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Keva.Node.Hosting;
 
 /// <summary>
-/// An application's actor system in which a node will run. This object is part of the system's setup, so that <see cref="Find"/> gets the
-/// node's foundation from the system.
+/// An application's actor system in which a node will run. This object is stored in the actor system's setup, so that <see cref="Find"/>
+/// can get the <see cref="NodeFoundation"/> from there.
 /// </summary>
 /// <param name="foundation">What the node needs before its actor system exists.</param>
 internal sealed class ApplicationActorSystem(NodeFoundation foundation) : Setup
 {
     private const int LeastThreads = 16;
 
-    // Actors of the application may block their threads. Keva's actors must not wait for these threads, so they have a dispatcher of their
-    // own.
+    // Actors of the application may block their threads. Keva's actors must not depend on those threads, so Keva's actors run on their own
+    // dispatcher.
     private static readonly Config Hocon = ConfigurationFactory.ParseString("""
         akka {
           scheduler.implementation = "Keva.Node.Dispatch.SleepingScheduler, Keva.Node"
@@ -50,12 +50,12 @@ internal sealed class ApplicationActorSystem(NodeFoundation foundation) : Setup
         if (settings.Raft.ElectionTimeout * 10 > settings.Clustering.DownAfter)
         {
             throw new KevaConfigurationException(
-                $"cluster.down-after ({DurationFormat.Render(settings.Clustering.DownAfter)}) must be at least ten times raft.election-timeout "
-                + $"({DurationFormat.Render(settings.Raft.ElectionTimeout)}) in an application.");
+                $"cluster.down-after ({DurationFormat.Render(settings.Clustering.DownAfter)}) must be at least ten times "
+                + $"raft.election-timeout ({DurationFormat.Render(settings.Raft.ElectionTimeout)}) in an application.");
         }
 
-        // Above its minimum, the thread pool adds only two threads a second. If the application blocked all threads, heartbeats would have
-        // to wait.
+        // Raise the thread pool's minimum size, so that the application is less likely to block all threads and delay the heartbeats. Above
+        // its minimum size, the pool adds only two threads a second.
         ThreadPool.GetMinThreads(out var workers, out var completions);
         ThreadPool.SetMinThreads(Math.Max(workers, LeastThreads), completions);
         var foundation = NodeFoundation.Open(settings);
@@ -72,19 +72,22 @@ internal sealed class ApplicationActorSystem(NodeFoundation foundation) : Setup
             {
                 if (!setup.HasNode)
                 {
-                    throw new KevaConfigurationException("WithKeva prepares the actor system for a node, but nothing starts the node: add services.AddKeva with the same options.");
+                    throw new KevaConfigurationException(
+                        "WithKeva prepares the actor system for a node, but nothing starts the node: "
+                        + "add services.AddKeva with the same options.");
                 }
             });
     }
 
     /// <summary>
-    /// Returns the actor system in this container, with the foundation of its node. Null if the container has no actor system, or one that
-    /// was configured without a node.
+    /// Returns the actor system in this container, together with its <see cref="NodeFoundation"/>. Null if the container has no actor
+    /// system, or one that was configured without a node.
     /// </summary>
-    /// <exception cref="KevaConfigurationException">The application has configured something with which a node cannot work.</exception>
+    /// <exception cref="KevaConfigurationException">The application's configuration is incompatible with a Keva node.</exception>
     public static (ActorSystem System, NodeFoundation Foundation)? Find(IServiceProvider services)
     {
-        if (services.GetService<ActorSystem>() is not { } system || system.Settings.Setup.Get<ApplicationActorSystem>() is not { HasValue: true, Value: var setup })
+        if (services.GetService<ActorSystem>() is not { } system
+            || system.Settings.Setup.Get<ApplicationActorSystem>() is not { HasValue: true, Value: var setup })
         {
             return null;
         }
@@ -99,7 +102,8 @@ internal sealed class ApplicationActorSystem(NodeFoundation foundation) : Setup
 
         return cluster.DowningProvider is NoDowning
             ? (system, setup.Foundation)
-            : throw new KevaConfigurationException("With WithKeva, the store decides which nodes are down: remove the split brain resolver.");
+            : throw new KevaConfigurationException(
+                "With WithKeva, the store decides which nodes are down: remove the split brain resolver.");
     }
 
     private static Config StopTimeOf(NodeSettings settings) => ConfigurationFactory.ParseString(string.Create(

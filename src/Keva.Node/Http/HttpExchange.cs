@@ -15,61 +15,66 @@ using Microsoft.Extensions.Primitives;
 namespace Keva.Node.Gateway.Http;
 
 /// <summary>
-/// A request and its response, directly on the server's features. The object lives as long as the connection, and is used for one request
-/// after the other. So a handler must not keep it.
+/// A request and its response. This class uses Kestrel's feature interfaces directly. The object lives as long as the connection, and is
+/// reused for each request on that connection. So a handler must not keep the object after its request has ended.
 /// </summary>
 public sealed class HttpExchange
 {
-    /// <summary>If the buffer has grown beyond this size, the next request on the connection gets a new one.</summary>
+    /// <summary>
+    /// If the buffer for JSON responses has grown beyond this size, the next request on the connection gets a new buffer.
+    /// </summary>
     private const int KeptScratchBytes = 64 * 1024;
 
-    /// <summary>A long body is written in slices of this size, so that the node copies no faster than the client reads.</summary>
+    /// <summary>
+    /// A long body is written in slices of this size, so that the node copies the body into its send buffers no faster than the client
+    /// reads it.
+    /// </summary>
     private const int WriteSliceBytes = 64 * 1024;
 
     private static readonly JsonWriterOptions JsonOptions = new()
     {
-        // Answers are sent as application/json and never as part of a page, so "é" and " " need no escape.
+        // Answers are sent as application/json and never as part of a page, so characters such as "é" and "<" need no escaping.
         Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
     };
 
-    private readonly ByteQuota _quota;
-    private readonly RequestsUnderWay _requests;
-    private readonly RequestMetrics? _metrics;
-    private IFeatureCollection _features = null!;
-    private IHttpRequestFeature _request = null!;
-    private IHttpResponseFeature _response = null!;
-    private ArrayBufferWriter<byte>? _scratch;
-    private Utf8JsonWriter? _json;
-    private long _takenBytes;
-    private long _answerBytes;
-    private MemberView? _spaceLeader;
-    private Activity? _trace;
-    private long _startedAt;
-    private long _waitingSince;
-    private bool _isAnswered;
-    private bool _isUnderWay;
-    private CancellationTokenRegistration _revocation;
-    private CancellationTokenRegistration _closing;
-    private NumberHeader _revision = new(quoted: false);
-    private NumberHeader _entityTag = new(quoted: true);
+    private readonly ByteQuota quota;
+    private readonly RequestsUnderWay requests;
+    private readonly RequestMetrics? metrics;
+    private IFeatureCollection features = null!;
+    private IHttpRequestFeature request = null!;
+    private IHttpResponseFeature response = null!;
+    private ArrayBufferWriter<byte>? scratch;
+    private Utf8JsonWriter? json;
+    private long takenBytes;
+    private long answerBytes;
+    private MemberView? spaceLeader;
+    private Activity? trace;
+    private long startedAt;
+    private long waitingSince;
+    private bool isAnswered;
+    private bool isUnderWay;
+    private CancellationTokenRegistration revocation;
+    private CancellationTokenRegistration closing;
+    private NumberHeader revision = new(quoted: false);
+    private NumberHeader entityTag = new(quoted: true);
 
     internal HttpExchange(ByteQuota quota, RequestsUnderWay requests, RequestMetrics? metrics = null, CancellationToken closing = default)
     {
         Closing = closing;
-        _quota = quota;
-        _requests = requests;
-        _metrics = metrics;
+        this.quota = quota;
+        this.requests = requests;
+        this.metrics = metrics;
     }
 
     /// <summary>The number of this request on its connection, starting with 1.</summary>
     internal long Number { get; private set; }
 
-    public string Method => _request.Method;
+    public string Method => request.Method;
 
     public bool IsHead { get; private set; }
 
     /// <summary>Whether the request arrived over HTTPS.</summary>
-    public bool IsSecured => _request.Scheme == "https";
+    public bool IsSecured => request.Scheme == "https";
 
     public RequestTarget Target { get; private set; }
 
@@ -77,10 +82,10 @@ public sealed class HttpExchange
     internal IKeyValueStore Store { get; private set; } = null!;
 
     /// <summary>The leader of the Raft group that has the keys of the request; null if this node knows none.</summary>
-    internal MemberView? Leader => _spaceLeader ?? Store.View.LeaderMember;
+    internal MemberView? Leader => spaceLeader ?? Store.View.LeaderMember;
 
     /// <summary>The client's IP address; <see cref="IPAddress.None"/> if it is not known.</summary>
-    internal IPAddress ClientAddress => _features.Get<IHttpConnectionFeature>()?.RemoteIpAddress switch
+    internal IPAddress ClientAddress => features.Get<IHttpConnectionFeature>()?.RemoteIpAddress switch
     {
         null => IPAddress.None,
         { IsIPv4MappedToIPv6: true } address => address.MapToIPv4(),
@@ -88,7 +93,7 @@ public sealed class HttpExchange
     };
 
     /// <summary>
-    /// The token of the request, or the token that stands for all requests without one; null if the request needs no token.
+    /// The request's access token. A request without a token gets the shared anonymous token. Null if the request needs no token.
     /// </summary>
     internal AccessToken? Token { get; private set; }
 
@@ -98,184 +103,190 @@ public sealed class HttpExchange
     /// <summary>The path of the route that serves the request, with a name in braces for each variable part.</summary>
     internal string Route { get; set; } = RequestMetrics.NoRoute;
 
-    public IHeaderDictionary RequestHeaders => _request.Headers;
+    public IHeaderDictionary RequestHeaders => request.Headers;
 
-    public IHeaderDictionary ResponseHeaders => _response.Headers;
+    public IHeaderDictionary ResponseHeaders => response.Headers;
 
-    public PipeReader RequestBody => _features.GetRequiredFeature<IRequestBodyPipeFeature>().Reader;
+    public PipeReader RequestBody => features.GetRequiredFeature<IRequestBodyPipeFeature>().Reader;
 
-    public bool HasResponseStarted => _response.HasStarted;
+    public bool HasResponseStarted => response.HasStarted;
 
     /// <summary>Cancelled when the client disconnects.</summary>
-    public CancellationToken Aborted => _features.GetRequiredFeature<IHttpRequestLifetimeFeature>().RequestAborted;
+    public CancellationToken Aborted => features.GetRequiredFeature<IHttpRequestLifetimeFeature>().RequestAborted;
 
     /// <summary>Cancelled when the server is about to stop. Requests that wait for an event are then answered.</summary>
     internal CancellationToken Closing { get; }
 
     /// <summary>
-    /// Closes the connection. If the response has already begun, only this tells the client that the response is invalid.
+    /// Closes the connection. Once a response has begun, closing the connection is the only way to tell the client that the response is
+    /// invalid.
     /// </summary>
-    public void Abort() => _features.GetRequiredFeature<IHttpRequestLifetimeFeature>().Abort();
+    public void Abort() => features.GetRequiredFeature<IHttpRequestLifetimeFeature>().Abort();
 
     internal void Begin(IFeatureCollection features)
     {
-        _startedAt = Stopwatch.GetTimestamp();
-        _isAnswered = false;
-        _spaceLeader = null;
-        _isUnderWay = true;
-        _requests.Begin();
+        startedAt = Stopwatch.GetTimestamp();
+        isAnswered = false;
+        spaceLeader = null;
+        isUnderWay = true;
+        requests.Begin();
         Number++;
         Route = RequestMetrics.NoRoute;
-        _metrics?.Began();
-        _features = features;
-        _request = features.GetRequiredFeature<IHttpRequestFeature>();
-        _trace = KevaActivity.HasListeners ? RequestTrace.Begin(_request.Method, _request.Headers) : null;
-        _response = features.GetRequiredFeature<IHttpResponseFeature>();
-        IsHead = _request.Method == HttpMethods.Head; // methods are case-sensitive
-        Target = RequestTarget.Parse(_request.RawTarget);
+        metrics?.Began();
+        this.features = features;
+        request = features.GetRequiredFeature<IHttpRequestFeature>();
+        trace = KevaActivity.HasListeners ? RequestTrace.Begin(request.Method, request.Headers) : null;
+        response = features.GetRequiredFeature<IHttpResponseFeature>();
+        IsHead = request.Method == HttpMethods.Head; // methods are case-sensitive
+        Target = RequestTarget.Parse(request.RawTarget);
     }
 
-    /// <summary>Stores who sent the request, and the store with the keys that the sender may use.</summary>
+    /// <summary>
+    /// Records who sent the request, together with a view of the store that is limited to the keys that the sender may use.
+    /// </summary>
     internal void Enter(AccessToken? token, IKeyValueStore store, string? secret = null) => (Token, Store, Secret) = (token, store, secret);
 
     internal void End()
     {
-        _revocation.Dispose();
-        _closing.Dispose();
+        revocation.Dispose();
+        closing.Dispose();
         GiveBytesBack();
-        if (_answerBytes > 0)
+        if (answerBytes > 0)
         {
-            _quota.GiveBack(_answerBytes);
-            _answerBytes = 0;
+            quota.GiveBack(answerBytes);
+            answerBytes = 0;
         }
 
         CountAnswer(RequestMetrics.ClientGone);
         LeaveThoseUnderWay();
-        _metrics?.Ended();
-        _trace?.Dispose();
-        _trace = null;
-        if (_scratch?.Capacity > KeptScratchBytes)
+        metrics?.Ended();
+        trace?.Dispose();
+        trace = null;
+        if (scratch?.Capacity > KeptScratchBytes)
         {
-            _scratch = null;
-            _json = null;
+            scratch = null;
+            json = null;
         }
     }
 
     /// <summary>
-    /// Reserves bytes that this request holds until it is answered. Returns false if all requests together would hold too many.
+    /// Reserves bytes from the memory quota that all requests share, until this request is answered. Returns false if the quota would be
+    /// exceeded.
     /// </summary>
     internal bool TryTakeBytes(long bytes)
     {
-        if (!_quota.TryTake(bytes))
+        if (!quota.TryTake(bytes))
         {
             return false;
         }
 
-        _takenBytes += bytes;
+        takenBytes += bytes;
         return true;
     }
 
     /// <summary>
-    /// Counts the answer, unless one was already counted. Call this before sending it: a client that has its answer can then rely on the
-    /// count.
+    /// Counts the answer in the metrics, at most once per request. Call this before sending the answer, so that the metrics already include
+    /// every answer that a client has received.
     /// </summary>
     private void CountAnswer(int status)
     {
-        if (!_isAnswered)
+        if (!isAnswered)
         {
-            _isAnswered = true;
-            _metrics?.Answered(Method, Route, status, _startedAt);
-            if (_trace is not null)
+            isAnswered = true;
+            metrics?.Answered(Method, Route, status, startedAt);
+            if (trace is not null)
             {
-                RequestTrace.Answered(_trace, Method, Route, status);
+                RequestTrace.Answered(trace, Method, Route, status);
             }
         }
     }
 
     /// <summary>
-    /// The client has asked to wait. Until <see cref="EndWait"/>, the request does not count as under way, and the time is left out of its
-    /// measured duration.
+    /// Called when a request begins a wait that the client has asked for, such as a wait for a change. The request no longer counts in
+    /// <see cref="RequestsUnderWay"/>, and the time until <see cref="EndWait"/> is left out of its measured duration.
     /// </summary>
     internal void BeginWait()
     {
         LeaveThoseUnderWay();
         GoWhenRevoked();
-        _waitingSince = Stopwatch.GetTimestamp();
+        waitingSince = Stopwatch.GetTimestamp();
     }
 
-    internal void EndWait() => _startedAt += Stopwatch.GetTimestamp() - _waitingSince;
+    internal void EndWait() => startedAt += Stopwatch.GetTimestamp() - waitingSince;
 
     // The sender's token may be revoked while the request lasts. In that case, close the connection.
     private void GoWhenRevoked()
     {
-        _revocation.Dispose();
-        _revocation = Token?.Revoked.UnsafeRegister(static exchange => ((HttpExchange)exchange!).Abort(), this) ?? default;
+        revocation.Dispose();
+        revocation = Token?.Revoked.UnsafeRegister(static exchange => ((HttpExchange)exchange!).Abort(), this) ?? default;
     }
 
     private void LeaveThoseUnderWay()
     {
-        if (_isUnderWay)
+        if (isUnderWay)
         {
-            _isUnderWay = false;
-            _requests.End();
+            isUnderWay = false;
+            requests.End();
         }
     }
 
     /// <summary>
-    /// Releases the bytes of this request. Call this before sending the answer: a client that has its answer may send the next request at
-    /// once, and that request may need these bytes.
+    /// Gives this request's reserved bytes back to the shared memory quota. Call this before sending the answer: a client that has its
+    /// answer may send the next request at once, and that request may need these bytes.
     /// </summary>
     private void GiveBytesBack()
     {
-        if (_takenBytes > 0)
+        if (takenBytes > 0)
         {
-            _quota.GiveBack(_takenBytes);
-            _takenBytes = 0;
+            quota.GiveBack(takenBytes);
+            takenBytes = 0;
         }
     }
 
     /// <summary>Closes the connection after the response, so that the client does not send a body that nobody reads.</summary>
     internal void CloseAfterwards() => ResponseHeaders.Connection = KevaHeaders.Close;
 
-    /// <summary>If a space has answered, the response names the leader of that space instead of the cluster's leader.</summary>
+    /// <summary>
+    /// If the Raft group of a space has served the request, the response names that group's leader instead of the cluster's leader.
+    /// </summary>
     internal void SetSpaceLeader(NodeId leader)
     {
-        if (!leader.IsNone && (_spaceLeader = Store.View.FindMember(leader)) is { } member)
+        if (!leader.IsNone && (spaceLeader = Store.View.FindMember(leader)) is { } member)
         {
             ResponseHeaders[KevaHeaders.Leader] = NodeHeaders.Printable(member.Name);
         }
     }
 
-    internal void SetRevision(long revision) => ResponseHeaders[KevaHeaders.Revision] = _revision.TextOf(revision);
+    internal void SetRevision(long revision) => ResponseHeaders[KevaHeaders.Revision] = this.revision.TextOf(revision);
 
-    internal StringValues EntityTagOf(long revision) => _entityTag.TextOf(revision);
+    internal StringValues EntityTagOf(long revision) => entityTag.TextOf(revision);
 
     /// <summary>Returns an empty JSON writer. <see cref="SendJsonAsync"/> sends what was written to it.</summary>
     public Utf8JsonWriter StartJson()
     {
-        _scratch ??= new ArrayBufferWriter<byte>(256);
-        _scratch.ResetWrittenCount();
-        _json ??= new Utf8JsonWriter(_scratch, JsonOptions);
-        _json.Reset();
-        return _json;
+        scratch ??= new ArrayBufferWriter<byte>(256);
+        scratch.ResetWrittenCount();
+        json ??= new Utf8JsonWriter(scratch, JsonOptions);
+        json.Reset();
+        return json;
     }
 
     /// <summary>
-    /// Reserves the bytes of a long answer until it has been sent, because the client may never read it. Returns false if all requests
-    /// together would hold too many bytes.
+    /// Counts a long answer against the shared memory quota until it has been sent, because the answer stays in memory if the client never
+    /// reads it. Returns false if the quota would be exceeded.
     /// </summary>
     internal bool TryHoldJson()
     {
-        _json!.Flush();
-        var length = _scratch!.WrittenCount;
+        json!.Flush();
+        var length = scratch!.WrittenCount;
         if (length > KeptScratchBytes)
         {
-            if (!_quota.TryTake(length))
+            if (!quota.TryTake(length))
             {
                 return false;
             }
 
-            _answerBytes += length;
+            answerBytes += length;
         }
 
         return true;
@@ -284,11 +295,13 @@ public sealed class HttpExchange
     /// <summary>Sends what was written since <see cref="StartJson"/>.</summary>
     public ValueTask SendJsonAsync(int status = StatusCodes.Status200OK)
     {
-        _json!.Flush();
-        return SendAsync(status, KevaHeaders.Json, _scratch!.WrittenMemory);
+        json!.Flush();
+        return SendAsync(status, KevaHeaders.Json, scratch!.WrittenMemory);
     }
 
-    /// <summary>Begins a body that is written piece by piece, until the request's task ends.</summary>
+    /// <summary>
+    /// Begins a streamed response body. The handler writes the body piece by piece, and the body ends when the handler's task completes.
+    /// </summary>
     /// <param name="isEndless">
     /// Whether the body continues until the client disconnects. The node closes such a connection when the server stops.
     /// </param>
@@ -296,21 +309,21 @@ public sealed class HttpExchange
     {
         if (isEndless)
         {
-            _closing = Closing.UnsafeRegister(static exchange => ((HttpExchange)exchange!).Abort(), this);
+            closing = Closing.UnsafeRegister(static exchange => ((HttpExchange)exchange!).Abort(), this);
         }
 
         GiveBytesBack();
         CountAnswer(StatusCodes.Status200OK);
 
-        // A stream may last for days, and is idle most of the time. So it does not count as a request under way.
+        // A stream may last for days, and is idle most of the time. So it does not count in RequestsUnderWay, which measures the load.
         LeaveThoseUnderWay();
         GoWhenRevoked();
-        _response.StatusCode = StatusCodes.Status200OK;
-        _response.Headers.ContentType = contentType;
-        _response.Headers.CacheControl = KevaHeaders.NoStoreNoTransform;
-        _response.Headers[KevaHeaders.AccelBuffering] = KevaHeaders.No;
-        _response.Headers.XContentTypeOptions = KevaHeaders.NoSniff;
-        return _features.GetRequiredFeature<IHttpResponseBodyFeature>().Writer;
+        response.StatusCode = StatusCodes.Status200OK;
+        response.Headers.ContentType = contentType;
+        response.Headers.CacheControl = KevaHeaders.NoStoreNoTransform;
+        response.Headers[KevaHeaders.AccelBuffering] = KevaHeaders.No;
+        response.Headers.XContentTypeOptions = KevaHeaders.NoSniff;
+        return features.GetRequiredFeature<IHttpResponseBodyFeature>().Writer;
     }
 
     /// <summary>
@@ -319,9 +332,9 @@ public sealed class HttpExchange
     /// <exception cref="OperationCanceledException">The client has disconnected.</exception>
     internal ValueTask WriteJsonLineAsync(PipeWriter body)
     {
-        _json!.Flush();
-        _scratch!.Write("\n"u8);
-        return WritePieceAsync(body, _scratch!.WrittenMemory);
+        json!.Flush();
+        scratch!.Write("\n"u8);
+        return WritePieceAsync(body, scratch!.WrittenMemory);
     }
 
     /// <summary>Sends a piece of a body that <see cref="StartStream"/> has begun.</summary>
@@ -331,7 +344,8 @@ public sealed class HttpExchange
         var flushed = await body.WriteAsync(piece, Aborted);
         if (flushed.IsCompleted)
         {
-            // Kestrel cancels Aborted a moment later, so throw an exception that itself says that the connection has ended.
+            // The connection has ended, but Kestrel does not cancel the token Aborted until a moment later. Until then, only the type of
+            // this exception tells the caller that the client has disconnected.
             throw new ConnectionAbortedException();
         }
     }
@@ -341,7 +355,7 @@ public sealed class HttpExchange
     {
         GiveBytesBack();
         CountAnswer(status);
-        _response.StatusCode = status;
+        response.StatusCode = status;
         return ValueTask.CompletedTask;
     }
 
@@ -350,8 +364,8 @@ public sealed class HttpExchange
     {
         GiveBytesBack();
         CountAnswer(status);
-        _response.StatusCode = status;
-        var headers = _response.Headers;
+        response.StatusCode = status;
+        var headers = response.Headers;
         headers.ContentType = contentType;
         headers.ContentLength = body.Length;
         headers.XContentTypeOptions = KevaHeaders.NoSniff;
@@ -360,7 +374,7 @@ public sealed class HttpExchange
             return ValueTask.CompletedTask;
         }
 
-        var writer = _features.GetRequiredFeature<IHttpResponseBodyFeature>().Writer;
+        var writer = features.GetRequiredFeature<IHttpResponseBodyFeature>().Writer;
         if (body.Length > WriteSliceBytes)
         {
             return SendSlicesAsync(writer, body);

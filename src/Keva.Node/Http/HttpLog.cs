@@ -11,6 +11,10 @@ internal static partial class HttpLog
     [LoggerMessage(3001, LogLevel.Error, "{Method} {Target} failed; the client got an internal error")]
     public static partial void RequestFailed(ILogger logger, Exception exception, string method, string target);
 
-    [LoggerMessage(3002, LogLevel.Warning, "Users can have only about {Room} connections instead of {Wanted} (http.max-connections): the process may open {Files} files. Raise that limit (ulimit -n, LimitNOFILE= in a unit of systemd)")]
+    [LoggerMessage(
+        3002,
+        LogLevel.Warning,
+        "Users can have only about {Room} connections instead of {Wanted} (http.max-connections): the process may open {Files} files. "
+        + "Raise that limit (ulimit -n, LimitNOFILE= in a unit of systemd)")]
     public static partial void FewFiles(ILogger logger, int room, int wanted, int files);
 }

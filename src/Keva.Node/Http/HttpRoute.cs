@@ -8,11 +8,11 @@ namespace Keva.Node.Gateway.Http;
 /// </summary>
 public sealed class HttpRoute
 {
-    private readonly (string Method, Func<HttpExchange, ValueTask> Handler)[] _handlers;
+    private readonly (string Method, Func<HttpExchange, ValueTask> Handler)[] handlers;
 
-    private readonly string? _beginning;
+    private readonly string? beginning;
 
-    /// <param name="path">The path exactly as clients send it, such as <c>/v1/cluster</c>.</param>
+    /// <param name="path">The path, exactly as clients send it, such as <c>/v1/cluster</c>.</param>
     /// <param name="access">Who may use the route.</param>
     /// <param name="handlers">
     /// The methods and their handlers. A handler sends its answer before its task ends. If it throws, the client gets the status 500.
@@ -21,8 +21,8 @@ public sealed class HttpRoute
     {
         Path = path;
         Access = access;
-        _beginning = path.IndexOf('{', StringComparison.Ordinal) is > 0 and var name ? path[..name] : null;
-        _handlers = handlers;
+        beginning = path.IndexOf('{', StringComparison.Ordinal) is > 0 and var name ? path[..name] : null;
+        this.handlers = handlers;
         Allow = string.Join(", ", handlers.SelectMany(handler => handler.Method == "GET" ? ["GET", "HEAD"] : new[] { handler.Method }));
     }
 
@@ -34,19 +34,20 @@ public sealed class HttpRoute
     /// <summary>The methods, in the form of the <c>Allow</c> header.</summary>
     public string Allow { get; }
 
-    /// <summary>Whether the path ends with a name, which is different in each request.</summary>
-    internal bool HasName => _beginning is not null;
+    /// <summary>Whether the path ends with a placeholder in braces, such as <c>{name}</c>.</summary>
+    internal bool HasName => beginning is not null;
 
-    internal bool IsFor(ReadOnlySpan<char> path) => _beginning is not null && path.Length > _beginning.Length && path.StartsWith(_beginning, StringComparison.Ordinal);
+    internal bool IsFor(ReadOnlySpan<char> path) =>
+        beginning is not null && path.Length > beginning.Length && path.StartsWith(beginning, StringComparison.Ordinal);
 
-    /// <summary>Returns the name in the path of a request, still percent-encoded.</summary>
-    internal ReadOnlySpan<char> NameIn(ReadOnlySpan<char> path) => path[_beginning!.Length..];
+    /// <summary>Returns the part of a request's path that fills the placeholder, still percent-encoded.</summary>
+    internal ReadOnlySpan<char> NameIn(ReadOnlySpan<char> path) => path[beginning!.Length..];
 
     /// <summary>Returns the handler for the method; null if there is none.</summary>
     internal Func<HttpExchange, ValueTask>? HandlerOf(string method)
     {
         var served = method == "HEAD" ? "GET" : method;
-        foreach (var (known, handler) in _handlers)
+        foreach (var (known, handler) in handlers)
         {
             if (known == served)
             {

@@ -4,26 +4,27 @@ using Microsoft.Extensions.Primitives;
 namespace Keva.Node.Gateway.Http;
 
 /// <summary>
-/// Adds the names of this node and of the leader to every response. The values are computed once for each view of the cluster.
+/// Adds the names of this node and of the leader to every response. The header values are cached until this node's view of the cluster
+/// changes.
 /// </summary>
 internal sealed class NodeHeaders(IKeyValueService service, UserConnections connections)
 {
-    private Values? _values;
+    private Values? values;
 
     public void AddTo(IHeaderDictionary headers)
     {
         var view = service.View;
-        var values = Volatile.Read(ref _values);
-        if (values is null || !ReferenceEquals(values.View, view))
+        var current = Volatile.Read(ref values);
+        if (current is null || !ReferenceEquals(current.View, view))
         {
-            values = new Values(view, Printable(view.SelfName), Printable(view.LeaderMember?.Name));
-            Volatile.Write(ref _values, values);
+            current = new Values(view, Printable(view.SelfName), Printable(view.LeaderMember?.Name));
+            Volatile.Write(ref values, current);
         }
 
-        headers[KevaHeaders.Node] = values.Node;
-        if (values.Leader.Count > 0)
+        headers[KevaHeaders.Node] = current.Node;
+        if (current.Leader.Count > 0)
         {
-            headers[KevaHeaders.Leader] = values.Leader;
+            headers[KevaHeaders.Leader] = current.Leader;
         }
 
         if (connections.AreClosing)

@@ -40,7 +40,8 @@ internal sealed class UrlParameters
                     ? new KevaFailure(KevaError.BadRequest, $"There are more than {Most} query parameters.")
                     : new KevaFailure(
                         KevaError.BadRequest,
-                        $"There is no query parameter '{Shorten(name)}'; this request takes {string.Join(", ", known.Select(taken => $"'{taken}'"))}.");
+                        $"There is no query parameter '{Shorten(name)}'; "
+                        + $"this request takes {string.Join(", ", known.Select(taken => $"'{taken}'"))}.");
                 return false;
             }
 
@@ -54,7 +55,7 @@ internal sealed class UrlParameters
 
     public IEnumerable<string> All(string name) => given.Where(parameter => parameter.Name == name).Select(parameter => parameter.Value);
 
-    /// <summary>The last value with this name; null if there is none.</summary>
+    /// <summary>The value of the last parameter with this name; null if there is none.</summary>
     public string? Last(string name) => All(name).LastOrDefault();
 
     private static string Shorten(string text) =>

@@ -3,14 +3,15 @@ using Microsoft.AspNetCore.Http;
 namespace Keva.Node.Gateway.Http;
 
 /// <summary>
-/// Refuses unsupported headers that are meant to change what a write does. If Keva ignored them, it would write without a condition, store
-/// a part as the whole value, or store compressed bytes as the value.
+/// Refuses writes with an unsupported header that would change the meaning of the write. If Keva ignored such a header, it could skip a
+/// condition, store a partial value (<c>Content-Range</c>) as the whole value, or store compressed bytes as the value.
 /// </summary>
 internal static class WritePreconditions
 {
     private static readonly KevaFailure NotHere = new(
         KevaError.BadRequest,
-        "This request takes no If-Match or If-None-Match: only PUT and DELETE /v1/storage/key/… do. POST /v1/storage/txn has conditions of its own. Nothing was done.");
+        "This request takes no If-Match or If-None-Match: only PUT and DELETE /v1/storage/key/… do. "
+        + "POST /v1/storage/txn has conditions of its own. Nothing was done.");
 
     private static readonly KevaFailure ByTime = new(
         KevaError.BadRequest,
@@ -24,11 +25,14 @@ internal static class WritePreconditions
         KevaError.UnsupportedMediaType,
         "The node does not decode a body with a Content-Encoding; send the value without any encoding.");
 
-    /// <summary>For writes that support no conditions.</summary>
+    /// <summary>Checks the headers of a write whose endpoint supports neither <c>If-Match</c> nor <c>If-None-Match</c>.</summary>
     public static KevaFailure? Check(IHeaderDictionary headers) =>
         headers.IfMatch.Count > 0 || headers.IfNoneMatch.Count > 0 ? NotHere : CheckOthers(headers);
 
-    /// <summary>For writes of one key, whose conditions are in <see cref="KeyPreconditions"/>.</summary>
+    /// <summary>
+    /// Checks the headers of a single-key write, except <c>If-Match</c> and <c>If-None-Match</c>. <see cref="KeyPreconditions"/> handles
+    /// those two.
+    /// </summary>
     public static KevaFailure? CheckOthers(IHeaderDictionary headers)
     {
         if (headers.IfUnmodifiedSince.Count > 0)

@@ -11,9 +11,9 @@ namespace Keva.Node.Journaling;
 /// <summary>
 /// Keva's own journal plugin. It understands the messages of Akka.Persistence's journals and passes them to an <see cref="IJournal"/>,
 /// which has a thread of its own. It stores only Keva's logs. It does not derive from <c>AsyncWriteJournal</c>, because that class answers
-/// through tasks. Answering through tasks takes five times as long, and the simulator cannot control tasks.
+/// through tasks. Answering through tasks takes five times as long as answering directly, and the simulator cannot control tasks.
 /// </summary>
-public sealed class KevaJournalActor : ReceiveActor
+public sealed class KevaJournalActor : UntypedActor
 {
     private readonly IJournal journal;
 
@@ -25,19 +25,27 @@ public sealed class KevaJournalActor : ReceiveActor
     private KevaJournalActor(Func<IJournalEvents, IJournal> open)
     {
         journal = open(new EventRelay(Self));
-        Receive<WriteMessages>(OnWrite);
-        Receive<ReplayMessages>(OnReplay);
-        Receive<DeleteMessagesTo>(OnDelete);
-        Receive<Persisted>(OnPersisted);
-        Receive<Replayed>(OnReplayed);
-        Receive<Deleted>(OnDeleted);
-        Receive<JournalStalled>(Context.Parent.Forward);
-        Receive<JournalResumed>(Context.Parent.Forward);
-        Receive<Failed>(message => throw new JournalFailedException(message.Problem.Message, message.Cause));
+    }
+
+    protected override void OnReceive(object received)
+    {
+        switch (received)
+        {
+            case WriteMessages message: OnWrite(message); break;
+            case ReplayMessages message: OnReplay(message); break;
+            case DeleteMessagesTo message: OnDelete(message); break;
+            case Persisted message: OnPersisted(message); break;
+            case Replayed message: OnReplayed(message); break;
+            case Deleted message: OnDeleted(message); break;
+            case JournalStalled or JournalResumed: Context.Parent.Forward(received); break;
+            case Failed message: throw new JournalFailedException(message.Problem.Message, message.Cause);
+            default: Unhandled(received); break;
+        }
     }
 
     /// <param name="open">
-    /// Opens the journal, which sends its events to the given receiver. The owner of the journal closes it after the actors have stopped.
+    /// Opens the journal, which sends its reports to the given <see cref="IJournalEvents"/>. The owner of the journal must close it after
+    /// the actors have stopped.
     /// </param>
     public static Props PropsOver(Func<IJournalEvents, IJournal> open) => ActorProps.Of(() => new KevaJournalActor(open));
 
@@ -89,7 +97,8 @@ public sealed class KevaJournalActor : ReceiveActor
         var left = request.Max;
         foreach (var found in wanted.TakeWhile(_ => left-- > 0))
         {
-            request.PersistentActor.Tell(new ReplayedMessage(new Persistent(found, found.Sequence, request.PersistenceId)), ActorRefs.NoSender);
+            request.PersistentActor.Tell(
+                new ReplayedMessage(new Persistent(found, found.Sequence, request.PersistenceId)), ActorRefs.NoSender);
         }
 
         request.PersistentActor.Tell(new RecoverySuccess(message.Events.Count > 0 ? message.Events[^1].Sequence : 0));
@@ -115,7 +124,7 @@ public sealed class KevaJournalActor : ReceiveActor
 
     private readonly record struct Write(IReadOnlyList<IPersistentRepresentation> Events, IActorRef Writer, int Instance);
 
-    /// <summary>This many of the oldest writes are durable now.</summary>
+    /// <summary>Reports how many of the pending writes have become durable, counting from the oldest.</summary>
     private sealed record Persisted(int Writes);
 
     private sealed record Replayed(IReadOnlyList<LogEvent> Events);
@@ -133,7 +142,7 @@ public sealed class KevaJournalActor : ReceiveActor
     }
 
     /// <summary>
-    /// Turns the journal's calls, which come on the journal's thread, into messages. All writes of a transaction make one message.
+    /// Turns the journal's calls, which come on the journal's thread, into messages. One message reports all writes of a transaction.
     /// </summary>
     private sealed class EventRelay(IActorRef actor) : IJournalEvents
     {

@@ -14,17 +14,19 @@ namespace Keva.Node.Membership;
 /// </summary>
 /// <param name="actors">The node's actors.</param>
 /// <param name="views">The cluster as the node sees it.</param>
-/// <param name="timeout">How long to wait for an actor. Consensus gives up earlier.</param>
+/// <param name="timeout">How long to wait for an actor. The consensus actor's own timeout is shorter.</param>
 /// <param name="hasLeft">Called when this node has left the cluster. The host then stops the node.</param>
-internal sealed class ClusterService(IReadOnlyActorRegistry actors, ClusterViewHolder views, TimeSpan timeout, Action hasLeft) : IClusterService
+internal sealed class ClusterService(IReadOnlyActorRegistry actors, ClusterViewHolder views, TimeSpan timeout, Action hasLeft)
+    : IClusterService
 {
-    // Even with the slowest profile, gossip reports a failed node within this time.
+    // Even with the slowest built-in profile of settings, gossip reports a failed node within this time.
     private static readonly TimeSpan LongestSuspicion = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan SuspicionLook = TimeSpan.FromMilliseconds(200);
 
     /// <summary>
-    /// Moves a member's replicas of spaces to other nodes before the member leaves. Returns null when the member has none left, or an error
-    /// that says why it still has some. The second argument is the member's name, for the error.
+    /// Moves a leaving member's replicas to other nodes. These are replicas of spaces, the key prefixes with a Raft group of their own.
+    /// Returns null when the member has no replicas left, or an error that says why it still has some. The second argument is the member's
+    /// name, for the error.
     /// </summary>
     public Func<NodeId, string, Task<KevaFailure?>> Empty { get; init; } = static (_, _) => Task.FromResult<KevaFailure?>(null);
 
@@ -55,8 +57,8 @@ internal sealed class ClusterService(IReadOnlyActorRegistry actors, ClusterViewH
             return unknown;
         }
 
-        // This node has lost its connection to the member, but other nodes may still reach it. Gossip finds out within seconds, so wait for
-        // its verdict.
+        // This node has lost its connection to the member, but other nodes may still reach it. Gossip finds out within seconds whether the
+        // member has failed, so wait for that.
         for (var left = LongestSuspicion; onlyIfFailed && found.IsSuspected && left > TimeSpan.Zero; left -= SuspicionLook)
         {
             await Task.Delay(SuspicionLook);
@@ -70,7 +72,8 @@ internal sealed class ClusterService(IReadOnlyActorRegistry actors, ClusterViewH
         if (onlyIfFailed && (found.Status == MemberStatus.Up || found.IsSuspected))
         {
             var whom = found.IsSuspected ? " others, though not this node" : "";
-            return new KevaFailure(KevaError.MemberIsUp, $"'{member}' answers{whom}; to remove a member that is up, use remove, or leave on that node.");
+            return new KevaFailure(
+                KevaError.MemberIsUp, $"'{member}' answers{whom}; to remove a member that is up, use remove, or leave on that node.");
         }
 
         var mustEmpty = !force && found.Status == MemberStatus.Up;
@@ -106,22 +109,26 @@ internal sealed class ClusterService(IReadOnlyActorRegistry actors, ClusterViewH
         return await WithActorAsync<RaftActor>(consensus => AskAsync<TransferBegun>(
             consensus,
             new TransferLeadership(target),
-            begun => begun.IsUnderWay ? null : new KevaFailure(KevaError.NoLeader, "There is no leader, or no other member that could lead.")));
+            begun =>
+                begun.IsUnderWay ? null : new KevaFailure(KevaError.NoLeader, "There is no leader, or no other member that could lead.")));
     }
 
     private static KevaFailure? Find(ClusterView view, string name, out MemberView found)
     {
         found = view.Members.FirstOrDefault(member => string.Equals(member.Name, name, StringComparison.Ordinal))!;
         return found is null
-            ? new KevaFailure(KevaError.NotFound, $"No member is called '{name}'; the members are {string.Join(", ", view.Members.Select(member => member.Name))}.")
+            ? new KevaFailure(
+                KevaError.NotFound,
+                $"No member is called '{name}'; the members are {string.Join(", ", view.Members.Select(member => member.Name))}.")
             : null;
     }
 
-    // Removing a voter that does not serve makes the cluster no weaker. Removing any other voter may leave the cluster unable to tolerate a
-    // failure.
+    // Removing a voter that does not answer or cannot write to its disk does not weaken the cluster. Removing any other voter may leave the
+    // cluster unable to tolerate a failure.
     private KevaFailure? WhyDangerous(ClusterView view, MemberView member, bool force)
     {
-        if (member.Role == MemberRole.Learner || member.Standing is MemberStanding.Silent or MemberStanding.DiskFull or MemberStanding.DiskStalls)
+        if (member.Role == MemberRole.Learner
+            || member.Standing is MemberStanding.Silent or MemberStanding.DiskFull or MemberStanding.DiskStalls)
         {
             return null;
         }
@@ -129,22 +136,26 @@ internal sealed class ClusterService(IReadOnlyActorRegistry actors, ClusterViewH
         var (before, after) = (view.Health, view.Health.Without(member.Id));
         if (after.Voters == 0)
         {
-            return new KevaFailure(KevaError.BadRequest, $"'{member.Name}' is the only voter: without it there is no cluster. To end it, stop the node.");
+            return new KevaFailure(
+                KevaError.BadRequest, $"'{member.Name}' is the only voter: without it there is no cluster. To end it, stop the node.");
         }
 
         if (after.HasMajority == false)
         {
-            // This configuration could never be committed, and would block all later entries.
+            // The remaining healthy voters would be too few to commit the Raft configuration that removes this member. The uncommitted
+            // configuration entry would block all later entries.
             return new KevaFailure(
                 KevaError.QuorumAtRisk,
-                $"Without '{member.Name}' the cluster would have no majority. Now: {before}. Afterwards: {after}. First remove the members that have failed (down).");
+                $"Without '{member.Name}' the cluster would have no majority. Now: {before}. Afterwards: {after}. "
+                + "First remove the members that have failed (down).");
         }
 
         return force || after.Spare > 0
             ? null
             : new KevaFailure(
                 KevaError.QuorumAtRisk,
-                $"Without '{member.Name}' the cluster would survive no failure. Now: {before}. Afterwards: {after}. To remove the member anyway, add --yes (in HTTP: \"force\":true).");
+                $"Without '{member.Name}' the cluster would survive no failure. Now: {before}. Afterwards: {after}. "
+                + "To remove the member anyway, add --yes (in HTTP: \"force\":true).");
     }
 
     private static KevaFailure? FailureOf(ConfigurationChangeEnded ended) => ended.Refusal switch
@@ -156,12 +167,15 @@ internal sealed class ClusterService(IReadOnlyActorRegistry actors, ClusterViewH
         ConfigurationRefusal.Stopping => new KevaFailure(KevaError.Stopping, "The leader is stopping; try again."),
         ConfigurationRefusal.ChangeUnderWay =>
             new KevaFailure(KevaError.ChangeUnderWay, "Another change of the members is under way, and did not end in time."),
-        ConfigurationRefusal.TimedOut => new KevaFailure(KevaError.OutcomeUnknown, "The change has begun, but is not complete yet; check the list of members."),
+        ConfigurationRefusal.TimedOut =>
+            new KevaFailure(KevaError.OutcomeUnknown, "The change has begun, but is not complete yet; check the list of members."),
         _ => throw new ArgumentOutOfRangeException(nameof(ended), ended.Refusal, "a refusal without a sentence"),
     };
 
     private async Task<KevaFailure?> WithActorAsync<T>(Func<IActorRef, Task<KevaFailure?>> request) =>
-        actors.TryGet<T>(out var actor) ? await request(actor) : new KevaFailure(KevaError.Joining, "This node is not yet part of a cluster.");
+        actors.TryGet<T>(out var actor)
+            ? await request(actor)
+            : new KevaFailure(KevaError.Joining, "This node is not yet part of a cluster.");
 
     private async Task<KevaFailure?> AskAsync<T>(IActorRef actor, object message, Func<T, KevaFailure?> outcome)
         where T : class

@@ -13,11 +13,11 @@ namespace Keva.Node.Membership;
 /// <summary>
 /// Receives every report about other nodes and about this node's own membership, and passes the report to the classes that need it.
 /// <see cref="NodeBootstrap"/> finds or forms the cluster. <see cref="PeerConnections"/> connects to the other nodes.
-/// <see cref="MembershipInLog"/> follows who is a member.
+/// <see cref="MembershipInLog"/> tracks which nodes are members.
 /// </summary>
 /// <remarks>
-/// These classes share one mailbox, because most reports concern several of them in a fixed order. For example, consensus must know the
-/// actor of a peer before it hears that the peer is connected.
+/// These classes share one mailbox, because several of them must handle the same report, and in a fixed order. For example, the consensus
+/// actor must first be given the actor that sends messages to a peer, and only then be told that the peer is connected.
 /// </remarks>
 public sealed class MembershipActor : ReceiveActor, IWithTimers
 {
@@ -184,9 +184,10 @@ public sealed class MembershipActor : ReceiveActor, IWithTimers
 
         bootstrap.OnReachable(message.Address);
         OnMet(message.Remote);
-        if (consensus is not null)
+        if (IsInCluster)
         {
-            // Also report nodes whose greeting names no cluster: a member may not know yet that the cluster is formed.
+            // Do not wait for the main consensus actor, because the actors of spaces may have started before it. Also report nodes whose
+            // greeting names no cluster: such a node may be a founder that does not know yet that the cluster has been formed.
             connections.TellConnected(message.Remote);
         }
     }
@@ -228,7 +229,7 @@ public sealed class MembershipActor : ReceiveActor, IWithTimers
         connections.KeepToCluster();
     }
 
-    // Until a committed configuration contains this node, its tags say that it wants to be a member.
+    // Until a committed configuration contains this node, the node's gossip tags say that it wants to be a member.
     private void TellOwnTags() =>
         serf.Tell(new OwnTagsChanged(Cluster, IsJoining: IsInCluster && !members.IsAdmitted) { ActorSeed = actorCluster.Seed });
 }

@@ -7,17 +7,17 @@ using Keva.Raft.Membership;
 namespace Keva.Node.Membership;
 
 /// <summary>
-/// Follows what the log says about members: reports changes to operators, keeps on disk whether this node is a member, and stops the node
-/// after its removal (<see cref="OwnMembership"/>).
+/// Tracks the members in Raft's log. This class reports changes to operators, stores on disk whether this node is a member, and stops the
+/// node after its removal (<see cref="OwnMembership"/>).
 /// </summary>
-/// <param name="setup">The settings and dependencies of the membership's actor.</param>
+/// <param name="setup">The settings and dependencies of the membership actor.</param>
 /// <param name="node">This node's id.</param>
 /// <param name="leaving">
 /// The requests to leave. While a request is pending, this class does not stop the node: the host stops the node once it has left.
 /// </param>
-/// <param name="self">The membership's actor.</param>
+/// <param name="self">The membership actor.</param>
 /// <param name="timing">
-/// The membership's actor, for access to its timers. The timers exist only after the actor's constructor has run.
+/// The membership actor, for access to its timers. The timers exist only after the actor's constructor has run.
 /// </param>
 internal sealed class MembershipInLog(MembershipActorSetup setup, NodeId node, LeaveRequests leaving, IActorRef self, IWithTimers timing)
 {
@@ -51,21 +51,25 @@ internal sealed class MembershipInLog(MembershipActorSetup setup, NodeId node, L
 
         if (own.HasEnded && !leaving.IsLeaving)
         {
-            // If this node was removed and added again while it was down, its log shows the removal first, and the addition a little later.
-            timing.Timers.StartSingleTimer("removed", RemovalDue.Instance, RemovalGrace);
+            // Wait a moment before stopping. If this node was removed and added again while it was down, it receives the removal first, and
+            // the addition a little later.
+            timing.Timers.StartSingleTimer(RemovalDue.Instance, RemovalDue.Instance, RemovalGrace);
         }
     }
 
-    public void OnRemovalDue() => StopIf(own.HasEnded, sawRemoval: true);
+    public void OnRemovalDue() => StopIf(own.HasEnded);
 
     /// <summary>The leader says that this node is not a member.</summary>
-    public void OnMembershipEnded() => StopIf(own.CanHaveEndedUnseen, sawRemoval: false);
+    public void OnMembershipEnded() => StopIf(own.CanHaveEndedUnseen);
 
-    private void StopIf(bool isRemoved, bool sawRemoval)
+    private void StopIf(bool isRemoved)
     {
         if (isRemoved && !leaving.IsLeaving)
         {
-            throw new NodeRemovedException(sawRemoval);
+            // A node can learn of its removal from its log or from the leader's message, and either can come first. So neither shows
+            // whether the node was removed before or after it started. Readiness does show that: to become ready, the node must apply every
+            // entry that was committed when it started.
+            throw new NodeRemovedException(wasReady: setup.Views.WasReady);
         }
     }
 
@@ -80,7 +84,7 @@ internal sealed class MembershipInLog(MembershipActorSetup setup, NodeId node, L
     }
 }
 
-/// <summary>The membership's actor tells itself: if the log still says that this node was removed, stop.</summary>
+/// <summary>The wait after a removal is over. The membership actor now stops the node, unless the node was added again.</summary>
 internal sealed record RemovalDue
 {
     public static readonly RemovalDue Instance = new();

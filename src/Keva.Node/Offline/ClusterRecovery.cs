@@ -10,12 +10,13 @@ using Keva.Store;
 namespace Keva.Node.Offline;
 
 /// <summary>
-/// Decides how one node, with all its data, becomes a cluster of one. This class only plans the change and writes nothing. If a majority is
-/// permanently lost, Raft has no way to continue. An operator must then decide which node's log counts.
+/// If a majority is permanently lost, Raft has no way to continue, and an operator must choose a surviving node to continue from. This
+/// class plans how to turn that node into a single-node cluster that keeps the node's data. The class writes nothing.
 /// <para>
 /// The new cluster begins with the state after the last entry of the node's log, and with an empty log, like a cluster that was restored
-/// from a backup. Its first entry gets a later term than all terms that the node has seen. The state has no spaces: the Raft groups of
-/// spaces would wait for lost members. The data of the node's replicas stay on the disk, but no node starts these replicas again.
+/// from a backup. Its first entry gets a later term than all terms that the node has seen. The new cluster has no spaces (key prefixes with
+/// a Raft group of their own), because those groups would wait for the lost members. The node's replicas of spaces stay on the disk, but
+/// are never started again.
 /// </para>
 /// </summary>
 public sealed class ClusterRecovery
@@ -28,10 +29,10 @@ public sealed class ClusterRecovery
         State = state;
     }
 
-    /// <summary>The node in its present state.</summary>
+    /// <summary>The node as it is before the recovery.</summary>
     public Survivor Survivor { get; }
 
-    /// <summary>The configuration of the cluster of one.</summary>
+    /// <summary>The configuration of the new single-node cluster.</summary>
     public ClusterConfiguration Configuration { get; }
 
     /// <summary>The entry after which the log of the new cluster begins. No node has this entry in its log.</summary>
@@ -43,7 +44,7 @@ public sealed class ClusterRecovery
     /// <summary>The records with which the new cluster begins.</summary>
     public IEnumerable<KeyValueRecord> Records => State.From(default).Where(record => !IsSpace(record.Key.Span));
 
-    /// <summary>The write for the journal. It must happen in one step.</summary>
+    /// <summary>The journal write that resets the log for the new cluster. It must be atomic.</summary>
     public JournalWrite Write =>
         new(GroupId.Zero, Sequence: 1, new HardState(Start.Term, NodeId.None), new LogReset(Start, Configuration), Entries: null);
 
@@ -68,21 +69,23 @@ public sealed class ClusterRecovery
             group.Checkpoint,
             group.CheckpointKeys);
 
-        // If the node was removed, use the addresses that it had last.
+        // If the node was removed, take its addresses from the last configuration that contained it.
         var self = configurations.FindLast(configuration => configuration.Find(identity.Node) is not null)?.Find(identity.Node)
             ?? first.Find(identity.Node)
             ?? throw new ClusterRecoveryException(
-                $"'{identity.Name}' has never been a member of the cluster whose log it holds, so it has nothing to recover. Take another node");
+                $"'{identity.Name}' has never been a member of the cluster whose log it holds, so it has nothing to recover. "
+                + "Take another node");
         var alone = ClusterConfiguration.OfVoters([self], configurations[^1].CommandVersion);
         var last = server.Log.LastEntry;
         var term = (server.HardState.Term > last.Term ? server.HardState.Term : last.Term).Next();
         return new ClusterRecovery(survivor, alone, new EntryId(last.Index.Next(), term), group.State);
     }
 
-    // The record that holds the last assigned group number is kept, so that no later space reuses the group number of an old space.
+    // The record whose key is exactly SystemKeys.Spaces does not describe a space, so the new cluster keeps that record. It holds the last
+    // Raft group number assigned to a space, so that no later space reuses the number of an old space.
     private static bool IsSpace(ReadOnlySpan<byte> key) => key.Length > SystemKeys.Spaces.Length && key.StartsWith(SystemKeys.Spaces.Span);
 
-    // In the order of the log. Never empty.
+    // Returns the node's Raft configurations in the order of the log. The list is never empty.
     private static List<ClusterConfiguration> ConfigurationsOf(RecoveredServer server)
     {
         var configurations = new List<ClusterConfiguration> { server.Configuration };
@@ -93,7 +96,8 @@ public sealed class ClusterRecovery
             {
                 configurations.Add(ClusterConfigurationCodec.TryDecode(entry.Payload.Span, out var configuration)
                     ? configuration
-                    : throw new ClusterRecoveryException($"the configuration in entry {entry.Id} cannot be read, so the journal is damaged"));
+                    : throw new ClusterRecoveryException(
+                        $"the configuration in entry {entry.Id} cannot be read, so the journal is damaged"));
             }
         }
 

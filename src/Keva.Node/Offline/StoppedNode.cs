@@ -15,8 +15,9 @@ using Keva.Store;
 namespace Keva.Node.Offline;
 
 /// <summary>
-/// The working directory of a stopped node. It is locked, so the node cannot start meanwhile, and it is read as a starting node would read
-/// it. If a node would refuse to start from the directory, this class refuses the directory, too.
+/// The working directory of a stopped node. This class locks the directory, so that the node cannot start until this object is disposed of.
+/// It reads the directory as a starting node would. If a node would refuse to start from the directory, this class refuses the directory,
+/// too.
 /// </summary>
 public sealed class StoppedNode : IDisposable
 {
@@ -30,7 +31,10 @@ public sealed class StoppedNode : IDisposable
     private readonly IReadOnlyList<(Space Space, StoredGroup? Replica)> spaces;
 
     private StoppedNode(
-        WorkingDirectory directory, StoppedJournal journal, ClusterRecovery recovery, IReadOnlyList<(Space Space, StoredGroup? Replica)> spaces)
+        WorkingDirectory directory,
+        StoppedJournal journal,
+        ClusterRecovery recovery,
+        IReadOnlyList<(Space Space, StoredGroup? Replica)> spaces)
     {
         this.directory = directory;
         this.journal = journal;
@@ -54,9 +58,10 @@ public sealed class StoppedNode : IDisposable
     public static Task<StoppedNode> OpenAsync(string path) => OpenAsync(path, StoppedJournal.Open);
 
     /// <param name="path">The node's working directory.</param>
-    /// <param name="openJournal">Opens the journal in a file.</param>
+    /// <param name="openJournal">Opens the journal, given the path of its file.</param>
     /// <param name="stepDone">See <see cref="StepDone"/>.</param>
-    internal static async Task<StoppedNode> OpenAsync(string path, Func<string, IJournalEvents, IJournal> openJournal, Action? stepDone = null)
+    internal static async Task<StoppedNode> OpenAsync(
+        string path, Func<string, IJournalEvents, IJournal> openJournal, Action? stepDone = null)
     {
         var held = WorkingDirectory.OpenExisting(path);
         StoppedJournal? opened = null;
@@ -83,8 +88,8 @@ public sealed class StoppedNode : IDisposable
     }
 
     /// <summary>
-    /// Writes a backup with all keys that the directory has: those outside of spaces, and those of the spaces with a replica on this node. It
-    /// contains all entries in the logs, committed or not.
+    /// Writes a backup of all keys in the directory: the keys outside of spaces, and the keys of each space that has a replica on this
+    /// node. (A space is a key prefix with a Raft group of its own.) The backup reflects all entries in the logs, committed or not.
     /// </summary>
     /// <param name="target">Gets the backup, in the format of <see cref="BackupFormat"/>.</param>
     /// <param name="time">The present time.</param>
@@ -98,7 +103,12 @@ public sealed class StoppedNode : IDisposable
         using var writer = new BackupWriter();
         var identity = directory.Identity;
         var description = new BackupDescription(
-            identity.ClusterName ?? "", Survivor.Cluster.ToString(), identity.Name, time.UtcDateTime, whole.Metadata.Revision, NodeVersion.Text);
+            identity.ClusterName ?? "",
+            Survivor.Cluster.ToString(),
+            identity.Name,
+            time.UtcDateTime,
+            whole.Metadata.Revision,
+            NodeVersion.Text);
         await target.WriteAsync(writer.Begin(description), cancellation);
         for (var (number, isLast) = (0L, false); !isLast; number++)
         {
@@ -112,9 +122,10 @@ public sealed class StoppedNode : IDisposable
     }
 
     /// <summary>
-    /// Makes the node a cluster of one. This writes the new cluster id first, so that no node with the old cluster id can talk to this
-    /// node. Then it writes the checkpoint and the journal. If the program ends before the checkpoint is in place, the node waits in vain
-    /// for a majority of the old members, until the operator repeats the recovery. Call this only once for each opened directory.
+    /// Turns the node into a single-node cluster. This writes the new cluster id first, so that no node with the old cluster id can talk to
+    /// this node. Then it writes the checkpoint and the journal. If the program ends before the checkpoint is written, the operator must
+    /// repeat the recovery. If the operator started the node instead, it would wait in vain for a majority of the old members. Call this
+    /// only once for each opened directory.
     /// </summary>
     /// <param name="cluster">The new cluster's id, one that no cluster ever had.</param>
     /// <param name="time">The present time.</param>
@@ -139,7 +150,8 @@ public sealed class StoppedNode : IDisposable
         catch (StorageException exception)
         {
             throw new ClusterRecoveryException(
-                $"'{Survivor.Name}' has its new cluster id {cluster}, but its data could not be written. Solve this problem, and recover the node again: {exception.Message}",
+                $"'{Survivor.Name}' has its new cluster id {cluster}, but its data could not be written. "
+                + $"Solve this problem, and recover the node again: {exception.Message}",
                 exception);
         }
     }
@@ -155,13 +167,15 @@ public sealed class StoppedNode : IDisposable
         if (!held.Identity.IsFormed)
         {
             throw new ClusterRecoveryException(
-                $"{held.DirectoryPath} belongs to '{held.Identity.Name}', which has never been part of a cluster: it has no data, and there is nothing to recover");
+                $"{held.DirectoryPath} belongs to '{held.Identity.Name}', which has never been part of a cluster: "
+                + "it has no data, and there is nothing to recover");
         }
 
         if (held.Identity.Journal != JournalKind.Keva)
         {
             throw new ClusterRecoveryException(
-                $"the log of '{held.Identity.Name}' is kept with journal.plugin = sql, which this command cannot recover: take a surviving node that has journal.plugin = keva");
+                $"the log of '{held.Identity.Name}' is kept with journal.plugin = sql, which this command cannot recover: "
+                + "take a surviving node that has journal.plugin = keva");
         }
     }
 
@@ -172,8 +186,8 @@ public sealed class StoppedNode : IDisposable
         var checkpoint = await LoadCheckpointAsync(held.CheckpointPathOf(group));
         var stored = StoredReplica.Of(held.Identity.Node, space, log, checkpoint);
 
-        // If the node has died while the replica was being created or deleted, the log may be missing. A running node then asks other
-        // members for the data. Here, the checkpoint may be the only copy that is left.
+        // If the node crashed while the replica was being created or deleted, the log may be missing. A running node would then fetch the
+        // data from other members. Here, the checkpoint may be the only copy that is left, so use it even without a log.
         return stored.IsComplete ? StoredGroup.Of(log, stored.Checkpoint, stored.First)
             : checkpoint.Configuration is { Members.IsEmpty: false } ? StoredGroup.Of(NoLog, checkpoint, ClusterConfiguration.Empty)
             : null;

@@ -4,8 +4,8 @@ using Keva.Raft.Membership;
 namespace Keva.Node.Remoting;
 
 /// <summary>
-/// Decides by their greetings whether two nodes may talk. This protects against mistakes of operators: a wrong address, or a working
-/// directory that was copied or deleted. It does not protect against attackers, because greetings are not authenticated.
+/// Decides whether two nodes may talk to each other, based on their greetings. This protects against operator mistakes: a wrong address, or
+/// a working directory that was copied or deleted. It does not protect against attackers, because greetings are not authenticated.
 /// </summary>
 public static class HelloPolicy
 {
@@ -14,13 +14,14 @@ public static class HelloPolicy
     /// </summary>
     /// <param name="own">This node's greeting.</param>
     /// <param name="configuration">
-    /// The latest configuration that this node knows, committed or not; null while this node belongs to no cluster.
+    /// The latest Raft configuration that this node knows, committed or not; null while this node belongs to no cluster.
     /// </param>
     /// <param name="connectedAt">
-    /// Returns the address that the node with this id gave in its greeting, if this node is connected to it at present; otherwise null.
+    /// Takes the id of a peer. If this node is connected to that peer, returns the address from the peer's greeting; otherwise null.
     /// </param>
     /// <param name="remote">The other node's greeting.</param>
-    public static string? WhyRefused(PeerHello own, ClusterConfiguration? configuration, Func<NodeId, string?> connectedAt, PeerHello remote) =>
+    public static string? WhyRefused(
+        PeerHello own, ClusterConfiguration? configuration, Func<NodeId, string?> connectedAt, PeerHello remote) =>
         WhyNotSameCluster(own, remote)
         ?? WhyNotItself(own, remote)
         ?? WhyIdTaken(connectedAt, remote)
@@ -28,12 +29,14 @@ public static class HelloPolicy
         ?? (configuration is null ? null : WhyNameTaken(configuration, connectedAt, remote));
 
     /// <summary>
-    /// Returns null if the node can read the cluster's log. Otherwise returns the reason why it must not get the log: the node would stop
-    /// at the first entry that it cannot read.
+    /// Returns null if the other node's release can read the cluster's log. Otherwise returns the reason why that node must not get the
+    /// log. If it got the log, it would stop at the first entry that it cannot read.
     /// </summary>
-    public static string? WhyTooOld(ClusterConfiguration configuration, PeerHello remote) => remote.CommandVersion < configuration.CommandVersion
-        ? $"'{remote.Name}' runs Keva {remote.SoftwareVersion}, which is too old to read this cluster's log: start '{remote.Name}' with the release that the other nodes run"
-        : null;
+    public static string? WhyTooOld(ClusterConfiguration configuration, PeerHello remote) =>
+        remote.CommandVersion < configuration.CommandVersion
+            ? $"'{remote.Name}' runs Keva {remote.SoftwareVersion}, which is too old to read this cluster's log: "
+                + $"start '{remote.Name}' with the release that the other nodes run"
+            : null;
 
     private static string? WhyNotSameCluster(PeerHello own, PeerHello remote)
     {
@@ -69,8 +72,9 @@ public static class HelloPolicy
                 + $"{remote.PeerAddress}: was a working directory copied?";
     }
 
-    // If a node has moved, it no longer answers at its old address, and the connection there ends within seconds. Until then, refuse the
-    // new address: it may belong to a copy, and accepting the copy would cut off the original.
+    // Refuses a node whose id is already connected at another address. The node may be running on a copy of another node's working
+    // directory, and accepting the copy would cut off the original. If the node has really moved, the connection to its old address ends
+    // within seconds, and the node is accepted then.
     private static string? WhyIdTaken(Func<NodeId, string?> connectedAt, PeerHello remote) =>
         connectedAt(remote.Node) is { } address && !string.Equals(address, remote.PeerAddress, StringComparison.Ordinal)
             ? $"node id {remote.Node} is in use at {address} and at {remote.PeerAddress}: was a working directory copied?"
@@ -82,7 +86,9 @@ public static class HelloPolicy
     {
         foreach (var member in configuration.Members)
         {
-            if (string.Equals(member.Name, remote.Name, StringComparison.Ordinal) && member.Id != remote.Node && connectedAt(member.Id) is not null)
+            if (string.Equals(member.Name, remote.Name, StringComparison.Ordinal)
+                && member.Id != remote.Node
+                && connectedAt(member.Id) is not null)
             {
                 return $"'{remote.Name}' is running already, as {member.Id} at {member.PeerAddress}; {remote.Node} at {remote.PeerAddress} "
                     + "needs a name of its own, or is an old copy that must not be started";

@@ -8,9 +8,10 @@ namespace Keva.Node.Remoting;
 /// Keeps the two connections to another node: one for urgent messages, one for bulk data. If a connection is lost, the actor opens it again
 /// after a pause. The pause grows with each failure and has a random part, so that nodes do not all connect at the same moment.
 /// </summary>
-public sealed class PeerActor : ReceiveActor, IWithTimers
+public sealed class PeerActor : UntypedActor, IWithTimers
 {
-    // How long unsent answers are kept. This is longer than clients usually wait for an answer.
+    // While the peer is disconnected, the actor keeps the unsent answers to that peer's forwarded client requests for this long. This is
+    // longer than clients usually wait for an answer.
     private static readonly TimeSpan AnswersKeptFor = TimeSpan.FromSeconds(10);
 
     private readonly string address;
@@ -28,15 +29,24 @@ public sealed class PeerActor : ReceiveActor, IWithTimers
     private long attempts;
 
     /// <param name="address">The node's address, <c>host:port</c>.</param>
-    /// <param name="expected">The id of the node that must answer there; none to accept any node.</param>
-    /// <param name="greeting">This node's greeting.</param>
+    /// <param name="expected">The id of the node that is expected at this address; none to accept any node.</param>
+    /// <param name="greeting">The handshake message that this node sends.</param>
     /// <param name="network">Opens the connections.</param>
     /// <param name="settings">The pauses between attempts.</param>
     /// <param name="random">Source of the random part of the pauses.</param>
-    /// <param name="whyNot">Returns a sentence that says why the answering node must get no messages; null if it may get them.</param>
+    /// <param name="whyNot">
+    /// Returns a sentence that says why this node must not send messages to the node that answered; null if sending is allowed.
+    /// </param>
     /// <param name="node">The actor that is told when the peer connects and disconnects.</param>
     public PeerActor(
-        string address, NodeId expected, PeerHello greeting, IPeerNetwork network, TransportSettings settings, Random random, Func<PeerHello, string?> whyNot, IActorRef node)
+        string address,
+        NodeId expected,
+        PeerHello greeting,
+        IPeerNetwork network,
+        TransportSettings settings,
+        Random random,
+        Func<PeerHello, string?> whyNot,
+        IActorRef node)
     {
         this.whyNot = whyNot;
         this.address = address;
@@ -47,17 +57,25 @@ public sealed class PeerActor : ReceiveActor, IWithTimers
         this.random = random;
         this.node = node;
         answers = new UnsentAnswers(settings.SendBufferBytes);
-        Receive<SendToPeer>(OnSend);
-        Receive<DropAnswers>(_ => answers.TakeAll());
-        Receive<Dial>(message => ConnectIfWaiting(LaneOf(message.Lane)));
-        Receive<Connected>(OnConnected);
-        Receive<Closed>(OnClosed);
-        Receive<GreetingChanged>(OnGreetingChanged);
-        Receive<PeerExpected>(OnExpected);
-        Receive<PeerSeen>(_ => OnSeen());
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
+
+    protected override void OnReceive(object received)
+    {
+        switch (received)
+        {
+            case SendToPeer message: OnSend(message); break;
+            case DropAnswers: answers.TakeAll(); break;
+            case Dial message: ConnectIfWaiting(LaneOf(message.Lane)); break;
+            case Connected message: OnConnected(message); break;
+            case Closed message: OnClosed(message); break;
+            case GreetingChanged message: OnGreetingChanged(message); break;
+            case PeerExpected message: OnExpected(message); break;
+            case PeerSeen: OnSeen(); break;
+            default: Unhandled(received); break;
+        }
+    }
 
     protected override void PreStart()
     {
@@ -133,7 +151,8 @@ public sealed class PeerActor : ReceiveActor, IWithTimers
         {
             if (first.Node != second.Node || first.Cluster != second.Cluster || first.FounderSet != second.FounderSet)
             {
-                // Between its two greetings, the peer was replaced or joined its cluster.
+                // The peer's handshake messages on the two connections differ. Between the two handshakes, either another node must have
+                // taken over the peer's address, or the peer must have joined a cluster.
                 Redial("the peer changed its identity while this node connected to it");
                 return;
             }
@@ -144,7 +163,8 @@ public sealed class PeerActor : ReceiveActor, IWithTimers
         }
     }
 
-    // Messages are meant for one identity. A node of the same name that has lost its data would misunderstand them.
+    // Raft's messages are meant for one node id. If a node has lost its data, it keeps its name but gets a new id, and would misunderstand
+    // messages for its old id.
     private bool IsUnexpected(PeerHello remote) => !expected.IsNone && remote.Node != expected;
 
     private string? WhyRefused(PeerHello remote) => IsUnexpected(remote)
@@ -242,7 +262,7 @@ public sealed class PeerActor : ReceiveActor, IWithTimers
 
         public IPeerConnection? Connection { get; set; }
 
-        /// <summary>The peer's greeting; null until this lane is open.</summary>
+        /// <summary>The peer's handshake message; null until this connection is open.</summary>
         public PeerHello? Remote { get; set; }
 
         /// <summary>

@@ -4,8 +4,8 @@ using System.Text;
 namespace Keva.Node.Access;
 
 /// <summary>
-/// The rights of a token. Each right is a text: <c>read:app/*</c>, <c>write:app/ci/*</c> (which includes reading), <c>metrics</c>,
-/// <c>operate</c> for commands that change the cluster, or <c>admin</c> for everything.
+/// The rights of a token. Each right is a string: <c>read:app/*</c>, <c>write:app/ci/*</c> (which includes reading), <c>metrics</c>,
+/// <c>operate</c> for requests that change the cluster, or <c>admin</c> for everything.
 /// </summary>
 internal sealed class AccessRights
 {
@@ -23,7 +23,9 @@ internal sealed class AccessRights
     private readonly List<KeyPattern> readable = [];
     private readonly List<KeyPattern> writable = [];
 
-    /// <param name="rights">The rights as texts. An unknown right allows nothing; a later release may have added it.</param>
+    /// <param name="rights">
+    /// The rights as strings. An unknown right is not an error, because a later release may have added it. Such a right allows nothing.
+    /// </param>
     public AccessRights(IEnumerable<string> rights)
     {
         Texts = [.. rights];
@@ -54,7 +56,8 @@ internal sealed class AccessRights
     }
 
     /// <summary>
-    /// The rights of all requests in a cluster without tokens. These rights have no text form, so no record of a token can ever grant them.
+    /// The rights that every request has if the cluster has no tokens. Tokens store their rights as strings, and no string stands for these
+    /// rights. So no stored token can ever have them.
     /// </summary>
     public static AccessRights Unlimited { get; } = new([Admin]) { Texts = [] };
 
@@ -77,14 +80,15 @@ internal sealed class AccessRights
     public static string? WhyNot(string right) =>
         Encoding.UTF8.GetByteCount(right) > MostBytes ? $"a right has {MostBytes} bytes at most"
         : right is Metrics or Operate or Admin || PatternOf(right, Read) is not null || PatternOf(right, Write) is not null ? null
-        : "a right is 'read:KEY', 'write:KEY', 'metrics', 'operate' or 'admin'; with a star at the end, KEY stands for all keys with this beginning, as in 'read:app/*'";
+        : "a right is 'read:KEY', 'write:KEY', 'metrics', 'operate' or 'admin'; "
+            + "with a star at the end, KEY stands for all keys with this beginning, as in 'read:app/*'";
 
     /// <summary>Why requests without a token cannot have this right; null if they can.</summary>
     public static string? WhyNotAnonymous(string right) => right == Admin
         ? "requests without a token cannot have the right 'admin': anybody who reaches a node could create tokens"
         : WhyNot(right);
 
-    /// <summary>Whether these rights contain each text of <paramref name="others"/>.</summary>
+    /// <summary>Whether these rights contain every right of <paramref name="others"/>, compared by their exact text.</summary>
     public bool Include(AccessRights others) => others.Texts.All(Texts.Contains);
 
     public bool MayRead(ReadOnlySpan<byte> key) => Has(readable, key);
@@ -95,7 +99,8 @@ internal sealed class AccessRights
 
     public bool MayWriteAllBelow(ReadOnlySpan<byte> prefix) => HasAllBelow(writable, prefix);
 
-    private static KeyPattern? PatternOf(string right, string kind) => right.StartsWith(kind, StringComparison.Ordinal) ? KeyPattern.Of(right[kind.Length..]) : null;
+    private static KeyPattern? PatternOf(string right, string kind) =>
+        right.StartsWith(kind, StringComparison.Ordinal) ? KeyPattern.Of(right[kind.Length..]) : null;
 
     private static bool Has(List<KeyPattern> patterns, ReadOnlySpan<byte> key)
     {

@@ -5,7 +5,8 @@ using System.Security.Cryptography.X509Certificates;
 namespace Keva.Node.Security.Tls;
 
 /// <summary>
-/// The certificate of a node with its key and its intermediate certificates, and the authorities that the node trusts for other nodes.
+/// Holds a node's certificate, its private key and its intermediate certificates. Also holds the authorities against which the node
+/// verifies the certificates of other nodes.
 /// </summary>
 internal sealed class NodeCertificate
 {
@@ -39,11 +40,12 @@ internal sealed class NodeCertificate
         var trusted = LoadAuthorities(ca);
         var all = certificate.LoadCertificates();
         var own = WithKey(certificate, all, key);
-        var between = new X509Certificate2Collection(all.Where(other => !other.RawDataMemory.Span.SequenceEqual(own.RawDataMemory.Span)).ToArray());
+        var between = new X509Certificate2Collection(
+            all.Where(other => !other.RawDataMemory.Span.SequenceEqual(own.RawDataMemory.Span)).ToArray());
         using var chain = new X509Chain { ChainPolicy = PolicyFor(trusted) };
         chain.ChainPolicy.ExtraStore.AddRange(between);
 
-        // Accept an expired certificate here: the node must be able to start and report it. Other nodes refuse the certificate.
+        // Accept an expired certificate here, so that the node can start and report the expiry. Other nodes still refuse the certificate.
         chain.ChainPolicy.VerificationFlags = X509VerificationFlags.IgnoreNotTimeValid;
         chain.Build(own);
         var path = AuthorityTrust.PathOf(chain);
@@ -52,19 +54,24 @@ internal sealed class NodeCertificate
             throw certificate.Problem($"other nodes would refuse it: {PeerTrust.Describe(chain, $"in {ca.Path}")}");
         }
 
-        var read = new NodeCertificate(own, between, trusted) { Ends = path.Min(element => element.Certificate.NotAfter.ToUniversalTime()) };
-        return TrialHandshake.FindProblem(read.Context) is { } problem ? throw certificate.Problem($"TLS is not possible with it: {problem}") : read;
+        var read =
+            new NodeCertificate(own, between, trusted) { Ends = path.Min(element => element.Certificate.NotAfter.ToUniversalTime()) };
+        return TrialHandshake.FindProblem(read.Context) is { } problem
+            ? throw certificate.Problem($"TLS is not possible with it: {problem}")
+            : read;
     }
 
     /// <summary>
-    /// The policy for checking the certificates of other nodes. Each call returns a new object, because .NET adds certificates to it.
+    /// The policy for checking the certificates of other nodes. Each call returns a new policy, because .NET modifies a policy by adding
+    /// certificates to it.
     /// </summary>
     public X509ChainPolicy Policy() => PolicyFor(Authorities);
 
     internal static X509ChainPolicy PolicyFor(X509Certificate2Collection authorities)
     {
-        // Require only that the certificate is valid for servers. Each node is a server to others, and public authorities no longer issue
-        // certificates for clients.
+        // Require only that the certificate is valid for server authentication, even if the other node connects as a client. Every node has
+        // such a certificate, because every node is also a server. Requiring client authentication as well would rule out public
+        // authorities, which no longer issue certificates for that purpose.
         var policy = AuthorityTrust.PolicyFor(authorities);
         policy.ApplicationPolicy.Add(new Oid("1.3.6.1.5.5.7.3.1"));
         return policy;
@@ -74,10 +81,12 @@ internal sealed class NodeCertificate
     {
         var all = ca.LoadCertificates();
         return all.Count <= MostAuthorities ? all : throw ca.Problem(
-            $"it has {all.Count} authorities, like the list of an operating system. With a certificate from any of them, a stranger could act as a node. Name a file that has only the authority of this cluster");
+            $"it has {all.Count} authorities, like the list of an operating system. With a certificate from any of them, "
+            + "a stranger could act as a node. Name a file that has only the authority of this cluster");
     }
 
-    // The node's own certificate should be the first in the file, but some users join the certificates in another order.
+    // The node's own certificate should be the first in the file, but some users concatenate the certificates in another order. So try the
+    // key with each certificate.
     private static X509Certificate2 WithKey(PemFile file, X509Certificate2Collection certificates, PemFile key)
     {
         var text = key.PrivateKey();
@@ -97,7 +106,7 @@ internal sealed class NodeCertificate
         throw key.Problem($"the key does not belong to the certificate in {file.Path}");
     }
 
-    // On Windows, TLS can use only keys that the system has stored.
+    // On Windows, TLS can use only keys that are in the operating system's key store.
     private static X509Certificate2 Kept(X509Certificate2 certificate) =>
         X509CertificateLoader.LoadPkcs12(certificate.Export(X509ContentType.Pfx), password: null);
 }

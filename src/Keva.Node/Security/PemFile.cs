@@ -5,7 +5,7 @@ using Keva.Node.Configuration;
 
 namespace Keva.Node.Security.Tls;
 
-/// <summary>The content of a file that should be in PEM (RFC 7468). It may contain a secret, so no message quotes it.</summary>
+/// <summary>The content of a file that should be in PEM (RFC 7468). It may contain a secret, so no error message quotes it.</summary>
 /// <param name="Setting">The setting that names the file.</param>
 /// <param name="Path">The path of the file.</param>
 /// <param name="Bytes">The bytes of the file.</param>
@@ -35,10 +35,12 @@ internal sealed record PemFile(string Setting, string Path, byte[] Bytes)
         var keys = Read(PemText.ReadBlocks).Where(block => block.Label.EndsWith("PRIVATE KEY", StringComparison.Ordinal)).ToList();
         if (keys.Count != 1)
         {
-            throw Problem(keys.Count > 0 ? "it has several private keys" : PemText.DescribeBinary(Bytes) ?? "it has no private key in PEM, which begins with -----BEGIN PRIVATE KEY-----");
+            throw Problem(keys.Count > 0
+                ? "it has several private keys"
+                : PemText.DescribeBinary(Bytes) ?? "it has no private key in PEM, which begins with -----BEGIN PRIVATE KEY-----");
         }
 
-        // The older format of OpenSSL marks an encrypted key inside the block, not in its label.
+        // In OpenSSL's older format, a header inside the PEM block says that the key is encrypted. The block's label does not say so.
         var (label, text) = keys[0];
         if (label.StartsWith("ENCRYPTED", StringComparison.Ordinal) || text.Contains("ENCRYPTED", StringComparison.Ordinal))
         {
@@ -46,7 +48,8 @@ internal sealed record PemFile(string Setting, string Path, byte[] Bytes)
         }
 
         return IsUsable(text) ? text : throw Problem(FindStrangeKind(text) is { } kind
-            ? $"the key is of the kind {kind}, and .NET uses only RSA and ECDSA for TLS; openssl genpkey -algorithm EC -pkeyopt ec_paramgen_curve:P-256 -out NEW makes another key, which needs a certificate of its own"
+            ? $"the key is of the kind {kind}, and .NET uses only RSA and ECDSA for TLS; openssl genpkey -algorithm EC -pkeyopt "
+                + "ec_paramgen_curve:P-256 -out NEW makes another key, which needs a certificate of its own"
             : $"the {label} in it is damaged, or of a kind that .NET does not know");
     }
 
@@ -85,14 +88,15 @@ internal sealed record PemFile(string Setting, string Path, byte[] Bytes)
     }
 
     /// <summary>
-    /// Returns the algorithm of a PKCS#8 key; null if it is RSA or ECDSA, or cannot be read. In this format, the algorithm follows the
-    /// version.
+    /// Returns the algorithm of a PKCS#8 key if that algorithm is neither RSA nor ECDSA. Otherwise, or if the key cannot be read, returns
+    /// null. In PKCS#8, the algorithm's identifier comes right after the version number.
     /// </summary>
     private static string? FindStrangeKind(string key)
     {
         try
         {
-            var content = new AsnReader(Convert.FromBase64String(key[PemEncoding.Find(key).Base64Data]), AsnEncodingRules.BER).ReadSequence();
+            var content = new AsnReader(Convert.FromBase64String(key[PemEncoding.Find(key).Base64Data]), AsnEncodingRules.BER)
+                .ReadSequence();
             content.ReadInteger();
             var algorithm = new Oid(content.ReadSequence().ReadObjectIdentifier());
             return algorithm.Value is "1.2.840.113549.1.1.1" or "1.2.840.10045.2.1" ? null : algorithm.FriendlyName ?? algorithm.Value;

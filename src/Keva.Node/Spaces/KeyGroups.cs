@@ -20,7 +20,10 @@ internal readonly struct KeyGroups(SpaceTable table)
     /// <summary>The spaces that may contain keys with this prefix.</summary>
     public IEnumerable<Space> Overlapping(ReadOnlyMemory<byte> prefix) => table.Overlapping(prefix);
 
-    /// <summary>Whether all keys with this prefix are in one group. If so, also returns their space; null for group 0.</summary>
+    /// <summary>
+    /// Whether all keys with this prefix are in one group. If so, sets <paramref name="space"/> to their space, or to null if the keys are
+    /// in group 0.
+    /// </summary>
     public bool IsInOneGroup(ReadOnlyMemory<byte> prefix, out Space? space)
     {
         var overlapping = table.Overlapping(prefix).Take(2).ToArray();
@@ -28,7 +31,9 @@ internal readonly struct KeyGroups(SpaceTable table)
         return overlapping.Length == 0 || prefix.Span.StartsWith(space!.Prefix.Span);
     }
 
-    /// <summary>The space that gets the transaction; null for group 0. Call this only if <see cref="WhyNot"/> returns null.</summary>
+    /// <summary>
+    /// The space whose Raft group must run the transaction; null for group 0. Call this only if <see cref="WhyNot"/> returns null.
+    /// </summary>
     public Space? SpaceOf(Transaction transaction) => KeysOf(transaction).Select(Find).FirstOrDefault();
 
     /// <summary>Why no single group can run the transaction; null if one group can.</summary>
@@ -41,32 +46,42 @@ internal readonly struct KeyGroups(SpaceTable table)
             if (Find(key) is var other && other?.Group != first?.Group)
             {
                 return SystemKeys.Contains(key.Span) || SystemKeys.Contains(keys[0].Span)
-                    ? new KevaFailure(KevaError.BadRequest, $"The keys under '{Show((other ?? first)!.Prefix)}' are in a space, and sessions and locks are not: one request cannot change both.")
-                    : new KevaFailure(KevaError.BadRequest, $"'{Show(keys[0])}' and '{Show(key)}' are in different Raft groups: one transaction cannot change both. Nothing was done.");
+                    ? new KevaFailure(
+                        KevaError.BadRequest,
+                        $"The keys under '{Show((other ?? first)!.Prefix)}' are in a space, and sessions and locks are not: "
+                        + "one request cannot change both.")
+                    : new KevaFailure(
+                        KevaError.BadRequest,
+                        $"'{Show(keys[0])}' and '{Show(key)}' are in different Raft groups: "
+                        + "one transaction cannot change both. Nothing was done.");
             }
         }
 
         var steps = transaction.Then.Concat(transaction.Else);
         if (first is not null && steps.Any(step => step.Session != UInt128.Zero))
         {
-            return new KevaFailure(KevaError.BadRequest, $"The keys under '{Show(first.Prefix)}' are in a space, where no key can end with a session. Give the key a time to live instead.");
+            return new KevaFailure(
+                KevaError.BadRequest,
+                $"The keys under '{Show(first.Prefix)}' are in a space, where no key can end with a session. "
+                + "Give the key a time to live instead.");
         }
 
         foreach (var step in steps)
         {
-            if (step.Kind == StepKind.DeletePrefix && !IsInOneGroup(step.Key, out _))
+            if (step.Form.Target == StepTarget.Prefix && !IsInOneGroup(step.Key, out _))
             {
-                return new KevaFailure(KevaError.BadRequest, $"The keys under '{Show(step.Key)}' are in several Raft groups: delete them space by space.");
+                return new KevaFailure(
+                    KevaError.BadRequest, $"The keys under '{Show(step.Key)}' are in several Raft groups: delete them space by space.");
             }
         }
 
         return null;
     }
 
-    /// <summary>The beginning of a key as text, for messages.</summary>
+    /// <summary>Returns the beginning of a key as text, so that an error message can quote it.</summary>
     public static string Show(ReadOnlyMemory<byte> key) => WholeCharacters.First(Encoding.UTF8.GetString(key.Span), MostShown).ToString();
 
-    /// <summary>The keys that decide which group gets the transaction. Sessions and places in queues are always in group 0.</summary>
+    /// <summary>The keys that decide which group gets the transaction. Sessions and the queues of locks are always in group 0.</summary>
     private static IEnumerable<ReadOnlyMemory<byte>> KeysOf(Transaction transaction) =>
         transaction.If.Select(condition => condition.Key).Concat(transaction.Then.Concat(transaction.Else).Select(step => step.Key));
 }

@@ -2,7 +2,6 @@ using Akka.Actor;
 using Keva.Node.Consensus;
 using Keva.Node.Dispatch;
 using Keva.Node.Gateway;
-using Keva.Node.Membership;
 using Keva.Node.Remoting;
 using Keva.Node.Watching;
 using Keva.Raft;
@@ -14,7 +13,7 @@ namespace Keva.Node.Spaces;
 /// A proxy for a space that has no serving replica on this node. The actor takes the same requests as the gateway of a replica, and
 /// forwards each request to a member of the space. If a member cannot serve the request and has changed nothing, the actor asks the next
 /// member. A read also goes to the next member if the connection is lost or the answer is late. If no member can serve the request, the
-/// actor retries for as long as a request would wait for a leader.
+/// actor keeps retrying until the time in the setting <c>http.leader-wait</c> has passed.
 /// </summary>
 internal sealed class RemoteSpaceActor : ReceiveActor, IWithTimers
 {
@@ -29,7 +28,8 @@ internal sealed class RemoteSpaceActor : ReceiveActor, IWithTimers
     private static readonly KevaFailure OutcomeUnknown =
         new(KevaError.OutcomeUnknown, "the connection to the node with the space was lost: the write may or may not have happened");
 
-    private static readonly KevaFailure LostMember = new(KevaError.NotReady, "the connection to the member that had the snapshot open was lost");
+    private static readonly KevaFailure LostMember = new(
+        KevaError.NotReady, "the connection to the member that had the snapshot open was lost");
 
     private readonly SpaceReplicaSetup setup;
     private readonly GroupId group;
@@ -50,13 +50,12 @@ internal sealed class RemoteSpaceActor : ReceiveActor, IWithTimers
     {
         (this.setup, group, options) = (setup, new GroupId(first.Space.Group), setup.Gateway);
 
-        // A member's answer may arrive after this node has restarted. If request numbers began at 1 again, another client would get that
-        // answer.
+        // A member's answer may arrive after this node has restarted. If request numbers began at 1 again, that late answer could match a
+        // new request and reach the wrong client.
         lastNumber = (long)(options.Session >> 2);
         OnSpace(first);
         Receive<SpaceChanged>(OnSpace);
         Receive<SpaceDropped>(_ => OnDropped());
-        Receive<ReceiveMessages>(_ => setup.MembershipActor.Tell(new ConsensusStarted(group)));
         Receive<ClientWrite>(Ask);
         Receive<ClientRead>(Ask);
         Receive<ClientReadSeveral>(Ask);
@@ -73,7 +72,6 @@ internal sealed class RemoteSpaceActor : ReceiveActor, IWithTimers
         Receive<PeerDisconnected>(OnDisconnected);
         Receive<PeerMessageReceived>(OnMessage);
         Receive<Tick>(_ => OnTick());
-        setup.MembershipActor.Tell(new ConsensusStarted(group));
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -105,16 +103,19 @@ internal sealed class RemoteSpaceActor : ReceiveActor, IWithTimers
     /// <summary>
     /// Whether the error concerns only the answering member: nothing was changed, and another member may be able to serve the request.
     /// </summary>
-    private static bool IsOnlyHere(KevaError error) => error is KevaError.Stopping or KevaError.Joining or KevaError.NotReady or KevaError.NoLeader;
+    private static bool IsOnlyHere(KevaError error) =>
+        error is KevaError.Stopping or KevaError.Joining or KevaError.NotReady or KevaError.NoLeader;
 
     private IActorRef StartWatches()
     {
-        // The session number differs with each start of the process, so watch numbers do not repeat after a restart.
+        // options.Session is a number that changes each time the process starts, so watch numbers do not repeat after a restart.
         var (self, firstNumber) = (Self, options.Session);
         return Context.ActorOf(ActorProps.Of(() => new RemoteWatchesActor(self, firstNumber)), "watches");
     }
 
-    /// <summary>Tells all members that the watch has ended, because any of them may have the watch's pending request.</summary>
+    /// <summary>
+    /// Tells all members that the watch has ended, because any of them may still be holding a request for the watch's next changes.
+    /// </summary>
     private void OnEndWatch(EndWatch message)
     {
         var encoded = SpaceRequests.Encode(message);
@@ -137,14 +138,18 @@ internal sealed class RemoteSpaceActor : ReceiveActor, IWithTimers
         Timers.StartSingleTimer(SpaceDropped.Instance, PoisonPill.Instance, TimeUntilNobodyAsks);
         foreach (var (number, asked) in pending.ToArray())
         {
-            Answer(number, asked, Failed(asked.Request, asked is { Request: ClientWrite, IsWaiting: false } ? OutcomeUnknown : TransactionRefusals.Elsewhere));
+            Answer(
+                number,
+                asked,
+                Failed(
+                    asked.Request, asked is { Request: ClientWrite, IsWaiting: false } ? OutcomeUnknown : TransactionRefusals.Elsewhere));
         }
     }
 
     private void Ask(object request) => Ask(request, NodeId.None);
 
     /// <param name="request">The request.</param>
-    /// <param name="only">The only member that can answer; none if every member can.</param>
+    /// <param name="only">The only member that can answer; <c>NodeId.None</c> if every member can.</param>
     private void Ask(object request, NodeId only)
     {
         if (isDropped)
@@ -190,7 +195,8 @@ internal sealed class RemoteSpaceActor : ReceiveActor, IWithTimers
     {
         if (message.Message is ClientRequest request && peers.TryGetValue(message.From, out var peer))
         {
-            // The sender believes that this node is a member, and waits for an answer.
+            // The sender wrongly believes that this node has a replica of the space. Refuse the request, so that the sender asks another
+            // node.
             peer.Tell(new SendToPeer(message.From, group, new ClientAnswer(request.Number, SpaceRequests.NotServed)));
             return;
         }
@@ -211,8 +217,8 @@ internal sealed class RemoteSpaceActor : ReceiveActor, IWithTimers
         if (answer is WriteOutcome { Error.Error: KevaError.NotLeader } refused && refused.SpaceLeader == setup.Identity.Self
             && asked.Request is ClientWrite { Routing: WriteRouting.LeaderOnly } write)
         {
-            // This node is giving up its replica, which still leads but serves no clients. A redirect to the leader would bring the client
-            // back to this node, so forward the write instead.
+            // This node's own replica is about to be removed. It still leads the space, but no longer takes requests from local clients. A
+            // redirect to the leader would bring the client back to this node, so forward the write instead.
             Forget(received.Number);
             Self.Tell(write with { Routing = WriteRouting.Forward }, asked.Asker);
             return;
@@ -259,8 +265,8 @@ internal sealed class RemoteSpaceActor : ReceiveActor, IWithTimers
             }
             else if (waited >= options.RequestTimeout + (asked.Request is ReadWatch watch ? watch.Patience : TimeSpan.Zero))
             {
-                // The member may hang. Its connection then stays open, so the timeout is the only sign of trouble. From now on, ask the
-                // other members first.
+                // The member may have frozen. In that case its connection stays open, so the timeout is the only sign of trouble. From now
+                // on, ask the other members first.
                 AskLast(asked.Tried[^1]);
                 Answer(number, asked, Failed(asked.Request, asked.Request is ClientWrite
                     ? new KevaFailure(KevaError.OutcomeUnknown, "no answer came in time: the write may or may not have happened")
@@ -309,14 +315,15 @@ internal sealed class RemoteSpaceActor : ReceiveActor, IWithTimers
         /// <summary>The members to which the request was sent, in that order.</summary>
         public List<NodeId> Tried { get; } = [];
 
-        /// <summary>The only member that can answer; none if every member can.</summary>
+        /// <summary>The only member that can answer; <c>NodeId.None</c> if every member can.</summary>
         public NodeId Only { get; init; }
 
         /// <summary>Whether the request waits to be sent, because no member could take it.</summary>
         public bool IsWaiting { get; set; }
 
         /// <summary>Why no member has served the request so far.</summary>
-        public KevaFailure Obstacle { get; set; } = new(KevaError.NotReady, "No node with a replica of the space answers; nothing was done.");
+        public KevaFailure Obstacle { get; set; } = new(
+            KevaError.NotReady, "No node with a replica of the space answers; nothing was done.");
 
         public bool MayGoTo(NodeId member) => (Only.IsNone || Only == member) && !Tried.Contains(member);
     }

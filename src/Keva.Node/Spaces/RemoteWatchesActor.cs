@@ -13,7 +13,7 @@ namespace Keva.Node.Spaces;
 /// </summary>
 internal sealed class RemoteWatchesActor : ReceiveActor, IWithTimers
 {
-    /// <summary>The most pages of changes that are buffered until the client reads them.</summary>
+    /// <summary>The maximum number of pages of changes that are buffered until the client reads them.</summary>
     public const int MostUnread = 4;
 
     /// <summary>
@@ -29,7 +29,7 @@ internal sealed class RemoteWatchesActor : ReceiveActor, IWithTimers
     private ulong lastNumber;
 
     /// <param name="members">The actor that asks the members of the space (<see cref="RemoteSpaceActor"/>).</param>
-    /// <param name="firstNumber">The number from which watches are counted. It must differ between nodes and between restarts.</param>
+    /// <param name="firstNumber">The starting value for numbering watches. It must differ between nodes and between restarts.</param>
     public RemoteWatchesActor(IActorRef members, ulong firstNumber)
     {
         (this.members, lastNumber) = (members, firstNumber);
@@ -51,7 +51,11 @@ internal sealed class RemoteWatchesActor : ReceiveActor, IWithTimers
 
     private void OnWatch(WatchKeys message)
     {
-        var watch = new Watch(unchecked(++lastNumber), message.Prefix, message.Watcher) { Position = new WatchPosition(message.Since, 0), Asker = Sender };
+        var watch = new Watch(unchecked(++lastNumber), message.Prefix, message.Watcher)
+        {
+            Position = new WatchPosition(message.Since, 0),
+            Asker = Sender,
+        };
         watches.Add(message.Watcher, watch);
         Read(watch);
     }
@@ -66,7 +70,8 @@ internal sealed class RemoteWatchesActor : ReceiveActor, IWithTimers
 
     private void Read(Watch watch)
     {
-        // The client waits for the first answer to begin its watch, so the member must not wait for a change this time.
+        // The client's watch begins only with the member's first answer. So for the first page, the member must answer at once and not wait
+        // for a change.
         var (self, patience) = (Self, watch.Asker is null ? Patience : TimeSpan.Zero);
         members.Tell(new ReadWatch(watch.Number, watch.Prefix, watch.Position, patience), new ReplyRef(
             ((IInternalActorRef)self).Provider, answer => self.Tell(new PageRead(watch, (WatchPage)answer), ActorRefs.NoSender)));

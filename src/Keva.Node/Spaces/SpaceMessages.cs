@@ -36,12 +36,3 @@ internal sealed record ReplicaGone
 {
     public static readonly ReplicaGone Instance = new();
 }
-
-/// <summary>
-/// Asks a <see cref="RemoteSpaceActor"/> to register again for the messages that other nodes send to its Raft group. The local replica
-/// received those messages while it existed.
-/// </summary>
-internal sealed record ReceiveMessages
-{
-    public static readonly ReceiveMessages Instance = new();
-}

@@ -9,15 +9,15 @@ namespace Keva.Node.Spaces;
 
 /// <summary>Creates and deletes spaces and moves their replicas, on an operator's request.</summary>
 /// <param name="cluster">The cluster's main Raft group (group 0), which keeps the table of spaces.</param>
-/// <param name="store">The store with all its spaces.</param>
+/// <param name="store">The whole key-value store, including all spaces.</param>
 /// <param name="directory">The existing spaces.</param>
-/// <param name="clock">Times the wait for a space to be created or deleted.</param>
+/// <param name="clock">Measures the timeout while waiting for a space to be created or deleted.</param>
 internal sealed class SpaceOperations(IKeyValueStore cluster, IKeyValueStore store, SpaceDirectory directory, TimeProvider clock)
 {
     public const int MostPrefixBytes = 256;
 
     /// <summary>
-    /// The most spaces that a cluster can have. For each space, its members run a Raft group with its own log and checkpoint.
+    /// The maximum number of spaces in a cluster. For each space, its members run a Raft group with its own log and checkpoint.
     /// </summary>
     public const int Most = 100;
 
@@ -25,12 +25,16 @@ internal sealed class SpaceOperations(IKeyValueStore cluster, IKeyValueStore sto
 
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
 
-    /// <summary>How long a member stays marked as leaving. If it has not left by then, it can get replicas again.</summary>
+    /// <summary>
+    /// A member that is about to leave the cluster gets no new replicas for this long. If it has not left by then, it can get replicas
+    /// again.
+    /// </summary>
     private static readonly TimeSpan LeavingMark = TimeSpan.FromMinutes(10);
 
     private static readonly TimeSpan BetweenLooks = TimeSpan.FromMilliseconds(20);
 
-    // No space may contain Akka.Cluster's leases: these keys are deleted when their session ends, and sessions are in group 0.
+    // No space may contain the keys of Akka.Cluster's leases. These keys belong to sessions, and only keys in group 0 can belong to a
+    // session.
     private static readonly byte[] Leases = Encoding.UTF8.GetBytes("akka-lease/");
 
     /// <summary>
@@ -50,10 +54,14 @@ internal sealed class SpaceOperations(IKeyValueStore cluster, IKeyValueStore sto
 
         if (SpacePlacement.Choose(cluster.View, directory.Table) is not { } founders)
         {
-            return new KevaFailure(KevaError.NotReady, $"A space needs {SpaceMembers.Most} running members; in a smaller cluster, all members must run. Nothing was done: see keva cluster status.");
+            return new KevaFailure(
+                KevaError.NotReady,
+                $"A space needs {SpaceMembers.Most} running members; in a smaller cluster, all members must run. "
+                + "Nothing was done: see keva cluster status.");
         }
 
-        var outcome = await cluster.TransactAsync(Transaction.Of(TransactionStep.CreateSpace(prefix, ClusterConfigurationCodec.Encode(founders))));
+        var outcome = await cluster.TransactAsync(
+            Transaction.Of(TransactionStep.CreateSpace(prefix, ClusterConfigurationCodec.Encode(founders))));
         return outcome.Error ?? await WaitAsync(async () => (await store.GetAsync(prefix)).Error);
     }
 
@@ -68,7 +76,10 @@ internal sealed class SpaceOperations(IKeyValueStore cluster, IKeyValueStore sto
         var outcome = space.IsEnding ? default : await cluster.TransactAsync(SpaceChanges.BeginEnd(space));
         return outcome.Error ?? WhyUnchanged(outcome) ?? await WaitAsync(() => Task.FromResult(
             directory.Table.All.Any(other => other.Group == space.Group)
-                ? new KevaFailure(KevaError.OutcomeUnknown, "The space is being deleted, which takes longer than usual: a majority of its members must answer. If these nodes are lost for good, add --force (in HTTP: ?force=true).")
+                ? new KevaFailure(
+                    KevaError.OutcomeUnknown,
+                    "The space is being deleted, which takes longer than usual: a majority of its members must answer. "
+                    + "If these nodes are lost for good, add --force (in HTTP: ?force=true).")
                 : null));
     }
 
@@ -88,9 +99,10 @@ internal sealed class SpaceOperations(IKeyValueStore cluster, IKeyValueStore sto
             return new KevaFailure(KevaError.BadRequest, "The space still serves, so it needs no force. Nothing was done.");
         }
 
-        // The last revision of the space is unknown. So the revisions of group 0 jump far ahead, as after a restore, to be higher than any
-        // revision of the space.
-        var outcome = await cluster.TransactAsync(SpaceChanges.Drop(space, RestoredRevision.After(space.Start.Revision, clock.GetUtcNow())));
+        // The last revision of the space is unknown. But group 0 takes over the prefix, and must continue with revisions that are higher
+        // than any revision of the space. So group 0's revision jumps far ahead, as it does after a backup is restored.
+        var outcome = await cluster.TransactAsync(
+            SpaceChanges.Drop(space, RestoredRevision.After(space.Start.Revision, clock.GetUtcNow())));
         return outcome.Error ?? WhyUnchanged(outcome);
     }
 
@@ -110,11 +122,14 @@ internal sealed class SpaceOperations(IKeyValueStore cluster, IKeyValueStore sto
             : source is null ? $"'{from}' has no replica of the space."
             : target is null ? $"The cluster has no member called '{to}'."
             : wanted.Find(target.Id) is not null ? $"'{to}' has a replica of the space already."
-            : !SpacePlacement.CanTake(view, directory.Table, target.Id) ? $"'{to}' does not serve now, or is about to leave, so it cannot take a replica."
+            : !SpacePlacement.CanTake(view, directory.Table, target.Id)
+                ? $"'{to}' does not serve now, or is about to leave, so it cannot take a replica."
             : null;
         if (refusal is not null)
         {
-            return new KevaFailure(space is { IsEnding: false, IsSettled: false } ? KevaError.ChangeUnderWay : KevaError.BadRequest, $"{refusal} Nothing was done.");
+            return new KevaFailure(
+                space is { IsEnding: false, IsSettled: false } ? KevaError.ChangeUnderWay : KevaError.BadRequest,
+                $"{refusal} Nothing was done.");
         }
 
         var outcome = await cluster.TransactAsync(SpaceChanges.Move(space, SpacePlacement.Move(view, space, source!.Id, target!.Id)));
@@ -136,27 +151,38 @@ internal sealed class SpaceOperations(IKeyValueStore cluster, IKeyValueStore sto
         {
             return new KevaFailure(
                 KevaError.QuorumAtRisk,
-                $"'{name}' has a replica of the space '{space}', and no other node can take it: without it the space survives fewer failures. To remove the node anyway, add --yes (in HTTP: \"force\":true).");
+                $"'{name}' has a replica of the space '{space}', and no other node can take it: "
+                + "without it the space survives fewer failures. To remove the node anyway, add --yes (in HTTP: \"force\":true).");
         }
 
-        var mark = TransactionStep.Set(SystemKeys.LeavingMember(member.Value), default) with { TimeToLive = (long)LeavingMark.TotalMilliseconds };
+        var mark =
+            TransactionStep.Set(SystemKeys.LeavingMember(member.Value), default) with { TimeToLive = (long)LeavingMark.TotalMilliseconds };
         var outcome = await cluster.TransactAsync(Transaction.Of(mark));
         return outcome.Error ?? await WaitAsync(() => Task.FromResult(directory.PrefixOn(member) is null ? null : new KevaFailure(
-            KevaError.ChangeUnderWay, $"The replicas of '{name}' are moving to other nodes. Repeat the command until all of them have arrived. To remove the node at once, add --yes (in HTTP: \"force\":true).")));
+            KevaError.ChangeUnderWay,
+            $"The replicas of '{name}' are moving to other nodes. Repeat the command until all of them have arrived. "
+            + "To remove the node at once, add --yes (in HTTP: \"force\":true).")));
     }
 
     private static KevaFailure? WhyUnchanged(WriteOutcome outcome) => outcome.Transaction is { Succeeded: false }
         ? new KevaFailure(KevaError.ChangeUnderWay, "Somebody else has just changed the space; nothing was done, try again.")
         : null;
 
-    private Space? FindExactly(byte[] prefix) => directory.Table.Find(prefix) is { } space && space.Prefix.Span.SequenceEqual(prefix) ? space : null;
+    private Space? FindExactly(byte[] prefix) =>
+        directory.Table.Find(prefix) is { } space && space.Prefix.Span.SequenceEqual(prefix) ? space : null;
 
     private KevaFailure? WhyNot(byte[] prefix) =>
         prefix is not [.., (byte)'/'] || prefix.Length > MostPrefixBytes
-            ? new KevaFailure(KevaError.BadRequest, $"The name of a space is the beginning of its keys. It ends with a slash, such as cache/, and has at most {MostPrefixBytes} bytes.")
+            ? new KevaFailure(
+                KevaError.BadRequest,
+                "The name of a space is the beginning of its keys. "
+                + $"It ends with a slash, such as cache/, and has at most {MostPrefixBytes} bytes.")
         : Leases.AsSpan().StartsWith(prefix) || prefix.AsSpan().StartsWith(Leases)
-            ? new KevaFailure(KevaError.BadRequest, "The keys under 'akka-lease/' are deleted when their session ends. Keys in a space cannot belong to a session.")
-        : directory.Table.All.Length >= Most ? new KevaFailure(KevaError.BadRequest, $"The cluster has {Most} spaces already, and can have no more.")
+            ? new KevaFailure(
+                KevaError.BadRequest,
+                "The keys under 'akka-lease/' are deleted when their session ends. Keys in a space cannot belong to a session.")
+        : directory.Table.All.Length >= Most
+            ? new KevaFailure(KevaError.BadRequest, $"The cluster has {Most} spaces already, and can have no more.")
         : null;
 
     /// <summary>
@@ -171,15 +197,17 @@ internal sealed class SpaceOperations(IKeyValueStore cluster, IKeyValueStore sto
             return null;
         }
 
-        var wish = new Transaction([Condition.RevisionIs(SystemKeys.Spaces, 0)], [TransactionStep.Set(SystemKeys.Spaces, new byte[sizeof(uint)])], []);
+        var wish = new Transaction(
+            [Condition.RevisionIs(SystemKeys.Spaces, 0)], [TransactionStep.Set(SystemKeys.Spaces, new byte[sizeof(uint)])], []);
         return (await cluster.TransactAsync(wish)).Error ?? await WaitAsync(() => Task.FromResult(
             cluster.View.CommandVersion >= needed ? null
             : cluster.View.CommandsHeldBackBy is { Count: > 0 } old ? new KevaFailure(
-                KevaError.UpgradeNeeded, $"Not all nodes of the cluster know spaces: {string.Join(", ", old)} must be started with the release of this node.")
+                KevaError.UpgradeNeeded,
+                $"Not all nodes of the cluster know spaces: {string.Join(", ", old)} must be started with the release of this node.")
             : new KevaFailure(KevaError.NoLeader, "No leader was found in time; nothing was done.")));
     }
 
-    /// <summary>Repeats the check until it succeeds. On timeout, returns the last failure.</summary>
+    /// <summary>Calls <paramref name="look"/> repeatedly until it returns no failure. On timeout, returns the last failure.</summary>
     private async Task<KevaFailure?> WaitAsync(Func<Task<KevaFailure?>> look)
     {
         var began = clock.GetTimestamp();

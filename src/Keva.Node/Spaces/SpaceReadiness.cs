@@ -5,8 +5,8 @@ using Keva.Store;
 namespace Keva.Node.Spaces;
 
 /// <summary>
-/// Says whether this node's replicas have caught up since the node has started. A rolling restart waits for that, so that no space ever
-/// lacks two replicas. Replicas that the node gets later do not affect its readiness.
+/// Says whether this node's replicas have caught up since the node started. A rolling restart waits until they have caught up, so that two
+/// replicas of a space are never unavailable at the same time. Replicas that the node gets later do not affect its readiness.
 /// </summary>
 internal sealed class SpaceReadiness(SpaceDirectory directory, TimeProvider clock)
 {
@@ -16,7 +16,7 @@ internal sealed class SpaceReadiness(SpaceDirectory directory, TimeProvider cloc
     /// </summary>
     private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(30);
 
-    // When the wait for the replicas began. Zero until the node is ready apart from its spaces.
+    // When the wait for the replicas began. Zero until the rest of the node is ready.
     private long begin;
     private volatile bool isOver;
 
@@ -33,11 +33,18 @@ internal sealed class SpaceReadiness(SpaceDirectory directory, TimeProvider cloc
         Interlocked.CompareExchange(ref begin, clock.GetTimestamp(), 0);
         var isPatient = clock.GetElapsedTime(Volatile.Read(ref begin)) <= LongestWait;
         var behind = directory.Table.All.FirstOrDefault(
-            space => SpaceMembers.Known(space).IsVoter(view.Self) && SpaceMembers.Wanted(space).IsVoter(view.Self) && !HasCaughtUp(space, isPatient));
+            space =>
+                SpaceMembers.Known(space).IsVoter(view.Self)
+                && SpaceMembers.Wanted(space).IsVoter(view.Self)
+                && !HasCaughtUp(space, isPatient));
         isOver = behind is null;
         return behind is null
             ? view
-            : view with { IsReady = false, NotReadyReason = $"the node is catching up with the space '{Encoding.UTF8.GetString(behind.Prefix.Span)}'" };
+            : view with
+            {
+                IsReady = false,
+                NotReadyReason = $"the node is catching up with the space '{Encoding.UTF8.GetString(behind.Prefix.Span)}'",
+            };
     }
 
     /// <param name="isPatient">Whether a space without a leader still counts as not caught up.</param>

@@ -11,8 +11,8 @@ using Keva.Store.Commands;
 namespace Keva.Node.Spaces;
 
 /// <summary>
-/// Encodes the requests of clients that a node passes on to a member of a space, and their answers (<c>requests.proto</c>). Decoding
-/// returns null for any input that a node of this release would not have encoded.
+/// Encodes the client requests that a node forwards to a member of a space, and the answers to these requests (<c>requests.proto</c>).
+/// Decoding returns null for any input that a node of this release would not have encoded.
 /// </summary>
 internal static class SpaceRequests
 {
@@ -28,17 +28,25 @@ internal static class SpaceRequests
     private const uint ReadChanges = 10;
     private const uint EndChanges = 11;
 
-    // A placeholder for the key, which the asking node already knows. Any non-empty key in the record means that the key was found.
+    // The answer to a read contains this placeholder instead of the key, because the asking node already knows the key. The placeholder is
+    // not empty, because a non-empty key in the answer means "found".
     private static readonly ReadOnlyMemory<byte> Found = new byte[1];
 
     /// <summary>The answer of a node that has no serving replica. The receiver then asks another member.</summary>
     public static readonly byte[] NotServed = EncodeAnswer(
-        new SeveralOutcome(new KevaFailure(KevaError.Joining, "this node has no replica of the space yet; nothing was done, ask another node"), [], 0), now: default);
+        new SeveralOutcome(
+            new KevaFailure(KevaError.Joining, "this node has no replica of the space yet; nothing was done, ask another node"), [], 0),
+        now: default);
 
     /// <param name="request">A message for a gateway, such as <see cref="ClientRead"/>.</param>
     public static byte[] Encode(object request) => (request switch
     {
-        ClientWrite write => new Wire.Request { Kind = Write, Command = Bytes(write.Command.Encode(default)), LeaderOnly = write.Routing == WriteRouting.LeaderOnly },
+        ClientWrite write => new Wire.Request
+        {
+            Kind = Write,
+            Command = Bytes(write.Command.Encode(default)),
+            LeaderOnly = write.Routing == WriteRouting.LeaderOnly,
+        },
         ClientRead read => new Wire.Request { Kind = Read, Keys = { Bytes(read.Key) }, Consistency = (uint)read.Consistency },
         ClientReadSeveral read => new Wire.Request { Kind = ReadSeveral, Keys = { read.Keys.Select(Bytes) } },
         ClientListing { Range: var range } listing => new Wire.Request
@@ -80,23 +88,34 @@ internal static class SpaceRequests
             CloseSnapshot => new CloseSpaceSnapshot(wire.Snapshot),
             ReadChanges => WatchCodec.Decode(wire),
             EndChanges => new EndWatch(wire.Watch),
-            List when wire.Keys is [var prefix, var after, var delimiter] && wire.Limit is >= 1 and <= KeyRange.MaxLimit => new ClientListing(
-                new KeyRange { Prefix = prefix.Memory, After = after.Memory, Delimiter = delimiter.Memory, Limit = (int)wire.Limit, WithValues = wire.WithValues }, consistency),
+            List when wire.Keys is [var prefix, var after, var delimiter] && wire.Limit is >= 1 and <= KeyRange.MaxLimit =>
+                new ClientListing(
+                    new KeyRange
+                    {
+                        Prefix = prefix.Memory,
+                        After = after.Memory,
+                        Delimiter = delimiter.Memory,
+                        Limit = (int)wire.Limit,
+                        WithValues = wire.WithValues,
+                    },
+                    consistency),
             _ => null,
         };
     }
 
     /// <param name="answer">What a gateway answers, such as <see cref="ReadOutcome"/>.</param>
     /// <param name="now">The time of day on this node.</param>
-    /// <param name="most">The most bytes of an answer. A longer answer is replaced by an error.</param>
+    /// <param name="most">The maximum size of an answer in bytes. A longer answer is replaced by an error.</param>
     public static byte[] EncodeShortAnswer(object answer, DateTimeOffset now, int most)
     {
         var whole = EncodeAnswer(answer, now);
         return whole.Length <= most ? whole : new Wire.Answer
         {
             Failure = OfFailure(new KevaFailure(KevaError.AnswerTooLarge, answer is WriteOutcome
-                ? "This request was carried out, but its answer is too large to pass from node to node. Read the keys again, fewer at a time."
-                : "The answer is too large to pass from node to node. Read fewer keys at a time, or ask a node with a replica: GET /v1/spaces lists them.")),
+                ? "This request was carried out, but its answer is too large to pass from node to node. "
+                    + "Read the keys again, fewer at a time."
+                : "The answer is too large to pass from node to node. "
+                    + "Read fewer keys at a time, or ask a node with a replica: GET /v1/spaces lists them.")),
         }.ToByteArray();
     }
 
@@ -106,7 +125,8 @@ internal static class SpaceRequests
     {
         WriteOutcome write => OfWrite(write),
         ReadOutcome read => OfRead(read, now),
-        SeveralOutcome read => new Wire.Answer { Failure = OfFailure(read.Error), Revision = read.StoreRevision, Records = { read.Records.Select(OfRecord) } },
+        SeveralOutcome read =>
+            new Wire.Answer { Failure = OfFailure(read.Error), Revision = read.StoreRevision, Records = { read.Records.Select(OfRecord) } },
         ListOutcome list => OfList(list, now),
         SpaceStatus status => OfStatus(status),
         SpaceSnapshotState state => SnapshotAnswers.Encode(state, OfFailure(state.Error)),
@@ -126,7 +146,10 @@ internal static class SpaceRequests
         }
 
         var failure = wire.Failure is { } one
-            ? new KevaFailure((KevaError)one.Error, one.Message, one.HasLimit ? one.Limit : null) { Revision = one.HasRevision ? one.Revision : null }
+            ? new KevaFailure((KevaError)one.Error, one.Message, one.HasLimit ? one.Limit : null)
+            {
+                Revision = one.HasRevision ? one.Revision : null,
+            }
             : null;
         TimeSpan? age = wire.HasAge ? TimeSpan.FromMicroseconds(wire.Age) : null;
         var leader = new NodeId(wire.Leader);
@@ -144,7 +167,8 @@ internal static class SpaceRequests
                     SpaceLeader = leader,
                 },
             ClientRead read => new ReadOutcome(failure, false, default, 0, wire.Revision, read.Consistency, age) { SpaceLeader = leader },
-            ClientReadSeveral read when failure is not null || wire.Records.Count == read.Keys.Count => new SeveralOutcome(failure, [.. wire.Records.Select(ToRecord)], wire.Revision),
+            ClientReadSeveral read when failure is not null || wire.Records.Count == read.Keys.Count =>
+                new SeveralOutcome(failure, [.. wire.Records.Select(ToRecord)], wire.Revision),
             ClientListing listing => ToList(wire, failure, age, listing.Consistency, now),
             OpenSpaceSnapshot or KeepSpaceSnapshot or CloseSpaceSnapshot => SnapshotAnswers.DecodeState(wire, failure),
             ReadSpaceSnapshot read => SnapshotAnswers.DecodeChunk(wire, failure, read.Chunk),
@@ -173,7 +197,13 @@ internal static class SpaceRequests
         var answer = new Wire.Answer { Failure = OfFailure(read.Error), Revision = read.StoreRevision, Leader = read.SpaceLeader.Value };
         if (read.Found)
         {
-            answer.Records.Add(new Wire.Record { Key = Bytes(Found), Value = Bytes(read.Value), Changed = read.ModRevision, TimeLeft = LeftUntil(read.EndsAt, now) });
+            answer.Records.Add(new Wire.Record
+            {
+                Key = Bytes(Found),
+                Value = Bytes(read.Value),
+                Changed = read.ModRevision,
+                TimeLeft = LeftUntil(read.EndsAt, now),
+            });
         }
 
         SetAge(answer, read.Age);
@@ -243,47 +273,53 @@ internal static class SpaceRequests
         return answer;
     }
 
-    private static ListOutcome ToList(Wire.Answer wire, KevaFailure? failure, TimeSpan? age, ReadConsistency served, DateTimeOffset now) => new()
-    {
-        Error = failure,
-        StoreRevision = wire.Revision,
-        Served = served,
-        Age = age,
-        Next = wire.HasNext ? wire.Next.Memory : (ReadOnlyMemory<byte>?)null,
-        Prefixes = [.. wire.Prefixes.Select(prefix => prefix.Memory)],
-        Keys =
-        [
-            .. wire.Records.Select(record => new ListedKey
-            {
-                Key = record.Key.Memory,
-                Value = record.Value.Memory,
-                ValueLength = record.Size,
-                ModRevision = record.Changed,
-                CreateRevision = record.Created,
-                Version = record.Version,
-                EndsAt = DateAfter(record.TimeLeft, now),
-            }),
-        ],
-    };
-
-    private static Wire.Answer OfStatus(SpaceStatus status) => status.Error is { } error ? new Wire.Answer { Failure = OfFailure(error) } : new Wire.Answer
-    {
-        Status = new Wire.Status
+    private static ListOutcome ToList(Wire.Answer wire, KevaFailure? failure, TimeSpan? age, ReadConsistency served, DateTimeOffset now) =>
+        new()
         {
-            Leader = status.Leader ?? "",
-            Keys = status.Keys,
-            Bytes = status.Bytes,
-            Judge = status.Health.Judge.Value,
-            BrokenLinks = { status.Health.BrokenLinks.SelectMany(link => (ulong[])[link.One.Value, link.Other.Value]) },
-            Members =
-            {
-                status.Health.Members.Select(member => new Wire.Member
+            Error = failure,
+            StoreRevision = wire.Revision,
+            Served = served,
+            Age = age,
+            Next = wire.HasNext ? wire.Next.Memory : (ReadOnlyMemory<byte>?)null,
+            Prefixes = [.. wire.Prefixes.Select(prefix => prefix.Memory)],
+            Keys =
+            [
+                .. wire.Records.Select(record => new ListedKey
                 {
-                    Id = member.Id.Value, Name = member.Name, Address = member.Address, Part = (uint)member.Part, Standing = (uint)member.Standing,
+                    Key = record.Key.Memory,
+                    Value = record.Value.Memory,
+                    ValueLength = record.Size,
+                    ModRevision = record.Changed,
+                    CreateRevision = record.Created,
+                    Version = record.Version,
+                    EndsAt = DateAfter(record.TimeLeft, now),
                 }),
+            ],
+        };
+
+    private static Wire.Answer OfStatus(SpaceStatus status) =>
+        status.Error is { } error ? new Wire.Answer { Failure = OfFailure(error) } : new Wire.Answer
+        {
+            Status = new Wire.Status
+            {
+                Leader = status.Leader ?? "",
+                Keys = status.Keys,
+                Bytes = status.Bytes,
+                Judge = status.Health.Judge.Value,
+                BrokenLinks = { status.Health.BrokenLinks.SelectMany(link => (ulong[])[link.One.Value, link.Other.Value]) },
+                Members =
+                {
+                    status.Health.Members.Select(member => new Wire.Member
+                    {
+                        Id = member.Id.Value,
+                        Name = member.Name,
+                        Address = member.Address,
+                        Part = (uint)member.Part,
+                        Standing = (uint)member.Standing,
+                    }),
+                },
             },
-        },
-    };
+        };
 
     private static SpaceStatus ToStatus(Wire.Status wire)
     {
@@ -332,7 +368,8 @@ internal static class SpaceRequests
         return view.IsWellFormed ? KeyValueRecord.Create(view) : default;
     }
 
-    private static long LeftUntil(DateTimeOffset? end, DateTimeOffset now) => end is { } date ? Math.Max(1, (long)(date - now).TotalMilliseconds) : 0;
+    private static long LeftUntil(DateTimeOffset? end, DateTimeOffset now) =>
+        end is { } date ? Math.Max(1, (long)(date - now).TotalMilliseconds) : 0;
 
     private static DateTimeOffset? DateAfter(long milliseconds, DateTimeOffset now) =>
         milliseconds > 0 && milliseconds < (DateTimeOffset.MaxValue - now).TotalMilliseconds ? now.AddMilliseconds(milliseconds) : null;

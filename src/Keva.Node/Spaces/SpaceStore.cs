@@ -8,19 +8,25 @@ using Keva.Store.Commands;
 namespace Keva.Node.Spaces;
 
 /// <summary>
-/// The store with all its spaces: sends each request to the Raft group that has its keys. In a cluster without spaces, all requests go to
-/// the main Raft group (group 0) without extra overhead.
+/// The whole key-value store, including all spaces. It sends each request to the Raft group that has its keys. In a cluster without spaces,
+/// all requests go to the main Raft group (group 0) without extra overhead.
 /// </summary>
 /// <param name="cluster">Group 0, which has all keys outside of spaces.</param>
 /// <param name="directory">The spaces, and the routes to them.</param>
 /// <param name="readiness">Says whether this node's replicas have caught up.</param>
 /// <param name="patience">How long a request waits until this node knows the route to a space.</param>
-/// <param name="clock">Tells how old the answers to earlier writes are.</param>
-/// <param name="open">Makes the store for the keys of a space from the space's route.</param>
+/// <param name="clock">Measures the age of the stored answers to writes with an idempotency key.</param>
+/// <param name="open">Given the route to a space, creates the store for that space's keys.</param>
 internal sealed class SpaceStore(
-    IKeyValueStore cluster, SpaceDirectory directory, SpaceReadiness readiness, TimeSpan patience, TimeProvider clock, Func<SpaceRoute, IKeyValueStore> open) : IKeyValueStore
+    IKeyValueStore cluster,
+    SpaceDirectory directory,
+    SpaceReadiness readiness,
+    TimeSpan patience,
+    TimeProvider clock,
+    Func<SpaceRoute, IKeyValueStore> open) : IKeyValueStore
 {
-    private static readonly KevaFailure StillLoading = new(KevaError.Joining, "this node is still loading the space of these keys; nothing was done, ask another node");
+    private static readonly KevaFailure StillLoading = new(
+        KevaError.Joining, "this node is still loading the space of these keys; nothing was done, ask another node");
 
     private readonly ConditionalWeakTable<SpaceRoute, IKeyValueStore> spaces = [];
     private readonly NumberedWrites numbered = new(clock);
@@ -53,14 +59,15 @@ internal sealed class SpaceStore(
 
     private async Task<KeyWatch> WatchGroupAsync(ReadOnlyMemory<byte> prefix, long? since, CancellationToken cancellation)
     {
-        // A revision marks a client's position in one group only. If a watch covered several groups, clients of existing releases would
-        // miss changes without noticing.
+        // A revision marks a client's position in one Raft group only. Existing client releases resume a watch from a single revision. If a
+        // watch covered several groups, those clients would miss changes without noticing.
         var groups = Groups;
         if (!groups.IsInOneGroup(prefix, out var space))
         {
             return KeyWatch.Refused(new KevaFailure(
                 KevaError.BadRequest,
-                $"The keys under '{KeyGroups.Show(prefix)}' are in several Raft groups, and a watch can follow only one. Watch the spaces one by one: {string.Join(", ", groups.Overlapping(prefix).Select(one => $"'{KeyGroups.Show(one.Prefix)}'"))}."));
+                $"The keys under '{KeyGroups.Show(prefix)}' are in several Raft groups, and a watch can follow only one. Watch the "
+                + $"spaces one by one: {string.Join(", ", groups.Overlapping(prefix).Select(one => $"'{KeyGroups.Show(one.Prefix)}'"))}."));
         }
 
         if (await StoreOfAsync(space) is not { } store)
@@ -91,7 +98,8 @@ internal sealed class SpaceStore(
         }
 
         SpaceRoute? route = null;
-        var isKnown = (route = directory.Find(space)) is not null || await directory.WaitUntilAsync(() => (route = directory.Find(space)) is not null, patience);
+        var isKnown = (route = directory.Find(space)) is not null
+            || await directory.WaitUntilAsync(() => (route = directory.Find(space)) is not null, patience);
         return isKnown ? spaces.GetValue(route!, found => open(found)) : null;
     }
 
@@ -120,8 +128,8 @@ internal sealed class SpaceStore(
 
     /// <summary>
     /// If group 0 applied this write before the space existed, and its client repeats it now, returns the original answer. Otherwise
-    /// returns null. A local read is enough: this node has applied the creation of the space, so it also has all answers that group 0
-    /// stored earlier.
+    /// returns null. Reading this node's own copy of group 0 is enough: this node has applied the log entry that created the space, so it
+    /// also has all answers that group 0 stored earlier.
     /// </summary>
     private async Task<WriteOutcome?> FindDoneBeforeAsync(Space? space, Transaction transaction, WriteRouting routing)
     {
@@ -131,14 +139,15 @@ internal sealed class SpaceStore(
             return null;
         }
 
-        // The stored answer may have just expired. Then group 0 refuses the write, because the keys are in another group.
+        // Repeat the write in group 0, which returns the stored answer. If that answer has just expired, group 0 refuses the write, because
+        // the keys now belong to the space.
         var before = await cluster.TransactAsync(transaction, routing);
         return ReferenceEquals(before.Error, TransactionRefusals.Elsewhere) ? null : before;
     }
 
     /// <summary>
-    /// Deletes stored answers that a client no longer needs. The client does not say which Raft groups store them, so the deletion goes to
-    /// all spaces that may. Does not wait for the results.
+    /// Deletes the stored answers to writes with an idempotency key, once the client no longer needs them. The client does not say which
+    /// Raft groups store them, so the deletion goes to all spaces that may have them. Does not wait for the results.
     /// </summary>
     private async Task ForgetInSpacesAsync(Transaction deletion)
     {
@@ -162,8 +171,8 @@ internal sealed class SpaceStore(
         outcome => outcome.Error);
 
     /// <summary>
-    /// Retries a request if a space for its keys was created or deleted while the request was under way. The first attempt has then changed
-    /// nothing, and the table of spaces soon shows where the keys are.
+    /// Retries a request if a space for its keys was created or deleted while the request was under way. Retrying is safe because the first
+    /// attempt changed nothing in that case. The table of spaces soon shows which group has the keys now.
     /// </summary>
     private async Task<T> RepeatAsync<T>(Func<Task<T>> attempt, Func<T, KevaFailure?> errorOf)
     {
@@ -212,12 +221,16 @@ internal sealed class SpaceStore(
             var listed = new KeyGroups(table).IsInOneGroup(range.Prefix, out var only)
                 ? await ListAsync(only, range, consistency)
                 : await ListSeveralAsync(table, range, consistency);
-            return listed.Error is not null || ReferenceEquals(table, directory.Table) ? listed : listed with { Error = TransactionRefusals.Elsewhere };
+            return listed.Error is not null || ReferenceEquals(table, directory.Table)
+                ? listed
+                : listed with { Error = TransactionRefusals.Elsewhere };
         },
         listed => listed.Error);
 
     private async Task<ListOutcome> ListAsync(Space? space, KeyRange range, ReadConsistency consistency) =>
-        await StoreOfAsync(space) is { } store ? await store.ListAsync(range, consistency) : new ListOutcome { Error = StillLoading, Served = consistency };
+        await StoreOfAsync(space) is { } store
+            ? await store.ListAsync(range, consistency)
+            : new ListOutcome { Error = StillLoading, Served = consistency };
 
     private async Task<ListOutcome> ListSeveralAsync(SpaceTable table, KeyRange range, ReadConsistency consistency)
     {

@@ -5,6 +5,7 @@ using Keva.Journal.Checkpoints;
 using Keva.Node.Consensus;
 using Keva.Node.Dispatch;
 using Keva.Node.Gateway;
+using Keva.Node.Membership;
 using Keva.Node.Remoting;
 using Keva.Raft;
 using Keva.Raft.Membership;
@@ -26,10 +27,11 @@ internal sealed class SpacesActor : ReceiveActor, IWithTimers
     private readonly SpacePlacement placement;
     private readonly SortedDictionary<uint, HostedSpace> hosted = [];
 
-    // Only one checkpoint store can be open for each file.
+    // The open checkpoint stores, by Raft group. A new replica of the same space reuses the open store, because only one store can have a
+    // checkpoint file open.
     private readonly Dictionary<uint, ICheckpointStore> checkpoints = [];
 
-    // The replicas of deleted spaces, with their groups, until they have stopped.
+    // The replica actors that are still running although their space was deleted, each with the number of its Raft group.
     private readonly Dictionary<IActorRef, uint> ending = [];
     private readonly RequestToAll handovers = new(LeadershipHandedOver.Instance);
     private readonly RequestToAll drains = new(GatewayDrained.Instance);
@@ -83,10 +85,14 @@ internal sealed class SpacesActor : ReceiveActor, IWithTimers
             if (!hosted.TryGetValue(space.Group, out var host))
             {
                 var remote = ActorProps.Of(() => new RemoteSpaceActor(setup, change));
-                hosted.Add(space.Group, host = new HostedSpace(change, Context.ActorOf(remote, NameOf("remote", space)), new ClusterViewHolder(setup.InitialView))
-                {
-                    HadReplica = setup.HasCheckpoint(new GroupId(space.Group)),
-                });
+                hosted.Add(
+                    space.Group,
+                    host = new HostedSpace(
+                        change, Context.ActorOf(remote, NameOf("remote", space)), new ClusterViewHolder(setup.InitialView))
+                    {
+                        HadReplica = setup.HasCheckpoint(new GroupId(space.Group)),
+                    });
+                RegisterRemote(host);
             }
 
             host.Change = change;
@@ -123,12 +129,21 @@ internal sealed class SpacesActor : ReceiveActor, IWithTimers
 
     private static string NameOf(string kind, Space space) => string.Create(CultureInfo.InvariantCulture, $"{kind}-{space.Group}");
 
+    /// <summary>
+    /// Registers the space's proxy, its <see cref="RemoteSpaceActor"/>, as the receiver of other nodes' messages for the space. A replica
+    /// registers itself when it has started, and the last registration counts. The proxy must not register itself: if it ran late, it would
+    /// replace the replica's registration, and the replica would never hear from its leader.
+    /// </summary>
+    private void RegisterRemote(HostedSpace host) =>
+        setup.MembershipActor.Tell(new ConsensusStarted(new GroupId(host.Change.Space.Group)), host.Remote);
+
     /// <summary>Starts the replica if there should be one, and chooses how clients' requests reach the space.</summary>
     private void Host(HostedSpace host)
     {
         var space = host.Change.Space;
         var isWanted = SpaceMembers.Wanted(space).IsVoter(setup.Identity.Self);
-        if (host.Replica is null && (isWanted || (!host.HasLeft && (host.HadReplica || SpaceMembers.Known(space).IsVoter(setup.Identity.Self)))))
+        if (host.Replica is null
+            && (isWanted || (!host.HasLeft && (host.HadReplica || SpaceMembers.Known(space).IsVoter(setup.Identity.Self)))))
         {
             if (!checkpoints.TryGetValue(space.Group, out var checkpoint))
             {
@@ -138,7 +153,8 @@ internal sealed class SpacesActor : ReceiveActor, IWithTimers
             // Random is not thread-safe, so each actor gets its own instance.
             var own = setup with { Random = new Random(setup.Random.Next()) };
             var (change, remote) = (host.Change, host.Remote);
-            host.Replica = Context.ActorOf(ActorProps.Of(() => new SpaceReplicaActor(own, change, checkpoint, remote)), NameOf($"replica{++replicasStarted}", space));
+            host.Replica = Context.ActorOf(
+                ActorProps.Of(() => new SpaceReplicaActor(own, change, checkpoint, remote)), NameOf($"replica{++replicasStarted}", space));
         }
 
         host.ShowRoute(setup.Directory, isWanted);
@@ -159,7 +175,7 @@ internal sealed class SpacesActor : ReceiveActor, IWithTimers
         {
             // If the space needs a replica here again, the next check starts a new one.
             (host.Replica, host.Loaded, host.HasLeft) = (null, null, true);
-            host.Remote.Tell(ReceiveMessages.Instance);
+            RegisterRemote(host);
             host.ShowRoute(setup.Directory, isWanted: false);
         }
         else if (ending.Remove(Sender, out var group))
@@ -192,7 +208,8 @@ internal sealed class SpacesActor : ReceiveActor, IWithTimers
         else if (!isPlacing && placement.Next(view, table, setup.Now()) is var (space, wanted))
         {
             isPlacing = true;
-            NodeLog.SpaceMoving(setup.Logger, Encoding.UTF8.GetString(space.Prefix.Span), string.Join(", ", wanted.Members.Select(member => member.Name)));
+            NodeLog.SpaceMoving(
+                setup.Logger, Encoding.UTF8.GetString(space.Prefix.Span), string.Join(", ", wanted.Members.Select(member => member.Name)));
             setup.Cluster.Tell(new ClientWrite(SpaceChanges.Move(space, wanted), WriteRouting.Forward));
         }
     }
@@ -211,8 +228,9 @@ internal sealed class SpacesActor : ReceiveActor, IWithTimers
         public IActorRef? Replica { get; set; }
 
         /// <summary>
-        /// Whether this node had a replica before its last restart. If the wanted members change twice in a short time, the group may still
-        /// need this replica although the table no longer names the node. So the replica stays until the group has removed it.
+        /// Whether this node had a replica before its last restart. If the space's members are changed twice in quick succession, the table
+        /// of spaces may no longer list this node while the Raft group still needs this replica. So the replica stays until the group has
+        /// removed it.
         /// </summary>
         public bool HadReplica { get; init; }
 

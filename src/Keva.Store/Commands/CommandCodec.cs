@@ -4,7 +4,7 @@ using System.Diagnostics.CodeAnalysis;
 namespace Keva.Store.Commands;
 
 /// <summary>
-/// The bytes of a command, which are the payload of a log entry. Little endian:
+/// Encodes and decodes commands. An encoded command is the payload of a log entry. Little endian:
 /// <code>
 /// origin session : uint64 | origin sequence : uint64 | version : byte = 1 | kind : byte | body
 /// body of Set (1)      key length : uint32 | key | value, to the end
@@ -12,21 +12,18 @@ namespace Keva.Store.Commands;
 /// body of Transaction (3)   in the form of <see cref="TransactionCodec"/>
 /// body of TimedTransaction (4)   time : int64 | in the form of <see cref="TransactionCodec"/>
 /// body of EndDue (5)   time : int64
-/// body of TokenTransaction (6)   like TimedTransaction
-/// body of RepeatableTransaction (7)   like TimedTransaction
-/// body of SpaceTransaction (8)   like TimedTransaction
+/// body of TokenTransaction (6) and of all later kinds   like TimedTransaction
 /// </code>
-/// Journals keep these bytes for ever. A new command gets a new kind. If an existing command gets a new form, the form gets a new version,
-/// and the old version must remain readable. A node cannot apply a kind that it does not know. So a cluster may use a new kind of command
-/// only when all its members can read it (<see cref="CommandVersions"/>).
+/// These bytes may stay in a journal indefinitely. So each new command gets a new kind number. If the encoding of an existing command
+/// changes, the new encoding gets a new version, and the old version must remain readable. A node cannot apply a kind that it does not
+/// know. So a cluster may use a new kind of command only when all its members can read it (<see cref="CommandVersions"/>).
 /// </summary>
 /// <remarks>
-/// Reading never throws and allocates no memory. It accepts only the exact form, but it does not limit the length of
-/// keys and values, and does not require that keys are UTF-8. Those rules apply to new proposals. The state machine
-/// must not apply them: the limits differ between nodes while a setting is being changed, and an entry that was
-/// committed under an old limit must still apply under a lower one.
-/// Call <see cref="IsWellFormed"/> before a payload from outside goes into the log: a committed payload that cannot be
-/// read stops every node.
+/// Reading never throws, and does not copy keys or values. The decoder accepts only the exact encoding, but it does not limit the length of
+/// keys and values, and does not require that keys are UTF-8. Those rules are only for new proposals. The state machine must not enforce
+/// them, for two reasons. First, the length limits differ between nodes while a setting is being changed. Second, a committed entry must
+/// still be applied after a limit has been lowered. Call <see cref="IsWellFormed"/> before an untrusted payload goes into the log, because
+/// a committed payload that cannot be read stops every node.
 /// </remarks>
 public static class CommandCodec
 {
@@ -90,16 +87,16 @@ public static class CommandCodec
         return bytes;
     }
 
-    /// <summary>Whether the leader must write its time into the command when the command enters the log.</summary>
+    /// <summary>Whether the leader must write the current time into the command when the command enters the log.</summary>
     public static bool DependsOnTime(ReadOnlyMemory<byte> payload) =>
         payload.Length >= EnvelopeSize + TimeSize && (CommandKind)payload.Span[KindAt] > CommandKind.Transaction;
 
     /// <summary>
-    /// Returns the payload as it enters the log. If the command depends on time, this is a copy with the leader's time:
-    /// the proposer may still need the original, to propose it to another leader. All other commands are returned as
-    /// they are.
+    /// Returns the payload as it enters the log. If the command depends on time, the result is a copy that contains the leader's time. It
+    /// is a copy because the proposer may still need the original, to propose it to another leader. All other commands are returned as they
+    /// are.
     /// </summary>
-    /// <param name="payload">A command that can be read.</param>
+    /// <param name="payload">A well-formed command.</param>
     /// <param name="time">The leader's time, in milliseconds since 1970.</param>
     public static ReadOnlyMemory<byte> WithTime(ReadOnlyMemory<byte> payload, long time)
     {
@@ -132,7 +129,7 @@ public static class CommandCodec
         }
 
         var kind = (CommandKind)span[KindAt];
-        if (!Enum.IsDefined(kind))
+        if (!kind.IsKnown())
         {
             return false;
         }
@@ -144,7 +141,7 @@ public static class CommandCodec
         return true;
     }
 
-    /// <summary>Reads the body of a <see cref="CommandKind.Set"/>. Key and value point into it.</summary>
+    /// <summary>Reads the body of a <see cref="CommandKind.Set"/>. The key and the value point into the body.</summary>
     public static bool TryReadSet(ReadOnlyMemory<byte> body, out SetCommand command)
     {
         command = default;
@@ -163,7 +160,7 @@ public static class CommandCodec
         return true;
     }
 
-    /// <summary>Reads the body of a <see cref="CommandKind.Delete"/>. The key points into it.</summary>
+    /// <summary>Reads the body of a <see cref="CommandKind.Delete"/>. The key points into the body.</summary>
     public static bool TryReadDelete(ReadOnlyMemory<byte> body, out DeleteCommand command)
     {
         command = new DeleteCommand(body);
@@ -188,7 +185,7 @@ public static class CommandCodec
         }
 
         // Refuse a transaction whose stored kind differs from the kind that its content requires.
-        read = read with { Time = time, IsKeptInBrief = envelope.Kind == CommandKind.RepeatableTransaction };
+        read = read with { Time = time, IsKeptInBrief = envelope.Kind.IsKeptInBrief() };
         command = read.Kind == envelope.Kind ? read : null;
         return command is not null;
     }
@@ -201,7 +198,10 @@ public static class CommandCodec
         return isRead;
     }
 
-    /// <summary>Reads a command that a client can send. Its content points into the payload. Returns false for any other command.</summary>
+    /// <summary>
+    /// Reads a command that a client can send. Its keys and values point into the payload. Returns false for a command that clients cannot
+    /// send.
+    /// </summary>
     public static bool TryReadCommand(ReadOnlyMemory<byte> payload, [NotNullWhen(true)] out ICommand? command)
     {
         command = null;
@@ -228,7 +228,7 @@ public static class CommandCodec
             _ => TryReadTransaction(envelope, out _),
         };
 
-    // Refuse negative times and times that no clock shows, so that sums with the time cannot overflow.
+    // Refuse negative times and unrealistically large ones, so that adding to the time cannot overflow.
     private static bool TryReadTime(ReadOnlyMemory<byte> body, out long time)
     {
         time = body.Length < TimeSize ? -1 : BinaryPrimitives.ReadInt64LittleEndian(body.Span);

@@ -1,22 +1,27 @@
 namespace Keva.Store.Commands;
 
 /// <summary>
-/// Says which state machine commands a node can read from the log. A cluster uses only commands that all its members can read. The
-/// cluster's configuration contains the version that all members know, and the leader raises it after the last member has been upgraded.
+/// A command version says which state machine commands a node can read from the log. A cluster uses only commands that all its members can
+/// read. The cluster's Raft configuration contains a version that all members can read, and the leader raises that version after the last
+/// member has been upgraded.
 /// </summary>
 public static class CommandVersions
 {
     /// <summary>The version that every release can read.</summary>
     public const int First = 1;
 
-    /// <summary>The version that this release can read.</summary>
-    public const int Latest = 6;
+    // From version 4 on, each version adds exactly one kind of command: a transaction whose CommandKind is the version plus this offset.
+    private const int KindOffset = 2;
+
+    /// <summary>The highest version that this release can read.</summary>
+    public static int Latest { get; } = StepForm.All.Max(step => step.Version);
 
     /// <summary>
-    /// The version that a cluster gets automatically when all its members can read it. A cluster gets a later version only when somebody
-    /// uses a feature that needs the later version. Until then, the cluster's nodes can go back to an older release.
+    /// The version to which a cluster moves automatically once all its members can read it. A cluster moves to a later version only when
+    /// somebody uses a feature that needs the later version. Until then, the cluster's nodes can be downgraded to an older release.
     /// </summary>
-    public const int Automatic = 5;
+    public static int Automatic { get; } =
+        Math.Max(Of(CommandKind.RepeatableTransaction), StepForm.All.Where(step => !step.IsOptIn).Max(step => step.Version));
 
     /// <summary>The version that a cluster must have before it may use this kind of command.</summary>
     public static int Of(CommandKind kind) => kind switch
@@ -24,8 +29,14 @@ public static class CommandVersions
         CommandKind.Set or CommandKind.Delete => First,
         CommandKind.Transaction => 2,
         CommandKind.TimedTransaction or CommandKind.EndDue => 3,
-        CommandKind.TokenTransaction => 4,
-        CommandKind.RepeatableTransaction => 5,
-        _ => 6,
+        _ => (int)kind - KindOffset,
+    };
+
+    /// <summary>The kind of transaction that this version introduced. Version 1 has no transactions.</summary>
+    internal static CommandKind TransactionOf(int version) => version switch
+    {
+        2 => CommandKind.Transaction,
+        3 => CommandKind.TimedTransaction,
+        _ => (CommandKind)(version + KindOffset),
     };
 }

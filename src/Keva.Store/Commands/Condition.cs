@@ -3,7 +3,7 @@ namespace Keva.Store.Commands;
 /// <summary>What a condition requires of a key. The numbers are part of the format of the log.</summary>
 public enum ConditionKind : byte
 {
-    /// <summary>The key was last changed at this revision. With revision 0: the key does not exist.</summary>
+    /// <summary>The key was last changed at this revision. Revision 0 requires that the key does not exist.</summary>
     RevisionIs = 1,
 
     /// <summary>The key exists.</summary>
@@ -12,15 +12,23 @@ public enum ConditionKind : byte
     /// <summary>The key exists and has this value.</summary>
     ValueIs = 3,
 
-    /// <summary>The key is a place in a queue (<see cref="StepKind.Join"/>), and this place exists and is the first in its queue.</summary>
+    /// <summary>
+    /// The key names a session's place in a lock queue (<see cref="StepKind.Join"/>), and this place exists and is the first in its queue.
+    /// </summary>
     IsFirst = 4,
 }
 
-/// <summary>A condition of a transaction on one key.</summary>
+/// <summary>A condition that a transaction checks for one key.</summary>
 /// <param name="Revision">For <see cref="ConditionKind.RevisionIs"/>; otherwise 0.</param>
 /// <param name="Value">For <see cref="ConditionKind.ValueIs"/>; otherwise empty.</param>
 public readonly record struct Condition(ConditionKind Kind, ReadOnlyMemory<byte> Key, long Revision, ReadOnlyMemory<byte> Value)
 {
+    /// <summary>The oldest kind of transaction that can contain this condition.</summary>
+    internal CommandKind Needs =>
+        SystemKeys.IsToken(Key.Span) ? CommandKind.TokenTransaction
+        : Kind > ConditionKind.ValueIs ? CommandKind.TimedTransaction
+        : CommandKind.Transaction;
+
     public static Condition RevisionIs(ReadOnlyMemory<byte> key, long revision) => new(ConditionKind.RevisionIs, key, revision, default);
 
     public static Condition Exists(ReadOnlyMemory<byte> key) => new(ConditionKind.Exists, key, 0, default);

@@ -23,7 +23,8 @@ internal static class TransactionCodec
 
     public static int SizeOf(Transaction transaction, bool isTimed) => checked((int)(
         (isTimed ? LengthSize + transaction.IdempotencyKey.Length : 0) + 3 * CountSize
-        + transaction.If.Length * LeastConditionSize + (transaction.Then.Length + transaction.Else.Length) * LeastStepSize(isTimed) + transaction.ContentBytes));
+        + transaction.If.Length * LeastConditionSize
+        + (transaction.Then.Length + transaction.Else.Length) * LeastStepSize(isTimed) + transaction.ContentBytes));
 
     public static void Write(Span<byte> body, Transaction transaction, bool isTimed)
     {
@@ -152,7 +153,7 @@ internal static class TransactionCodec
             }
 
             if (!TryReadBytes(ref body, out var key) || !TryReadBytes(ref body, out var value) || key.IsEmpty
-                || !Enum.IsDefined(kind) || timeToLive is < 0 or > Lifetime.Longest)
+                || !StepForm.Exists(kind) || timeToLive is < 0 or > Lifetime.Longest)
             {
                 return false;
             }

@@ -17,14 +17,25 @@ internal static class BenchCommand
 
     private static readonly Option<string[]> Against = new("--against")
     {
-        Description = "Also measure 'etcd', or the keva of a git commit or tag. The systems take turns. Can be given once for each of the two.",
+        Description =
+            "Also measure 'etcd', or the keva of a git commit or tag. The systems take turns. Can be given once for each of the two.",
         HelpName = "etcd|COMMIT",
     };
 
-    private static readonly Option<double> Seconds = new("--seconds") { Description = "How long each measurement takes.", DefaultValueFactory = _ => 3 };
-    private static readonly Option<int> Rounds = new("--rounds") { Description = "How often each measurement is repeated. Fewer than five rounds do not show how much the figures vary.", DefaultValueFactory = _ => 5 };
-    private static readonly Option<string[]> Only = new("--only") { Description = "Run only workloads with this name; * stands for any text. Can be given several times." };
-    private static readonly Option<bool> ForBudgets = new("--budgets") { Description = "Run only what the budgets against a commit need. Takes 20 minutes at most." };
+    private static readonly Option<double> Seconds = new("--seconds")
+    {
+        Description = "How long each measurement takes.",
+        DefaultValueFactory = _ => 3,
+    };
+    private static readonly Option<int> Rounds = new("--rounds")
+    {
+        Description = "How often each measurement is repeated. Fewer than five rounds do not show how much the figures vary.",
+        DefaultValueFactory = _ => 5,
+    };
+    private static readonly Option<string[]> Only =
+        new("--only") { Description = "Run only workloads with this name; * stands for any text. Can be given several times." };
+    private static readonly Option<bool> ForBudgets =
+        new("--budgets") { Description = "Run only what the budgets against a commit need. Takes 20 minutes at most." };
     private static readonly Option<FileInfo?> Json = new("--json") { Description = "Write all figures of all rounds to this file." };
     private static readonly Option<string> Directory = new("--directory")
     {
@@ -33,7 +44,8 @@ internal static class BenchCommand
     };
 
     private static readonly Option<bool> List = new("--list") { Description = "List the workloads and exit." };
-    private static readonly Option<bool> CheckGenerator = new("--check-generator") { Description = "Compare the load generator with wrk. Both send requests to a bare HTTP server." };
+    private static readonly Option<bool> CheckGenerator =
+        new("--check-generator") { Description = "Compare the load generator with wrk. Both send requests to a bare HTTP server." };
     private static readonly Option<string?> Micro = new("--micro")
     {
         Description = "Measure single parts of a node: all of them, or those whose names match.",
@@ -60,7 +72,8 @@ internal static class BenchCommand
             return BareKestrelProgram.RunAsync(port);
         }
 
-        var root = new RootCommand("Measures a cluster of Keva on this machine, and others for comparison. docs/PERFORMANCE.md explains the figures.")
+        var root = new RootCommand(
+            "Measures a cluster of Keva on this machine, and others for comparison. docs/PERFORMANCE.md explains the figures.")
         {
             Against, Seconds, Rounds, Only, ForBudgets, Json, Directory, List, CheckGenerator, Micro,
         };
@@ -68,7 +81,9 @@ internal static class BenchCommand
         {
             if (result.GetValue(ForBudgets) && (CommitsIn(result.GetValue(Against)).Length == 0 || result.GetValue(Only) is [_, ..]))
             {
-                result.AddError("--budgets needs a commit to compare with (--against COMMIT). It selects the workloads itself, so it does not accept --only");
+                result.AddError(
+                    "--budgets needs a commit to compare with (--against COMMIT). "
+                    + "It selects the workloads itself, so it does not accept --only");
             }
         });
         root.SetAction(RunAsync);
@@ -125,7 +140,9 @@ internal static class BenchCommand
 
         // Look at the machine before building anything, because a build would make it look busy.
         var machine = await Machine.LookAsync(directory, isAgainstEtcd);
-        var release = CommitsIn(against) is [var commit, ..] ? await ReleasedBuild.OfAsync(commit, AppContext.BaseDirectory, cancellation) : null;
+        var release = CommitsIn(against) is [var commit, ..]
+            ? await ReleasedBuild.OfAsync(commit, AppContext.BaseDirectory, cancellation)
+            : null;
         var options = new BenchOptions
         {
             Seconds = result.GetValue(Seconds),

@@ -36,7 +36,13 @@ internal static class JsonReport
                     figure.Rounds,
                 }),
             }),
-            Budgets = budgets.Select(result => new { result.Budget.What, Bound = result.Budget.Bound.ToString(), Measured = result.Measured?.Value, Verdict = result.Verdict.ToString() }),
+            Budgets = budgets.Select(result => new
+            {
+                result.Budget.What,
+                Bound = result.Budget.Bound.ToString(),
+                Measured = result.Measured?.Value,
+                Verdict = result.Verdict.ToString(),
+            }),
         };
         File.WriteAllText(file, JsonSerializer.Serialize(report, Format) + "\n");
     }

@@ -29,14 +29,18 @@ internal static class TextReport
         var systems = all.Select(figure => figure.System).Distinct(StringComparer.Ordinal).OrderBy(OrderOf).ToArray();
         var isCompared = systems is [KevaBuild.Name, _, ..];
         var table = new TextTable();
-        table.Add(["", .. systems.SelectMany(system => system == systems[0] || !isCompared ? [system] : new[] { system, $"{systems[0]} / {system}" })]);
+        table.Add([
+            "",
+            .. systems.SelectMany(system => system == systems[0] || !isCompared ? [system] : new[] { system, $"{systems[0]} / {system}" }),
+        ]);
         foreach (var metric in all.Select(figure => figure.Metric).Distinct())
         {
             var first = figures.Find(workload, systems[0], metric);
             table.Add([
                 metric.Heading,
                 .. systems.Select(system => (system, Figure: figures.Find(workload, system, metric)))
-                    .SelectMany(of => of.system == systems[0] || !isCompared ? [Cell(of.Figure)] : new[] { Cell(of.Figure), Ratio(first, of.Figure) }),
+                    .SelectMany(of =>
+                        of.system == systems[0] || !isCompared ? [Cell(of.Figure)] : new[] { Cell(of.Figure), Ratio(first, of.Figure) }),
             ]);
         }
 
@@ -68,7 +72,9 @@ internal static class TextReport
         }
 
         var median = string.Create(CultureInfo.InvariantCulture, $"{ratio.Value:0.00}×");
-        return ratio.Rounds.Count == 1 ? median : string.Create(CultureInfo.InvariantCulture, $"{median} ({ratio.Minimum:0.00}–{ratio.Maximum:0.00})");
+        return ratio.Rounds.Count == 1
+            ? median
+            : string.Create(CultureInfo.InvariantCulture, $"{median} ({ratio.Minimum:0.00}–{ratio.Maximum:0.00})");
     }
 
     private static int OrderOf(string system) => system switch

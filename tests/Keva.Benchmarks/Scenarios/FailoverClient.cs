@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Net.Sockets;
 using Keva.Benchmarks.Servers;
 using Keva.LoadGenerator.Dialects;
 using Keva.LoadGenerator.Http;
@@ -37,7 +38,8 @@ internal sealed class FailoverClient(DialectName name, ServerNode node) : IDispo
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
-            throw new BenchmarkException($"{node.Name} acknowledged no write within {deadline.TotalSeconds:0} seconds after its leader was killed");
+            throw new BenchmarkException(
+                $"{node.Name} acknowledged no write within {deadline.TotalSeconds:0} seconds after its leader was killed");
         }
         finally
         {
@@ -62,7 +64,7 @@ internal sealed class FailoverClient(DialectName name, ServerNode node) : IDispo
                 acknowledged.TrySetResult(Stopwatch.GetTimestamp());
             }
         }
-        catch (Exception exception) when (exception is HttpRequestException or OperationCanceledException)
+        catch (Exception exception) when (exception is HttpRequestException or SocketException or OperationCanceledException)
         {
             // The next attempt follows.
         }

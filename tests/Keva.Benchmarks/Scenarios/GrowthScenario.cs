@@ -28,7 +28,10 @@ internal sealed class GrowthScenario : IScenario
         (MemoryAfterRestart, "memory of the largest node with a million keys of 100 bytes, after restarts"),
     ];
 
-    private readonly Workload[] workloads = [.. new[] { Thousand, 10_000, 100_000, Million }.SelectMany(keys => new[] { Writes(keys), Reads(keys) })];
+    private readonly Workload[] workloads =
+    [
+        .. new[] { Thousand, 10_000, 100_000, Million }.SelectMany(keys => new[] { Writes(keys), Reads(keys) }),
+    ];
 
     public IReadOnlyList<(string Name, string Title)> Workloads =>
         [.. workloads.Select(workload => (workload.Name, workload.Title)), .. MillionWorkloads];
@@ -44,7 +47,8 @@ internal sealed class GrowthScenario : IScenario
         try
         {
             var load = new LoadMeasurement(context);
-            foreach (var workload in workloads.Where(workload => workload.Keys is > Thousand and < Million && context.IsWanted(workload.Name)))
+            foreach (var workload in workloads.Where(workload =>
+                workload.Keys is > Thousand and < Million && context.IsWanted(workload.Name)))
             {
                 await load.RunAsync(workload, stores);
             }
@@ -88,7 +92,8 @@ internal sealed class GrowthScenario : IScenario
         {
             foreach (var pair in pairs)
             {
-                await load.RunAsync([.. small.Zip(large).SelectMany(stores => new[] { (pair.Small, stores.First), (pair.Large, stores.Second) })]);
+                await load.RunAsync(
+                    [.. small.Zip(large).SelectMany(stores => new[] { (pair.Small, stores.First), (pair.Large, stores.Second) })]);
             }
         }
         finally

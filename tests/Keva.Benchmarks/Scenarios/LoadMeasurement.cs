@@ -100,7 +100,9 @@ internal sealed class LoadMeasurement(BenchContext context)
         if (warm.Add(cluster))
         {
             await LoadAsync(
-                workload with { WriteShare = 0.5, Target = Target.AllNodes, Connections = WarmUpConnections }, cluster, context.Options.ClusterWarmUpSeconds);
+                workload with { WriteShare = 0.5, Target = Target.AllNodes, Connections = WarmUpConnections },
+                cluster,
+                context.Options.ClusterWarmUpSeconds);
         }
     }
 
@@ -145,7 +147,8 @@ internal sealed class LoadMeasurement(BenchContext context)
             {
                 if (Stopwatch.GetElapsedTime(begin) > SettlingDeadline)
                 {
-                    throw new BenchmarkException($"{cluster.Name} is still processing what was written {SettlingDeadline.TotalSeconds:0} s ago");
+                    throw new BenchmarkException(
+                        $"{cluster.Name} is still processing what was written {SettlingDeadline.TotalSeconds:0} s ago");
                 }
 
                 await Task.Delay(QuietProbe, context.Cancellation);
@@ -166,8 +169,9 @@ internal sealed class LoadMeasurement(BenchContext context)
             },
             context.Cancellation);
         Record(workload, cluster.Name, result);
-        BenchContext.Progress(
-            $"{workload.Name} round {round + 1} {cluster.Name}: {result.Requests / result.Seconds:#,0}/s, p50 {result.P50 / 1000:0.000} ms, p99 {result.P99 / 1000:0.000} ms, {result.Errors} errors {result.FirstError}");
+        var speed = FormattableString.Invariant(
+            $"{result.Requests / result.Seconds:#,0}/s, p50 {result.P50 / 1000:0.000} ms, p99 {result.P99 / 1000:0.000} ms");
+        BenchContext.Progress($"{workload.Name} round {round + 1} {cluster.Name}: {speed}, {result.Errors} errors {result.FirstError}");
     }
 
     private async Task<LoadJob> JobAsync(Workload workload, ServerCluster cluster, double seconds) => new()

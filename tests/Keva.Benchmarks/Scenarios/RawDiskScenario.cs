@@ -87,8 +87,11 @@ internal sealed class RawDiskScenario : IScenario
         using (database)
         {
             // These are the settings of Keva.Journal/Sqlite/JournalFile.cs.
-            Check(raw.sqlite3_exec(database, "PRAGMA page_size=4096; PRAGMA locking_mode=EXCLUSIVE; PRAGMA journal_mode=WAL; PRAGMA synchronous=FULL;"
-                + "PRAGMA secure_delete=OFF; PRAGMA temp_store=MEMORY; PRAGMA wal_autocheckpoint=10000; CREATE TABLE journal (row_nr INTEGER PRIMARY KEY, payload BLOB NOT NULL)"));
+            Check(raw.sqlite3_exec(
+                database,
+                "PRAGMA page_size=4096; PRAGMA locking_mode=EXCLUSIVE; PRAGMA journal_mode=WAL; PRAGMA synchronous=FULL;"
+                    + "PRAGMA secure_delete=OFF; PRAGMA temp_store=MEMORY; PRAGMA wal_autocheckpoint=10000; "
+                    + "CREATE TABLE journal (row_nr INTEGER PRIMARY KEY, payload BLOB NOT NULL)"));
             Check(raw.sqlite3_prepare_v2(database, "INSERT INTO journal VALUES (?1, ?2)", out var insert));
             using (insert)
             {

@@ -35,13 +35,15 @@ internal sealed record Workload(string Name, double WriteShare, Target Target, i
 
     public string Title => string.Create(
         CultureInfo.InvariantCulture,
-        $"{What} {Where}, {Connections} connection{(Connections == 1 ? "" : "s")}{(IsSingly ? ", each request by itself" : "")}, {Keys:#,0} keys, values of {ValueBytes:#,0} bytes");
+        $"{What} {Where}, {Connections} connection{(Connections == 1 ? "" : "s")}{(IsSingly ? ", each request by itself" : "")}, "
+        + $"{Keys:#,0} keys, values of {ValueBytes:#,0} bytes");
 
     private string What => WriteShare switch
     {
         0 => "linearizable reads",
         1 => "durable writes",
-        _ => string.Create(CultureInfo.InvariantCulture, $"{100 - (100 * WriteShare):0}% linearizable reads, {100 * WriteShare:0}% durable writes"),
+        _ => string.Create(
+            CultureInfo.InvariantCulture, $"{100 - (100 * WriteShare):0}% linearizable reads, {100 * WriteShare:0}% durable writes"),
     };
 
     private string Where => Target switch

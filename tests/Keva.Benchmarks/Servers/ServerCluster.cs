@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Net.Sockets;
 using Keva.LoadGenerator.Jobs;
 using Keva.Tests;
 
@@ -22,7 +23,8 @@ internal abstract class ServerCluster : IAsyncDisposable
         Name = name;
         directory = Path.Combine(parentDirectory, FormattableString.Invariant($"{nodeName}-{Guid.NewGuid():n}"));
         Directory.CreateDirectory(directory);
-        Nodes = [.. Enumerable.Range(1, size).Select(number => new ServerNode($"{nodeName}{number}", directory, FreePorts.Next(), FreePorts.Next()))];
+        Nodes = [.. Enumerable.Range(1, size)
+            .Select(number => new ServerNode($"{nodeName}{number}", directory, FreePorts.Next(), FreePorts.Next()))];
     }
 
     public string Name { get; }
@@ -63,7 +65,8 @@ internal abstract class ServerCluster : IAsyncDisposable
             {
                 if (!node.IsRunning || Stopwatch.GetElapsedTime(begin) > ReadyDeadline)
                 {
-                    throw new BenchmarkException($"{Name}: {node.Name} {(node.IsRunning ? "does not become ready" : "has ended")}. Its log:\n{node.LogEnd()}");
+                    throw new BenchmarkException(
+                        $"{Name}: {node.Name} {(node.IsRunning ? "does not become ready" : "has ended")}. Its log:\n{node.LogEnd()}");
                 }
 
                 await Task.Delay(RetryAfter, cancellation);
@@ -117,7 +120,7 @@ internal abstract class ServerCluster : IAsyncDisposable
         {
             return await attempt();
         }
-        catch (Exception exception) when (exception is HttpRequestException or System.Text.Json.JsonException
+        catch (Exception exception) when (exception is HttpRequestException or SocketException or System.Text.Json.JsonException
             || (exception is TaskCanceledException && !cancellation.IsCancellationRequested))
         {
             return false;

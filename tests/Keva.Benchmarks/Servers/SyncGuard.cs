@@ -16,7 +16,8 @@ internal static class SyncGuard
         if (FileSystemsInMemory.Contains(format, StringComparer.Ordinal))
         {
             throw new BenchmarkException(
-                $"{directory} is on {format}, which is in memory, so nothing is ever synchronised. Use --directory for a directory on a disk.");
+                $"{directory} is on {format}, which is in memory, so nothing is ever synchronised. "
+                + "Use --directory for a directory on a disk.");
         }
     }
 
@@ -27,7 +28,8 @@ internal static class SyncGuard
         if (File.ReadAllText(process + "cmdline").Contains("unsafe-no-fsync", StringComparison.OrdinalIgnoreCase)
             || File.ReadAllText(process + "environ").Contains("UNSAFE_NO_FSYNC", StringComparison.OrdinalIgnoreCase))
         {
-            throw new BenchmarkException($"{node.Name} runs with --unsafe-no-fsync, but the benchmark only compares stores that sync every write");
+            throw new BenchmarkException(
+                $"{node.Name} runs with --unsafe-no-fsync, but the benchmark only compares stores that sync every write");
         }
 
         if (File.ReadAllText(process + "maps").Contains("eatmydata", StringComparison.Ordinal))

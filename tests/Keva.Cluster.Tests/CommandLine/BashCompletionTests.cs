@@ -27,7 +27,8 @@ public sealed class BashCompletionTests
             ("keva nonsense", ""),
         ];
         var script = "eval \"$(keva completion bash)\"\n" + string.Concat(table.Select(row =>
-            $"COMP_WORDS=({string.Join(' ', row.Typed.Split(' ').Select(word => $"'{word}'"))}); COMP_CWORD=$(( ${{#COMP_WORDS[@]}} - 1 )); _keva; echo $(printf '%s\\n' \"${{COMPREPLY[@]}}\" | LC_ALL=C sort)\n"));
+            $"COMP_WORDS=({string.Join(' ', row.Typed.Split(' ').Select(word => $"'{word}'"))}); "
+            + "COMP_CWORD=$(( ${#COMP_WORDS[@]} - 1 )); _keva; echo $(printf '%s\\n' \"${COMPREPLY[@]}\" | LC_ALL=C sort)\n"));
 
         var result = await BashCommand.RunAsync(script, directory.Path, new Dictionary<string, string>());
 

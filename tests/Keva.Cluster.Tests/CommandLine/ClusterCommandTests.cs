@@ -20,7 +20,9 @@ public sealed class ClusterCommandTests(ITestOutputHelper output)
         Assert.Empty(whole.Errors);
         var version = await KevaProcess.VersionAsync();
         Assert.Equal(
-            string.Concat(cluster.Nodes.Select(node => $"{node.PeerAddress} | [{(node == leader ? "leader" : "voter")}] | up |  | {version} | up\n")) + "Count: 3 nodes\n",
+            string.Concat(
+                cluster.Nodes.Select(node => $"{node.PeerAddress} | [{(node == leader ? "leader" : "voter")}] | up |  | {version} | up\n"))
+            + "Count: 3 nodes\n",
             whole.Output);
 
         foreach (var node in cluster.AllBut(witness))
@@ -33,7 +35,11 @@ public sealed class ClusterCommandTests(ITestOutputHelper output)
         var rest = await witness.OperateAsync("cluster", "show");
         Assert.Equal(0, rest.ExitCode);
         Assert.Equal(
-            string.Concat(cluster.Nodes.Select(node => node == witness ? $"{node.PeerAddress} | [voter] | up |  | {version} | up\n" : $"{node.PeerAddress} | [voter] | failed | unreachable\n")) + "Count: 3 nodes\n",
+            string.Concat(cluster.Nodes.Select(node =>
+                node == witness
+                    ? $"{node.PeerAddress} | [voter] | up |  | {version} | up\n"
+                    : $"{node.PeerAddress} | [voter] | failed | unreachable\n"))
+            + "Count: 3 nodes\n",
             rest.Output);
         Assert.Equal($"keva: no leader is known; this is what {witness.Name} knows by itself", Assert.Single(rest.ErrorLines));
     }
@@ -60,7 +66,14 @@ public sealed class ClusterCommandTests(ITestOutputHelper output)
 
         await victim.KillAsync();
         await leader.WaitForStatusAsync(victim.Name, "failed");
-        var text = (await witness.OperateAsync("cluster", "status")).Output;
+
+        // The leader notices the closed connection at once, but judges the victim to be silent only after a timeout.
+        var text = "";
+        await Eventually.BecomesTrueAsync(
+            async () => !(text = (await witness.OperateAsync("cluster", "status")).Output)
+                .Contains("are known to serve", StringComparison.Ordinal),
+            "the leader has judged all voters",
+            pause: Eventually.BetweenPrograms);
         output.WriteLine(text);
         Assert.Contains("2 of 3 voters serve, 2 are needed: survives no more failure", text, StringComparison.Ordinal);
         Assert.Contains($"start {victim.Name} again with its directory", text, StringComparison.Ordinal);
@@ -82,17 +95,21 @@ public sealed class ClusterCommandTests(ITestOutputHelper output)
         await using var cluster = await ClusterUnderTest.StartAsync(output);
         var leader = await cluster.LeaderAsync();
         await using var tail = KevaProcess.Start(["cluster", "tail", "--since", "all", "--address", leader.Url]);
-        await Eventually.BecomesTrueAsync(() => tail.Output.Contains($"{leader.Name} is ready", StringComparison.Ordinal), "what happened before is shown");
+        await Eventually.BecomesTrueAsync(
+            () => tail.Output.Contains($"{leader.Name} is ready", StringComparison.Ordinal), "what happened before is shown");
         Assert.Contains($"keva: following {leader.Name} at {leader.Url}", tail.Errors, StringComparison.Ordinal);
 
         await leader.KillAsync();
         await Eventually.BecomesTrueAsync(
-            () => cluster.AllBut(leader).Any(node => tail.Output.Contains($"{node.Name} leads in term", StringComparison.Ordinal)), "the new leader is told");
-        await Eventually.BecomesTrueAsync(() => tail.Output.Contains($"{leader.Name} has failed", StringComparison.Ordinal), "the failure is told");
+            () => cluster.AllBut(leader).Any(node => tail.Output.Contains($"{node.Name} leads in term", StringComparison.Ordinal)),
+            "the new leader is told");
+        await Eventually.BecomesTrueAsync(
+            () => tail.Output.Contains($"{leader.Name} has failed", StringComparison.Ordinal), "the failure is told");
         Assert.Contains($"keva: {leader.Name} is gone; following ", tail.Errors, StringComparison.Ordinal);
 
         leader.Start();
-        await Eventually.BecomesTrueAsync(() => tail.Output.Contains($"{leader.Name} answers again", StringComparison.Ordinal), "the return is told");
+        await Eventually.BecomesTrueAsync(
+            () => tail.Output.Contains($"{leader.Name} answers again", StringComparison.Ordinal), "the return is told");
         tail.Send(UnixSignal.Interrupt);
         var end = await tail.WaitForEndAsync();
         output.WriteLine(end.Output);
@@ -116,7 +133,8 @@ public sealed class ClusterCommandTests(ITestOutputHelper output)
 
         Assert.Equal(
             ["member_joined host4", "member_promoted host4", "member_removed host4", "member_left host4"],
-            Kinds(tail).Where(kind => kind is "member_joined host4" or "member_promoted host4" or "member_removed host4" or "member_left host4"));
+            Kinds(tail)
+                .Where(kind => kind is "member_joined host4" or "member_promoted host4" or "member_removed host4" or "member_left host4"));
     }
 
     [Fact]

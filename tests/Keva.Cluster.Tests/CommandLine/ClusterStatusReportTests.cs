@@ -31,7 +31,9 @@ public sealed class ClusterStatusReportTests
         var unknown = ReportOf(Picture("host2", "host1"), answers, Space(hasQuorum: null, survives: 0, []));
 
         Assert.Equal((true, "safe: stopping any one at a time"), (well.IsHealthy, Assert.Single(well.Advice)));
-        Assert.Equal((false, "do not stop host1 or host2: a space would take no writes (keva space list)"), (weak.IsHealthy, Assert.Single(weak.Advice)));
+        Assert.Equal(
+            (false, "do not stop host1 or host2: a space would take no writes (keva space list)"),
+            (weak.IsHealthy, Assert.Single(weak.Advice)));
         Assert.Equal(["host3"], weak.MayStop);
         Assert.Contains("cache/: so it does", new ClusterStatusText(weak).ToText(), StringComparison.Ordinal);
         Assert.Empty(unknown.MayStop);
@@ -87,7 +89,8 @@ public sealed class ClusterStatusReportTests
     {
         var picture = Judged("host1", "host2", silent: "host3");
 
-        var report = ReportOf(picture, [Answer("host1", picture), Answer("host2", Judged("host2", "host2", silent: "host3")), Silent("host3")]);
+        var report = ReportOf(
+            picture, [Answer("host1", picture), Answer("host2", Judged("host2", "host2", silent: "host3")), Silent("host3")]);
 
         Assert.Equal(["host3"], report.MayStop);
         Assert.StartsWith("start host3 again", report.Advice.First(), StringComparison.Ordinal);
@@ -122,7 +125,8 @@ public sealed class ClusterStatusReportTests
     public void What_the_leader_calls_well_is_not_safe_while_a_voter_has_a_full_disk(bool isOldRelease)
     {
         ClusterModel By(string name) => isOldRelease ? Picture("host2", name) : Judged(name, "host2");
-        var full = Answer("host3", By("host3")) with { Warnings = [new WarningModel("disk_full", Since: null, "the disk is full", Hint: null)] };
+        var full =
+            Answer("host3", By("host3")) with { Warnings = [new WarningModel("disk_full", Since: null, "the disk is full", Hint: null)] };
 
         var report = ReportOf(By("host1"), [Answer("host1", By("host1")), Answer("host2", By("host2")), full]);
 
@@ -133,13 +137,20 @@ public sealed class ClusterStatusReportTests
     [Fact]
     public void Processes_that_run_without_a_leader_are_not_to_be_started_again_and_nothing_is_to_be_recovered()
     {
-        ClusterModel Alone(string name) => Picture(leader: null, name, failed: [.. new[] { "host1", "host2", "host3" }.Where(other => other != name)]) with { Ready = false };
+        ClusterModel Alone(string name) =>
+            Picture(leader: null, name, failed: [.. new[] { "host1", "host2", "host3" }.Where(other => other != name)]) with
+            {
+                Ready = false,
+            };
 
-        var report = ReportOf(Alone("host1"), [Answer("host1", Alone("host1")), Answer("host2", Alone("host2")), Answer("host3", Alone("host3"))]);
+        var report = ReportOf(
+            Alone("host1"), [Answer("host1", Alone("host1")), Answer("host2", Alone("host2")), Answer("host3", Alone("host3"))]);
 
         Assert.False(report.HasQuorum);
         Assert.Contains("look at the network between the nodes, on keva_port", report.Advice.First(), StringComparison.Ordinal);
-        Assert.DoesNotContain(report.Advice, advice => advice.Contains("start", StringComparison.Ordinal) || advice.Contains("recover", StringComparison.Ordinal));
+        Assert.DoesNotContain(
+            report.Advice,
+            advice => advice.Contains("start", StringComparison.Ordinal) || advice.Contains("recover", StringComparison.Ordinal));
     }
 
     [Fact]
@@ -148,15 +159,19 @@ public sealed class ClusterStatusReportTests
         var picture = Judged("host1", "host2", silent: "host3");
         var cutOff = Picture(leader: null, "host3", failed: ["host1", "host2"]) with { Term = 4, Ready = false };
 
-        var report = ReportOf(picture, [Answer("host1", picture), Answer("host2", Judged("host2", "host2", silent: "host3")), Answer("host3", cutOff)]);
+        var report = ReportOf(
+            picture, [Answer("host1", picture), Answer("host2", Judged("host2", "host2", silent: "host3")), Answer("host3", cutOff)]);
 
-        Assert.StartsWith("host3 runs, but the leader gets no answer: look at the network", report.Advice.First(), StringComparison.Ordinal);
+        Assert.StartsWith(
+            "host3 runs, but the leader gets no answer: look at the network", report.Advice.First(), StringComparison.Ordinal);
     }
 
     [Fact]
     public void Different_data_is_said_loudly_and_first()
     {
-        var answers = Answers("host1", "host2").Append(Answer("host3", WithHash(Picture("host2", "host3"), "host3", $"{Two}@1024"))).ToArray();
+        var answers = Answers("host1", "host2")
+            .Append(Answer("host3", WithHash(Picture("host2", "host3"), "host3", $"{Two}@1024")))
+            .ToArray();
         var seen = WithHash(Picture("host2", "host1"), "host3", null);
         answers[0] = Answer("host1", seen);
         answers[1] = Answer("host2", WithHash(Picture("host2", "host2"), "host3", null));
@@ -194,13 +209,18 @@ public sealed class ClusterStatusReportTests
     public void Warnings_are_shown_with_the_node_that_gives_them()
     {
         var answers = Answers("host1", "host2", "host3").ToArray();
-        answers[1] = answers[1] with { Warnings = [new WarningModel("slow_disk", "2026-01-02T12:00:00Z", "a write to the disk took 900 ms", "Look at the disk.")] };
+        answers[1] = answers[1] with
+        {
+            Warnings = [new WarningModel("slow_disk", "2026-01-02T12:00:00Z", "a write to the disk took 900 ms", "Look at the disk.")],
+        };
 
         var report = ReportOf(Picture("host2", "host1"), answers);
 
         Assert.False(report.IsHealthy);
         Assert.EndsWith(
-            "host2 warns: a write to the disk took 900 ms (since 2026-01-02T12:00:00Z). Look at the disk.", new ClusterStatusText(report).ToText(), StringComparison.Ordinal);
+            "host2 warns: a write to the disk took 900 ms (since 2026-01-02T12:00:00Z). Look at the disk.",
+            new ClusterStatusText(report).ToText(),
+            StringComparison.Ordinal);
     }
 
     /// <summary>The response of a node that has received the leader's health report on all members.</summary>
@@ -230,8 +250,16 @@ public sealed class ClusterStatusReportTests
         "demo", "00000000000000aa", by, leader, Term: 5, CommitIndex: 1100, AppliedIndex: 1100, Ready: true, NotReadyReason: null,
         [
             .. Enumerable.Range(1, 3).Select(number => $"host{number}").Select((name, i) => new ClusterMember(
-                $"{i}", name, $"127.0.0.1:{3700 + i}", $"127.0.0.1:{3800 + i}", name == leader ? "leader" : "voter",
-                failed?.Contains(name) == true ? "failed" : "up", 1100, 1100, failed?.Contains(name) == true ? null : $"{One}@1024", "0.1.0")),
+                $"{i}",
+                name,
+                $"127.0.0.1:{3700 + i}",
+                $"127.0.0.1:{3800 + i}",
+                name == leader ? "leader" : "voter",
+                failed?.Contains(name) == true ? "failed" : "up",
+                1100,
+                1100,
+                failed?.Contains(name) == true ? null : $"{One}@1024",
+                "0.1.0")),
         ]);
 
     private static ClusterModel WithHash(ClusterModel picture, string name, string? hash) =>

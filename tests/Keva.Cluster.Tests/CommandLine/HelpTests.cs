@@ -43,7 +43,7 @@ public sealed class HelpTests
     [Fact]
     public void The_whole_of_a_help_is_as_it_should_be() => Assert.Equal(
         """
-        Makes a member the leader, or else the follower with the latest log.
+        Makes a member the leader. The default is the most up-to-date follower.
 
         Usage: keva cluster transfer [<member>] [options]
 

@@ -14,11 +14,19 @@ public sealed class ImportReaderTests
     [
         "{\"key\":\"a\",\"val\":\"1\",\"ttl\":\"5s\"}\n{\"key\":\"\\u043a\",\"val64\":\"/wA=\"}\n"u8.ToArray(),
         "[{\"key\":\"a\",\"flags\":1,\"value\":\"aGVsbG8=\"},{\"Key\":\"b\",\"Value\":null}]"u8.ToArray(),
-        "{\"header\":{\"revision\":1},\"kvs\":[{\"key\":\"YQ==\",\"mod_revision\":1,\"value\":\"YQ==\"}],\"more\":true,\"count\":1}"u8.ToArray(),
-        "{\"revision\":8,\"keys\":[{\"key\":\"a\",\"revision\":7,\"created\":7,\"version\":1,\"size\":5,\"val\":\"hello\"}],\"more\":false}"u8.ToArray(),
+        "{\"header\":{\"revision\":1},\"kvs\":[{\"key\":\"YQ==\",\"mod_revision\":1,\"value\":\"YQ==\"}],\"more\":true,\"count\":1}"u8
+            .ToArray(),
+        ("{\"revision\":8,\"keys\":[{\"key\":\"a\",\"revision\":7,\"created\":7,\"version\":1,\"size\":5,"u8
+            + "\"val\":\"hello\"}],\"more\":false}"u8).ToArray(),
     ];
 
-    private static readonly byte[][] Pieces = [.. "{ } [ ] , : \" \\ null true 1 \\ud800 \"key\" \"kvs\": \"val\": \"value\" \"mod_revision\" \u00ff".Split(' ').Select(Encoding.UTF8.GetBytes), [0], [0xff, 0xfe]];
+    private static readonly byte[][] Pieces =
+    [
+        .. "{ } [ ] , : \" \\ null true 1 \\ud800 \"key\" \"kvs\": \"val\": \"value\" \"mod_revision\" \u00ff".Split(' ')
+            .Select(Encoding.UTF8.GetBytes),
+        [0],
+        [0xff, 0xfe],
+    ];
 
     [Fact]
     public async Task Any_file_is_read_or_refused()
@@ -78,7 +86,8 @@ public sealed class ImportReaderTests
     private static async Task<List<string>> ReadAsync(byte[] file, int pieceBytes)
     {
         var keys = new List<string>();
-        await foreach (var entry in new ImportReader(await TextInput.DecodeAsync(new SlowStream(file, pieceBytes), "it", default)).ReadAsync(default))
+        await foreach (var entry in new ImportReader(await TextInput.DecodeAsync(new SlowStream(file, pieceBytes), "it", default))
+            .ReadAsync(default))
         {
             keys.Add($"{entry.Key}={Convert.ToHexString(entry.Value)} {entry.TimeToLive} {entry.Problem}");
         }

@@ -98,7 +98,11 @@ public sealed partial class OperatorPageTests(ITestOutputHelper output)
     public async Task Those_about_members_work()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, name: "orders");
-        situations["keva cluster down"] = cluster["host3"].KillAsync;
+        situations["keva cluster down"] = async () =>
+        {
+            await cluster["host3"].KillAsync();
+            await cluster["host1"].WaitForStatusAsync("host3", "failed");
+        };
         await RunAsync("MEMBERSHIP.md", cluster);
     }
 
@@ -125,7 +129,8 @@ public sealed partial class OperatorPageTests(ITestOutputHelper output)
     {
         await node.WaitUntilReadyAsync();
         await Eventually.BecomesTrueAsync(
-            async () => (await node.Client.ClusterAsync()).Members.All(member => member.IsVoter && member.Status == "up"), $"{node.Name} and all others vote");
+            async () => (await node.Client.ClusterAsync()).Members.All(member => member.IsVoter && member.Status == "up"),
+            $"{node.Name} and all others vote");
     }
 
     /// <summary>The node that the command starts; null if it does something else.</summary>
@@ -136,7 +141,10 @@ public sealed partial class OperatorPageTests(ITestOutputHelper output)
         return !match.Success ? null : cluster.Nodes.SingleOrDefault(node => node.Name == name) ?? cluster.Add(name);
     }
 
-    [GeneratedRegex(@"^(scripts/)?keva (start|--config-file) .*--node-identity (?<name>\S+)", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1_000)]
+    [GeneratedRegex(
+        @"^(scripts/)?keva (start|--config-file) .*--node-identity (?<name>\S+)",
+        RegexOptions.ExplicitCapture,
+        matchTimeoutMilliseconds: 1_000)]
     private static partial Regex NodeStart();
 
     private static async Task AssertWorksAsync(string line, string? printed, ExamplePlace place)
@@ -151,15 +159,19 @@ public sealed partial class OperatorPageTests(ITestOutputHelper output)
         }
 
         var result = await place.RunAsync(line);
-        var expected = line.Contains("cluster recover", StringComparison.Ordinal) && !line.Contains("--yes", StringComparison.Ordinal) ? 2 : 0;
+        var expected = line.Contains("cluster recover", StringComparison.Ordinal) && !line.Contains("--yes", StringComparison.Ordinal)
+            ? 2
+            : 0;
         Assert.True(result.ExitCode == expected, $"$ {line}\nexits with {result.ExitCode}: {result.Output}{result.Errors}");
         var output = (result.Output + result.Errors).Trim();
         Assert.True(
-            printed is null || WithoutParticulars(printed) == WithoutParticulars(output), $"$ {line}\nprints\n{output}\nand not what the page says:\n{printed}");
+            printed is null || WithoutParticulars(printed) == WithoutParticulars(output),
+            $"$ {line}\nprints\n{output}\nand not what the page says:\n{printed}");
     }
 
     /// <summary>Masks numbers, secrets and the cluster's name, because the page shows the output of another cluster.</summary>
-    private static string WithoutParticulars(string printed) => Particulars().Replace(printed, "…").Replace("'orders'", "'keva'", StringComparison.Ordinal);
+    private static string WithoutParticulars(string printed) =>
+        Particulars().Replace(printed, "…").Replace("'orders'", "'keva'", StringComparison.Ordinal);
 
     [GeneratedRegex(@"keva_\S+|\d[\d.:TZ-]*( [KMG]?i?B\b)?", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1_000)]
     private static partial Regex Particulars();
@@ -172,7 +184,8 @@ public sealed partial class OperatorPageTests(ITestOutputHelper output)
         var place = new ExamplePlace(cluster);
         foreach (var block in (await PageBlock.OfAsync(page)).Where(block => !RunElsewhere.ContainsKey(block.Section)))
         {
-            if (situations.Keys.SingleOrDefault(begin => block.Commands[0].Line.StartsWith(begin, StringComparison.Ordinal)) is { } situation)
+            if (situations.Keys.SingleOrDefault(begin => block.Commands[0].Line.StartsWith(begin, StringComparison.Ordinal))
+                is { } situation)
             {
                 await situations[situation]();
                 situations.Remove(situation);

@@ -12,11 +12,20 @@ public sealed class ShellCommandTests(ITestOutputHelper output)
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
         await cluster.Nodes.WaitForActorClusterAsync();
 
-        var good = await RunAsync(cluster, "# sets and gets\nkv set greeting 'hello world'\n\nkeva kv get greeting\ncluster show --format text\nexit\nnonsense\n");
+        var good = await RunAsync(
+            cluster,
+            "# sets and gets\nkv set greeting 'hello world'\n\nkeva kv get greeting\ncluster show --format text\nexit\nnonsense\n");
         Assert.Equal(0, good.ExitCode);
         Assert.Empty(good.Errors);
         Assert.Equal(
-            ["revision 1", "hello world", $"{cluster.Nodes[0].PeerAddress} | [leader] | up |  | {await KevaProcess.VersionAsync()} | up", "Count: 1 nodes", ""], good.Output.Split('\n'));
+            [
+                "revision 1",
+                "hello world",
+                $"{cluster.Nodes[0].PeerAddress} | [leader] | up |  | {await KevaProcess.VersionAsync()} | up",
+                "Count: 1 nodes",
+                "",
+            ],
+            good.Output.Split('\n'));
 
         var bad = await RunAsync(cluster, "kv get greeting\nkv get nothing\nkv delete greeting\n");
         Assert.Equal(4, bad.ExitCode);

@@ -56,7 +56,8 @@ public sealed class StrangerTests
         var result = await RunBehindAsync(refusing, "kv", "get", "a", "--address", "http://keva.invalid");
         Assert.Equal(1, result.ExitCode);
         Assert.Equal(
-            $"keva: the server at http://keva.invalid/ is not a Keva node (503 Service Unavailable), through the proxy {refusing.Authority} (to avoid the proxy, set no_proxy=keva.invalid in the environment); is --address right?",
+            "keva: the server at http://keva.invalid/ is not a Keva node (503 Service Unavailable), through the proxy "
+            + $"{refusing.Authority} (to avoid the proxy, set no_proxy=keva.invalid in the environment); is --address right?",
             Assert.Single(result.ErrorLines));
     }
 
@@ -95,7 +96,8 @@ public sealed class StrangerTests
         var result = await KevaProcess.RunAsync("kv", "get", "a", "--address", address);
 
         Assert.Equal(2, result.ExitCode);
-        Assert.Equal($"keva: '{address}' is not the URL of a node; it must look like http://127.0.0.1:3800", Assert.Single(result.ErrorLines));
+        Assert.Equal(
+            $"keva: '{address}' is not the URL of a node; it must look like http://127.0.0.1:3800", Assert.Single(result.ErrorLines));
     }
 
     private static async Task AssertIsToldAsync(AnsweringServer server, string shown, params string[] words)
@@ -107,5 +109,7 @@ public sealed class StrangerTests
     }
 
     private static Task<ProgramResult> RunBehindAsync(AnsweringServer proxy, params string[] arguments) =>
-        KevaProcess.RunAsync(arguments, environment: new Dictionary<string, string>(StringComparer.Ordinal) { ["http_proxy"] = proxy.Url, ["no_proxy"] = "" });
+        KevaProcess.RunAsync(
+            arguments,
+            environment: new Dictionary<string, string>(StringComparer.Ordinal) { ["http_proxy"] = proxy.Url, ["no_proxy"] = "" });
 }

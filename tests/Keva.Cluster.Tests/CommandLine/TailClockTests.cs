@@ -16,22 +16,28 @@ public sealed class TailClockTests
     {
         var (firstAhead, secondAhead) = (TimeSpan.FromSeconds(firstAheadSeconds), TimeSpan.FromSeconds(secondAheadSeconds));
         var began = DateTimeOffset.UtcNow;
-        await using var second = new AnsweringServer(request => Answer("host2", began + secondAhead, "127.0.0.1:9", request), headers: HeadersAt(began + secondAhead));
-        await using var first = new AnsweringServer(request => Answer("host1", began + firstAhead, second.Authority, request), headers: HeadersAt(began + firstAhead));
+        await using var second = new AnsweringServer(
+            request => Answer("host2", began + secondAhead, "127.0.0.1:9", request), headers: HeadersAt(began + secondAhead));
+        await using var first = new AnsweringServer(
+            request => Answer("host1", began + firstAhead, second.Authority, request), headers: HeadersAt(began + firstAhead));
 
         await using var tail = KevaProcess.Start(["cluster", "tail", "--address", first.Url]);
         await Eventually.BecomesTrueAsync(() => SinceOf(second) is not null, "the second node is asked");
 
         var since = DateTimeOffset.FromUnixTimeMilliseconds(SinceOf(second)!.Value);
-        Assert.InRange(since, began + secondAhead - Inexact - (DateTimeOffset.UtcNow - began), began + secondAhead + TimeSpan.FromSeconds(1));
+        Assert.InRange(
+            since, began + secondAhead - Inexact - (DateTimeOffset.UtcNow - began), began + secondAhead + TimeSpan.FromSeconds(1));
     }
 
-    private static string HeadersAt(DateTimeOffset time) => $"Keva-Node: host\r\nDate: {time.ToString("R", CultureInfo.InvariantCulture)}\r\n";
+    private static string HeadersAt(DateTimeOffset time) =>
+        $"Keva-Node: host\r\nDate: {time.ToString("R", CultureInfo.InvariantCulture)}\r\n";
 
     /// <summary>Returns the cluster description or, for the event stream, a last event at the given time.</summary>
-    private static string Answer(string node, DateTimeOffset time, string other, string request) => request.Contains("/events", StringComparison.Ordinal)
-        ? $"id: {time.ToUnixTimeMilliseconds()}\nevent: node_stopping\ndata: {{\"id\":{time.ToUnixTimeMilliseconds()},\"sentence\":\"{node} is stopping\"}}\n\n"
-        : $$"""{"cluster":"keva","node":"{{node}}","term":1,"members":[{"name":"host1","http_address":"127.0.0.1:9"},{"name":"other","http_address":"{{other}}"}]}""";
+    private static string Answer(string node, DateTimeOffset time, string other, string request) =>
+        request.Contains("/events", StringComparison.Ordinal)
+            ? $"id: {time.ToUnixTimeMilliseconds()}\nevent: node_stopping\n"
+                + $"data: {{\"id\":{time.ToUnixTimeMilliseconds()},\"sentence\":\"{node} is stopping\"}}\n\n"
+            : $$"""{"cluster":"keva","node":"{{node}}","term":1,"members":[{"name":"host1","http_address":"127.0.0.1:9"},{"name":"other","http_address":"{{other}}"}]}""";
 
     private static long? SinceOf(AnsweringServer node) => node.Requests
         .Where(request => request.Contains("/events?since=", StringComparison.Ordinal))

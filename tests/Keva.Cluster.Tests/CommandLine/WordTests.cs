@@ -38,26 +38,37 @@ public sealed class WordTests(ITestOutputHelper output)
         for (var number = 0x80; number <= 0xFF; number += 0x15)
         {
             var escape = string.Create(CultureInfo.InvariantCulture, $"\\x{number:x2}");
-            foreach (var command in new[] { $"keva kv set $'k{escape}' v", $"keva kv set a $'k{escape}'", $"keva config check --working-directory $'k{escape}'" })
+            foreach (var command in new[]
             {
-                var result = await BashCommand.RunAsync(command, Path.GetTempPath(), new Dictionary<string, string>(StringComparer.Ordinal));
+                $"keva kv set $'k{escape}' v",
+                $"keva kv set a $'k{escape}'",
+                $"keva config check --working-directory $'k{escape}'",
+            })
+            {
+                var result = await BashCommand.RunAsync(
+                    command, Path.GetTempPath(), new Dictionary<string, string>(StringComparer.Ordinal));
 
                 Assert.Equal(2, result.ExitCode);
                 Assert.Equal(
-                    $"keva: 'k{escape}' is not UTF-8 text, but arguments must be; a value of any bytes can come from the standard input, as in 'keva kv set KEY - < FILE'",
+                    $"keva: 'k{escape}' is not UTF-8 text, but arguments must be; "
+                    + "a value of any bytes can come from the standard input, as in 'keva kv set KEY - < FILE'",
                     Assert.Single(result.ErrorLines));
             }
         }
     }
 
     [Theory]
-    [InlineData("kv set --formt json", "there is no option '--formt'; did you mean '--format'? To use it as a word, write it after -- ('keva kv set --help' lists the commands and options)")]
+    [InlineData(
+        "kv set --formt json",
+        "there is no option '--formt'; did you mean '--format'? "
+        + "To use it as a word, write it after -- ('keva kv set --help' lists the commands and options)")]
     [InlineData("kv set -formt json", "there is no option '-formt'; did you mean '-format'?")]
     [InlineData("kv set a --formt=json", "there is no option '--formt'; did you mean '--format'?")]
     [InlineData("kv get --stal a", "there is no option '--stal'; did you mean '--stale'?")]
     [InlineData("kv delete --recursive", "there is no option '--recursive'; to use it as a word, write it after --")]
     [InlineData("event --coalesc=false restart", "there is no option '--coalesc'; did you mean '--coalesce'?")]
-    [InlineData("kv set a -h", "an option for help cannot stand beside other words, and nothing was done; to use it as a word, write it after --")]
+    [InlineData(
+        "kv set a -h", "an option for help cannot stand beside other words, and nothing was done; to use it as a word, write it after --")]
     [InlineData("kv set -? a", "an option for help")]
     [InlineData("kv set a --help", "an option for help")]
     [InlineData("event deploy -h", "an option for help")]

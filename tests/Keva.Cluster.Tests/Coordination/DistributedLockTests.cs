@@ -39,7 +39,11 @@ public sealed class DistributedLockTests(CoordinationFixture fixture) : IAsyncDi
     {
         IDistributedLockProvider here = new KevaDistributedSynchronizationProvider(first);
         IDistributedLockProvider there = new KevaDistributedSynchronizationProvider(second);
-        string[] names = ["", " ", ".", "..", "a/../b", "b", "//", "a?session=1#x%2F+&", "\0", "\r\n", "ключ", "\ud83d", new string('ü', 2048), new string('x', 5000)];
+        string[] names =
+        [
+            "", " ", ".", "..", "a/../b", "b", "//", "a?session=1#x%2F+&", "\0", "\r\n", "ключ",
+            "\ud83d", new string('ü', 2048), new string('x', 5000),
+        ];
         var handles = await Task.WhenAll(names.Select(async name => await here.TryAcquireLockAsync(name)));
         Assert.All(handles, Assert.NotNull);
         Assert.All(await Task.WhenAll(names.Select(async name => await there.TryAcquireLockAsync(name))), Assert.Null);
@@ -55,7 +59,10 @@ public sealed class DistributedLockTests(CoordinationFixture fixture) : IAsyncDi
         await using (await mutex.AcquireAsync())
         {
             using var cancellation = new CancellationTokenSource();
-            var waiting = new KevaDistributedSynchronizationProvider(second).CreateLock("impatient").AcquireAsync(cancellationToken: cancellation.Token).AsTask();
+            var waiting = new KevaDistributedSynchronizationProvider(second)
+                .CreateLock("impatient")
+                .AcquireAsync(cancellationToken: cancellation.Token)
+                .AsTask();
             await Assert.ThrowsAsync<TimeoutException>(async () => await mutex.AcquireAsync(TimeSpan.FromMilliseconds(100)));
             await cancellation.CancelAsync();
             Assert.Equal(cancellation.Token, (await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting)).CancellationToken);

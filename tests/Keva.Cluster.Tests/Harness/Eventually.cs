@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Net.Sockets;
 
 namespace Keva.Cluster.Tests.Harness;
 
@@ -37,7 +38,7 @@ internal static class Eventually
 
                 lastFailure = null;
             }
-            catch (Exception exception) when (exception is HttpRequestException or TaskCanceledException or IOException)
+            catch (Exception exception) when (exception is HttpRequestException or SocketException or TaskCanceledException or IOException)
             {
                 lastFailure = exception;
             }

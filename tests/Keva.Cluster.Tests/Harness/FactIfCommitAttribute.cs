@@ -12,7 +12,11 @@ internal sealed class FactIfCommitAttribute : FactAttribute
         try
         {
             using var git = Process.Start(
-                new ProcessStartInfo("git", ["-C", Repository.Root, "cat-file", "-e", commit + "^{commit}"]) { RedirectStandardError = true, UseShellExecute = false })!;
+                new ProcessStartInfo("git", ["-C", Repository.Root, "cat-file", "-e", commit + "^{commit}"])
+                {
+                    RedirectStandardError = true,
+                    UseShellExecute = false,
+                })!;
             git.WaitForExit();
             Skip = git.ExitCode == 0 ? null : $"needs commit {commit}, which this repository does not have";
         }

@@ -17,7 +17,8 @@ internal sealed record ProgramResult(int ExitCode, byte[] OutputBytes, string Er
 internal sealed class KevaProcess : IAsyncDisposable
 {
     /// <summary>The published program that KEVA_PROGRAM names. Defaults to the program that was built with the tests.</summary>
-    public static readonly string ProgramPath = Environment.GetEnvironmentVariable("KEVA_PROGRAM") ?? Path.Combine(AppContext.BaseDirectory, "keva");
+    public static readonly string ProgramPath = Environment.GetEnvironmentVariable("KEVA_PROGRAM")
+        ?? Path.Combine(AppContext.BaseDirectory, "keva");
 
     // If the tests are killed, their nodes end with them: see NodeProcess.StopWithInputVariable.
     private static readonly Dictionary<string, string> StopWithTests = new() { ["KEVA_STOP_WITH_INPUT"] = "1" };
@@ -83,10 +84,15 @@ internal sealed class KevaProcess : IAsyncDisposable
         int? openFiles = null,
         IReadOnlyDictionary<string, string>? environment = null,
         string? program = null) =>
-        Start(arguments, StopWithTests.Concat(environment ?? new Dictionary<string, string>()).ToDictionary(), directory, openFiles, program);
+        Start(
+            arguments, StopWithTests.Concat(environment ?? new Dictionary<string, string>()).ToDictionary(), directory, openFiles, program);
 
     public static KevaProcess Start(
-        IEnumerable<string> arguments, IReadOnlyDictionary<string, string> environment, string? directory, int? openFiles = null, string? program = null)
+        IEnumerable<string> arguments,
+        IReadOnlyDictionary<string, string> environment,
+        string? directory,
+        int? openFiles = null,
+        string? program = null)
     {
         program ??= ProgramPath;
         string[] command = openFiles is { } limit
@@ -116,7 +122,10 @@ internal sealed class KevaProcess : IAsyncDisposable
 
     /// <summary>Runs the program to its end.</summary>
     public static async Task<ProgramResult> RunAsync(
-        IEnumerable<string> arguments, byte[]? input = null, IReadOnlyDictionary<string, string>? environment = null, string? directory = null)
+        IEnumerable<string> arguments,
+        byte[]? input = null,
+        IReadOnlyDictionary<string, string>? environment = null,
+        string? directory = null)
     {
         await using var run = Start(arguments, environment ?? new Dictionary<string, string>(), directory);
         if (input is not null)
@@ -157,6 +166,8 @@ internal sealed class KevaProcess : IAsyncDisposable
             throw new TimeoutException($"keva did not end in time; it said: {Errors}", exception);
         }
 
+        // Without this check, a test would fail on the exit code and never show the exception.
+        Assert.False(Errors.Contains("Unhandled exception.", StringComparison.Ordinal), $"keva has crashed: {Errors}");
         return new ProgramResult(process.ExitCode, output.ToArray(), Errors);
     }
 

@@ -8,7 +8,8 @@ internal static class Membership
 {
     /// <summary>Waits until each of the nodes shows these members and no others, all of them up, and one leads.</summary>
     /// <returns>How long that took.</returns>
-    public static async Task<TimeSpan> WaitForMembersAsync(this IReadOnlyCollection<NodeUnderTest> witnesses, IEnumerable<NodeUnderTest> members, int voters)
+    public static async Task<TimeSpan> WaitForMembersAsync(
+        this IReadOnlyCollection<NodeUnderTest> witnesses, IEnumerable<NodeUnderTest> members, int voters)
     {
         var began = Stopwatch.GetTimestamp();
         var names = members.Select(member => member.Name).Order(StringComparer.Ordinal).ToArray();
@@ -18,11 +19,13 @@ internal static class Membership
             await Eventually.BecomesTrueAsync(
                 async () =>
                 {
-                    var pictures = await Task.WhenAll(witnesses.Select(async witness => (witness.Name, Picture: await witness.Client.ClusterAsync())));
+                    var pictures = await Task.WhenAll(
+                        witnesses.Select(async witness => (witness.Name, Picture: await witness.Client.ClusterAsync())));
                     seen = string.Join('\n', pictures.Select(seen => $"{seen.Name}: {Describe(seen.Picture)}"));
                     return Array.TrueForAll(pictures, seen => IsComplete(seen.Picture, names, voters));
                 },
-                $"{string.Join(", ", witnesses.Select(witness => witness.Name))} show the members {string.Join(", ", names)}, {voters} of them voters");
+                $"{string.Join(", ", witnesses.Select(witness => witness.Name))} show the members {string.Join(", ", names)}, "
+                + $"{voters} of them voters");
         }
         catch (TimeoutException exception)
         {
@@ -42,9 +45,12 @@ internal static class Membership
             async () =>
             {
                 var pictures = await Task.WhenAll(nodes.Select(node => node.Client.ClusterAsync()));
-                return pictures.All(picture => picture.Members.Where(member => member.Akka == "up").Select(member => member.Name).SequenceEqual(names, StringComparer.Ordinal));
+                return pictures.All(picture => picture.Members
+                    .Where(member => member.Akka == "up")
+                    .Select(member => member.Name)
+                    .SequenceEqual(names, StringComparer.Ordinal));
             },
-            $"{string.Join(", ", names)} are a cluster of actor systems");
+            $"{string.Join(", ", names)} are an Akka cluster");
         return Stopwatch.GetElapsedTime(began);
     }
 
@@ -71,7 +77,9 @@ internal static class Membership
         var result = await witness.OperateAsync(["members", "--format", "json", .. filters]);
         Assert.True(result.ExitCode == 0, result.Errors);
         using var json = JsonDocument.Parse(result.OutputBytes);
-        return [.. json.RootElement.GetProperty("members").EnumerateArray().Select(member => $"{member.GetProperty("name")} {member.GetProperty("status")}")];
+        return [.. json.RootElement.GetProperty("members")
+            .EnumerateArray()
+            .Select(member => $"{member.GetProperty("name")} {member.GetProperty("status")}")];
     }
 
     /// <summary>Waits until <c>keva members</c> says this.</summary>
@@ -83,7 +91,8 @@ internal static class Membership
 
     public static string Describe(ClusterPicture picture) =>
         $"{picture.Leader ?? "nobody"} leads in term {picture.Term}; "
-        + string.Join(", ", picture.Members.Select(member => $"{member.Name} {member.Id} {member.Role} {member.Status} at {member.KevaAddress}"));
+        + string.Join(
+            ", ", picture.Members.Select(member => $"{member.Name} {member.Id} {member.Role} {member.Status} at {member.KevaAddress}"));
 
     private static bool IsComplete(ClusterPicture picture, string[] names, int voters) =>
         picture.Leader is not null

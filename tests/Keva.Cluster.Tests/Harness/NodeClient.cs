@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Http.Headers;
+using System.Net.Sockets;
 using System.Text;
 using System.Text.Json;
 
@@ -89,13 +90,26 @@ internal sealed class NodeClient(string url) : IDisposable
             request.Content.Headers.ContentType = contentType is null ? null : MediaTypeHeaderValue.Parse(contentType);
         }
 
-        using var response = await http.SendAsync(request, cancellation);
+        using var response = await SendAsync(request, cancellation);
         var headers = response.Headers.Concat(response.Content.Headers)
             .ToDictionary(one => one.Key, one => string.Join(", ", one.Value), StringComparer.OrdinalIgnoreCase);
         return new Answer(response.StatusCode, await response.Content.ReadAsByteArrayAsync(cancellation), headers);
     }
 
     public static string PathOf(string key) => "/v1/storage/key/" + Uri.EscapeDataString(key);
+
+    private async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellation)
+    {
+        try
+        {
+            return await http.SendAsync(request, cancellation);
+        }
+        catch (SocketException exception)
+        {
+            // HttpClient does not wrap this exception if a dying node resets a connection right after accepting it.
+            throw new HttpRequestException(exception.Message, exception);
+        }
+    }
 
     private static MemberLine ReadMember(JsonElement member) =>
         new(

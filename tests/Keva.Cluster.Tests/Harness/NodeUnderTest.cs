@@ -13,6 +13,9 @@ internal sealed class NodeUnderTest(string name, string? configFile, string dire
     // A node writes these files in full at each start. At the default sizes, hundreds of nodes would keep the disk needlessly busy.
     private static readonly string[] SmallFiles = ["journal.wal-bytes=4MiB", "journal.reserve-bytes=1MiB"];
 
+    // The SQL journal's libraries are compiled while the node starts. That needs several times the processor time of any other start.
+    private static readonly TimeSpan StartWithSqlJournal = 3 * Eventually.Deadline;
+
     private readonly StringBuilder earlierLogs = new();
     private readonly StringBuilder earlierOutput = new();
     private KevaProcess? process;
@@ -54,7 +57,9 @@ internal sealed class NodeUnderTest(string name, string? configFile, string dire
     public KevaProcess Process => process ?? throw new InvalidOperationException($"{Name} was not started");
 
     /// <summary>The node's log, across all restarts.</summary>
-    public string Log => earlierLogs + (process?.Errors ?? "") + string.Join('\n', Output.Split('\n').Where(line => !line.StartsWith("runs ", StringComparison.Ordinal)));
+    public string Log =>
+        earlierLogs + (process?.Errors ?? "")
+        + string.Join('\n', Output.Split('\n').Where(line => !line.StartsWith("runs ", StringComparison.Ordinal)));
 
     /// <summary>The node's standard output, across all restarts.</summary>
     public string Output => earlierOutput + (process?.Output ?? "");
@@ -133,13 +138,15 @@ internal sealed class NodeUnderTest(string name, string? configFile, string dire
         try
         {
             await Eventually.BecomesTrueAsync(
-                () => IsRunning ? Client.IsReadyAsync() : throw new InvalidOperationException($"{Name} has ended; it said: {Process.Errors}"),
+                () =>
+                    IsRunning ? Client.IsReadyAsync() : throw new InvalidOperationException($"{Name} has ended; it said: {Process.Errors}"),
                 $"{Name} is ready",
-                deadline);
+                deadline ?? (settings.Contains("journal.plugin=sql") ? StartWithSqlJournal : null));
         }
         catch (TimeoutException exception)
         {
-            throw new TimeoutException($"{exception.Message}; the end of its log:\n{string.Join('\n', Process.Errors.Split('\n').TakeLast(8))}", exception);
+            throw new TimeoutException(
+                $"{exception.Message}; the end of its log:\n{string.Join('\n', Process.Errors.Split('\n').TakeLast(8))}", exception);
         }
     }
 

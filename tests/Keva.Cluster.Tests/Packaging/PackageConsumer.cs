@@ -5,9 +5,6 @@ namespace Keva.Cluster.Tests.Packaging;
 /// <summary>Builds a program from the packages alone, as a user without this repository would.</summary>
 internal static class PackageConsumer
 {
-    // The compiler shares the processors with the clusters of other tests.
-    private static readonly TimeSpan BuildDeadline = TimeSpan.FromMinutes(5);
-
     /// <param name="packed">The packages.</param>
     /// <param name="directory">Where the program is.</param>
     /// <param name="project">Its folder there.</param>
@@ -18,8 +15,12 @@ internal static class PackageConsumer
         var built = await BashCommand.RunAsync(
             "dotnet build -nodeReuse:false --nologo -v quiet" + (output is null ? "" : $" -o '{directory.Sub(output)}'"),
             directory.Sub(project),
-            new Dictionary<string, string> { ["NUGET_PACKAGES"] = directory.Sub("unpacked"), ["NUGET_FALLBACK_PACKAGES"] = PackagesOfOthers(directory) },
-            BuildDeadline);
+            new Dictionary<string, string>
+            {
+                ["NUGET_PACKAGES"] = directory.Sub("unpacked"),
+                ["NUGET_FALLBACK_PACKAGES"] = PackagesOfOthers(directory),
+            },
+            DotnetProgram.Deadline);
         Assert.True(built.ExitCode == 0, built.Output + built.Errors);
     }
 
@@ -33,7 +34,8 @@ internal static class PackageConsumer
         if (!Directory.Exists(others))
         {
             Directory.CreateDirectory(others);
-            foreach (var package in Directory.GetDirectories(Unpacked()).Where(path => !Path.GetFileName(path).StartsWith("keva", StringComparison.Ordinal)))
+            foreach (var package in Directory.GetDirectories(Unpacked())
+                .Where(path => !Path.GetFileName(path).StartsWith("keva", StringComparison.Ordinal)))
             {
                 Directory.CreateSymbolicLink(Path.Combine(others, Path.GetFileName(package)), package);
             }

@@ -16,13 +16,16 @@ public sealed class PublicApiTests
     /// <summary>
     /// Packages without a stable API: the program, its checker, and the node's parts, which are packed only because Keva.Node needs them.
     /// </summary>
-    private static readonly string[] WithoutPromises = ["Keva.Cli", "Keva.Journal", "Keva.Linearizability", "Keva.Raft", "Keva.Serf", "Keva.Store"];
+    private static readonly string[] WithoutPromises =
+        ["Keva.Cli", "Keva.Journal", "Keva.Linearizability", "Keva.Raft", "Keva.Serf", "Keva.Store"];
 
     /// <summary>Aspire needs later versions of some packages than the tests have, so the tests cannot load it.</summary>
     private const string ForAspire = "Keva.Aspire.Hosting";
 
     public static TheoryData<string> Packages =>
-        [.. Directory.GetFiles(Repository.PathOf("src"), "*.csproj", SearchOption.AllDirectories).Select(file => Path.GetFileNameWithoutExtension(file)).Except([.. WithoutPromises, ForAspire], StringComparer.Ordinal)];
+        [.. Directory.GetFiles(Repository.PathOf("src"), "*.csproj", SearchOption.AllDirectories)
+            .Select(file => Path.GetFileNameWithoutExtension(file))
+            .Except([.. WithoutPromises, ForAspire], StringComparer.Ordinal)];
 
     [Theory]
     [MemberData(nameof(Packages))]
@@ -38,7 +41,11 @@ public sealed class PublicApiTests
         }
 
         var accepted = File.Exists(file) ? File.ReadAllLines(file) : [];
-        string[] changes = [.. accepted.Except(today, StringComparer.Ordinal).Select(line => "gone: " + line), .. today.Except(accepted, StringComparer.Ordinal).Select(line => "new:  " + line)];
+        string[] changes =
+        [
+            .. accepted.Except(today, StringComparer.Ordinal).Select(line => "gone: " + line),
+            .. today.Except(accepted, StringComparer.Ordinal).Select(line => "new:  " + line),
+        ];
         Assert.True(
             changes.Length == 0,
             $"""

@@ -18,7 +18,10 @@ public sealed class SampleTests(PackedPackages packed, ITestOutputHelper output)
         var building = BuildAsync(directory);
         await using var cluster = await ClusterUnderTest.StartAsync(output);
         await building;
-        var environment = new Dictionary<string, string>(StringComparer.Ordinal) { ["KEVA_ADDRESS"] = string.Join(',', cluster.Nodes.Select(node => node.Url)) };
+        var environment = new Dictionary<string, string>(StringComparer.Ordinal)
+        {
+            ["KEVA_ADDRESS"] = string.Join(',', cluster.Nodes.Select(node => node.Url)),
+        };
         KevaProcess Start(string sample, params string[] arguments) =>
             KevaProcess.Start(arguments, environment, directory.Path, program: directory.Sub($"built/{sample}/{sample}"));
 
@@ -26,7 +29,8 @@ public sealed class SampleTests(PackedPackages packed, ITestOutputHelper output)
         var ports = Enumerable.Range(0, 5).Select(_ => FreePorts.Next()).ToArray();
         await using var shop = Start("Shop", "--urls", UrlOf(ports[0]));
         await using var wallets = new SamplePair(number => Start(
-            "Wallets", "--urls", UrlOf(ports[1 + number]), "--port", ports[3 + number].ToString(CultureInfo.InvariantCulture), "--seed", ports[3].ToString(CultureInfo.InvariantCulture)));
+            "Wallets", "--urls", UrlOf(ports[1 + number]), "--port", ports[3 + number].ToString(CultureInfo.InvariantCulture),
+            "--seed", ports[3].ToString(CultureInfo.InvariantCulture)));
         using var http = new HttpClient { Timeout = TimeSpan.FromSeconds(15) };
 
         await reports.SaysAsync("Report 2 is written");
@@ -35,7 +39,8 @@ public sealed class SampleTests(PackedPackages packed, ITestOutputHelper output)
 
         await cluster.Nodes[0].KillAsync();
         Assert.True((await cluster.Nodes[1].Client.SetAsync("shop/settings/Greeting", "Good morning.")).IsSuccess);
-        await Eventually.BecomesTrueAsync(async () => await http.GetStringAsync(UrlOf(ports[0])) == "Good morning.", "the shop has the new greeting");
+        await Eventually.BecomesTrueAsync(
+            async () => await http.GetStringAsync(UrlOf(ports[0])) == "Good morning.", "the shop has the new greeting");
         Assert.Equal("tea costs 3 € (asked 1 times)", await http.GetStringAsync(UrlOf(ports[0]) + "/prices/tea"));
         Assert.Equal("tea costs 3 € (asked 1 times)", await http.GetStringAsync(UrlOf(ports[0]) + "/prices/tea"));
         Assert.Equal("25", await PutIntoWalletAsync(ports[1], 15));
@@ -62,7 +67,8 @@ public sealed class SampleTests(PackedPackages packed, ITestOutputHelper output)
         {
             var sample = Path.GetFileNameWithoutExtension(project);
             Directory.CreateDirectory(directory.Sub(sample));
-            foreach (var file in Directory.GetFiles(Path.GetDirectoryName(project)!).Where(file => Path.GetExtension(file) is ".cs" or ".csproj"))
+            foreach (var file in Directory.GetFiles(Path.GetDirectoryName(project)!)
+                .Where(file => Path.GetExtension(file) is ".cs" or ".csproj"))
             {
                 File.Copy(file, Path.Combine(directory.Sub(sample), Path.GetFileName(file)));
             }
@@ -84,7 +90,8 @@ public sealed class SampleTests(PackedPackages packed, ITestOutputHelper output)
         public IEnumerable<KevaProcess> Running => instances.Where(instance => !instance.HasExited);
 
         /// <summary>Waits until a running instance has printed the text.</summary>
-        public Task SaysAsync(string text) => Eventually.BecomesTrueAsync(() => Running.Any(instance => instance.Output.Contains(text, StringComparison.Ordinal)), text);
+        public Task SaysAsync(string text) =>
+            Eventually.BecomesTrueAsync(() => Running.Any(instance => instance.Output.Contains(text, StringComparison.Ordinal)), text);
 
         public async ValueTask DisposeAsync()
         {

@@ -12,7 +12,8 @@ public sealed class ReleasedDataTests(ITestOutputHelper output)
     /// <summary>All releases, and the one that is being made.</summary>
     public static TheoryData<string> All => [.. WithWritten.Select(directory => Path.GetFileName(directory)!)];
 
-    private static IEnumerable<string> WithWritten => Releases.Written is { } written ? Releases.Directories.Append(written) : Releases.Directories;
+    private static IEnumerable<string> WithWritten =>
+        Releases.Written is { } written ? Releases.Directories.Append(written) : Releases.Directories;
 
     [Theory]
     [MemberData(nameof(All))]
@@ -48,10 +49,14 @@ public sealed class ReleasedDataTests(ITestOutputHelper output)
                 var answer = await node.Client.GetStaleAsync(key.Key);
                 var isRight = key.Value is null
                     ? answer.Status == HttpStatusCode.NoContent
-                    : answer.Status == HttpStatusCode.OK && answer.Body.AsSpan().SequenceEqual(key.Value) && answer.TaggedRevision == key.Revision;
+                    : answer.Status == HttpStatusCode.OK
+                        && answer.Body.AsSpan().SequenceEqual(key.Value)
+                        && answer.TaggedRevision == key.Revision;
                 Assert.True(
                     isRight,
-                    $"'{key.Key}' was {(key.Value is null ? "deleted" : $"set to {key.Value.Length} bytes")} in revision {key.Revision}; {node.Name} answers {(int)answer.Status} with {answer.Body.Length} bytes of revision {answer.Headers.GetValueOrDefault("ETag", "none")}");
+                    $"'{key.Key}' was {(key.Value is null ? "deleted" : $"set to {key.Value.Length} bytes")} in revision {key.Revision}; "
+                    + $"{node.Name} answers {(int)answer.Status} with {answer.Body.Length} bytes of revision "
+                    + $"{answer.Headers.GetValueOrDefault("ETag", "none")}");
             });
         }));
 }

@@ -14,23 +14,43 @@ public sealed class CertCommandTests : IDisposable
     {
         var ports = Enumerable.Range(0, 6).Select(_ => FreePorts.Next()).ToArray();
         var file = directory.Sub("keva.toml");
-        await File.WriteAllLinesAsync(file, Enumerable.Range(0, 3).Select(i => $"[[node]]\nidentity='host{i + 1}'\naddress='localhost'\nkeva_port={ports[i]}\nuser_port={ports[i + 3]}"));
+        await File.WriteAllLinesAsync(
+            file,
+            Enumerable.Range(0, 3)
+                .Select(i => $"[[node]]\nidentity='host{i + 1}'\naddress='localhost'\nkeva_port={ports[i]}\nuser_port={ports[i + 3]}"));
         await SucceedsAsync("cert", "create", "certs", "--config-file", "keva.toml");
         await File.AppendAllTextAsync(file, await File.ReadAllTextAsync(directory.Sub("certs/security.toml")));
-        var nodes = Enumerable.Range(1, 3).Select(i => KevaProcess.Start(["--config-file", file, "--node-identity", $"host{i}", "--working-directory", directory.Sub($"data{i}")])).ToArray();
+        var nodes = Enumerable.Range(1, 3)
+            .Select(i =>
+                KevaProcess.Start(["--config-file", file, "--node-identity", $"host{i}", "--working-directory", directory.Sub($"data{i}")]))
+            .ToArray();
         try
         {
             var address = $"https://localhost:{ports[3]}";
             await Eventually.BecomesTrueAsync(
-                async () => (await RunAsync("kv", "set", "greeting", "hello", "--address", address, "--ca", "certs/ca.pem")).ExitCode == 0, "a write is taken", pause: Eventually.BetweenPrograms);
+                async () => (await RunAsync("kv", "set", "greeting", "hello", "--address", address, "--ca", "certs/ca.pem")).ExitCode == 0,
+                "a write is taken",
+                pause: Eventually.BetweenPrograms);
 
-            Assert.Equal("hello", (await SucceedsAsync("kv", "get", "greeting", "--address", $"https://127.0.0.1:{ports[4]}", "--ca", "certs/ca.pem")).Output);
-            Assert.Contains("3 of 3 voters serve", (await SucceedsAsync("cluster", "status", "--address", address, "--ca", "certs/ca.pem")).Output, StringComparison.Ordinal);
-            Assert.Contains("everything held", (await SucceedsAsync("verify", "--duration", "1s", "--address", address, "--ca", "certs/ca.pem")).Output, StringComparison.Ordinal);
             Assert.Equal(
-                "keva: This node takes only HTTPS: use its address with https://.\n", (await RunAsync("kv", "get", "greeting", "--address", $"http://localhost:{ports[3]}")).Errors);
+                "hello",
+                (await SucceedsAsync(
+                    "kv", "get", "greeting", "--address", $"https://127.0.0.1:{ports[4]}", "--ca", "certs/ca.pem")).Output);
             Assert.Contains(
-                "which is not known to this machine; --ca or KEVA_CA names the authority of your nodes", (await RunAsync("kv", "get", "greeting", "--address", address)).Errors, StringComparison.Ordinal);
+                "3 of 3 voters serve",
+                (await SucceedsAsync("cluster", "status", "--address", address, "--ca", "certs/ca.pem")).Output,
+                StringComparison.Ordinal);
+            Assert.Contains(
+                "everything held",
+                (await SucceedsAsync("verify", "--duration", "1s", "--address", address, "--ca", "certs/ca.pem")).Output,
+                StringComparison.Ordinal);
+            Assert.Equal(
+                "keva: This node takes only HTTPS: use its address with https://.\n",
+                (await RunAsync("kv", "get", "greeting", "--address", $"http://localhost:{ports[3]}")).Errors);
+            Assert.Contains(
+                "which is not known to this machine; --ca or KEVA_CA names the authority of your nodes",
+                (await RunAsync("kv", "get", "greeting", "--address", address)).Errors,
+                StringComparison.Ordinal);
         }
         finally
         {
@@ -46,8 +66,12 @@ public sealed class CertCommandTests : IDisposable
     {
         await SucceedsAsync("cert", "create", "certs", "host1");
         var (peers, users) = (FreePorts.Next(), FreePorts.Next());
-        await using var node = KevaProcess.Start(["--keva-address", $"127.0.0.1:{peers}", "--user-address", $"127.0.0.1:{users}", "--working-directory", directory.Sub("data")]);
-        await Eventually.BecomesTrueAsync(async () => (await RunAsync("cluster", "show", "--address", $"http://127.0.0.1:{users}")).ExitCode == 0, "the node answers", pause: Eventually.BetweenPrograms);
+        await using var node = KevaProcess.Start(
+            ["--keva-address", $"127.0.0.1:{peers}", "--user-address", $"127.0.0.1:{users}", "--working-directory", directory.Sub("data")]);
+        await Eventually.BecomesTrueAsync(
+            async () => (await RunAsync("cluster", "show", "--address", $"http://127.0.0.1:{users}")).ExitCode == 0,
+            "the node answers",
+            pause: Eventually.BetweenPrograms);
 
         var result = await RunAsync("kv", "get", "a", "--address", $"https://127.0.0.1:{users}", "--ca", "certs/ca.pem");
 
@@ -90,7 +114,14 @@ public sealed class CertCommandTests : IDisposable
     [InlineData("name the nodes")]
     public async Task What_cannot_be_made_is_told(string expected, params string[] arguments)
     {
-        var result = await RunAsync(["cert", "create", "certs", .. arguments.Length > 0 && arguments[0].StartsWith('-') ? ["--"] : Array.Empty<string>(), .. arguments]);
+        var result = await RunAsync(
+            [
+                "cert",
+                "create",
+                "certs",
+                .. arguments.Length > 0 && arguments[0].StartsWith('-') ? ["--"] : Array.Empty<string>(),
+                .. arguments,
+            ]);
 
         Assert.Equal(2, result.ExitCode);
         Assert.Contains(expected, result.Errors, StringComparison.Ordinal);

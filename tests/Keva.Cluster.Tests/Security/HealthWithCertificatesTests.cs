@@ -17,17 +17,24 @@ public sealed class HealthWithCertificatesTests : IDisposable
         var settings = SettingsWithCertificate("host1");
         var (peers, users) = (FreePorts.Next(), FreePorts.Next());
         await using var node = KevaProcess.Start(
-            ["start", "--node-identity", "host1", "--keva-address", $"127.0.0.1:{peers}", "--user-address", $"127.0.0.1:{users}", "--working-directory", directory.Sub("data")],
+            [
+                "start", "--node-identity", "host1", "--keva-address", $"127.0.0.1:{peers}",
+                "--user-address", $"127.0.0.1:{users}", "--working-directory", directory.Sub("data"),
+            ],
             environment: settings);
         var address = new Dictionary<string, string> { ["KEVA_ADDRESS"] = $"http://127.0.0.1:{users}" };
 
         await Eventually.BecomesTrueAsync(
-            async () => (await KevaProcess.RunAsync(["health", "--live"], environment: address)).ExitCode == 0, "the node is alive", pause: Eventually.BetweenPrograms);
+            async () => (await KevaProcess.RunAsync(["health", "--live"], environment: address)).ExitCode == 0,
+            "the node is alive",
+            pause: Eventually.BetweenPrograms);
         await SucceedsAsync("health", address);
         await SucceedsAsync("health", new Dictionary<string, string> { ["KEVA_ADDRESS"] = $"https://localhost:{users}" });
 
         // The container's environment has the node's settings. The check succeeds although the certificate does not cover 127.0.0.1.
-        await SucceedsAsync("health", new Dictionary<string, string>(settings) { ["KEVA_ADDRESS"] = $"https://127.0.0.1:{users}", ["KEVA_TOKEN"] = "keva_secret" });
+        await SucceedsAsync(
+            "health",
+            new Dictionary<string, string>(settings) { ["KEVA_ADDRESS"] = $"https://127.0.0.1:{users}", ["KEVA_TOKEN"] = "keva_secret" });
     }
 
     [Fact]
@@ -36,14 +43,20 @@ public sealed class HealthWithCertificatesTests : IDisposable
         var settings = SettingsWithCertificate("localhost");
         var (peers, users) = (FreePorts.Next(), FreePorts.Next());
         await using var node = KevaProcess.Start(
-            ["start", "--node-identity", "localhost", "--keva-address", $"127.0.0.1:{peers}", "--user-address", $"127.0.0.1:{users}", "--working-directory", directory.Sub("data")],
+            [
+                "start", "--node-identity", "localhost", "--keva-address", $"127.0.0.1:{peers}",
+                "--user-address", $"127.0.0.1:{users}", "--working-directory", directory.Sub("data"),
+            ],
             environment: settings);
         var inside = new Dictionary<string, string>(settings) { ["KEVA_ADDRESS"] = $"https://localhost:{users}" };
 
         await Eventually.BecomesTrueAsync(
-            async () => (await KevaProcess.RunAsync(["kv", "set", "greeting", "hello"], environment: inside)).ExitCode == 0, "a write is taken", pause: Eventually.BetweenPrograms);
+            async () => (await KevaProcess.RunAsync(["kv", "set", "greeting", "hello"], environment: inside)).ExitCode == 0,
+            "a write is taken",
+            pause: Eventually.BetweenPrograms);
 
-        var outside = await KevaProcess.RunAsync(["kv", "get", "greeting"], environment: new Dictionary<string, string> { ["KEVA_ADDRESS"] = inside["KEVA_ADDRESS"] });
+        var outside = await KevaProcess.RunAsync(
+            ["kv", "get", "greeting"], environment: new Dictionary<string, string> { ["KEVA_ADDRESS"] = inside["KEVA_ADDRESS"] });
         Assert.Contains("which is not known to this machine", outside.Errors, StringComparison.Ordinal);
     }
 

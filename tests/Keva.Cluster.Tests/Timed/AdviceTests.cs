@@ -48,7 +48,8 @@ public sealed class AdviceTests(AdviceTests.Clusters clusters, ITestOutputHelper
     public Task Advice_is_true_while_a_node_is_cut_off() => FollowAsync(new Trouble(
         Begin: static troubled => troubled.Cluster.Network.Isolate(troubled.Victim),
         End: static troubled => Task.Run(troubled.Cluster.Network.Heal),
-        ToDo: "start host1 again with its directory, and kill a process that hangs first; if it answers on its own machine, look at the network instead")
+        ToDo: "start host1 again with its directory, and kill a process that hangs first; "
+            + "if it answers on its own machine, look at the network instead")
     {
         IsHeard = false,
         StatusToDo = "host1 runs, but the leader gets no answer: look at the network between the nodes",
@@ -117,7 +118,9 @@ public sealed class AdviceTests(AdviceTests.Clusters clusters, ITestOutputHelper
             var told = await node.AdviceAsync();
             Expect(node, told, trouble.ToDo);
             Say(first is null || told.ToString() == first.ToString(), $"{node.Name} says '{told}', and {cluster.Nodes[^1].Name} '{first}'");
-            Say((node == victim && !trouble.IsHarmless) != await node.Client.IsReadyAsync(), $"{node.Name} says the wrong thing about whether it is ready");
+            Say(
+                (node == victim && !trouble.IsHarmless) != await node.Client.IsReadyAsync(),
+                $"{node.Name} says the wrong thing about whether it is ready");
             first ??= told;
         }
 
@@ -140,7 +143,9 @@ public sealed class AdviceTests(AdviceTests.Clusters clusters, ITestOutputHelper
         return first;
 
         void Expect(NodeUnderTest node, ToldAdvice told, string toDo) => Say(
-            told.Survives == survives && told.MayStop.Order(StringComparer.Ordinal).SequenceEqual(mayStop) && told.ToDo[0].StartsWith(toDo, StringComparison.Ordinal),
+            told.Survives == survives
+                && told.MayStop.Order(StringComparer.Ordinal).SequenceEqual(mayStop)
+                && told.ToDo[0].StartsWith(toDo, StringComparison.Ordinal),
             $"{node.Name} says '{told}'");
     }
 

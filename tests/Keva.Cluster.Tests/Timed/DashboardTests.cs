@@ -29,7 +29,8 @@ public sealed class DashboardTests(ITestOutputHelper output)
         await page.WaitForTextAsync("#headline", $"{leader.Name} does not answer", FailoverLimit);
         await page.WaitForAsync(
             $"!['–', '{leader.Name}'].includes(document.querySelector('#figure-leader').textContent)", "another leads", FailoverLimit);
-        output.WriteLine(string.Create(CultureInfo.InvariantCulture, $"the page showed the new leader after {clock.ElapsedMilliseconds} ms"));
+        output.WriteLine(
+            string.Create(CultureInfo.InvariantCulture, $"the page showed the new leader after {clock.ElapsedMilliseconds} ms"));
         Assert.True(clock.Elapsed < FailoverLimit, "the page showed the failure and the new leader within five seconds");
 
         var successor = await cluster.LeaderAsync();
@@ -120,7 +121,8 @@ public sealed class DashboardTests(ITestOutputHelper output)
             Assert.Empty(page.Console);
 
             Task IsSeenAsync(string selector) => page.WaitForAsync(
-                $"((box) => box.height > 0 && box.top >= 0 && box.bottom <= innerHeight)(document.querySelector('{selector}').getBoundingClientRect())",
+                "((box) => box.height > 0 && box.top >= 0 && box.bottom <= "
+                + $"innerHeight)(document.querySelector('{selector}').getBoundingClientRect())",
                 $"{selector} is in view at {width} × {height}");
         }
     }
@@ -135,7 +137,8 @@ public sealed class DashboardTests(ITestOutputHelper output)
         await using (var load = new WriteLoad("dashboard", cluster.Nodes, writers: 2))
         {
             await load.WaitForMoreAsync(500);
-            await page.WaitForAsync("Number(document.querySelector('#figure-commit').textContent.replaceAll(',', '')) > 500", "the page shows the load");
+            await page.WaitForAsync(
+                "Number(document.querySelector('#figure-commit').textContent.replaceAll(',', '')) > 500", "the page shows the load");
             await page.SaveScreenshotAsync(Path.Combine(Screenshots, "light.png"));
         }
 
@@ -147,7 +150,8 @@ public sealed class DashboardTests(ITestOutputHelper output)
         Assert.Equal("rgb(246, 246, 243)", await BackgroundAsync(page));
         await page.ResizeAsync(360, 780);
         await page.WaitForAsync(
-            "((marks) => marks.length > 0 && marks.every((mark) => Number(mark.getAttribute('x1')) > 0.7 * mark.ownerSVGElement.clientWidth))([...document.querySelectorAll('.mark')])",
+            "((marks) => marks.length > 0 && marks.every((mark) => Number(mark.getAttribute('x1')) > 0.7 "
+            + "* mark.ownerSVGElement.clientWidth))([...document.querySelectorAll('.mark')])",
             "the election of a moment ago is marked at the right edge, which has moved");
         Assert.Empty(page.Console);
 
@@ -166,7 +170,9 @@ public sealed class DashboardTests(ITestOutputHelper output)
         await using var cluster = await ClusterUnderTest.StartAsync(output);
         var leader = await cluster.LeaderAsync();
         var node = cluster.Nodes[0];
-        var admin = (await node.OperateAsync("token", "create", "admin", "--allow", "admin", "--bootstrap", "--working-directory", node.DataDirectory)).Output.Trim();
+        var admin = (await node.OperateAsync(
+            "token", "create", "admin", "--allow", "admin", "--bootstrap", "--working-directory", node.DataDirectory)).Output
+            .Trim();
         using var directory = new TemporaryDirectory();
         var file = directory.Sub("token");
         await File.WriteAllTextAsync(file, admin);
@@ -205,7 +211,8 @@ public sealed class DashboardTests(ITestOutputHelper output)
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
         var node = cluster.Nodes[0];
         var made = await node.OperateAsync(
-            "token", "create", "admin", "--allow", "admin", "--bootstrap", "--working-directory", node.DataDirectory, "--anonymous", "write:app/*");
+            "token", "create", "admin", "--allow", "admin", "--bootstrap",
+            "--working-directory", node.DataDirectory, "--anonymous", "write:app/*");
 
         await using var page = await BrowserPage.StartAsync(1280, 860, isPhone: false);
         await page.GoToAsync($"{node.Url}/");
@@ -257,7 +264,8 @@ public sealed class DashboardTests(ITestOutputHelper output)
         {
             await page.WaitForTextAsync("#members tbody", node.Name);
             await page.WaitForAsync(
-                $"[...document.querySelectorAll('#disks tbody tr')].some((row) => row.textContent.includes('{node.Name}') && row.textContent.includes('iB'))",
+                $"[...document.querySelectorAll('#disks tbody tr')].some((row) => row.textContent.includes('{node.Name}') && "
+                + "row.textContent.includes('iB'))",
                 $"the disk of {node.Name} is shown: the page hears from it");
         }
     }
@@ -294,5 +302,6 @@ public sealed class DashboardTests(ITestOutputHelper output)
         (await page.EvaluateAsync("getComputedStyle(document.body).backgroundColor")).GetString()!;
 
     private static void AssertOnlyMembersWereAsked(BrowserPage page, ClusterUnderTest cluster) =>
-        Assert.DoesNotContain(page.Requests, url => url.Scheme != "about" && cluster.Nodes.All(node => new Uri(node.Url).Authority != url.Authority));
+        Assert.DoesNotContain(
+            page.Requests, url => url.Scheme != "about" && cluster.Nodes.All(node => new Uri(node.Url).Authority != url.Authority));
 }

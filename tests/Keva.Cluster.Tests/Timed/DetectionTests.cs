@@ -44,7 +44,8 @@ public sealed class DetectionTests(ITestOutputHelper output)
         var resumed = Stopwatch.GetTimestamp();
         await cluster.Nodes.WaitForMembersAsync(cluster.Nodes, voters: 5);
         Assert.Equal("x", (await follower.Client.GetAsync("in the pause")).Text);
-        await Eventually.BecomesTrueAsync(() => Stopwatch.GetElapsedTime(resumed) >= VerdictWouldHaveFallen, "a suspicion would have become a verdict");
+        await Eventually.BecomesTrueAsync(
+            () => Stopwatch.GetElapsedTime(resumed) >= VerdictWouldHaveFallen, "a suspicion would have become a verdict");
         Assert.All(cluster.Nodes, node => Assert.DoesNotContain("has failed", node.Log, StringComparison.Ordinal));
         var after = await follower.Client.ClusterAsync();
         Assert.Equal((term, leader.Name), (after.Term, after.Leader));
@@ -56,7 +57,9 @@ public sealed class DetectionTests(ITestOutputHelper output)
         var shown = Stopwatch.GetElapsedTime(killed);
         var place = $"Gossip: {follower.Name} at {follower.PeerAddress}";
         await Task.WhenAll(others.Select(node => node.WaitForLogAsync($"{place} has failed", FailureIsGossiped)));
-        output.WriteLine($"failed to all after {shown.TotalMilliseconds:f0} ms, by gossip after {Stopwatch.GetElapsedTime(killed).TotalMilliseconds:f0} ms");
+        output.WriteLine(
+            $"failed to all after {shown.TotalMilliseconds:f0} ms, "
+            + $"by gossip after {Stopwatch.GetElapsedTime(killed).TotalMilliseconds:f0} ms");
         Assert.True(shown <= FailureIsShown, $"it took {shown.TotalSeconds:f1} s until all showed the failure");
 
         follower.Start();

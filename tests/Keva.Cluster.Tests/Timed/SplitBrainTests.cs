@@ -30,7 +30,8 @@ public sealed class SplitBrainTests(ITestOutputHelper output)
         for (var split = 0; split < Splits; split++)
         {
             await application.StartMissingAsync();
-            await Eventually.BecomesTrueAsync(async () => (await keva.Nodes[0].Client.GetAsync(LeaseOfResolver)).Text == "", "the lease of the last split is released");
+            await Eventually.BecomesTrueAsync(
+                async () => (await keva.Nodes[0].Client.GetAsync(LeaseOfResolver)).Text == "", "the lease of the last split is released");
             var drawn = application.Nodes.ToArray();
             dice.Shuffle(drawn);
             var size = dice.Next(1, Size);
@@ -40,9 +41,12 @@ public sealed class SplitBrainTests(ITestOutputHelper output)
             await application.SplitAsync(some, others);
             await (leader?.KillAsync() ?? Task.CompletedTask);
 
-            await Eventually.BecomesTrueAsync(() => !some.Any(node => node.IsRunning) || !others.Any(node => node.IsRunning), "a side has ended");
+            await Eventually.BecomesTrueAsync(
+                () => !some.Any(node => node.IsRunning) || !others.Any(node => node.IsRunning), "a side has ended");
             var survivors = some.Any(node => node.IsRunning) ? some : others;
-            output.WriteLine($"{string.Join(", ", survivors.Select(node => node.Name))} survived the split into {some.Length} and {others.Length}, {leader?.Name ?? "nobody"} was killed; {Stopwatch.GetElapsedTime(began).TotalSeconds:f0} s");
+            output.WriteLine(
+                $"{string.Join(", ", survivors.Select(node => node.Name))} survived the split into {some.Length} and {others.Length}, "
+                + $"{leader?.Name ?? "nobody"} was killed; {Stopwatch.GetElapsedTime(began).TotalSeconds:f0} s");
             await ApplicationOutside.WaitForMembersAsync(survivors);
             await Eventually.BecomesTrueAsync(() => survivors.Any(SingletonRuns.IsRunningOn), "the singleton runs");
             Assert.All(survivors, node => Assert.True(node.IsRunning, $"{node.Name} has ended, too"));

@@ -26,7 +26,9 @@ public sealed class StopTests(ITestOutputHelper output)
         await load.WaitForMoreAsync(200);
         await load.StopAsync();
         var gap = load.LongestGapSince(moment);
-        output.WriteLine($"stopped in {took.TotalMilliseconds:f0} ms; the longest pause in writes was {gap.TotalMilliseconds:f0} ms; {load.Failures} attempts failed");
+        output.WriteLine(
+            $"stopped in {took.TotalMilliseconds:f0} ms; the longest pause in writes was {gap.TotalMilliseconds:f0} ms; "
+            + $"{load.Failures} attempts failed");
 
         Assert.Equal(0, end.ExitCode);
         Assert.True(took <= StopLimit, $"stopping took {took.TotalSeconds:f1} s");

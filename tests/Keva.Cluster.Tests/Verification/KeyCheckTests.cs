@@ -10,12 +10,15 @@ public sealed class KeyCheckTests
 
     [Fact]
     public void A_right_history_breaks_nothing() =>
-        Assert.Equal(new KeyResult(Verdict.Ok), KeyCheck.Check([Set(1, 0, 1), Set(2, 2, 3), Read("a", 2, 4, 5)], [Read("a", 2, 6, 7), Read("b", 2, 6, 7)]));
+        Assert.Equal(
+            new KeyResult(Verdict.Ok),
+            KeyCheck.Check([Set(1, 0, 1), Set(2, 2, 3), Read("a", 2, 4, 5)], [Read("a", 2, 6, 7), Read("b", 2, 6, 7)]));
 
     [Fact]
     public void An_old_value_from_one_node_is_no_lost_write()
     {
-        var result = KeyCheck.Check([Set(1, 0, 1), Set(2, 2, 3), Read("b", 1, 4, 5), Read("b", 1, 6, 7)], [Read("a", 2, 8, 9), Read("b", 2, 8, 9)]);
+        var result = KeyCheck.Check(
+            [Set(1, 0, 1), Set(2, 2, 3), Read("b", 1, 4, 5), Read("b", 1, 6, 7)], [Read("a", 2, 8, 9), Read("b", 2, 8, 9)]);
 
         Assert.Equal(BrokenPromise.Linearizability, result.Broken);
         Assert.Equal("b", result.Violation!.Offender.Note);
@@ -23,7 +26,9 @@ public sealed class KeyCheckTests
 
     [Fact]
     public void A_write_that_no_node_shows_in_the_end_is_lost() =>
-        Assert.Equal(BrokenPromise.AcknowledgedWrites, KeyCheck.Check([Set(1, 0, 1), Set(2, 2, 3)], [Read("a", 1, 4, 5), Read("b", 1, 4, 5)]).Broken);
+        Assert.Equal(
+            BrokenPromise.AcknowledgedWrites,
+            KeyCheck.Check([Set(1, 0, 1), Set(2, 2, 3)], [Read("a", 1, 4, 5), Read("b", 1, 4, 5)]).Broken);
 
     [Fact]
     public void A_write_that_was_seen_and_is_gone_in_the_end_is_lost() =>
@@ -33,13 +38,17 @@ public sealed class KeyCheckTests
     public void A_write_that_two_nodes_do_not_show_is_lost_also_if_a_later_one_is_there() =>
         Assert.Equal(
             BrokenPromise.AcknowledgedWrites,
-            KeyCheck.Check([Set(1, 0, 1), Set(2, 2, 3), Read("a", 1, 4, 5), Read("b", 1, 4, 5), Set(3, 6, 7)], [Read("a", 3, 8, 9), Read("b", 3, 8, 9)]).Broken);
+            KeyCheck.Check(
+                [Set(1, 0, 1), Set(2, 2, 3), Read("a", 1, 4, 5), Read("b", 1, 4, 5), Set(3, 6, 7)],
+                [Read("a", 3, 8, 9), Read("b", 3, 8, 9)]).Broken);
 
     [Fact]
     public void A_write_without_an_answer_may_be_missing() =>
         Assert.Equal(Verdict.Ok, KeyCheck.Check([Set(1, 0, 1), Set(2, 2, null)], [Read("a", 1, 4, 5)]).Verdict);
 
-    /// <summary>Most requests overlap, and most writes have no answer, as in an outage. The search must not take exponential time.</summary>
+    /// <summary>
+    /// Most requests overlap, and most writes have no answer, as in an outage. The search must not take exponential time.
+    /// </summary>
     [Fact]
     public void An_outage_leaves_no_key_undecided()
     {
@@ -54,11 +63,15 @@ public sealed class KeyCheckTests
             var reads = operations.Where(operation => operation is { Kind: OperationKind.Read, Value: not null }).ToArray();
             var wrong = reads.Length > 0 ? reads[random.Next(reads.Length)] : null;
             var old = operations.First(operation => operation.Kind == OperationKind.Set).Value;
-            Assert.NotEqual(Verdict.Undecided, KeyCheck.Check([.. operations.Select(each => each == wrong ? each with { Value = old } : each)], last).Verdict);
+            Assert.NotEqual(
+                Verdict.Undecided,
+                KeyCheck.Check([.. operations.Select(each => each == wrong ? each with { Value = old } : each)], last).Verdict);
         }
     }
 
-    /// <summary>Carries out 100 requests on one copy of the data. Each takes effect at some moment between its beginning and its end, or never.</summary>
+    /// <summary>
+    /// Carries out 100 requests on one copy of the data. Each takes effect at some moment between its beginning and its end, or never.
+    /// </summary>
     private static List<(Operation Operation, long? Moment)> HistoryOfOutage(Random random)
     {
         var asked = Enumerable.Range(1, 100).Select(number =>
@@ -66,8 +79,21 @@ public sealed class KeyCheckTests
             var kind = random.Next(20) switch { < 6 => OperationKind.Read, < 16 => OperationKind.Set, _ => OperationKind.Delete };
             long invoked = 10 * number;
             long? completed = kind == OperationKind.Read || random.Next(3) == 0 ? invoked + random.Next(1, 400) : null;
-            long? moment = completed is { } end ? random.NextInt64(invoked, end + 1) : random.Next(2) == 0 ? random.NextInt64(invoked, 5_000) : null;
-            return (Operation: new Operation { Client = number, Key = Key, Kind = kind, Note = "a", Value = kind == OperationKind.Set ? number : null, Invoked = invoked, Completed = completed }, Moment: moment);
+            long? moment = completed is { } end ? random.NextInt64(invoked, end + 1)
+                : random.Next(2) == 0 ? random.NextInt64(invoked, 5_000)
+                : null;
+            return (
+                Operation: new Operation
+                {
+                    Client = number,
+                    Key = Key,
+                    Kind = kind,
+                    Note = "a",
+                    Value = kind == OperationKind.Set ? number : null,
+                    Invoked = invoked,
+                    Completed = completed,
+                },
+                Moment: moment);
         });
         var history = new List<(Operation Operation, long? Moment)>();
         long? value = null;
@@ -88,7 +114,9 @@ public sealed class KeyCheckTests
     private static long? ValueAtTheEnd(List<(Operation Operation, long? Moment)> history) =>
         history.Last(step => step.Moment is not null && step.Operation.IsWrite).Operation.Value;
 
-    private static Operation Set(long value, long invoked, long? completed) => Operation.Set(1, Key, value, invoked, completed) with { Note = "a" };
+    private static Operation Set(long value, long invoked, long? completed) =>
+        Operation.Set(1, Key, value, invoked, completed) with { Note = "a" };
 
-    private static Operation Read(string node, long? value, long invoked, long completed) => Operation.Read(2, Key, value, invoked, completed) with { Note = node };
+    private static Operation Read(string node, long? value, long invoked, long completed) =>
+        Operation.Read(2, Key, value, invoked, completed) with { Note = node };
 }

@@ -64,7 +64,9 @@ public sealed class VerifyCommandTests(ITestOutputHelper output)
         Assert.Equal(0, report.GetProperty("keys_with_lost_writes").GetInt64());
         var finding = report.GetProperty("findings")[0];
         Assert.Equal("linearizability", finding.GetProperty("promise").GetString());
-        Assert.Contains(finding.GetProperty("operations").EnumerateArray(), operation => operation.GetProperty("request").GetString() == "get" && operation.GetProperty("node").GetString() == "host1");
+        Assert.Contains(
+            finding.GetProperty("operations").EnumerateArray(),
+            operation => operation.GetProperty("request").GetString() == "get" && operation.GetProperty("node").GetString() == "host1");
         Assert.InRange(finding.GetProperty("operations").GetArrayLength(), 2, 6);
     }
 
@@ -73,7 +75,8 @@ public sealed class VerifyCommandTests(ITestOutputHelper output)
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output);
         var lies = 0;
-        var acknowledgement = new Answer(HttpStatusCode.OK, """{"revision":1}"""u8.ToArray(), new Dictionary<string, string> { ["Keva-Node"] = "host1" });
+        var acknowledgement = new Answer(
+            HttpStatusCode.OK, """{"revision":1}"""u8.ToArray(), new Dictionary<string, string> { ["Keva-Node"] = "host1" });
         await using var liar = new LyingServer(cluster.Nodes[0], (request, forward) =>
         {
             if (request is not { Method: "PUT", IsAboutKey: true })
@@ -85,11 +88,18 @@ public sealed class VerifyCommandTests(ITestOutputHelper output)
             return Task.FromResult(acknowledgement);
         });
 
-        var report = await ReportAsync(liar.Url, () => lies);
+        // To tell a lost write from one node's wrong reads, the command needs reads on two nodes that miss a write. With several clients,
+        // chance decides whether a short run has such reads, because overlapping writes explain most misses. The requests of a single
+        // client never overlap, and follow a fixed seed.
+        var report = await ReportAsync(liar.Url, () => lies, "--clients", "1");
 
         Assert.True(report.GetProperty("keys_with_lost_writes").GetInt64() > 0);
-        var lost = report.GetProperty("findings").EnumerateArray().First(finding => finding.GetProperty("promise").GetString() == "acknowledged_writes");
-        Assert.Contains(lost.GetProperty("operations").EnumerateArray(), operation => operation.GetProperty("request").GetString() == "set" && operation.GetProperty("node").GetString() == "host1");
+        var lost = report.GetProperty("findings")
+            .EnumerateArray()
+            .First(finding => finding.GetProperty("promise").GetString() == "acknowledged_writes");
+        Assert.Contains(
+            lost.GetProperty("operations").EnumerateArray(),
+            operation => operation.GetProperty("request").GetString() == "set" && operation.GetProperty("node").GetString() == "host1");
     }
 
     [FactOnLinux]
@@ -111,6 +121,38 @@ public sealed class VerifyCommandTests(ITestOutputHelper output)
         Assert.Equal(Undecided, end.ExitCode);
         Assert.Contains("NOT CERTAIN: no node answered the last reads", end.Output, StringComparison.Ordinal);
         Assert.Contains("keva kv delete --prefix keva-verify/", end.Output, StringComparison.Ordinal);
+    }
+
+    [FactOnLinux]
+    public async Task A_node_that_lists_no_members_while_it_loads_its_data_does_not_spoil_the_verdict()
+    {
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
+        var loading = new Answer(
+            HttpStatusCode.OK,
+            """{"cluster":"keva","node":"host1","term":0,"ready":false,"members":[]}"""u8.ToArray(),
+            new Dictionary<string, string> { ["Keva-Node"] = "host1" });
+        var (isLoading, lies) = (false, 0);
+        await using var liar = new LyingServer(cluster.Nodes[0], (request, forward) =>
+        {
+            if (!isLoading || request.Path != "/v1/cluster")
+            {
+                return forward();
+            }
+
+            Interlocked.Increment(ref lies);
+            return Task.FromResult(loading);
+        });
+        await using var run = KevaProcess.Start(["verify", "--address", liar.Url]);
+        await SaysAsync(run, "Ctrl-C ends the run");
+        await WaitForAnswersAsync(cluster.Nodes[0]);
+
+        isLoading = true;
+        await Eventually.BecomesTrueAsync(() => lies >= 2, "the command has read an empty list of members");
+        run.Send(UnixSignal.Interrupt);
+
+        var end = await run.WaitForEndAsync(2 * Eventually.Deadline);
+        output.WriteLine(end.Output);
+        Assert.Equal((0, ""), (end.ExitCode, end.Errors));
     }
 
     /// <summary>The missing member may have lost writes, and the command could not check it.</summary>
@@ -158,7 +200,8 @@ public sealed class VerifyCommandTests(ITestOutputHelper output)
         var end = await node.OperateAsync("verify", "--duration", "5s", "--token-file", own);
         Assert.Equal((0, ""), (end.ExitCode, end.Errors));
 
-        async Task CreateAsync(params string[] options) => Assert.Equal(0, (await node.OperateAsync(["token", "create", .. options])).ExitCode);
+        async Task CreateAsync(params string[] options) =>
+            Assert.Equal(0, (await node.OperateAsync(["token", "create", .. options])).ExitCode);
     }
 
     [Theory]
@@ -201,17 +244,24 @@ public sealed class VerifyCommandTests(ITestOutputHelper output)
         "the clients have got answers");
 
     private static Task SaysAsync(KevaProcess run, string text) => Eventually.BecomesTrueAsync(
-        () => run.Output.Contains(text, StringComparison.Ordinal) || (run.HasExited ? throw new InvalidOperationException($"it has ended: {run.Output}{run.Errors}") : false),
+        () =>
+            run.Output.Contains(text, StringComparison.Ordinal)
+            || (run.HasExited ? throw new InvalidOperationException($"it has ended: {run.Output}{run.Errors}") : false),
         $"the command says '{text}'");
 
     private static async Task<string[]> KeysAsync(NodeUnderTest node) =>
-        [.. (await node.Client.SendAsync(HttpMethod.Get, "/v1/storage/keys")).Json.GetProperty("keys").EnumerateArray().Select(key => key.GetProperty("key").GetString()!)];
+        [.. (await node.Client.SendAsync(HttpMethod.Get, "/v1/storage/keys")).Json
+            .GetProperty("keys")
+            .EnumerateArray()
+            .Select(key => key.GetProperty("key").GetString()!)];
 
-    /// <summary>Runs the command until it got many wrong answers. A single one may go unnoticed, because nobody reads the key before the next write.</summary>
-    private async Task<JsonElement> ReportAsync(string address, Func<int> lies)
+    /// <summary>
+    /// Runs the command until it got many wrong answers. A single one may go unnoticed, because nobody reads the key before the next write.
+    /// </summary>
+    private async Task<JsonElement> ReportAsync(string address, Func<int> lies, params string[] options)
     {
-        await using var run = KevaProcess.Start(["verify", "--address", address, "--rate", "500", "--format", "json"]);
-        await Eventually.BecomesTrueAsync(() => lies() >= 40, "the clients got 40 wrong answers");
+        await using var run = KevaProcess.Start(["verify", "--address", address, "--rate", "500", "--format", "json", .. options]);
+        await Eventually.BecomesTrueAsync(() => lies() >= 40, "the clients got 40 wrong answers", 2 * Eventually.Deadline);
         run.Send(UnixSignal.Interrupt);
         var end = await run.WaitForEndAsync();
         output.WriteLine(end.Output);

@@ -7,7 +7,8 @@ namespace Keva.Simulator.Actors;
 /// <summary>
 /// Runs the actors of several systems on one thread, in an order that depends only on a seed. In each turn, the dice choose one of the
 /// mailboxes with work to do, and its actor handles one message. Time is virtual. It stands still while any mailbox has work, and then
-/// jumps to the next timer. The same seed and the same calls give the same run in every process.
+/// jumps to the next timer. Only <see cref="DelayOfTurn"/> can make an actor wait while time passes. The same seed and the same calls give
+/// the same run in every process.
 /// </summary>
 /// <remarks>
 /// Call everything from one thread. Code with await belongs to the run only if it was started inside the run: by <see cref="Execute"/>, by
@@ -20,21 +21,21 @@ public sealed class DeterministicDispatcher
     private static readonly ThreadLocal<Random> AkkasDice =
         (ThreadLocal<Random>)typeof(ThreadLocalRandom).GetField("_rng", BindingFlags.NonPublic | BindingFlags.Static)!.GetValue(obj: null)!;
 
-    private readonly SplitMix64 _dice;
-    private readonly List<ReadyTurn> _ready = [];
-    private readonly TimerQueue _waiting = new();
-    private readonly List<DeterministicHost> _hosts = [];
-    private readonly TurnScheduler _tasks;
-    private readonly Dictionary<Type, ulong> _typeHashes = [];
-    private int _runningThread;
-    private long _stepsThisInstant;
-    private volatile bool _wasReachedInto;
+    private readonly SplitMix64 dice;
+    private readonly List<ReadyTurn> ready = [];
+    private readonly TimerQueue waiting = new();
+    private readonly List<DeterministicHost> hosts = [];
+    private readonly TurnScheduler tasks;
+    private readonly Dictionary<Type, ulong> typeHashes = [];
+    private int runningThread;
+    private long stepsThisInstant;
+    private volatile bool wasReachedInto;
 
     public DeterministicDispatcher(ulong seed)
     {
         Seed = seed;
-        _dice = new SplitMix64(seed);
-        _tasks = new TurnScheduler(this);
+        dice = new SplitMix64(seed);
+        tasks = new TurnScheduler(this);
         AkkasDice.Value = new Random((int)seed);
     }
 
@@ -53,6 +54,13 @@ public sealed class DeterministicDispatcher
     public Action<DeterministicStep>? AfterStep { get; set; }
 
     /// <summary>
+    /// Called before each turn of an actor. Returns the virtual time by which that turn is delayed; zero for no delay. The argument says
+    /// whether the turn is the actor's first, in which the actor is constructed. Without delays, no actor is ever slower than a disk or a
+    /// network.
+    /// </summary>
+    public Func<bool, TimeSpan>? DelayOfTurn { get; set; }
+
+    /// <summary>
     /// The most turns without any progress of time. A run that exceeds this would never end, so it fails. The default is 10 million.
     /// </summary>
     public long MaxStepsPerInstant { get; set; } = 10_000_000;
@@ -64,8 +72,8 @@ public sealed class DeterministicDispatcher
     public DeterministicHost AddHost(string name)
     {
         ArgumentException.ThrowIfNullOrEmpty(name);
-        var host = new DeterministicHost(this, name, _hosts.Count);
-        _hosts.Add(host);
+        var host = new DeterministicHost(this, name, hosts.Count);
+        hosts.Add(host);
         return host;
     }
 
@@ -139,7 +147,7 @@ public sealed class DeterministicDispatcher
     internal void MakeReady(DeterministicHost? host, IRunnable turn)
     {
         CheckThread();
-        _ready.Add(new ReadyTurn(host, turn));
+        ready.Add(new ReadyTurn(host, turn));
     }
 
     /// <summary>
@@ -147,8 +155,8 @@ public sealed class DeterministicDispatcher
     /// </summary>
     internal List<IRunnable> TakeReady(DeterministicHost host)
     {
-        var taken = _ready.Where(ready => ReferenceEquals(ready.Host, host)).Select(ready => ready.Turn).ToList();
-        _ready.RemoveAll(ready => ReferenceEquals(ready.Host, host));
+        var taken = ready.Where(ready => ReferenceEquals(ready.Host, host)).Select(ready => ready.Turn).ToList();
+        ready.RemoveAll(ready => ReferenceEquals(ready.Host, host));
         return taken;
     }
 
@@ -157,7 +165,7 @@ public sealed class DeterministicDispatcher
         CheckThread();
         if (!entry.IsCancelled)
         {
-            _waiting.Add(entry, Math.Max(due.Ticks, Now.Ticks));
+            waiting.Add(entry, Math.Max(due.Ticks, Now.Ticks));
         }
     }
 
@@ -165,7 +173,7 @@ public sealed class DeterministicDispatcher
     {
         CheckThread();
         entry.IsCancelled = true;
-        _waiting.Remove(entry);
+        waiting.Remove(entry);
     }
 
     /// <returns>False if nothing is left to do until <paramref name="end"/>.</returns>
@@ -174,15 +182,15 @@ public sealed class DeterministicDispatcher
         while (true)
         {
             CheckThread();
-            if (_ready.Count > 0)
+            if (ready.Count > 0)
             {
                 TakeTurn();
                 return true;
             }
 
-            if (_waiting.NextDueTicks <= end.Ticks)
+            if (waiting.NextDueTicks <= end.Ticks)
             {
-                MoveTo(TimeSpan.FromTicks(_waiting.NextDueTicks));
+                MoveTo(TimeSpan.FromTicks(waiting.NextDueTicks));
                 if (FireDue())
                 {
                     return true;
@@ -197,12 +205,18 @@ public sealed class DeterministicDispatcher
 
     private void TakeTurn()
     {
-        var index = _dice.Next(_ready.Count);
-        var chosen = _ready[index];
-        _ready[index] = _ready[^1];
-        _ready.RemoveAt(_ready.Count - 1);
-        var before = _ready.Count;
+        var index = dice.Next(ready.Count);
+        var chosen = ready[index];
+        ready[index] = ready[^1];
+        ready.RemoveAt(ready.Count - 1);
+        var before = ready.Count;
         var queue = (chosen.Turn as Mailbox)?.MessageQueue as HostQueue;
+        if (chosen.Host is { } host && queue is not null && DelayOfTurn?.Invoke(!queue.HasHadTurn) is { Ticks: > 0 } delay)
+        {
+            host.ScheduleAt(host.Elapsed + delay, () => host.Run(chosen.Turn));
+            return;
+        }
+
         queue?.BeginTurn();
         chosen.Turn.Run();
         SortFrom(before);
@@ -215,16 +229,16 @@ public sealed class DeterministicDispatcher
     /// </summary>
     private void SortFrom(int first)
     {
-        for (var next = first + 1; next < _ready.Count; next++)
+        for (var next = first + 1; next < ready.Count; next++)
         {
-            var ready = _ready[next];
+            var moved = ready[next];
             var place = next;
-            for (; place > first && _ready[place - 1].Order > ready.Order; place--)
+            for (; place > first && ready[place - 1].Order > moved.Order; place--)
             {
-                _ready[place] = _ready[place - 1];
+                ready[place] = ready[place - 1];
             }
 
-            _ready[place] = ready;
+            ready[place] = moved;
         }
     }
 
@@ -232,7 +246,7 @@ public sealed class DeterministicDispatcher
     /// <returns>True if an action of the simulation itself has run, which counts as a turn.</returns>
     private bool FireDue()
     {
-        while (_waiting.TakeDue(Now.Ticks) is { } entry)
+        while (waiting.TakeDue(Now.Ticks) is { } entry)
         {
             if (entry.Owner?.Admit(entry) == false)
             {
@@ -256,9 +270,10 @@ public sealed class DeterministicDispatcher
         var (actor, message) = (queue?.Owner, queue?.Taken);
         var place = ((ulong)(host?.Index + 1 ?? 0) << 48) ^ (queue?.PathHash ?? 0) ^ (message is null ? 0 : HashOf(message.GetType()));
         Fingerprint = SplitMix64.Mix(Fingerprint ^ SplitMix64.Mix(place) ^ (ulong)Now.Ticks);
-        if (++_stepsThisInstant > MaxStepsPerInstant)
+        if (++stepsThisInstant > MaxStepsPerInstant)
         {
-            throw new InvalidOperationException($"{MaxStepsPerInstant} turns at {Now} without end; the last one: {host?.Name}{actor} {message}");
+            throw new InvalidOperationException(
+                $"{MaxStepsPerInstant} turns at {Now} without end; the last one: {host?.Name}{actor} {message}");
         }
 
         AfterStep?.Invoke(new DeterministicStep(Steps, Now, host, actor, message));
@@ -266,9 +281,9 @@ public sealed class DeterministicDispatcher
 
     private ulong HashOf(Type type)
     {
-        if (!_typeHashes.TryGetValue(type, out var hash))
+        if (!typeHashes.TryGetValue(type, out var hash))
         {
-            _typeHashes[type] = hash = StableHash.Of(type.FullName);
+            typeHashes[type] = hash = StableHash.Of(type.FullName);
         }
 
         return hash;
@@ -279,7 +294,7 @@ public sealed class DeterministicDispatcher
         if (time > Now)
         {
             Now = time;
-            _stepsThisInstant = 0;
+            stepsThisInstant = 0;
         }
     }
 
@@ -287,26 +302,26 @@ public sealed class DeterministicDispatcher
     private bool Enter<TState>(TState state, Func<TState, bool> run)
     {
         CheckThread();
-        if (ReferenceEquals(TaskScheduler.Current, _tasks))
+        if (ReferenceEquals(TaskScheduler.Current, tasks))
         {
             return run(state);
         }
 
-        var outerThread = _runningThread;
+        var outerThread = runningThread;
         var outerContext = SynchronizationContext.Current;
-        _runningThread = Environment.CurrentManagedThreadId;
+        runningThread = Environment.CurrentManagedThreadId;
         SynchronizationContext.SetSynchronizationContext(null);
         try
         {
             // Akka calls ContinueWith without a scheduler. The continuation then uses the scheduler of the task that is running.
             var turn = new Task<bool>(() => run(state));
-            turn.RunSynchronously(_tasks);
+            turn.RunSynchronously(tasks);
             return turn.GetAwaiter().GetResult();
         }
         finally
         {
             SynchronizationContext.SetSynchronizationContext(outerContext);
-            _runningThread = outerThread;
+            runningThread = outerThread;
         }
     }
 
@@ -316,10 +331,11 @@ public sealed class DeterministicDispatcher
     /// </summary>
     private void CheckThread()
     {
-        if (_wasReachedInto || (_runningThread != 0 && _runningThread != Environment.CurrentManagedThreadId))
+        if (wasReachedInto || (runningThread != 0 && runningThread != Environment.CurrentManagedThreadId))
         {
-            _wasReachedInto = true;
-            throw new InvalidOperationException("Another thread has reached into a deterministic run; what awaits must be started inside of it");
+            wasReachedInto = true;
+            throw new InvalidOperationException(
+                "Another thread has reached into a deterministic run; what awaits must be started inside of it");
         }
     }
 
@@ -338,7 +354,8 @@ public sealed class DeterministicDispatcher
     {
         protected override void QueueTask(Task task) => world.MakeReady(host: null, new ActionRunnable(() => TryExecuteTask(task)));
 
-        protected override bool TryExecuteTaskInline(Task task, bool taskWasPreviouslyQueued) => !taskWasPreviouslyQueued && TryExecuteTask(task);
+        protected override bool TryExecuteTaskInline(Task task, bool taskWasPreviouslyQueued) =>
+            !taskWasPreviouslyQueued && TryExecuteTask(task);
 
         protected override IEnumerable<Task>? GetScheduledTasks() => null;
     }

@@ -34,25 +34,25 @@ public sealed class DeterministicHost
     [ThreadStatic]
     private static DeterministicHost? starting;
 
-    private readonly DeterministicDispatcher _world;
-    private readonly HostClock _clock;
+    private readonly DeterministicDispatcher world;
+    private readonly HostClock clock;
 
     // The turns and timers that became due while the machine was paused, in order.
-    private readonly List<IRunnable> _heldTurns = [];
-    private readonly List<ScheduledEntry> _heldEntries = [];
+    private readonly List<IRunnable> heldTurns = [];
+    private readonly List<ScheduledEntry> heldEntries = [];
 
     internal DeterministicHost(DeterministicDispatcher world, string name, int index)
     {
-        _world = world;
+        this.world = world;
         Name = name;
         Index = index;
-        _clock = new HostClock(world, this);
+        clock = new HostClock(world, this);
     }
 
     public string Name { get; }
 
     /// <summary>The clock of this machine. Its timers run in virtual time.</summary>
-    public TimeProvider TimeProvider => _clock;
+    public TimeProvider TimeProvider => clock;
 
     public bool IsPaused { get; private set; }
 
@@ -61,8 +61,8 @@ public sealed class DeterministicHost
     /// <summary>How far the machine's wall clock is ahead. It may jump at any time; timers do not depend on it.</summary>
     public TimeSpan ClockOffset
     {
-        get => _clock.Offset;
-        set => _clock.Offset = value;
+        get => clock.Offset;
+        set => clock.Offset = value;
     }
 
     /// <summary>
@@ -71,20 +71,21 @@ public sealed class DeterministicHost
     /// </summary>
     public int ClockDriftPartsPerMillion
     {
-        get => _clock.DriftPartsPerMillion;
-        set => _clock.SetDrift(value);
+        get => clock.DriftPartsPerMillion;
+        set => clock.SetDrift(value);
     }
 
     /// <summary>
     /// The machine on which an actor system starts at the moment. Akka creates dispatchers, mailboxes and schedulers by the names of their
     /// types, and passes nothing that says on which machine they are.
     /// </summary>
-    internal static DeterministicHost Starting => starting ?? throw new InvalidOperationException("only a simulated machine has such parts");
+    internal static DeterministicHost Starting =>
+        starting ?? throw new InvalidOperationException("only a simulated machine has such parts");
 
     internal int Index { get; }
 
     /// <summary>The monotonic time of this machine's clock.</summary>
-    internal TimeSpan Elapsed => _clock.Elapsed;
+    internal TimeSpan Elapsed => clock.Elapsed;
 
     /// <summary>Starts an actor system on this machine.</summary>
     /// <exception cref="InvalidOperationException">The machine has crashed. Add another one for a restart.</exception>
@@ -100,7 +101,7 @@ public sealed class DeterministicHost
         try
         {
             ActorSystem system = null!;
-            _world.Execute(() => system = ActorSystem.Create(name, BootstrapSetup.Create().WithConfig(Configuration)));
+            world.Execute(() => system = ActorSystem.Create(name, BootstrapSetup.Create().WithConfig(Configuration)));
             return system;
         }
         finally
@@ -115,9 +116,9 @@ public sealed class DeterministicHost
     public void Abort()
     {
         IsAborted = true;
-        _world.TakeReady(this);
-        _heldTurns.Clear();
-        _heldEntries.Clear();
+        world.TakeReady(this);
+        heldTurns.Clear();
+        heldEntries.Clear();
     }
 
     /// <summary>
@@ -132,7 +133,7 @@ public sealed class DeterministicHost
         }
 
         IsPaused = true;
-        _heldTurns.AddRange(_world.TakeReady(this));
+        heldTurns.AddRange(world.TakeReady(this));
     }
 
     /// <summary>Ends a pause. Everything that became due during the pause happens now, in order.</summary>
@@ -144,13 +145,13 @@ public sealed class DeterministicHost
         }
 
         IsPaused = false;
-        var turns = _heldTurns.ToArray();
-        var entries = _heldEntries.ToArray();
-        _heldTurns.Clear();
-        _heldEntries.Clear();
+        var turns = heldTurns.ToArray();
+        var entries = heldEntries.ToArray();
+        heldTurns.Clear();
+        heldEntries.Clear();
         foreach (var turn in turns)
         {
-            _world.MakeReady(this, turn);
+            world.MakeReady(this, turn);
         }
 
         foreach (var entry in entries.Where(entry => !entry.IsCancelled))
@@ -166,7 +167,7 @@ public sealed class DeterministicHost
     {
         if (IsPaused && !IsAborted)
         {
-            _heldEntries.Add(entry);
+            heldEntries.Add(entry);
         }
 
         return !IsPaused && !IsAborted;
@@ -182,11 +183,11 @@ public sealed class DeterministicHost
 
         if (IsPaused)
         {
-            _heldTurns.Add(turn);
+            heldTurns.Add(turn);
         }
         else
         {
-            _world.MakeReady(this, turn);
+            world.MakeReady(this, turn);
         }
     }
 
@@ -198,9 +199,9 @@ public sealed class DeterministicHost
         return entry;
     }
 
-    internal void ScheduleAgain(ScheduledEntry entry, TimeSpan due) => _world.Wait(entry, _clock.ToWorldTime(due));
+    internal void ScheduleAgain(ScheduledEntry entry, TimeSpan due) => world.Wait(entry, clock.ToWorldTime(due));
 
-    internal void Cancel(ScheduledEntry entry) => _world.Cancel(entry);
+    internal void Cancel(ScheduledEntry entry) => world.Cancel(entry);
 
     private static string NameOf<T>() => $"{typeof(T).FullName}, {typeof(T).Assembly.GetName().Name}";
 }

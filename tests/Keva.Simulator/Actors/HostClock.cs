@@ -8,15 +8,15 @@ internal sealed class HostClock(DeterministicDispatcher world, DeterministicHost
     private static readonly DateTimeOffset Epoch = new(2025, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
     // The time on both clocks when the present drift began.
-    private TimeSpan _worldBase = world.Now;
-    private TimeSpan _localBase = world.Now;
+    private TimeSpan worldBase = world.Now;
+    private TimeSpan localBase = world.Now;
 
     public TimeSpan Offset { get; set; }
 
     public int DriftPartsPerMillion { get; private set; }
 
     /// <summary>The monotonic time. It depends on the drift, but not on the offset of the wall clock.</summary>
-    public TimeSpan Elapsed => _localBase + Scale(world.Now - _worldBase, Million + DriftPartsPerMillion, Million);
+    public TimeSpan Elapsed => localBase + Scale(world.Now - worldBase, Million + DriftPartsPerMillion, Million);
 
     public override long TimestampFrequency => TimeSpan.TicksPerSecond;
 
@@ -25,21 +25,21 @@ internal sealed class HostClock(DeterministicDispatcher world, DeterministicHost
     public void SetDrift(int partsPerMillion)
     {
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(partsPerMillion, -Million);
-        (_localBase, _worldBase) = (Elapsed, world.Now);
+        (localBase, worldBase) = (Elapsed, world.Now);
         DriftPartsPerMillion = partsPerMillion;
     }
 
     /// <summary>The first moment of virtual time at which <see cref="Elapsed"/> has reached <paramref name="local"/>.</summary>
     public TimeSpan ToWorldTime(TimeSpan local)
     {
-        if (local <= _localBase)
+        if (local <= localBase)
         {
-            return _worldBase;
+            return worldBase;
         }
 
         // Round up. One tick less, and the timer would fire before this clock shows its time.
         var rate = Million + DriftPartsPerMillion;
-        return _worldBase + TimeSpan.FromTicks((long)((((Int128)(local - _localBase).Ticks * Million) + rate - 1) / rate));
+        return worldBase + TimeSpan.FromTicks((long)((((Int128)(local - localBase).Ticks * Million) + rate - 1) / rate));
     }
 
     public override DateTimeOffset GetUtcNow() => Epoch + Offset + Elapsed;
@@ -60,24 +60,24 @@ internal sealed class HostClock(DeterministicDispatcher world, DeterministicHost
     /// <summary>A .NET timer that runs in virtual time.</summary>
     private sealed class HostTimer(DeterministicHost host, TimerCallback callback, object? state) : ITimer
     {
-        private ScheduledEntry? _waiting;
-        private bool _isDisposed;
+        private ScheduledEntry? waiting;
+        private bool isDisposed;
 
         public bool Change(TimeSpan dueTime, TimeSpan period)
         {
-            if (_isDisposed)
+            if (isDisposed)
             {
                 return false;
             }
 
             Cancel();
-            _waiting = dueTime == Timeout.InfiniteTimeSpan ? null : host.ScheduleAt(host.Elapsed + dueTime, () => Ring(period));
+            waiting = dueTime == Timeout.InfiniteTimeSpan ? null : host.ScheduleAt(host.Elapsed + dueTime, () => Ring(period));
             return true;
         }
 
         public void Dispose()
         {
-            _isDisposed = true;
+            isDisposed = true;
             Cancel();
         }
 
@@ -89,7 +89,7 @@ internal sealed class HostClock(DeterministicDispatcher world, DeterministicHost
 
         private void Cancel()
         {
-            if (_waiting is { } waiting)
+            if (this.waiting is { } waiting)
             {
                 host.Cancel(waiting);
             }

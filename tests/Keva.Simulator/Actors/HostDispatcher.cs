@@ -46,7 +46,8 @@ internal sealed class HostDispatcher : MessageDispatcher
 /// <summary>
 /// Creates the mailboxes of a simulated machine. Akka creates this object, because the configuration of the actor system names its type.
 /// </summary>
-public sealed class HostMailbox(Settings settings, Config config) : MailboxType(settings, config), IProducesMessageQueue<UnboundedMessageQueue>
+public sealed class HostMailbox(Settings settings, Config config)
+    : MailboxType(settings, config), IProducesMessageQueue<UnboundedMessageQueue>
 {
     public override IMessageQueue Create(IActorRef owner, ActorSystem system) => new HostQueue(owner.Path);
 }
@@ -80,7 +81,9 @@ internal sealed class HostQueue : IMessageQueue, IUnboundedMessageQueueSemantics
 
     public int Count => messages.Count;
 
-    public void BeginTurn() => Taken = null;
+    public bool HasHadTurn { get; private set; }
+
+    public void BeginTurn() => (Taken, HasHadTurn) = (null, true);
 
     public void Enqueue(IActorRef receiver, Envelope envelope) => messages.Enqueue(envelope);
 

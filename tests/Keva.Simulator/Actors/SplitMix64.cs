@@ -6,7 +6,7 @@ namespace Keva.Simulator.Actors;
 /// </summary>
 internal sealed class SplitMix64(ulong seed)
 {
-    private ulong _state = seed;
+    private ulong state = seed;
 
     /// <returns>
     /// A number below <paramref name="bound"/>. It is computed by a multiplication (Lemire 2019), whose bias is below 2⁻³² for small
@@ -16,8 +16,8 @@ internal sealed class SplitMix64(ulong seed)
 
     public ulong Next()
     {
-        _state += 0x9E3779B97F4A7C15;
-        return Mix(_state);
+        state += 0x9E3779B97F4A7C15;
+        return Mix(state);
     }
 
     /// <summary>Makes every bit of the result depend on every bit of the input.</summary>

@@ -6,13 +6,13 @@ namespace Keva.Simulator.Actors;
 /// </summary>
 internal sealed class TimerQueue
 {
-    private ScheduledEntry[] _heap = new ScheduledEntry[16];
-    private long _sequence;
+    private ScheduledEntry[] heap = new ScheduledEntry[16];
+    private long sequence;
 
     public int Count { get; private set; }
 
     /// <summary>When the next timer is due, in ticks; the highest possible number if there is none.</summary>
-    public long NextDueTicks => Count == 0 ? long.MaxValue : _heap[0].DueTicks;
+    public long NextDueTicks => Count == 0 ? long.MaxValue : heap[0].DueTicks;
 
     public void Add(ScheduledEntry entry, long dueTicks)
     {
@@ -22,10 +22,10 @@ internal sealed class TimerQueue
         }
 
         entry.DueTicks = dueTicks;
-        entry.Sequence = _sequence++;
-        if (Count == _heap.Length)
+        entry.Sequence = sequence++;
+        if (Count == heap.Length)
         {
-            Array.Resize(ref _heap, Count * 2);
+            Array.Resize(ref heap, Count * 2);
         }
 
         SiftUp(entry, Count++);
@@ -39,7 +39,7 @@ internal sealed class TimerQueue
             return null;
         }
 
-        var first = _heap[0];
+        var first = heap[0];
         Remove(first);
         return first;
     }
@@ -54,14 +54,14 @@ internal sealed class TimerQueue
         }
 
         entry.Position = -1;
-        var last = _heap[--Count];
-        _heap[Count] = null!;
+        var last = heap[--Count];
+        heap[Count] = null!;
         if (position == Count)
         {
             return;
         }
 
-        if (position > 0 && IsBefore(last, _heap[(position - 1) / 2]))
+        if (position > 0 && IsBefore(last, heap[(position - 1) / 2]))
         {
             SiftUp(last, position);
         }
@@ -79,12 +79,12 @@ internal sealed class TimerQueue
         while (position > 0)
         {
             var parent = (position - 1) / 2;
-            if (!IsBefore(entry, _heap[parent]))
+            if (!IsBefore(entry, heap[parent]))
             {
                 break;
             }
 
-            Place(_heap[parent], position);
+            Place(heap[parent], position);
             position = parent;
         }
 
@@ -101,17 +101,17 @@ internal sealed class TimerQueue
                 break;
             }
 
-            if (child + 1 < Count && IsBefore(_heap[child + 1], _heap[child]))
+            if (child + 1 < Count && IsBefore(heap[child + 1], heap[child]))
             {
                 child++;
             }
 
-            if (!IsBefore(_heap[child], entry))
+            if (!IsBefore(heap[child], entry))
             {
                 break;
             }
 
-            Place(_heap[child], position);
+            Place(heap[child], position);
             position = child;
         }
 
@@ -120,7 +120,7 @@ internal sealed class TimerQueue
 
     private void Place(ScheduledEntry entry, int position)
     {
-        _heap[position] = entry;
+        heap[position] = entry;
         entry.Position = position;
     }
 }

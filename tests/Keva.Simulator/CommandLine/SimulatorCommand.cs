@@ -17,14 +17,27 @@ internal static class SimulatorCommand
         var first = new Option<int>("--from") { Description = "The first of them.", DefaultValueFactory = _ => 1 };
         var seed = new Option<int?>("--seed") { Description = "Run this one seed and tell what came of it." };
         var trace = new Option<bool>("--trace") { Description = "With --seed: print every step." };
-        var threads = new Option<int>("--threads") { Description = "How many seeds to run at a time.", DefaultValueFactory = _ => Environment.ProcessorCount };
-        var stopAfter = new Option<int>("--stop-after") { Description = "Begin no new seed after so many failures.", DefaultValueFactory = _ => int.MaxValue };
+        var threads = new Option<int>("--threads")
+        {
+            Description = "How many seeds to run at a time.",
+            DefaultValueFactory = _ => Environment.ProcessorCount,
+        };
+        var stopAfter = new Option<int>("--stop-after")
+        {
+            Description = "Begin no new seed after so many failures.",
+            DefaultValueFactory = _ => int.MaxValue,
+        };
         var situations = new Option<bool>("--situations") { Description = "Tell how often each rare situation was reached." };
         var planted = new Option<bool>("--planted") { Description = "Plant known bugs, one at a time, and tell which rule catches each." };
         var only = new Option<string?>("--only") { Description = "With --planted: only bugs whose name contains this." };
         var quick = new Option<bool>("--quick") { Description = "With --planted: begin with the seed that is known to catch the bug." };
         var note = new Option<bool>("--note") { Description = "With --planted: write the seed that caught each bug into its file." };
-        var awake = new Option<string[]>("--awake") { Description = "In a copy that --planted made: bugs, each until a seed catches it; NAME:SEED begins with that seed.", Hidden = true, AllowMultipleArgumentsPerToken = true };
+        var awake = new Option<string[]>("--awake")
+        {
+            Description = "In a copy that --planted made: bugs, each until a seed catches it; NAME:SEED begins with that seed.",
+            Hidden = true,
+            AllowMultipleArgumentsPerToken = true,
+        };
         var root = new RootCommand("Runs whole Keva clusters on one thread from one seed, with everything going wrong that may.")
         {
             seeds, first, seed, trace, threads, stopAfter, situations, planted, only, quick, note, awake,
@@ -43,7 +56,12 @@ internal static class SimulatorCommand
 
             return result.GetValue(seed) is { } one
                 ? RunOne(one, result.GetValue(trace))
-                : RunMany(result.GetValue(first), result.GetValue(seeds), result.GetValue(threads), result.GetValue(stopAfter), result.GetValue(situations));
+                : RunMany(
+                    result.GetValue(first),
+                    result.GetValue(seeds),
+                    result.GetValue(threads),
+                    result.GetValue(stopAfter),
+                    result.GetValue(situations));
         });
         return root.Parse(args).Invoke();
     }

@@ -93,7 +93,8 @@ internal sealed class Healing(SimulatedCluster cluster, Dice dice)
     private bool IsEveryNodeReady() => Machines.All(machine => machine.Process is { Views.Current.IsReady: true });
 
     private void AwaitEqualCopies() =>
-        Await("all copies are equal", () => Machines.All(machine => machine.Process is { State: { } state } && state.AppliedIndex == cluster.Rules.Raft.Committed.Value));
+        Await("all copies are equal", () =>
+            Machines.All(machine => machine.Process is { State: { } state } && state.AppliedIndex == cluster.Rules.Raft.Committed.Value));
 
     /// <summary>
     /// Waits until all nodes are members, enough of them vote, and each node sees in the gossip that all others are alive.
@@ -109,12 +110,20 @@ internal sealed class Healing(SimulatedCluster cluster, Dice dice)
                     && process.Core.Configuration.Equals(configuration)
                     && configuration.Find(machine.Node) is { } member
                     && member.PeerAddress == machine.PeerAddress.ToString()));
-        Await("gossip sees every node alive", MembershipPatience, () => Machines.All(machine => machine.Process is { } process && SeesAll(process)), DescribeGossip);
+        Await(
+            "gossip sees every node alive",
+            MembershipPatience,
+            () => Machines.All(machine => machine.Process is { } process && SeesAll(process)),
+            DescribeGossip);
     }
 
     // Checks what gossip has told the node. The node's answers to users contain the same.
     private bool SeesAll(SimulatedProcess process) =>
-        Machines.All(other => process.Gossiped.Any(peer => peer.Node == other.Node && peer.PeerAddress == other.PeerAddress.ToString() && peer.Status == MemberStatus.Alive && !peer.IsJoining))
+        Machines.All(other => process.Gossiped.Any(peer =>
+            peer.Node == other.Node
+            && peer.PeerAddress == other.PeerAddress.ToString()
+            && peer.Status == MemberStatus.Alive
+            && !peer.IsJoining))
             && process.Gossiped.All(peer => peer.Status != MemberStatus.Failed);
 
     /// <summary>
@@ -237,7 +246,10 @@ internal sealed class Healing(SimulatedCluster cluster, Dice dice)
     {
         if (!cluster.World.RunUntil(condition, patience))
         {
-            throw new BrokenRuleException(Progress, $"{what} within {patience.TotalSeconds:0} s: {(describe is null ? $"{Describe()}; in gossip {DescribeGossip()}" : describe())}");
+            throw new BrokenRuleException(
+                Progress,
+                $"{what} within {patience.TotalSeconds:0} s: "
+                + $"{(describe is null ? $"{Describe()}; in gossip {DescribeGossip()}" : describe())}");
         }
     }
 
@@ -246,7 +258,9 @@ internal sealed class Healing(SimulatedCluster cluster, Dice dice)
             ? $"{machine.Name} is down"
             : SeesAll(process)
                 ? $"{process} sees all"
-                : $"{process} of {machine.Node} sees {string.Join(", ", process.Gossiped.Select(peer => $"{peer.Name} {peer.Node} {peer.PeerAddress} {peer.Status}{(peer.IsJoining ? " joining" : "")}"))}"));
+                : $"{process} of {machine.Node} sees "
+                    + string.Join(", ", process.Gossiped.Select(peer =>
+                        $"{peer.Name} {peer.Node} {peer.PeerAddress} {peer.Status}{(peer.IsJoining ? " joining" : "")}"))));
 
     /// <summary>Repeats a request until it succeeds. A node may refuse requests for a short time after the healing.</summary>
     private void Demand(SimulatedMachine machine, string what, Action<Action<bool>> request)
@@ -290,6 +304,8 @@ internal sealed class Healing(SimulatedCluster cluster, Dice dice)
             ? $"{machine.Name} is down"
             : process.Driver is null
                 ? $"{process}: {process.Views.Current.NotReadyReason}"
-                : $"{process}: {process.Core.Role} of term {process.Core.Term}, log to {process.Core.Log.LastEntry}, commit {process.Core.Log.CommitIndex}, uses {ConfigurationRules.Words(process.Core.Configuration)}, "
-                    + $"applied {process.State?.AppliedIndex}, {(process.Views.Current.IsReady ? "ready" : process.Views.Current.NotReadyReason)}"));
+                : $"{process}: {process.Core.Role} of term {process.Core.Term}, log to {process.Core.Log.LastEntry}, "
+                    + $"commit {process.Core.Log.CommitIndex}, uses {ConfigurationRules.Words(process.Core.Configuration)}, "
+                    + $"applied {process.State?.AppliedIndex}, "
+                    + $"{(process.Views.Current.IsReady ? "ready" : process.Views.Current.NotReadyReason)}"));
 }

@@ -18,7 +18,11 @@ internal sealed class PlannedRestarts(SimulatedCluster cluster, Dice dice)
 
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
-    private readonly SimulatedClient client = new(0, cluster, cluster.Plan.Workload with { Patience = TimeSpan.FromSeconds(20), MaximumValueBytes = 100 }, dice.Fork());
+    private readonly SimulatedClient client = new(
+        0, cluster, cluster.Plan.Workload with { Patience = TimeSpan.FromSeconds(20), MaximumValueBytes = 100 }, dice.Fork());
+
+    // For each client that waits for an answer, the time at which its write began. The key is the number of the client's node.
+    private readonly SortedDictionary<int, TimeSpan> unanswered = [];
     private int writing;
     private bool isOver;
 
@@ -58,20 +62,31 @@ internal sealed class PlannedRestarts(SimulatedCluster cluster, Dice dice)
     {
         var process = machine.Process!;
         var (began, pieces) = (cluster.World.Now, process.SnapshotPieces);
+
+        // If a space has lost its majority, the space's leader finds no successor. The leader's node then stops only after a timeout.
+        var mayWait = cluster.Spaces is { Space: not null, HasMajority: false };
         cluster.Stop(machine);
         Await($"{process} ends", () => process.IsEnded);
 
         // A node stops only after it has answered its writes. While the node receives a snapshot, a write may wait until it times out.
         var limit = (2 * LongestWait) + (process.SnapshotPieces == pieces ? TimeSpan.Zero : cluster.Plan.Settings.Http.RequestTimeout);
-        Require(cluster.World.Now - began <= limit, Unnoticed, $"{process} took {cluster.World.Now - began} to stop");
+        Require(mayWait || cluster.World.Now - began <= limit, Unnoticed, $"{process} took {cluster.World.Now - began} to stop");
         Await("every node is ready", () => cluster.Machines.All(other => other.Process is { Views.Current.IsReady: true }));
+
+        // The limit for a write allows for the delays of one restart. So do not let a delayed write run into the next restart, too.
+        var ready = cluster.World.Now;
+        Await("the delayed writes end", () => unanswered.Values.All(time => time >= ready));
     }
 
     private void Write(SimulatedMachine home, SimulatedMachine machine, TimeSpan began)
     {
+        unanswered[home.Number] = began;
         var process = machine.Process;
         var pieces = process?.SnapshotPieces;
-        client.WriteOnce(machine, cluster.History.Key(home.Number), answer => OnAnswer(home, machine, began, answer, lagsFarBehind: process?.SnapshotPieces != pieces));
+        client.WriteOnce(
+            machine,
+            cluster.History.Key(home.Number),
+            answer => OnAnswer(home, machine, began, answer, lagsFarBehind: process?.SnapshotPieces != pieces));
     }
 
     // With very short logs, a node may need a snapshot while it has a write under way. Then nobody can tell whether the snapshot contains
@@ -79,13 +94,19 @@ internal sealed class PlannedRestarts(SimulatedCluster cluster, Dice dice)
     private void OnAnswer(SimulatedMachine home, SimulatedMachine machine, TimeSpan began, Answer answer, bool lagsFarBehind)
     {
         var waited = cluster.World.Now - began;
-        Require(lagsFarBehind || answer != Answer.None, Unnoticed, $"the outcome of a write through {machine.Name} is unknown after {waited}");
-        Require(lagsFarBehind || waited <= LongestWait, Unnoticed, $"a write took {waited}, the last attempt through {machine.Name}: {answer}");
+        Require(
+            lagsFarBehind || answer != Answer.None, Unnoticed, $"the outcome of a write through {machine.Name} is unknown after {waited}");
+        Require(
+            lagsFarBehind || waited <= LongestWait, Unnoticed, $"a write took {waited}, the last attempt through {machine.Name}: {answer}");
         if (answer == Answer.Refused)
         {
-            cluster.After(TimeSpan.FromMilliseconds(1), () => Write(home, cluster.Machines[machine.Number % cluster.Machines.Count], began));
+            cluster.After(
+                TimeSpan.FromMilliseconds(1), () => Write(home, cluster.Machines[machine.Number % cluster.Machines.Count], began));
+            return;
         }
-        else if (isOver)
+
+        unanswered.Remove(home.Number);
+        if (isOver)
         {
             writing--;
         }

@@ -17,7 +17,9 @@ internal static partial class CompilerErrors
     public static string Explain(string output, Func<string, string> read)
     {
         var errors = Error().Matches(output)
-            .Select(match => $"{BugAt(SourceText.From(read(match.Groups["file"].Value)), Number(match, "line"), Number(match, "column"))}: {match.Groups["message"].Value}")
+            .Select(match =>
+                $"{BugAt(SourceText.From(read(match.Groups["file"].Value)), Number(match, "line"), Number(match, "column"))}: "
+                + $"{match.Groups["message"].Value}")
             .Distinct(StringComparer.Ordinal)
             .ToArray();
         return errors.Length > 0 ? string.Join('\n', errors) : output;
@@ -32,7 +34,10 @@ internal static partial class CompilerErrors
         return bug?.Groups["bug"].Value ?? "no bug";
     }
 
-    [GeneratedRegex(@"^\s*(?<file>[^\n]+\.cs)\((?<line>\d+),(?<column>\d+)\): error (?<message>[^\n]+?)( \[[^\n]*\])?\r?$", RegexOptions.Multiline | RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex(
+        @"^\s*(?<file>[^\n]+\.cs)\((?<line>\d+),(?<column>\d+)\): error (?<message>[^\n]+?)( \[[^\n]*\])?\r?$",
+        RegexOptions.Multiline | RegexOptions.ExplicitCapture,
+        1000)]
     private static partial Regex Error();
 
     // Includes the parentheses in front, because the compiler reports an error about the whole conditional expression there.

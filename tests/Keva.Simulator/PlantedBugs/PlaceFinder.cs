@@ -40,7 +40,9 @@ internal static class PlaceFinder
     };
 
     private static IEnumerable<SyntaxToken> Mentions(SourceMember member, string? name) =>
-        member.Bodies.SelectMany(body => body.DescendantTokens()).Where(token => token.IsKind(SyntaxKind.IdentifierToken) && (name is null || token.ValueText == name));
+        member.Bodies
+            .SelectMany(body => body.DescendantTokens())
+            .Where(token => token.IsKind(SyntaxKind.IdentifierToken) && (name is null || token.ValueText == name));
 
     private static IEnumerable<SyntaxNode> ResultsOf(SyntaxNode body) =>
         body is ArrowExpressionClauseSyntax arrow
@@ -65,7 +67,9 @@ internal static class PlaceFinder
         VariableDeclaratorSyntax variable => variable.Initializer?.Value,
         ForEachStatementSyntax loop => loop.Expression,
         IdentifierNameSyntax { Parent: NameColonSyntax { Parent: ArgumentSyntax argument } } => argument.Expression,
-        SimpleNameSyntax name when WithReceiver(name) is { Parent: AssignmentExpressionSyntax assignment } target && assignment.Left == target => assignment.Right,
+        SimpleNameSyntax name
+            when WithReceiver(name) is { Parent: AssignmentExpressionSyntax assignment } target && assignment.Left == target =>
+            assignment.Right,
         _ => null,
     };
 
@@ -83,7 +87,11 @@ internal static class PlaceFinder
             ObjectCreationExpressionSyntax creation when creation.Type == named => creation,
             AssignmentExpressionSyntax assignment when assignment.Left == named => null,
             ArgumentSyntax { RefKindKeyword.RawKind: not (int)SyntaxKind.None } => null,
-            PostfixUnaryExpressionSyntax or PrefixUnaryExpressionSyntax { RawKind: (int)SyntaxKind.PreIncrementExpression or (int)SyntaxKind.PreDecrementExpression } => null,
+            PostfixUnaryExpressionSyntax or PrefixUnaryExpressionSyntax
+            {
+                RawKind: (int)SyntaxKind.PreIncrementExpression or (int)SyntaxKind.PreDecrementExpression,
+            } =>
+                null,
             _ => SyntaxFacts.IsInTypeOnlyContext(named) ? null : Complete(named),
         };
     }
@@ -141,10 +149,18 @@ internal static class PlaceFinder
     {
         var names = edit.Name is null
             ? []
-            : Mentions(member, name: null).Where(mention => PlaceOf(mention, edit.Kind) is not null).Select(mention => mention.ValueText).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal).ToArray();
+            : Mentions(member, name: null)
+                .Where(mention => PlaceOf(mention, edit.Kind) is not null)
+                .Select(mention => mention.ValueText)
+                .Distinct(StringComparer.Ordinal)
+                .Order(StringComparer.Ordinal)
+                .ToArray();
         return names.Length > 0 ? $"; names there are: {string.Join(", ", names)}" : "";
     }
 
     private static string Line(SyntaxNode place) =>
-        string.Join(' ', (StatementOf(place) ?? place).ToString().Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries)) is var text && text.Length > 100 ? $"{text[..100]}…" : text;
+        string.Join(' ', (StatementOf(place) ?? place).ToString().Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries)) is var text
+        && text.Length > 100
+            ? $"{text[..100]}…"
+            : text;
 }

@@ -14,18 +14,23 @@ internal static class PlantedReport
     public static IEnumerable<string> StaleSeeds(IReadOnlyList<Catching> catches) =>
         from caught in catches
         where caught.Rule is not null && caught.Bug.Seed is not null && caught.Bug.Seed != caught.Seed
-        select string.Create(CultureInfo.InvariantCulture, $"{caught.Bug.Name}: seed {caught.Bug.Seed} catches it no more, but {caught.Seed} does (--note writes it down)");
+        select string.Create(
+            CultureInfo.InvariantCulture,
+            $"{caught.Bug.Name}: seed {caught.Bug.Seed} catches it no more, but {caught.Seed} does (--note writes it down)");
 
     /// <summary>Formats all results as a table in Markdown.</summary>
     public static IEnumerable<string> Table(IReadOnlyList<Catching> catches)
     {
         yield return "| bug | area | what is wrong | caught by | at seed | seeds run | simulated seconds of it |";
         yield return "|---|---|---|---|---|---|---|";
-        foreach (var caught in catches.OrderBy(caught => caught.Bug.Area, StringComparer.Ordinal).ThenBy(caught => caught.Bug.Name, StringComparer.Ordinal))
+        foreach (var caught in catches
+            .OrderBy(caught => caught.Bug.Area, StringComparer.Ordinal)
+            .ThenBy(caught => caught.Bug.Name, StringComparer.Ordinal))
         {
             yield return string.Create(
                 CultureInfo.InvariantCulture,
-                $"| {caught.Bug.Name} | {caught.Bug.Area} | {caught.Bug.What} | {caught.Rule ?? "**nothing**"} | {caught.Seed} | {caught.Seeds} | {caught.Time.TotalSeconds:0.0} |");
+                $"| {caught.Bug.Name} | {caught.Bug.Area} | {caught.Bug.What} | {caught.Rule ?? "**nothing**"} | {caught.Seed} "
+                + $"| {caught.Seeds} | {caught.Time.TotalSeconds:0.0} |");
         }
     }
 }

@@ -54,7 +54,10 @@ internal sealed class ConfigurationRules
             return;
         }
 
-        Require(ClusterConfigurationCodec.TryDecode(entry.Payload.Span, out var next), "a configuration can be read", $"{entry.Id} in the log of {server.Name}");
+        Require(
+            ClusterConfigurationCodec.TryDecode(entry.Payload.Span, out var next),
+            "a configuration can be read",
+            $"{entry.Id} in the log of {server.Name}");
         inForceAt[entry.Id] = new InForce(next, entry.Id);
         CheckChange(server, before, entry, next);
     }
@@ -72,17 +75,24 @@ internal sealed class ConfigurationRules
 
         // A server that joined later does not know the first configuration of the cluster.
         Require(
-            core.Configuration.Equals(expected.Configuration ?? first) || (expected.Configuration is null && core.Configuration.Members.IsEmpty),
+            core.Configuration.Equals(expected.Configuration ?? first)
+                || (expected.Configuration is null && core.Configuration.Members.IsEmpty),
             "the latest configuration in the log is in force",
-            $"{server.Name} with the log up to {core.Log.LastEntry} uses {Words(core.Configuration)} and not {Words(expected.Configuration ?? first)}");
+            $"{server.Name} with the log up to {core.Log.LastEntry} uses {Words(core.Configuration)} and not "
+            + $"{Words(expected.Configuration ?? first)}");
     }
 
     /// <summary>Checks that a leader steps down if it is not a voter in a committed configuration (§4.2.2).</summary>
     public void CheckLeader(IRuledServer server)
     {
         var core = server.Core;
-        var isOver = !core.Configuration.IsJoint && !core.Configuration.IsVoter(server.Id) && inForceAt[core.Log.LastEntry].Since.Index <= core.Log.CommitIndex;
-        Require(!isOver, "a leader that was removed steps down", $"{server.Name} leads term {core.Term}, but {Words(core.Configuration)} is committed");
+        var isOver = !core.Configuration.IsJoint
+            && !core.Configuration.IsVoter(server.Id)
+            && inForceAt[core.Log.LastEntry].Since.Index <= core.Log.CommitIndex;
+        Require(
+            !isOver,
+            "a leader that was removed steps down",
+            $"{server.Name} leads term {core.Term}, but {Words(core.Configuration)} is committed");
     }
 
     /// <summary>Call this for each committed entry, in order.</summary>
@@ -127,7 +137,8 @@ internal sealed class ConfigurationRules
             Require(
                 before.Since.Index <= core.Log.CommitIndex && core.Log.TermAt(core.Log.CommitIndex) == core.Term,
                 "one change of the members at a time",
-                $"{server.Name} begins to change to {Words(next)} at {entry.Id}; {Words(old)} of {before.Since} may not be committed: the commit index is {core.Log.CommitIndex}");
+                $"{server.Name} begins to change to {Words(next)} at {entry.Id}; {Words(old)} of {before.Since} may not be committed: "
+                + $"the commit index is {core.Log.CommitIndex}");
         }
 
         OnBegun?.Invoke(new BegunChange(old, before.Since.Term, next, entry.Term));

@@ -65,7 +65,10 @@ internal sealed class RaftRules(Func<NodeId, EntryId, bool> holds, EntryId start
         var durable = server.DurableHardState;
         if (message is not (PreVoteRequest or PreVoteResponse { Granted: true }))
         {
-            Require(durable.Term >= message.Term, "term durable before it is spoken of", $"{server.Name} sends {message} but has {durable} on disk");
+            Require(
+                durable.Term >= message.Term,
+                "term durable before it is spoken of",
+                $"{server.Name} sends {message} but has {durable} on disk");
         }
 
         switch (message)
@@ -137,7 +140,8 @@ internal sealed class RaftRules(Func<NodeId, EntryId, bool> holds, EntryId start
         var leader = (server.Id, server.Incarnation);
         if (!leaderOf.TryAdd(core.Term, leader))
         {
-            Require(leaderOf[core.Term] == leader, "election safety", $"term {core.Term} is led by {leaderOf[core.Term]} and by {server.Name}");
+            Require(
+                leaderOf[core.Term] == leader, "election safety", $"term {core.Term} is led by {leaderOf[core.Term]} and by {server.Name}");
             return;
         }
 
@@ -171,7 +175,10 @@ internal sealed class RaftRules(Func<NodeId, EntryId, bool> holds, EntryId start
         }
 
         mirror.DropTo(log.Start);
-        Require(historyOf.TryGetValue(log.Start, out var startHistory), "log matching", $"the log of {server.Name} starts at {log.Start}, which never was an entry");
+        Require(
+            historyOf.TryGetValue(log.Start, out var startHistory),
+            "log matching",
+            $"the log of {server.Name} starts at {log.Start}, which never was an entry");
         var same = mirror.CommonWith(log);
         var overwritten = mirror.RemoveAfter(same);
         if (overwritten > 0)
@@ -198,7 +205,10 @@ internal sealed class RaftRules(Func<NodeId, EntryId, bool> holds, EntryId start
     private void CheckCommitted(IRuledServer server, RaftCore core)
     {
         var log = core.Log;
-        Require(log.CommitIndex >= server.CheckedCommit, "commit index", $"that of {server.Name} went back from {server.CheckedCommit} to {log.CommitIndex}");
+        Require(
+            log.CommitIndex >= server.CheckedCommit,
+            "commit index",
+            $"that of {server.Name} went back from {server.CheckedCommit} to {log.CommitIndex}");
         for (var index = LogIndex.Max(server.CheckedCommit.Next(), log.Start.Index); index <= log.CommitIndex; index = index.Next())
         {
             var id = IdAt(log, index);
@@ -215,7 +225,8 @@ internal sealed class RaftRules(Func<NodeId, EntryId, bool> holds, EntryId start
             Require(
                 IsMajority(server, voter => holds(voter, id)),
                 "commit by majority",
-                $"{server.Name} commits {id}, but the disks of a majority of {ConfigurationRules.Words(core.Configuration)} do not hold it");
+                $"{server.Name} commits {id}, "
+                + $"but the disks of a majority of {ConfigurationRules.Words(core.Configuration)} do not hold it");
 
             if (core.Role == RoleKind.Leader && index == log.CommitIndex)
             {
@@ -247,7 +258,8 @@ internal sealed class RaftRules(Func<NodeId, EntryId, bool> holds, EntryId start
     public static bool IsMajority(ClusterConfiguration configuration, Func<NodeId, bool> isCounted) =>
         IsMajority(configuration.Voters, isCounted) && (!configuration.IsJoint || IsMajority(configuration.OutgoingVoters, isCounted));
 
-    private static bool IsMajority(ImmutableArray<NodeId> voters, Func<NodeId, bool> isCounted) => voters.Count(isCounted) > voters.Length / 2;
+    private static bool IsMajority(ImmutableArray<NodeId> voters, Func<NodeId, bool> isCounted) =>
+        voters.Count(isCounted) > voters.Length / 2;
 
     private static EntryId IdAt(RaftLog log, LogIndex index) => new(index, log.TermAt(index)!.Value);
 }

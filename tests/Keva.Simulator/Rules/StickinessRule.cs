@@ -66,7 +66,8 @@ internal sealed class StickinessRule(TimeSpan electionTimeout)
             Require(
                 now - askedAt > PromptAnswer,
                 "a leader at work is kept",
-                $"{server.Name} would vote for {to} in term {message.Term}, but has just heard from {contacts[server].Leader}, which leads");
+                $"{server.Name} would vote for {to} in term {message.Term}, "
+                + $"but has just heard from {contacts[server].Leader}, which leads");
         }
     }
 

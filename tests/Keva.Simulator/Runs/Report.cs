@@ -25,16 +25,21 @@ internal static class Report
     public static IEnumerable<string> Summary(RunTotals totals, TimeSpan elapsed)
     {
         var counts = totals.Counts;
-        yield return string.Create(CultureInfo.InvariantCulture, $"{totals.Seeds} seeds, {totals.Failures.Count} failed, in {elapsed.TotalSeconds:0.0} s");
+        yield return string.Create(
+            CultureInfo.InvariantCulture, $"{totals.Seeds} seeds, {totals.Failures.Count} failed, in {elapsed.TotalSeconds:0.0} s");
         yield return string.Create(
             CultureInfo.InvariantCulture,
-            $"simulated {counts.SimulatedTime.TotalHours:0.0} hours ({counts.SimulatedTime / elapsed:0} times as fast as real time), {counts.Steps:N0} steps, {counts.Messages:N0} messages");
+            $"simulated {counts.SimulatedTime.TotalHours:0.0} hours ({counts.SimulatedTime / elapsed:0} times as fast as real time), "
+            + $"{counts.Steps:N0} steps, {counts.Messages:N0} messages");
         yield return string.Create(
             CultureInfo.InvariantCulture,
-            $"{counts.Operations:N0} operations ({totals.Served:N0} served, {totals.Open:N0} of unknown outcome), {counts.Elections:N0} elections");
+            $"{counts.Operations:N0} operations ({totals.Served:N0} served, {totals.Open:N0} of unknown outcome), "
+            + $"{counts.Elections:N0} elections");
         yield return string.Create(
             CultureInfo.InvariantCulture,
-            $"{counts.Crashes:N0} crashes, {counts.Stops:N0} orderly stops, {counts.Partitions:N0} partitions, {counts.Pauses:N0} pauses, {counts.DiskFaults:N0} disk faults, {counts.Losses:N0} nodes that lost their data, {counts.Snapshots:N0} snapshots installed");
+            $"{counts.Crashes:N0} crashes, {counts.Stops:N0} orderly stops, {counts.Partitions:N0} partitions, "
+            + $"{counts.Pauses:N0} pauses, {counts.DiskFaults:N0} disk faults, {counts.Losses:N0} nodes that lost their data, "
+            + $"{counts.Snapshots:N0} snapshots installed");
     }
 
     public static IEnumerable<string> Situations(RunTotals totals)

@@ -60,7 +60,9 @@ internal static class SeedRun
         }
 
         var workload = cluster.Plan.Workload;
-        var clients = Enumerable.Range(1, workload.Clients).Select(number => new SimulatedClient(number, cluster, workload, dice.Fork())).ToList();
+        var clients = Enumerable.Range(1, workload.Clients)
+            .Select(number => new SimulatedClient(number, cluster, workload, dice.Fork()))
+            .ToList();
         if (workload.HasResidentReaders)
         {
             clients.AddRange(cluster.Machines.Select(machine =>
@@ -95,6 +97,7 @@ internal static class SeedRun
         var faults = new FaultInjector(cluster, dice.Fork());
         cluster.Ambush = new Ambush(cluster, faults, dice.Fork());
         faults.Start();
+        new LateActors(cluster, new Dice(cluster.Seed ^ 0x1a7e)).Start();
         cluster.Operators = new Operators(cluster, dice.Fork());
         cluster.Operators.Start();
         cluster.World.AdvanceBy(cluster.Plan.Duration);

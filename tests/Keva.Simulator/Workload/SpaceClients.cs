@@ -56,7 +56,8 @@ internal sealed class SpaceClients(SimulatedCluster cluster, SpacePlan plan, Dic
     /// <summary>Whether the space has the wanted members or was deleted, and no other node keeps a replica.</summary>
     public bool IsInOrder => cluster.Running.All(process => process.Spaces.Table.Find(Prefix) is not { } space
         || (space is { IsSettled: true, IsEnding: false }
-            && process.Spaces.Find(space) is { Replica: var replica } && replica is not null == SpaceMembers.Wanted(space).IsVoter(process.Id)));
+            && process.Spaces.Find(space) is { Replica: var replica }
+            && replica is not null == SpaceMembers.Wanted(space).IsVoter(process.Id)));
 
     public void Start()
     {
@@ -109,7 +110,8 @@ internal sealed class SpaceClients(SimulatedCluster cluster, SpacePlan plan, Dic
         var machine = dice.Pick(cluster.Machines);
         if (machine.Process is { } process && SpacePlacement.Choose(process.Views.Current, process.Spaces.Table) is { } founders)
         {
-            var wish = new Transaction([Condition.RevisionIs(SystemKeys.Spaces, 0)], [TransactionStep.Set(SystemKeys.Spaces, new byte[sizeof(uint)])], []);
+            var wish = new Transaction(
+                [Condition.RevisionIs(SystemKeys.Spaces, 0)], [TransactionStep.Set(SystemKeys.Spaces, new byte[sizeof(uint)])], []);
             var creation = Transaction.Of(TransactionStep.CreateSpace(Prefix, ClusterConfigurationCodec.Encode(founders)));
             var next = process.Views.Current.CommandVersion < CommandVersions.Of(creation.Kind) ? wish : creation;
             if (plan.HasStrayKey && dice.Chance(0.7))
@@ -159,7 +161,9 @@ internal sealed class SpaceClients(SimulatedCluster cluster, SpacePlan plan, Dic
         }
 
         var machine = dice.Pick(cluster.Machines);
-        if (machine.Process is { } process && process.Spaces.Table.Find(Prefix) is { } space && SpaceMembers.Wanted(space).Voters is { IsEmpty: false } members)
+        if (machine.Process is { } process
+            && process.Spaces.Table.Find(Prefix) is { } space
+            && SpaceMembers.Wanted(space).Voters is { IsEmpty: false } members)
         {
             var view = process.Views.Current;
             var others = view.Members.Where(member => !members.Contains(member.Id)).ToArray();
@@ -207,7 +211,14 @@ internal sealed class SpaceClients(SimulatedCluster cluster, SpacePlan plan, Dic
     private void Ask(int client, SimulatedMachine machine, OperationKind kind, int number, Action<bool> done)
     {
         var key = $"space/{number}";
-        var request = new Operation { Client = client, Key = key, Kind = kind, Value = kind == OperationKind.Set ? ++lastValue : null, Invoked = cluster.World.Now.Ticks };
+        var request = new Operation
+        {
+            Client = client,
+            Key = key,
+            Kind = kind,
+            Value = kind == OperationKind.Set ? ++lastValue : null,
+            Invoked = cluster.World.Now.Ticks,
+        };
         var isOver = false;
         List<Operation>? history = null;
         void Finish(Operation? operation, bool isDone)
@@ -225,7 +236,9 @@ internal sealed class SpaceClients(SimulatedCluster cluster, SpacePlan plan, Dic
         }
 
         // This node does not know the space yet.
-        if (machine.Process is not { } process || process.Spaces.Table.Find(Prefix) is not { } space || process.Spaces.Find(space) is not { } route)
+        if (machine.Process is not { } process
+            || process.Spaces.Table.Find(Prefix) is not { } space
+            || process.Spaces.Find(space) is not { } route)
         {
             Finish(null, isDone: false);
             return;
@@ -239,7 +252,9 @@ internal sealed class SpaceClients(SimulatedCluster cluster, SpacePlan plan, Dic
             var answered = Judge(request, reply);
             if (answered is not null && isDeleted)
             {
-                throw new BrokenRuleException("a deleted space is never served", $"{machine.Name} has answered {kind} of {key} in group {space.Group}, which group 0 had dropped before");
+                throw new BrokenRuleException(
+                    "a deleted space is never served",
+                    $"{machine.Name} has answered {kind} of {key} in group {space.Group}, which group 0 had dropped before");
             }
 
             Finish(answered ?? (IsOpen(request, reply) ? request : null), answered is not null);
@@ -270,7 +285,8 @@ internal sealed class SpaceClients(SimulatedCluster cluster, SpacePlan plan, Dic
     /// <summary>Returns the operation with its answer; null if it was refused or its outcome is unknown.</summary>
     private Operation? Judge(Operation request, object reply) => reply switch
     {
-        WriteOutcome { Error: null } write => request with { Completed = cluster.World.Now.Ticks, StoreRevision = write.Revision, Existed = write.Existed },
+        WriteOutcome { Error: null } write =>
+            request with { Completed = cluster.World.Now.Ticks, StoreRevision = write.Revision, Existed = write.Existed },
         ReadOutcome { Error: null } read => request with
         {
             Completed = cluster.World.Now.Ticks,

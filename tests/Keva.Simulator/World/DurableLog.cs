@@ -61,7 +61,8 @@ internal sealed class DurableLog(string machine)
             Require(
                 underWay.TryDequeue(out var write),
                 "a journal keeps what it reported",
-                $"that of {machine} reported {reported}, and holds {recovered.HardState} and entries up to {recovered.Start.Index + recovered.Entries.Count} after a restart");
+                $"that of {machine} reported {reported}, "
+                + $"and holds {recovered.HardState} and entries up to {recovered.Start.Index + recovered.Entries.Count} after a restart");
             Apply(write!);
         }
 
@@ -113,7 +114,10 @@ internal sealed class DurableLog(string machine)
 
     private void Append(LogEvent next)
     {
-        Require(EntryBatchCodec.TryDecode(next.Payload, out var entries), "what is written can be read", $"event {next.Sequence} of {machine} cannot");
+        Require(
+            EntryBatchCodec.TryDecode(next.Payload, out var entries),
+            "what is written can be read",
+            $"event {next.Sequence} of {machine} cannot");
 
         // The batch may begin after the end of the present entries, or before the first one.
         var kept = (int)Math.Clamp(next.FirstIndex - start.Index.Value - 1, 0, terms.Count);

@@ -89,7 +89,7 @@ internal sealed class SimulatedCluster
 
     public Dice Dice { get; }
 
-    /// <summary>Separate dice for clusters of actor systems, so that their random numbers do not change those of other parts.</summary>
+    /// <summary>Separate dice for Akka clusters, so that their random numbers do not change those of other parts.</summary>
     public Dice ActorDice { get; }
 
     /// <summary>Separate dice for clients that do more than set, read and delete keys.</summary>
@@ -153,7 +153,8 @@ internal sealed class SimulatedCluster
 
         if (machine.Incarnations > 0 && machine.Checkpoint.Metadata is { } checkpoint && machine.Journal.RowCount > 0)
         {
-            Situations.Count(machine.Durable.Holds(checkpoint.Applied) ? Situation.RestartFromCheckpointAndTail : Situation.CheckpointAheadOfJournal);
+            Situations.Count(
+                machine.Durable.Holds(checkpoint.Applied) ? Situation.RestartFromCheckpointAndTail : Situation.CheckpointAheadOfJournal);
         }
 
         var process = new SimulatedProcess(this, machine, Files.For(machine));
@@ -238,7 +239,8 @@ internal sealed class SimulatedCluster
         }
 
         var (one, other) = (from.Machine.Identity.Current.Cluster, receiver.Machine.Identity.Current.Cluster);
-        Guard(() => Require(one == 0 || other == 0 || one == other, "two clusters never mix", $"{from} of {one} talks to {receiver} of {other}"));
+        Guard(() =>
+            Require(one == 0 || other == 0 || one == other, "two clusters never mix", $"{from} of {one} talks to {receiver} of {other}"));
         watch.OnArrived(receiver, message);
     }
 
@@ -307,8 +309,16 @@ internal sealed class SimulatedCluster
         var isGivenUp = cause is ActorsGivenUpException;
         var wasTold = isRemoved && process.Core.Configuration.Find(process.Id) is not null;
         Guard(() => Require(
-            isGivenUp || process.Machine.HasFailedDisk || process.HasFailedJournal || process.Machine.Damage is not null || process.Machine.Journal.IsFull || process.WasIdentityRefused || (isRemoved && Rules.Raft.Configurations.WasRemoved(process.Id)),
-            cause is InvariantViolationException or StoreInvariantException ? "an invariant of the node itself" : "no node stops without a reason",
+            isGivenUp
+                || process.Machine.HasFailedDisk
+                || process.HasFailedJournal
+                || process.Machine.Damage is not null
+                || process.Machine.Journal.IsFull
+                || process.WasIdentityRefused
+                || (isRemoved && Rules.Raft.Configurations.WasRemoved(process.Id)),
+            cause is InvariantViolationException or StoreInvariantException
+                ? "an invariant of the node itself"
+                : "no node stops without a reason",
             $"{process}: {cause}"));
         After(TimeSpan.Zero, () =>
         {
@@ -328,7 +338,7 @@ internal sealed class SimulatedCluster
         });
     }
 
-    /// <summary>The view of a cluster of actor systems has changed. Checks that no singleton runs twice.</summary>
+    /// <summary>The view of an Akka cluster has changed. Checks that no singleton runs twice.</summary>
     public void OnSingletons()
     {
         var homes = Running.Where(process => process.Actors is { HasApplication: true, RunsSingleton: true }).ToArray();
@@ -436,7 +446,10 @@ internal sealed class SimulatedCluster
     {
         var role = process.Core.Role;
         Require(process.StartsAsItEnded, "term and vote survive a restart", $"{process} began with {process.Core.HardState}");
-        Require(!IsAtPeace || role is RoleKind.Follower or RoleKind.Leader, "peace after healing", $"{process} stands for election in term {process.Core.Term}");
+        Require(
+            !IsAtPeace || role is RoleKind.Follower or RoleKind.Leader,
+            "peace after healing",
+            $"{process} stands for election in term {process.Core.Term}");
         if (role != RoleKind.Leader)
         {
             return;
@@ -455,7 +468,8 @@ internal sealed class SimulatedCluster
                 || process.ConfiguredSince > horizon
                 || RaftRules.IsMajority(process.Core.Configuration, voter => voter == process.Id || process.HasHeardSince(voter, horizon)),
             "a leader without a quorum steps down",
-            $"{process} leads term {process.Core.Term} and does not hear from a majority of {ConfigurationRules.Words(process.Core.Configuration)}");
+            $"{process} leads term {process.Core.Term} and does not hear from a majority of "
+            + $"{ConfigurationRules.Words(process.Core.Configuration)}");
     }
 
     /// <summary>Checks State Machine Safety (§3.6.3): all servers apply the same entries in the same order.</summary>

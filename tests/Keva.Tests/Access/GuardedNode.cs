@@ -18,29 +18,29 @@ public sealed class GuardedNode : IAsyncLifetime
         ("writer", ["write:app/*", "read:shared"]),
     ];
 
-    private readonly NodeAlone _alone = new();
-    private readonly Dictionary<string, string> _secrets = new(StringComparer.Ordinal) { [""] = "" };
+    private readonly NodeAlone alone = new();
+    private readonly Dictionary<string, string> secrets = new(StringComparer.Ordinal) { [""] = "" };
 
-    internal NodeAlone Alone => _alone;
+    internal NodeAlone Alone => alone;
 
     public async Task InitializeAsync()
     {
-        await _alone.InitializeAsync();
-        using var made = await CreateAsync(await File.ReadAllTextAsync(AccessFiles.SecretPathIn(_alone.Directory)), "admin", ["admin"]);
-        _secrets["admin"] = await SecretInAsync(made);
+        await alone.InitializeAsync();
+        using var made = await CreateAsync(await File.ReadAllTextAsync(AccessFiles.SecretPathIn(alone.Directory)), "admin", ["admin"]);
+        secrets["admin"] = await SecretInAsync(made);
         foreach (var (name, allow) in Kinds)
         {
-            using var answer = await CreateAsync(_secrets["admin"], name, allow);
-            _secrets[name] = await SecretInAsync(answer);
+            using var answer = await CreateAsync(secrets["admin"], name, allow);
+            secrets[name] = await SecretInAsync(answer);
         }
 
         // Wait until the node has learned of the new tokens, in the same way as any other node.
         await UntilAsync(async () => (int)(await SendAsync("writer", "GET", "/v1/storage/key/app/x")).StatusCode == 204);
     }
 
-    public Task DisposeAsync() => _alone.DisposeAsync();
+    public Task DisposeAsync() => alone.DisposeAsync();
 
-    internal string SecretOf(string name) => _secrets[name];
+    internal string SecretOf(string name) => secrets[name];
 
     internal static async Task UntilAsync(Func<Task<bool>> condition)
     {
@@ -53,7 +53,12 @@ public sealed class GuardedNode : IAsyncLifetime
     }
 
     internal Task<HttpResponseMessage> CreateAsync(string secret, string name, string[] allow, string? ttl = null) => SendWithAsync(
-        secret, "POST", "/v1/tokens", JsonSerializer.Serialize(ttl is null ? new Dictionary<string, object> { ["name"] = name, ["allow"] = allow } : new Dictionary<string, object> { ["name"] = name, ["allow"] = allow, ["ttl"] = ttl }));
+        secret,
+        "POST",
+        "/v1/tokens",
+        JsonSerializer.Serialize(ttl is null
+            ? new Dictionary<string, object> { ["name"] = name, ["allow"] = allow }
+            : new Dictionary<string, object> { ["name"] = name, ["allow"] = allow, ["ttl"] = ttl }));
 
     internal static async Task<string> SecretInAsync(HttpResponseMessage response)
     {
@@ -64,10 +69,11 @@ public sealed class GuardedNode : IAsyncLifetime
     }
 
     /// <param name="name">The name of the token to send; empty for no token.</param>
-    internal Task<HttpResponseMessage> SendAsync(string name, string method, string target, string? body = null) => SendWithAsync(_secrets[name], method, target, body);
+    internal Task<HttpResponseMessage> SendAsync(string name, string method, string target, string? body = null) =>
+        SendWithAsync(secrets[name], method, target, body);
 
     internal Task<HttpResponseMessage> SendWithAsync(string secret, string method, string target, string? body = null) =>
-        SendWithAsync(_alone.Client, secret, method, target, body);
+        SendWithAsync(alone.Client, secret, method, target, body);
 
     internal static async Task<HttpResponseMessage> SendWithAsync(
         HttpClient client, string secret, string method, string target, string? body)

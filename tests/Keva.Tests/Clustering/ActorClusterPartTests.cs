@@ -8,7 +8,7 @@ using GossipStatus = Keva.Serf.MemberStatus;
 
 namespace Keva.Tests.Clustering;
 
-/// <summary>How a node takes part in the cluster of actor systems. The node under test is node 1, in its run 10.</summary>
+/// <summary>How a node takes part in the Akka cluster. The node under test is node 1, in its run 10.</summary>
 public sealed class ActorClusterPartTests
 {
     private static readonly TimeSpan DownAfter = TimeSpan.FromSeconds(15);
@@ -46,7 +46,13 @@ public sealed class ActorClusterPartTests
     [Fact]
     public void Others_join_who_begins_it_and_whoever_is_in_it_and_nobody_else()
     {
-        Surround(SeededBy(Run(2)), Peer(2), Peer(3, seed: Run(2)), Peer(4), Peer(5, seed: Run(5)), Peer(6, seed: Run(2)) with { Status = GossipStatus.Failed });
+        Surround(
+            SeededBy(Run(2)),
+            Peer(2),
+            Peer(3, seed: Run(2)),
+            Peer(4),
+            Peer(5, seed: Run(5)),
+            Peer(6, seed: Run(2)) with { Status = GossipStatus.Failed });
         Surround(SeededBy(Run(2)), Peer(2), Peer(3, seed: Run(2)));
         Surround(SeededBy(Run(2)), Peer(2));
 
@@ -167,9 +173,13 @@ public sealed class ActorClusterPartTests
     private static ActorClusterMember Up(int node) => new(Run(node), ActorSystemStatus.Up);
 
     private static GossipPeer Peer(int node, NodeRun seed = default) =>
-        new(new NodeId((ulong)node), $"n{node}", "keva", new ClusterId(1), "a:1", "a:2", "1", IsJoining: false, GossipStatus.Alive) { ActorSeed = seed };
+        new(new NodeId((ulong)node), $"n{node}", "keva", new ClusterId(1), "a:1", "a:2", "1", IsJoining: false, GossipStatus.Alive)
+        {
+            ActorSeed = seed,
+        };
 
-    private void Surround(ActorCluster decided, params GossipPeer[] peers) => part.OnSurroundings(new SurroundingsChanged(decided, peers, HasLeader: true));
+    private void Surround(ActorCluster decided, params GossipPeer[] peers) =>
+        part.OnSurroundings(new SurroundingsChanged(decided, peers, HasLeader: true));
 
     private void Surround(ActorCluster decided, bool hasLeader) => part.OnSurroundings(new SurroundingsChanged(decided, [], hasLeader));
 }

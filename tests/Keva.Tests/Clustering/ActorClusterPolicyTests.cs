@@ -9,7 +9,7 @@ using GossipStatus = Keva.Serf.MemberStatus;
 namespace Keva.Tests.Clustering;
 
 /// <summary>
-/// What a leader writes to the log about the cluster of actor systems. Node 1 leads, in its run 10. Nodes 1 to 3 are members.
+/// What a leader writes to the log about the Akka cluster. Node 1 leads, in its run 10. Nodes 1 to 3 are members.
 /// </summary>
 public sealed class ActorClusterPolicyTests
 {
@@ -104,7 +104,11 @@ public sealed class ActorClusterPolicyTests
     public void A_node_without_an_application_is_given_up_only_if_it_is_no_member_or_has_taken_leave()
     {
         Form();
-        view = view with { HasApplication = false, Members = [Up(1), Up(2), new ActorClusterMember(Run(3), ActorSystemStatus.Leaving), Up(4)] };
+        view = view with
+        {
+            HasApplication = false,
+            Members = [Up(1), Up(2), new ActorClusterMember(Run(3), ActorSystemStatus.Leaving), Up(4)],
+        };
         connected.Clear();
         Next(0);
 
@@ -128,7 +132,10 @@ public sealed class ActorClusterPolicyTests
     private static ActorClusterMember Up(int node) => new(Run(node), ActorSystemStatus.Up);
 
     private static GossipPeer Peer(int node, NodeRun seed) =>
-        new(new NodeId((ulong)node), $"n{node}", "keva", new ClusterId(1), "a:1", "a:2", "1", IsJoining: false, GossipStatus.Alive) { ActorSeed = seed };
+        new(new NodeId((ulong)node), $"n{node}", "keva", new ClusterId(1), "a:1", "a:2", "1", IsJoining: false, GossipStatus.Alive)
+        {
+            ActorSeed = seed,
+        };
 
     private void Form()
     {
@@ -142,7 +149,12 @@ public sealed class ActorClusterPolicyTests
         var configuration = ClusterConfiguration.Create(members, members.Select(member => member.Id), actors: recorded);
         return policy.Next(
             new MembershipPicture(
-                configuration, LogIndex.Zero, peers, new Dictionary<NodeId, FollowerStatus>(), connected.Contains, TimeSpan.FromSeconds(seconds)),
+                configuration,
+                LogIndex.Zero,
+                peers,
+                new Dictionary<NodeId, FollowerStatus>(),
+                connected.Contains,
+                TimeSpan.FromSeconds(seconds)),
             view);
     }
 }

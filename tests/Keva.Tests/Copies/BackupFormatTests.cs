@@ -29,7 +29,11 @@ public sealed class BackupFormatTests
     public async Task Tokens_are_in_it_and_count_as_no_keys()
     {
         byte[] token = [0xff, (byte)'k', 1];
-        var records = new[] { KeyValueRecord.Create(new RecordView("a"u8, "1"u8, 1, 1, 1)), KeyValueRecord.Create(new RecordView(token, "secret"u8, 2, 2, 1)) };
+        var records = new[]
+        {
+            KeyValueRecord.Create(new RecordView("a"u8, "1"u8, 1, 1, 1)),
+            KeyValueRecord.Create(new RecordView(token, "secret"u8, 2, 2, 1)),
+        };
         using var reader = new BackupReader(new MemoryStream(SampleBackup.Of(records.Select(CheckpointRecords.From))), "the backup");
         await reader.BeginAsync(default);
         while (await reader.ReadAsync(default) is not null)
@@ -53,7 +57,8 @@ public sealed class BackupFormatTests
         for (var length = 0; length < backup.Length; length++)
         {
             var refusal = await Assert.ThrowsAsync<BackupException>(() => SampleBackup.ReadAsync(backup[..length]));
-            Assert.Contains(length < BackupFormat.Magic.Length ? "backup" : "is not whole: it ends after", refusal.Message, StringComparison.Ordinal);
+            Assert.Contains(
+                length < BackupFormat.Magic.Length ? "backup" : "is not whole: it ends after", refusal.Message, StringComparison.Ordinal);
         }
     }
 

@@ -12,7 +12,8 @@ internal static class SampleBackup
 {
     public const long EndOfDraft = 3_000_000_000_000;
 
-    public static readonly BackupDescription Description = new("demo", "00000000000000aa", "host1", new DateTime(2026, 1, 2, 12, 0, 0, DateTimeKind.Utc), 7, "0.1.0");
+    public static readonly BackupDescription Description = new(
+        "demo", "00000000000000aa", "host1", new DateTime(2026, 1, 2, 12, 0, 0, DateTimeKind.Utc), 7, "0.1.0");
 
     /// <summary>The keys that a backup of the store contains. One of them expires.</summary>
     public static readonly string[] Kept = ["a", "draft", "список"];
@@ -59,7 +60,9 @@ internal static class SampleBackup
         {
             foreach (var record in records)
             {
-                lines.Add($"{Encoding.UTF8.GetString(record.Key)}={Convert.ToHexString(record.Value)} {record.CreateRevision}/{record.ModRevision}/{record.Version} {record.EndsAt}");
+                lines.Add(
+                    $"{Encoding.UTF8.GetString(record.Key)}={Convert.ToHexString(record.Value)} "
+                    + $"{record.CreateRevision}/{record.ModRevision}/{record.Version} {record.EndsAt}");
             }
         }
 

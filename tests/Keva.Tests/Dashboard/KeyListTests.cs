@@ -10,7 +10,10 @@ public sealed class KeyListTests : IAsyncLifetime
     private TestGateway gateway = null!;
 
     public async Task InitializeAsync() => gateway = await TestGateway.StartAsync(moreRoutes: DashboardRoutes.Of(
-        new DashboardFeed(() => new ScriptedDashboardSource(), new ManualTime()), new ScriptedClusterEvents(), store.ListAsync, new ScriptedKeyValueService()));
+        new DashboardFeed(() => new ScriptedDashboardSource(), new ManualTime()),
+        new ScriptedClusterEvents(),
+        store.ListAsync,
+        new ScriptedKeyValueService()));
 
     public async Task DisposeAsync() => await gateway.DisposeAsync();
 
@@ -36,7 +39,10 @@ public sealed class KeyListTests : IAsyncLifetime
     [Fact]
     public async Task Page_by_page_come_all_keys_with_the_prefix_and_no_others_in_the_order_of_their_bytes()
     {
-        foreach (var key in new[] { "users", "user", "users/2", "users/1", "users/10", "users/ä", "users0", "x", "users/\u0000", "users/<b>" })
+        foreach (var key in new[]
+        {
+            "users", "user", "users/2", "users/1", "users/10", "users/ä", "users0", "x", "users/\u0000", "users/<b>",
+        })
         {
             store.Replica.Set(key, "v");
         }
@@ -75,7 +81,8 @@ public sealed class KeyListTests : IAsyncLifetime
         store.Replica.Set("a", "");
         store.Replica.Set("b", "");
 
-        Assert.Contains("\"keys\":[{\"key\":\"b\"", (await gateway.SendAsync("GET", $"/v1/dashboard/keys?{query}")).Text, StringComparison.Ordinal);
+        Assert.Contains(
+            "\"keys\":[{\"key\":\"b\"", (await gateway.SendAsync("GET", $"/v1/dashboard/keys?{query}")).Text, StringComparison.Ordinal);
     }
 
     [Theory]

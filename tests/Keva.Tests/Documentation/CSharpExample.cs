@@ -11,8 +11,10 @@ internal static partial class CSharpExample
     /// <summary>The implicit usings of a web project.</summary>
     private static readonly string[] ImplicitUsings =
     [
-        "System", "System.Collections.Generic", "System.IO", "System.Linq", "System.Net.Http", "System.Net.Http.Json", "System.Threading", "System.Threading.Tasks",
-        "Microsoft.AspNetCore.Builder", "Microsoft.AspNetCore.Hosting", "Microsoft.AspNetCore.Http", "Microsoft.AspNetCore.Routing", "Microsoft.Extensions.Configuration",
+        "System", "System.Collections.Generic", "System.IO", "System.Linq", "System.Net.Http",
+        "System.Net.Http.Json", "System.Threading", "System.Threading.Tasks",
+        "Microsoft.AspNetCore.Builder", "Microsoft.AspNetCore.Hosting", "Microsoft.AspNetCore.Http",
+        "Microsoft.AspNetCore.Routing", "Microsoft.Extensions.Configuration",
         "Microsoft.Extensions.DependencyInjection", "Microsoft.Extensions.Hosting", "Microsoft.Extensions.Logging",
     ];
 
@@ -26,7 +28,9 @@ internal static partial class CSharpExample
     };
 
     private static readonly MetadataReference[] References =
-        [.. ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator).Select(path => MetadataReference.CreateFromFile(path))];
+        [.. ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!)
+            .Split(Path.PathSeparator)
+            .Select(path => MetadataReference.CreateFromFile(path))];
 
     public static IEnumerable<string> In(string page) => Fence().Matches(page).Select(match => match.Groups["code"].Value);
 
@@ -35,18 +39,29 @@ internal static partial class CSharpExample
     {
         var lines = code.Split('\n').ToLookup(line => Using().IsMatch(line));
         var nodes = CSharpSyntaxTree.ParseText(code).GetRoot().DescendantNodes().ToArray();
-        var used = nodes.OfType<IdentifierNameSyntax>().Select(node => node.Identifier.Text).Except(nodes.OfType<VariableDeclaratorSyntax>().Select(node => node.Identifier.Text), StringComparer.Ordinal);
+        var used = nodes.OfType<IdentifierNameSyntax>()
+            .Select(node => node.Identifier.Text)
+            .Except(nodes.OfType<VariableDeclaratorSyntax>().Select(node => node.Identifier.Text), StringComparer.Ordinal);
         var assumed = used.Where(Known.ContainsKey).Select(name => Known[name]);
-        string[] sources = [string.Join('\n', [.. lines[true], .. assumed, .. lines[false]]), string.Concat(ImplicitUsings.Select(name => $"global using {name};\n"))];
+        string[] sources =
+        [
+            string.Join('\n', [.. lines[true], .. assumed, .. lines[false]]),
+            string.Concat(ImplicitUsings.Select(name => $"global using {name};\n")),
+        ];
         var compilation = CSharpCompilation.Create(
             "Example",
             sources.Select(source => CSharpSyntaxTree.ParseText(source)),
             References,
             new CSharpCompilationOptions(OutputKind.ConsoleApplication, nullableContextOptions: NullableContextOptions.Enable));
-        return [.. compilation.GetDiagnostics().Where(diagnostic => diagnostic.Severity == DiagnosticSeverity.Error).Select(diagnostic => diagnostic.ToString())];
+        return [.. compilation.GetDiagnostics()
+            .Where(diagnostic => diagnostic.Severity == DiagnosticSeverity.Error)
+            .Select(diagnostic => diagnostic.ToString())];
     }
 
-    [GeneratedRegex(@"^```csharp\n(?<code>.*?)^```", RegexOptions.Multiline | RegexOptions.Singleline | RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 10_000)]
+    [GeneratedRegex(
+        @"^```csharp\n(?<code>.*?)^```",
+        RegexOptions.Multiline | RegexOptions.Singleline | RegexOptions.ExplicitCapture,
+        matchTimeoutMilliseconds: 10_000)]
     private static partial Regex Fence();
 
     [GeneratedRegex(@"^using [\w.]+;", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 10_000)]

@@ -6,7 +6,11 @@ namespace Keva.Tests.Documentation;
 public sealed class CSharpExampleTests
 {
     public static TheoryData<string> Pages =>
-        ["docs/DOTNET.md", .. Directory.GetFiles(Repository.PathOf("src"), "PACKAGE.md", SearchOption.AllDirectories).Select(path => Path.GetRelativePath(Repository.Root, path))];
+    [
+        "docs/DOTNET.md",
+        .. Directory.GetFiles(Repository.PathOf("src"), "PACKAGE.md", SearchOption.AllDirectories)
+            .Select(path => Path.GetRelativePath(Repository.Root, path)),
+    ];
 
     [Theory]
     [MemberData(nameof(Pages))]
@@ -20,17 +24,24 @@ public sealed class CSharpExampleTests
     [Fact]
     public void The_line_that_each_package_begins_with_compiles()
     {
-        var lines = Regex.Matches(File.ReadAllText(Repository.PathOf("README.md")), @"^\| .* \| \[`Keva\..*\| `(?<line>.+)` \|$", RegexOptions.Multiline | RegexOptions.ExplicitCapture, TimeSpan.FromSeconds(10))
+        var lines = Regex.Matches(
+            File.ReadAllText(Repository.PathOf("README.md")),
+            @"^\| .* \| \[`Keva\..*\| `(?<line>.+)` \|$",
+            RegexOptions.Multiline | RegexOptions.ExplicitCapture,
+            TimeSpan.FromSeconds(10))
             .Select(match => match.Groups["line"].Value)
             .ToArray();
         Assert.Equal(6, lines.Length);
-        Assert.All(lines, line => Assert.Empty(CSharpExample.Errors($"using Akka.Hosting;\nusing Keva.DistributedLock;\nusing Keva.Node.Configuration;\n{line.TrimEnd(';')};\n")));
+        Assert.All(lines, line => Assert.Empty(CSharpExample.Errors(
+            $"using Akka.Hosting;\nusing Keva.DistributedLock;\nusing Keva.Node.Configuration;\n{line.TrimEnd(';')};\n")));
     }
 
     [Fact]
     public void The_test_can_tell_the_difference()
     {
-        var examples = CSharpExample.In("```csharp\nbuilder.Configuration.AddKeva(\"app/\");\n```\n\n```csharp\nbuilder.Configuration.AddKevva(\"app/\");\n```\n").ToArray();
+        var examples = CSharpExample.In(
+            "```csharp\nbuilder.Configuration.AddKeva(\"app/\");\n```\n\n```csharp\nbuilder.Configuration.AddKevva(\"app/\");\n```\n")
+            .ToArray();
         Assert.Empty(CSharpExample.Errors(examples[0]));
         Assert.Contains("AddKevva", Assert.Single(CSharpExample.Errors(examples[1])), StringComparison.Ordinal);
     }

@@ -14,7 +14,12 @@ public sealed class ClusterAndHealthTests
         var view = Views.Leading("host2");
         gateway.Service.View = (view with
         {
-            Members = [view.Members[0], view.Members[1], view.Members[2] with { Role = MemberRole.Learner, Status = MemberStatus.Joining, Version = null }],
+            Members =
+            [
+                view.Members[0],
+                view.Members[1],
+                view.Members[2] with { Role = MemberRole.Learner, Status = MemberStatus.Joining, Version = null },
+            ],
         }).Judged();
 
         var response = await gateway.SendAsync("GET", "/v1/cluster");
@@ -83,10 +88,14 @@ public sealed class ClusterAndHealthTests
 
         Assert.Equal(status, response.Status);
         using var json = JsonDocument.Parse(response.Text);
-        var listed = json.RootElement.GetProperty("routes").EnumerateObject().ToDictionary(route => route.Name, route => route.Value.GetString()!);
+        var listed = json.RootElement.GetProperty("routes")
+            .EnumerateObject()
+            .ToDictionary(route => route.Name, route => route.Value.GetString()!);
         Assert.Equal("GET, HEAD, DELETE", listed["/v1/added/{name}"]);
         Assert.Equal(
-            gateway.Server.Served.Where(route => !route.Path.StartsWith("/dashboard/", StringComparison.Ordinal)).OrderBy(route => route.Path, StringComparer.Ordinal),
+            gateway.Server.Served
+                .Where(route => !route.Path.StartsWith("/dashboard/", StringComparison.Ordinal))
+                .OrderBy(route => route.Path, StringComparer.Ordinal),
             listed.Select(route => (route.Key, route.Value)));
     }
 

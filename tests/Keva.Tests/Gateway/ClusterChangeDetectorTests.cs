@@ -19,7 +19,9 @@ public sealed class ClusterChangeDetectorTests
 
         var change = Assert.Single(changes);
         Assert.Equal((ClusterEventKind.MembersKnown, null), (change.Kind, change.Member));
-        Assert.Equal("host1 knows the members: host1 (voter), host2 (voter), host3 (voter)", change.Sentence.Replace("leader", "voter", StringComparison.Ordinal));
+        Assert.Equal(
+            "host1 knows the members: host1 (voter), host2 (voter), host3 (voter)",
+            change.Sentence.Replace("leader", "voter", StringComparison.Ordinal));
     }
 
     [Fact]
@@ -27,7 +29,12 @@ public sealed class ClusterChangeDetectorTests
     {
         detector.Observe(Three);
 
-        Assert.Empty(detector.Observe(Three with { CommitIndex = 99, AppliedIndex = 99, Members = [.. Three.Members.Select(member => member with { AppliedIndex = 99 })] }));
+        Assert.Empty(detector.Observe(Three with
+        {
+            CommitIndex = 99,
+            AppliedIndex = 99,
+            Members = [.. Three.Members.Select(member => member with { AppliedIndex = 99 })],
+        }));
     }
 
     [Fact]
@@ -36,13 +43,21 @@ public sealed class ClusterChangeDetectorTests
         detector.Observe(Three with { Leader = NodeId.None, Term = new Term(3) });
 
         Expect(Three, ClusterEventKind.LeaderElected, "host2", "host2 leads in term 4");
-        Expect(Three with { Leader = new NodeId(3), Term = new Term(5) }, ClusterEventKind.LeaderElected, "host3", "host3 leads in term 5; before: host2");
+        Expect(
+            Three with { Leader = new NodeId(3), Term = new Term(5) },
+            ClusterEventKind.LeaderElected,
+            "host3",
+            "host3 leads in term 5; before: host2");
         Expect(
             Three with { Leader = NodeId.None, Term = new Term(5) },
             ClusterEventKind.LeaderLost,
             "host3",
             "host1 has lost its leader host3; term 5; 3 of 3 voters serve, 2 are needed");
-        Expect(Three with { Leader = NodeId.None, Term = new Term(6) }, ClusterEventKind.TermChanged, null, "term 6 has begun; nobody leads yet");
+        Expect(
+            Three with { Leader = NodeId.None, Term = new Term(6) },
+            ClusterEventKind.TermChanged,
+            null,
+            "term 6 has begun; nobody leads yet");
     }
 
     [Fact]
@@ -79,7 +94,11 @@ public sealed class ClusterChangeDetectorTests
 
         Expect(And(fourth), ClusterEventKind.MemberJoining, "host4", "host4 at 127.0.0.1:3703 wants to become a member");
         var up = fourth with { Status = MemberStatus.Up };
-        Expect(And(up), ClusterEventKind.MemberJoined, "host4", "host4 at 127.0.0.1:3703 is a member now; it catches up and does not vote yet");
+        Expect(
+            And(up),
+            ClusterEventKind.MemberJoined,
+            "host4",
+            "host4 at 127.0.0.1:3703 is a member now; it catches up and does not vote yet");
         var voter = up with { Role = MemberRole.Voter };
         Expect(And(voter), ClusterEventKind.MemberPromoted, "host4", "host4 votes now; 4 of 4 voters serve, 3 are needed");
         var moved = voter with { PeerAddress = "10.0.0.4:3700", HttpAddress = "10.0.0.4:3800" };
@@ -109,7 +128,11 @@ public sealed class ClusterChangeDetectorTests
     {
         detector.Observe(Three);
 
-        Expect(Three with { Members = [Three.Members[0], Three.Members[1]] }, ClusterEventKind.MemberRemoved, "host3", "host3 is no longer a member; 2 of 2 voters serve, 2 are needed");
+        Expect(
+            Three with { Members = [Three.Members[0], Three.Members[1]] },
+            ClusterEventKind.MemberRemoved,
+            "host3",
+            "host3 is no longer a member; 2 of 2 voters serve, 2 are needed");
 
         // The farewell came from a different former member.
         Assert.Empty(detector.Observe(Three with { Members = [Three.Members[0], Three.Members[1]], Departed = [new NodeId(9)] }));
@@ -133,7 +156,11 @@ public sealed class ClusterChangeDetectorTests
         detector.Observe(Three with { IsReady = false, NotReadyReason = "the node is catching up" });
 
         Expect(Three, ClusterEventKind.NodeReady, "host1", "host1 is ready");
-        Expect(Three with { IsReady = false, NotReadyReason = "no leader is known" }, ClusterEventKind.NodeNotReady, "host1", "host1 is not ready: no leader is known");
+        Expect(
+            Three with { IsReady = false, NotReadyReason = "no leader is known" },
+            ClusterEventKind.NodeNotReady,
+            "host1",
+            "host1 is not ready: no leader is known");
         Expect(Three with { IsReady = false, IsStopping = true }, ClusterEventKind.NodeStopping, "host1", "host1 is stopping");
     }
 

@@ -10,7 +10,8 @@ public sealed class CommandEndpointTests
     [Fact]
     public async Task A_value_that_is_too_long_as_JSON_for_what_requests_may_hold_together_is_refused_and_can_be_read_by_its_URL()
     {
-        await using var gateway = await TestGateway.StartAsync(options => options with { MaxValueBytes = 50_000, Settings = options.Settings with { MaxQueuedBytes = 100_000 } });
+        await using var gateway = await TestGateway.StartAsync(options =>
+            options with { MaxValueBytes = 50_000, Settings = options.Settings with { MaxQueuedBytes = 100_000 } });
         var control = new byte[50_000];
         control.AsSpan().Fill(1);
         using var put = await gateway.Client.PutAsync("/v1/storage/key/k", new ByteArrayContent(control));
@@ -247,7 +248,12 @@ public sealed class CommandEndpointTests
         await using var connection = await gateway.ConnectAsync();
         const string Body = """{"cmd":"set","key":"k","val":"v"}""";
 
-        foreach (var (target, location) in new[] { ("/", "http://[::1]:3801/"), ("/?", "http://[::1]:3801/?"), ("http://evil.example?", "http://[::1]:3801/?") })
+        foreach (var (target, location) in new[]
+        {
+            ("/", "http://[::1]:3801/"),
+            ("/?", "http://[::1]:3801/?"),
+            ("http://evil.example?", "http://[::1]:3801/?"),
+        })
         {
             await connection.WriteAsync($"POST {target} HTTP/1.1\r\nHost: evil.example\r\nContent-Length: {Body.Length}\r\n\r\n{Body}");
             var response = await connection.ReadResponseAsync();
@@ -282,7 +288,8 @@ public sealed class CommandEndpointTests
 
         using var set = await client.PostAsync("/", new StringContent("""{"cmd":"set","key":"k","val":"v"}"""));
         Assert.Equal(HttpStatusCode.UnsupportedMediaType, set.StatusCode); // text/plain, the client's default
-        using var setJson = await client.PostAsync("/", new StringContent("""{"cmd":"set","key":"k","val":"v"}""", Encoding.UTF8, "application/json"));
+        using var setJson = await client.PostAsync(
+            "/", new StringContent("""{"cmd":"set","key":"k","val":"v"}""", Encoding.UTF8, "application/json"));
         var answer = await setJson.Content.ReadAsStringAsync();
 
         Assert.Equal((HttpStatusCode.OK, """{"val":"v"}"""), (setJson.StatusCode, answer));

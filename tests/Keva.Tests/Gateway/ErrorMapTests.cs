@@ -100,10 +100,17 @@ public sealed class ErrorMapTests
     {
         await using var gateway = await TestGateway.StartAsync();
         gateway.Service.Before = () => throw new InvalidOperationException("planted");
-        foreach (var (method, path) in new[] { ("GET", "/v1/storage/key/a?consistency=stale"), ("PUT", "/v1/storage/key/a"), ("POST", "/") })
+        foreach (var (method, path) in new[]
+        {
+            ("GET", "/v1/storage/key/a?consistency=stale"),
+            ("PUT", "/v1/storage/key/a"),
+            ("POST", "/"),
+        })
         {
             using var request = new HttpRequestMessage(new HttpMethod(method), path);
-            request.Content = path == "/" ? new StringContent("""{"cmd":"get","key":"a"}""", new MediaTypeHeaderValue("application/json")) : null;
+            request.Content = path == "/"
+                ? new StringContent("""{"cmd":"get","key":"a"}""", new MediaTypeHeaderValue("application/json"))
+                : null;
             using var response = await gateway.Client.SendAsync(request);
 
             Assert.Equal(500, (int)response.StatusCode);

@@ -60,18 +60,19 @@ public sealed class KevaHttpServerTests
     [Fact]
     public async Task One_that_is_disposed_of_while_it_starts_does_neither_halfway()
     {
-        // Simulates a node that fails during startup. Each iteration stops the server a little later.
+        // Simulates a node that fails during startup. Each iteration stops the server a little later. Reserve the port, so that no other
+        // test's server can take it after this server has stopped.
+        var port = FreePorts.Next();
         for (var i = 0; i < 300; i++)
         {
-            var server = Create("127.0.0.1", 0);
+            var server = Create("127.0.0.1", port);
             var starting = Task.Run(() => server.StartAsync());
             Thread.SpinWait(20 * i);
             await server.DisposeAsync();
             try
             {
                 await starting;
-                using var client = new TcpClient();
-                await Assert.ThrowsAsync<SocketException>(() => client.ConnectAsync(IPAddress.Loopback, server.Addresses[0].Port));
+                await WaitUntilClosedAsync(port);
             }
             catch (ObjectDisposedException)
             {
@@ -92,7 +93,8 @@ public sealed class KevaHttpServerTests
                      (good with { Settings = good.Settings with { MaxQueuedBytes = 1000 } }, "MaxQueuedBytes"),
                  })
         {
-            var error = Assert.Throws<ArgumentException>(() => new KevaHttpServer(bad, new ScriptedKeyValueService(), NullLoggerFactory.Instance));
+            var error = Assert.Throws<ArgumentException>(() =>
+                new KevaHttpServer(bad, new ScriptedKeyValueService(), NullLoggerFactory.Instance));
             Assert.Contains(name, error.Message, StringComparison.Ordinal);
         }
     }
@@ -100,7 +102,8 @@ public sealed class KevaHttpServerTests
     [Fact]
     public async Task Stopping_lets_a_request_that_has_begun_finish_and_takes_no_more()
     {
-        await using var gateway = await TestGateway.StartAsync();
+        var port = FreePorts.Next();
+        await using var gateway = await TestGateway.StartAsync(options => options with { Port = port });
         var release = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var entered = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         gateway.Service.Before = () =>
@@ -118,7 +121,7 @@ public sealed class KevaHttpServerTests
 
         Assert.Equal(200, (await pending).Status);
         await stopping;
-        await Assert.ThrowsAnyAsync<SocketException>(() => gateway.ConnectAsync());
+        await WaitUntilClosedAsync(port);
     }
 
     [Fact]
@@ -173,7 +176,8 @@ public sealed class KevaHttpServerTests
     [Fact]
     public async Task Others_may_add_routes_but_not_take_one_that_is_there()
     {
-        var route = new HttpRoute("/metrics", RouteAccess.Metrics, ("GET", exchange => exchange.SendAsync(200, "text/plain", "up 1\n"u8.ToArray())));
+        var route = new HttpRoute(
+            "/metrics", RouteAccess.Metrics, ("GET", exchange => exchange.SendAsync(200, "text/plain", "up 1\n"u8.ToArray())));
         await using var gateway = await TestGateway.StartAsync(moreRoutes: [route]);
 
         var get = await gateway.SendAsync("GET", "/metrics");
@@ -187,6 +191,21 @@ public sealed class KevaHttpServerTests
             NullLoggerFactory.Instance,
             [new HttpRoute("/v1/cluster", RouteAccess.Clients)]));
     }
+
+    // If another test starts a program, the new process holds a copy of every socket for a moment. So a port may close a little late.
+    private static Task WaitUntilClosedAsync(int port) => Access.GuardedNode.UntilAsync(async () =>
+    {
+        using var client = new TcpClient();
+        try
+        {
+            await client.ConnectAsync(IPAddress.Loopback, port);
+            return false;
+        }
+        catch (SocketException)
+        {
+            return true;
+        }
+    });
 
     private static KevaHttpServer Create(string host, int port) =>
         new(TestGateway.OptionsFor(host, port), new ScriptedKeyValueService(), NullLoggerFactory.Instance);

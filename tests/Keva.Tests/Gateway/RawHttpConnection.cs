@@ -18,30 +18,30 @@ internal sealed class RawHttpConnection : IAsyncDisposable
 {
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(20);
 
-    private readonly CancellationTokenSource _deadline = new(Deadline);
-    private readonly TcpClient _client = new() { NoDelay = true };
-    private NetworkStream _stream = null!;
+    private readonly CancellationTokenSource deadline = new(Deadline);
+    private readonly TcpClient client = new() { NoDelay = true };
+    private NetworkStream stream = null!;
 
     public static async Task<RawHttpConnection> OpenAsync(int port)
     {
         var connection = new RawHttpConnection();
-        await connection._client.ConnectAsync(IPAddress.Loopback, port, connection._deadline.Token);
-        connection._stream = connection._client.GetStream();
+        await connection.client.ConnectAsync(IPAddress.Loopback, port, connection.deadline.Token);
+        connection.stream = connection.client.GetStream();
         return connection;
     }
 
     public Task WriteAsync(string text) => WriteAsync(Encoding.Latin1.GetBytes(text));
 
-    public async Task WriteAsync(ReadOnlyMemory<byte> bytes) => await _stream.WriteAsync(bytes, _deadline.Token);
+    public async Task WriteAsync(ReadOnlyMemory<byte> bytes) => await stream.WriteAsync(bytes, deadline.Token);
 
     /// <summary>Says that nothing more will be sent, and goes on reading.</summary>
-    public void FinishWriting() => _client.Client.Shutdown(SocketShutdown.Send);
+    public void FinishWriting() => client.Client.Shutdown(SocketShutdown.Send);
 
     /// <summary>Closes the connection with a TCP reset.</summary>
     public void Reset()
     {
-        _client.Client.LingerState = new LingerOption(enable: true, seconds: 0);
-        _client.Close();
+        client.Client.LingerState = new LingerOption(enable: true, seconds: 0);
+        client.Close();
     }
 
     public async Task<RawResponse> SendAsync(string method, string target, string headers = "", string body = "")
@@ -68,7 +68,7 @@ internal sealed class RawHttpConnection : IAsyncDisposable
             ? int.Parse(text, CultureInfo.InvariantCulture)
             : 0;
         var body = new byte[length];
-        await _stream.ReadExactlyAsync(body, _deadline.Token);
+        await stream.ReadExactlyAsync(body, deadline.Token);
         return new RawResponse(int.Parse(status[1], CultureInfo.InvariantCulture), headers, body);
     }
 
@@ -78,7 +78,7 @@ internal sealed class RawHttpConnection : IAsyncDisposable
         using var rest = new MemoryStream();
         try
         {
-            await _stream.CopyToAsync(rest, _deadline.Token);
+            await stream.CopyToAsync(rest, deadline.Token);
         }
         catch (IOException)
         {
@@ -90,8 +90,8 @@ internal sealed class RawHttpConnection : IAsyncDisposable
 
     public ValueTask DisposeAsync()
     {
-        _client.Dispose();
-        _deadline.Dispose();
+        client.Dispose();
+        deadline.Dispose();
         return ValueTask.CompletedTask;
     }
 
@@ -101,7 +101,7 @@ internal sealed class RawHttpConnection : IAsyncDisposable
         var one = new byte[1];
         while (true)
         {
-            await _stream.ReadExactlyAsync(one, _deadline.Token);
+            await stream.ReadExactlyAsync(one, deadline.Token);
             if (one[0] == '\n')
             {
                 return line.ToString().TrimEnd('\r');

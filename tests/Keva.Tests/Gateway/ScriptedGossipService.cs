@@ -42,7 +42,12 @@ internal sealed class ScriptedGossipService : IGossipService
     public Task<GossipView> GetViewAsync(CancellationToken cancellation = default)
     {
         Note("view");
-        Member[] members = [Agent, Member("host1", 3700, MemberStatus.Alive, ("role", "keva")), Member("host2", 3701, MemberStatus.Alive, ("role", "keva"))];
+        Member[] members =
+        [
+            Agent,
+            Member("host1", 3700, MemberStatus.Alive, ("role", "keva")),
+            Member("host2", 3701, MemberStatus.Alive, ("role", "keva")),
+        ];
         return Task.FromResult(new GossipView("host1", members, new LamportTimes(1, 2, 3), 0, IsEncrypted: true, 0, 0, 0));
     }
 
@@ -54,7 +59,10 @@ internal sealed class ScriptedGossipService : IGossipService
     }
 
     public async IAsyncEnumerable<QueryProgress> QueryAsync(
-        string name, ReadOnlyMemory<byte> payload, QueryParameters parameters, [EnumeratorCancellation] CancellationToken cancellation = default)
+        string name,
+        ReadOnlyMemory<byte> payload,
+        QueryParameters parameters,
+        [EnumeratorCancellation] CancellationToken cancellation = default)
     {
         Note($"query {name}");
         (LastParameters, LastPayload) = (parameters, payload.ToArray());
@@ -71,7 +79,8 @@ internal sealed class ScriptedGossipService : IGossipService
         return Task.FromResult(member == "agent");
     }
 
-    public Task<GossipJoinOutcome> JoinAsync(IReadOnlyList<string> addresses, bool ignoreOldEvents, CancellationToken cancellation = default)
+    public Task<GossipJoinOutcome> JoinAsync(
+        IReadOnlyList<string> addresses, bool ignoreOldEvents, CancellationToken cancellation = default)
     {
         Note($"join {string.Join(' ', addresses)}");
         return Task.FromResult(addresses[0].EndsWith(":9", StringComparison.Ordinal)
@@ -79,11 +88,13 @@ internal sealed class ScriptedGossipService : IGossipService
             : new GossipJoinOutcome(1, []));
     }
 
-    public Task<KeyOperationResult> InstallKeyAsync(ReadOnlyMemory<byte> key, CancellationToken cancellation = default) => Change("install", key);
+    public Task<KeyOperationResult> InstallKeyAsync(ReadOnlyMemory<byte> key, CancellationToken cancellation = default) =>
+        Change("install", key);
 
     public Task<KeyOperationResult> UseKeyAsync(ReadOnlyMemory<byte> key, CancellationToken cancellation = default) => Change("use", key);
 
-    public Task<KeyOperationResult> RemoveKeyAsync(ReadOnlyMemory<byte> key, CancellationToken cancellation = default) => Change("remove", key);
+    public Task<KeyOperationResult> RemoveKeyAsync(ReadOnlyMemory<byte> key, CancellationToken cancellation = default) =>
+        Change("remove", key);
 
     public Task<KeyOperationResult> ListKeysAsync(CancellationToken cancellation = default)
     {

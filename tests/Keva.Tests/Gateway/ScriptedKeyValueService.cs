@@ -14,10 +14,10 @@ namespace Keva.Tests.Gateway;
 /// <summary>A store in memory that answers at once, and otherwise does what a test tells it.</summary>
 internal sealed class ScriptedKeyValueService : IKeyValueStore
 {
-    private readonly Lock _lock = new();
-    private readonly StateMachine _state = new();
-    private readonly KeyHistory _history = new(mostBytes: 10_000);
-    private readonly KeyWatchers _watchers = new();
+    private readonly Lock gate = new();
+    private readonly StateMachine state = new();
+    private readonly KeyHistory history = new(mostBytes: 10_000);
+    private readonly KeyWatchers watchers = new();
 
     public ClusterView View { get; set; } = Views.Leading("host1");
 
@@ -48,9 +48,9 @@ internal sealed class ScriptedKeyValueService : IKeyValueStore
     {
         get
         {
-            lock (_lock)
+            lock (gate)
             {
-                return _state.TryGet(Encoding.UTF8.GetBytes(key), out var record) ? record.Value.ToArray() : null;
+                return state.TryGet(Encoding.UTF8.GetBytes(key), out var record) ? record.Value.ToArray() : null;
             }
         }
     }
@@ -60,9 +60,9 @@ internal sealed class ScriptedKeyValueService : IKeyValueStore
     {
         get
         {
-            lock (_lock)
+            lock (gate)
             {
-                return _state.AnswerCount;
+                return state.AnswerCount;
             }
         }
     }
@@ -72,9 +72,9 @@ internal sealed class ScriptedKeyValueService : IKeyValueStore
     {
         get
         {
-            lock (_lock)
+            lock (gate)
             {
-                return _state.Spaces;
+                return state.Spaces;
             }
         }
     }
@@ -83,9 +83,9 @@ internal sealed class ScriptedKeyValueService : IKeyValueStore
     {
         get
         {
-            lock (_lock)
+            lock (gate)
             {
-                return [.. _state.From(default).Select(record => Encoding.UTF8.GetString(record.Key.Span))];
+                return [.. state.From(default).Select(record => Encoding.UTF8.GetString(record.Key.Span))];
             }
         }
     }
@@ -93,7 +93,8 @@ internal sealed class ScriptedKeyValueService : IKeyValueStore
     public Task<WriteOutcome> SetAsync(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value, WriteRouting routing = WriteRouting.Forward) =>
         WriteAsync(new SetCommand(key, value), routing);
 
-    public Task<WriteOutcome> DeleteAsync(ReadOnlyMemory<byte> key, WriteRouting routing = WriteRouting.Forward) => WriteAsync(new DeleteCommand(key), routing);
+    public Task<WriteOutcome> DeleteAsync(ReadOnlyMemory<byte> key, WriteRouting routing = WriteRouting.Forward) =>
+        WriteAsync(new DeleteCommand(key), routing);
 
     public Task<WriteOutcome> TransactAsync(Transaction transaction, WriteRouting routing = WriteRouting.Forward) =>
         WriteAsync(transaction with { IsKeptInBrief = true }, routing);
@@ -106,10 +107,11 @@ internal sealed class ScriptedKeyValueService : IKeyValueStore
             return new ReadOutcome(failure, false, default, 0, 0, consistency, null);
         }
 
-        lock (_lock)
+        lock (gate)
         {
-            var found = _state.TryGet(key.Span, out var record);
-            return new ReadOutcome(null, found, found ? record.Value : default, found ? record.ModRevision : 0, _state.Revision, consistency, Age)
+            var found = state.TryGet(key.Span, out var record);
+            return new ReadOutcome(
+                null, found, found ? record.Value : default, found ? record.ModRevision : 0, state.Revision, consistency, Age)
             {
                 EndsAt = found ? record.Lifetime.EndDate : null,
             };
@@ -123,17 +125,24 @@ internal sealed class ScriptedKeyValueService : IKeyValueStore
             return new WriteOutcome(failure, 0, false, default);
         }
 
-        lock (_lock)
+        lock (gate)
         {
             var result = Apply(command);
-            return new WriteOutcome(result.IsElsewhere ? TransactionRefusals.Elsewhere : TransactionRefusals.FailureOf(result.Transaction), result.Revision, result.Existed, result.Previous) { Transaction = result.Transaction };
+            return new WriteOutcome(
+                result.IsElsewhere ? TransactionRefusals.Elsewhere : TransactionRefusals.FailureOf(result.Transaction),
+                result.Revision,
+                result.Existed,
+                result.Previous)
+            {
+                Transaction = result.Transaction,
+            };
         }
     }
 
     /// <summary>Expires everything that is due, as the leader would.</summary>
     public void EndWhatIsDue()
     {
-        lock (_lock)
+        lock (gate)
         {
             Apply(default(EndDueCommand));
         }
@@ -141,20 +150,21 @@ internal sealed class ScriptedKeyValueService : IKeyValueStore
 
     public Task<KeyWatch> WatchAsync(ReadOnlyMemory<byte> prefix, long? since = null, CancellationToken cancellation = default)
     {
-        lock (_lock)
+        lock (gate)
         {
-            if (_history.Since(since ?? _history.Revision, prefix) is not { } missed)
+            if (history.Since(since ?? history.Revision, prefix) is not { } missed)
             {
-                return Task.FromResult(KeyWatch.Refused(new KevaFailure(KevaError.Compacted, "Changes are not kept for so long.") { Revision = _history.From }));
+                return Task.FromResult(KeyWatch.Refused(
+                    new KevaFailure(KevaError.Compacted, "Changes are not kept for so long.") { Revision = history.From }));
             }
 
             var channel = Channel.CreateUnbounded<KeyChanges>();
-            _watchers.Add(prefix, channel.Writer);
-            return Task.FromResult(new KeyWatch(null, new KeyChanges(missed, _history.Revision), channel.Reader, () =>
+            watchers.Add(prefix, channel.Writer);
+            return Task.FromResult(new KeyWatch(null, new KeyChanges(missed, history.Revision), channel.Reader, () =>
             {
-                lock (_lock)
+                lock (gate)
                 {
-                    _watchers.Remove(prefix, channel.Writer);
+                    watchers.Remove(prefix, channel.Writer);
                 }
             }));
         }
@@ -164,9 +174,9 @@ internal sealed class ScriptedKeyValueService : IKeyValueStore
     {
         var changes = new List<KeyChange>();
         var payload = CommandCodec.WithTime(command.Encode(default), Now.ToUnixTimeMilliseconds());
-        var result = _state.Apply(_state.AppliedIndex + 1, 1, payload, changes);
-        _history.Add(changes, _state.Revision);
-        _watchers.Tell(changes, _state.Revision);
+        var result = state.Apply(state.AppliedIndex + 1, 1, payload, changes);
+        history.Add(changes, state.Revision);
+        watchers.Tell(changes, state.Revision);
         return result;
     }
 
@@ -178,13 +188,14 @@ internal sealed class ScriptedKeyValueService : IKeyValueStore
             return new ListOutcome { Error = failure, Served = consistency };
         }
 
-        lock (_lock)
+        lock (gate)
         {
-            return KeyListing.Of(_state, range) with { Served = consistency, Age = Age };
+            return KeyListing.Of(state, range) with { Served = consistency, Age = Age };
         }
     }
 
-    private async Task<KevaFailure?> RefuseAsync(bool isWrite, WriteRouting routing, ReadConsistency consistency = ReadConsistency.Linearizable)
+    private async Task<KevaFailure?> RefuseAsync(
+        bool isWrite, WriteRouting routing, ReadConsistency consistency = ReadConsistency.Linearizable)
     {
         Calls++;
         if (Before is not null)
@@ -232,7 +243,8 @@ internal static class Views
                     StandingOf(member))),
             ],
             [],
-            !view.Leader.IsNone) { Judge = view.Leader },
+            !view.Leader.IsNone)
+        { Judge = view.Leader },
     };
 
     private static MemberStanding StandingOf(MemberView member) => member.Status switch

@@ -267,7 +267,8 @@ public sealed class StorageEndpointTests
     public async Task A_follower_forwards_a_write_unless_forwarding_is_switched_off()
     {
         await using var forwarding = await TestGateway.StartAsync();
-        await using var refusing = await TestGateway.StartAsync(options => options with { Settings = options.Settings with { ForwardWrites = false } });
+        await using var refusing = await TestGateway.StartAsync(options =>
+            options with { Settings = options.Settings with { ForwardWrites = false } });
         foreach (var gateway in new[] { forwarding, refusing })
         {
             gateway.Service.IsFollower = true;
@@ -307,7 +308,9 @@ public sealed class StorageEndpointTests
         var requests = new StringBuilder();
         for (var i = 0; i < 50; i++)
         {
-            requests.Append(CultureInfo.InvariantCulture, $"PUT /v1/storage/key/k{i} HTTP/1.1\r\nHost: a\r\nContent-Length: {$"v{i}".Length}\r\n\r\nv{i}");
+            requests.Append(
+                CultureInfo.InvariantCulture,
+                $"PUT /v1/storage/key/k{i} HTTP/1.1\r\nHost: a\r\nContent-Length: {$"v{i}".Length}\r\n\r\nv{i}");
             requests.Append(CultureInfo.InvariantCulture, $"GET /v1/storage/key/k{i} HTTP/1.1\r\nHost: a\r\n\r\n");
         }
 
@@ -396,7 +399,12 @@ public sealed class StorageEndpointTests
     public async Task A_page_of_another_site_cannot_write_through_a_browser(string headers, int status)
     {
         await using var gateway = await TestGateway.StartAsync();
-        foreach (var (method, target, body) in new[] { ("PUT", Hello, "v"), ("POST", "/", """{"cmd":"set","key":"a","val":"v"}"""), ("DELETE", Hello, "") })
+        foreach (var (method, target, body) in new[]
+        {
+            ("PUT", Hello, "v"),
+            ("POST", "/", """{"cmd":"set","key":"a","val":"v"}"""),
+            ("DELETE", Hello, ""),
+        })
         {
             var response = await gateway.SendAsync(method, target, headers + "\r\n", body);
 

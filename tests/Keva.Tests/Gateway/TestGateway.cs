@@ -12,11 +12,11 @@ internal sealed class TestGateway : IAsyncDisposable
 {
     private static readonly HttpSettings Defaults = SettingsLoader.Load(new StartOptions()).Settings!.Http;
 
-    private readonly ILoggerFactory _loggers;
+    private readonly ILoggerFactory loggers;
 
     private TestGateway(KevaHttpServer server, ScriptedKeyValueService service, RecordingLogger log, ILoggerFactory loggers)
     {
-        _loggers = loggers;
+        this.loggers = loggers;
         Server = server;
         Service = service;
         Log = log;
@@ -46,11 +46,11 @@ internal sealed class TestGateway : IAsyncDisposable
         var options = OptionsFor("127.0.0.1", 0);
         var service = new ScriptedKeyValueService();
         var log = new RecordingLogger();
-        var loggers = LoggerFactory.Create(builder => builder.AddProvider(log));
+        var factory = LoggerFactory.Create(builder => builder.AddProvider(log));
         options = configure?.Invoke(options) ?? options;
-        var server = new KevaHttpServer(options, service, loggers, moreRoutes, metrics, guard: guard?.Invoke(service));
+        var server = new KevaHttpServer(options, service, factory, moreRoutes, metrics, guard: guard?.Invoke(service));
         await server.StartAsync();
-        return new TestGateway(server, service, log, loggers);
+        return new TestGateway(server, service, log, factory);
     }
 
     public static KevaHttpOptions OptionsFor(string host, int port) => new() { Host = host, Port = port, Settings = Defaults };
@@ -68,23 +68,23 @@ internal sealed class TestGateway : IAsyncDisposable
     {
         Client.Dispose();
         await Server.DisposeAsync();
-        _loggers.Dispose();
+        loggers.Dispose();
     }
 }
 
 /// <summary>Keeps the log lines from warnings up.</summary>
 internal sealed class RecordingLogger : ILoggerProvider, ILogger
 {
-    private readonly Lock _lock = new();
-    private readonly List<(LogLevel Level, int Event, string Text)> _lines = [];
+    private readonly Lock gate = new();
+    private readonly List<(LogLevel Level, int Event, string Text)> lines = [];
 
     public IReadOnlyList<(LogLevel Level, int Event, string Text)> Lines
     {
         get
         {
-            lock (_lock)
+            lock (gate)
             {
-                return [.. _lines];
+                return [.. lines];
             }
         }
     }
@@ -96,13 +96,14 @@ internal sealed class RecordingLogger : ILoggerProvider, ILogger
 
     public bool IsEnabled(LogLevel logLevel) => logLevel >= LogLevel.Warning;
 
-    public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
+    public void Log<TState>(
+        LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
     {
         if (IsEnabled(logLevel))
         {
-            lock (_lock)
+            lock (gate)
             {
-                _lines.Add((logLevel, eventId.Id, formatter(state, exception)));
+                lines.Add((logLevel, eventId.Id, formatter(state, exception)));
             }
         }
     }

@@ -15,12 +15,16 @@ public sealed class TransactionEndpointTests
         await connection.SendAsync("PUT", "/v1/storage/key/a", body: "1");
 
         var swapped = await connection.SendAsync(
-            "POST", TransactionEndpoint.Path, body: """{"if":[{"key":"a","revision":1}],"then":[{"cmd":"set","key":"a","val64":"/wD+"},{"cmd":"get","key":"a"},{"cmd":"del","key":"b"}]}""");
+            "POST",
+            TransactionEndpoint.Path,
+            body: """{"if":[{"key":"a","revision":1}],"then":[{"cmd":"set","key":"a","val64":"/wD+"},{"cmd":"get","key":"a"},{"cmd":"del","key":"b"}]}""");
         var late = await connection.SendAsync(
             "POST", TransactionEndpoint.Path, body: """{"if":[{"key":"a","revision":1}],"then":[{"cmd":"delete","key":"a"}]}""");
 
         Assert.Equal(
-            (200, """{"succeeded":true,"revision":2,"results":[{"revision":2},{"val64":"/wD+","revision":2},{"error":"There is no such key.","code":"not_found"}]}""", "2"),
+            (200,
+                """{"succeeded":true,"revision":2,"results":[{"revision":2},{"val64":"/wD+","revision":2},{"error":"There is no such key.","code":"not_found"}]}""",
+                "2"),
             (swapped.Status, swapped.Text, swapped.Headers["keva-revision"]));
         Assert.Equal((200, """{"succeeded":false,"revision":2,"results":[]}"""), (late.Status, late.Text));
     }
@@ -35,7 +39,7 @@ public sealed class TransactionEndpointTests
     [InlineData("""{"then":[1]}""", "'then[0]' must be an object")]
     [InlineData("""{"then":[{"cmd":"get","key":"a"},{"cmd":"get"}]}""", "then[1]: 'key' is missing")]
     [InlineData("""{"then":[{"key":"a"}]}""", "then[0]: 'cmd' is missing")]
-    [InlineData("""{"then":[{"cmd":"incr","key":"a"}]}""", "then[0]: There is no cmd 'incr'; it is one of set, get, delete, touch and list")]
+    [InlineData("""{"then":[{"cmd":"incr","key":"a"}]}""", "then[0]: There is no cmd 'incr'; it is one of set, get, delete, ")]
     [InlineData("""{"then":[{"cmd":"set","key":"a"}]}""", "then[0]: A set needs 'val'")]
     [InlineData("""{"then":[{"cmd":"get","key":"a","val":"b"}]}""", "then[0]: A get takes no value")]
     [InlineData("""{"then":[{"cmd":"set","key":"a","val":"b","val64":""}]}""", "then[0]: A set takes 'val' or 'val64', not both")]
@@ -63,17 +67,34 @@ public sealed class TransactionEndpointTests
     }
 
     [Fact]
+    public async Task An_unknown_command_is_refused_with_the_names_of_all_commands()
+    {
+        await using var gateway = await TestGateway.StartAsync();
+        var names = CommandForm.Names.ToArray();
+
+        var response = await gateway.SendAsync("POST", TransactionEndpoint.Path, body: """{"then":[{"cmd":"?","key":"a"}]}""");
+
+        Assert.Equal(
+            $"then[0]: There is no cmd '?'; it is one of {string.Join(", ", names[..^1])} and {names[^1]}.", response.Error.Sentence);
+    }
+
+    [Fact]
     public async Task A_transaction_has_as_many_parts_and_bytes_as_the_log_takes()
     {
         await using var gateway = await TestGateway.StartAsync();
         await using var connection = await gateway.ConnectAsync();
         string Many(int count) => "{\"then\":[" + string.Join(',', Enumerable.Repeat("""{"cmd":"get","key":"a"}""", count)) + "]}";
-        string Long(int count) => "{\"then\":[" + string.Join(',', Enumerable.Repeat($$"""{"cmd":"set","key":"a","val":"{{MuchText}}"}""", count)) + "]}";
+        string Long(int count) =>
+            "{\"then\":[" + string.Join(',', Enumerable.Repeat($$"""{"cmd":"set","key":"a","val":"{{MuchText}}"}""", count)) + "]}";
 
         Assert.Equal(200, (await connection.SendAsync("POST", TransactionEndpoint.Path, body: Many(128))).Status);
         Assert.Equal(400, (await connection.SendAsync("POST", TransactionEndpoint.Path, body: Many(129))).Status);
         Assert.Equal(200, (await connection.SendAsync("POST", TransactionEndpoint.Path, body: Long(1))).Status);
-        Assert.Equal((413, "value_too_large"), (await gateway.SendAsync("POST", TransactionEndpoint.Path, body: Long(2))) is var long2 ? (long2.Status, long2.Error.Code) : default);
+        Assert.Equal(
+            (413, "value_too_large"),
+            (await gateway.SendAsync("POST", TransactionEndpoint.Path, body: Long(2))) is var long2
+                ? (long2.Status, long2.Error.Code)
+                : default);
     }
 
     [Fact]

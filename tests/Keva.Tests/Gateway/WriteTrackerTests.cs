@@ -15,7 +15,8 @@ public sealed class WriteTrackerTests
     private static readonly NodeId OtherLeader = new(2);
     private static readonly TimeSpan Start = TimeSpan.FromSeconds(100);
 
-    private readonly WriteTracker<string> tracker = new(new GatewayOptions(TimeSpan.FromSeconds(5), TimeSpan.FromSeconds(3), 1000, Session));
+    private readonly WriteTracker<string> tracker = new(
+        new GatewayOptions(TimeSpan.FromSeconds(5), TimeSpan.FromSeconds(3), 1000, Session));
 
     private static ClientWrite Set(string key = "k", int size = 1, WriteRouting routing = WriteRouting.Forward) =>
         new(new SetCommand(System.Text.Encoding.UTF8.GetBytes(key), new byte[size]), routing);
@@ -63,7 +64,8 @@ public sealed class WriteTrackerTests
         Lead(Leader, 1);
         tracker.Add(new ClientWrite(new Transaction([], [TransactionStep.Get("k"u8.ToArray())], []), WriteRouting.Forward), "alice", Start);
         tracker.Add(Set(), "bob", Start);
-        tracker.Add(new ClientWrite(new Transaction([], [TransactionStep.Touch("k"u8.ToArray(), 5)], []), WriteRouting.Forward), "carol", Start);
+        tracker.Add(
+            new ClientWrite(new Transaction([], [TransactionStep.Touch("k"u8.ToArray(), 5)], []), WriteRouting.Forward), "carol", Start);
         Assert.Equal([Id(2)], tracker.TakeProposals(Start)!.Value.Proposals.Select(proposal => proposal.Id));
 
         tracker.OnCommandVersion(CommandVersions.Of(CommandKind.Transaction));
@@ -214,6 +216,20 @@ public sealed class WriteTrackerTests
         Assert.Equal(new ProposalOrigin(Session, 4), envelope.Origin);
         Assert.Empty(tracker.OnRefused(new Term(1), [Id(1)], ProposalRefusal.Busy));
         Assert.Equal(["lost", "later"], tracker.OnApplied(At(12, 1), [Applied(4), Applied(3)]).Select(answer => answer.Client));
+    }
+
+    [Fact]
+    public void A_barrier_from_before_a_restart_says_nothing_about_the_proposals_of_this_process()
+    {
+        Lead(Leader, 1);
+        tracker.Add(Set(), "alice", Start);
+        tracker.TakeProposals(Start);
+
+        tracker.OnBarrierSet(new BarrierSet(new Term(1), new ProposalId(Session + 1, 29), new LogIndex(5)));
+        tracker.OnApplied(At(5, 1), []);
+
+        Assert.Null(tracker.TakeProposals(Start));
+        Assert.Equal("alice", Assert.Single(tracker.OnApplied(At(6, 1), [Applied(1)])).Client);
     }
 
     [Fact]

@@ -31,7 +31,10 @@ public sealed class GossipRoutesTests : IAsyncLifetime
 
         Assert.Equal(200, answer.Status);
         using var json = System.Text.Json.JsonDocument.Parse(answer.Body);
-        Assert.Equal(expected, string.Join(' ', json.RootElement.GetProperty("members").EnumerateArray().Select(member => member.GetProperty("name").GetString())));
+        Assert.Equal(
+            expected,
+            string.Join(
+                ' ', json.RootElement.GetProperty("members").EnumerateArray().Select(member => member.GetProperty("name").GetString())));
     }
 
     [Theory]
@@ -124,7 +127,13 @@ public sealed class GossipRoutesTests : IAsyncLifetime
 
         Assert.Equal("application/x-ndjson", answer.Content.Headers.ContentType?.ToString());
         Assert.Equal(
-            ["""{"type":"ack","from":"host1"}""", """{"type":"response","from":"host2","payload64":"/w=="}""", """{"type":"response","from":"host1","payload":"3 days"}""", """{"type":"done","acks":1,"responses":1}""", ""],
+            [
+                """{"type":"ack","from":"host1"}""",
+                """{"type":"response","from":"host2","payload64":"/w=="}""",
+                """{"type":"response","from":"host1","payload":"3 days"}""",
+                """{"type":"done","acks":1,"responses":1}""",
+                "",
+            ],
             (await answer.Content.ReadAsStringAsync()).Split('\n'));
         var asked = gossip.LastParameters!;
         Assert.Equal(["host1", "host2"], asked.Nodes);
@@ -171,7 +180,13 @@ public sealed class GossipRoutesTests : IAsyncLifetime
         Assert.Equal((400, "bad_request", "Too long."), (bad.Status, bad.Error.Code, bad.Error.Sentence));
 
         gossip.Refusal = new GossipException("this node has left the gossip");
-        foreach (var (method, path, body) in new[] { ("GET", "/v1/members", ""), ("GET", "/v1/monitor", ""), ("POST", "/v1/query", """{"name":"a"}"""), ("GET", "/v1/info", "") })
+        foreach (var (method, path, body) in new[]
+        {
+            ("GET", "/v1/members", ""),
+            ("GET", "/v1/monitor", ""),
+            ("POST", "/v1/query", """{"name":"a"}"""),
+            ("GET", "/v1/info", ""),
+        })
         {
             var later = await gateway.SendAsync(method, path, body: body);
             Assert.Equal((503, "gossip_unavailable", "1"), (later.Status, later.Error.Code, later.Headers["retry-after"]));
@@ -188,7 +203,8 @@ public sealed class GossipRoutesTests : IAsyncLifetime
         using (var reader = new StreamReader(await answer.Content.ReadAsStreamAsync()))
         {
             Assert.Equal("""{"event":"watching"}""", await reader.ReadLineAsync());
-            Assert.StartsWith("""{"event":"member-failed","member":{"name":"agent",""", await reader.ReadLineAsync(), StringComparison.Ordinal);
+            Assert.StartsWith(
+                """{"event":"member-failed","member":{"name":"agent",""", await reader.ReadLineAsync(), StringComparison.Ordinal);
             Assert.False(gossip.WatcherGone.Task.IsCompleted);
         }
 

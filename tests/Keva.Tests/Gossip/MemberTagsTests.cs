@@ -79,8 +79,14 @@ public sealed class MemberTagsTests
         var verdicts = Enumerable.Range(150, 100).Select(length =>
         {
             var host = string.Concat(Enumerable.Repeat("abcdefghi.", 25))[..(length - 1)] + "z";
-            var loaded = SettingsLoader.Load(new StartOptions { NodeIdentity = "n1", KevaAddress = $"{host}:3700", UserAddress = $"{host}:3800" });
-            var setup = GossipWorld.SetupFor("n1", "keva", Ours) with { PeerAddress = $"{host}:3700", HttpAddress = $"{host}:3800", Version = NodeVersion.Text };
+            var loaded = SettingsLoader.Load(
+                new StartOptions { NodeIdentity = "n1", KevaAddress = $"{host}:3700", UserAddress = $"{host}:3800" });
+            var setup = GossipWorld.SetupFor("n1", "keva", Ours) with
+            {
+                PeerAddress = $"{host}:3700",
+                HttpAddress = $"{host}:3800",
+                Version = NodeVersion.Text,
+            };
 
             Assert.Equal(loaded.IsValid, SerfNode.ExcessOf(MemberTags.Of(setup, Ours, isJoining: false, run)) == 0);
             if (loaded.IsValid)

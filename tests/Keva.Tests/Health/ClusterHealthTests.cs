@@ -168,7 +168,8 @@ public sealed class ClusterHealthTests
         return left.Any(leader => new[] { VotingPart.Voter, VotingPart.OutgoingVoter }.All(part =>
         {
             var all = health.Members.Count(member => member.Part.HasFlag(part));
-            var votes = left.Count(member => member.Part.HasFlag(part) && !health.BrokenLinks.Contains(BrokenLink.Between(leader.Id, member.Id)));
+            var votes = left.Count(member =>
+                member.Part.HasFlag(part) && !health.BrokenLinks.Contains(BrokenLink.Between(leader.Id, member.Id)));
             return all == 0 || 2 * votes > all;
         }));
     }
@@ -191,7 +192,8 @@ public sealed class ClusterHealthTests
 
     private static MemberHealth[] RandomMembers(Random random, bool isJoint)
     {
-        var members = Members([.. Enumerable.Range(0, random.Next(1, 8)).Select(_ => random.Next(3) > 0 ? Serves : (MemberStanding)random.Next(6))]);
+        var members = Members(
+            [.. Enumerable.Range(0, random.Next(1, 8)).Select(_ => random.Next(3) > 0 ? Serves : (MemberStanding)random.Next(6))]);
         return [.. members.Select((member, i) => member with { Part = i == 0 ? VotingPart.Voter : RandomPart(random, isJoint) })];
     }
 
@@ -199,12 +201,14 @@ public sealed class ClusterHealthTests
         isJoint ? (VotingPart)random.Next(4) : random.Next(6) == 0 ? VotingPart.None : VotingPart.Voter;
 
     private static string Describe(ClusterHealth health) =>
-        $"{string.Join(", ", health.Members.Select(member => $"{member.Name} {member.Part} {member.Standing}"))}; {string.Join(", ", health.BrokenLinks)}";
+        $"{string.Join(", ", health.Members.Select(member => $"{member.Name} {member.Part} {member.Standing}"))}; "
+        + $"{string.Join(", ", health.BrokenLinks)}";
 
     private static ClusterHealth Of(params MemberStanding[] standings) => new(Members(standings), [], hasLeader: true);
 
     private static MemberHealth[] Members(params MemberStanding[] standings) =>
-        [.. standings.Select((standing, i) => new MemberHealth(Node(i + 1), $"host{i + 1}", $"127.0.0.1:{3700 + i}", VotingPart.Voter, standing))];
+        [.. standings.Select((standing, i) =>
+            new MemberHealth(Node(i + 1), $"host{i + 1}", $"127.0.0.1:{3700 + i}", VotingPart.Voter, standing))];
 
     private static BrokenLink Link(int one, int other) => BrokenLink.Between(Node(one), Node(other));
 

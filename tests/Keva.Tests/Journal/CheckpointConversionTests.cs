@@ -60,7 +60,8 @@ public sealed class CheckpointConversionTests : IDisposable
             totals.Add(recordCount: 1, checksum);
             database.Execute(string.Create(
                 CultureInfo.InvariantCulture,
-                $"INSERT INTO record VALUES (x'{Hex(record.Key)}', x'{Hex(record.Value)}', {record.CreateRevision}, {record.ModRevision}, {record.Version}, {checksum})"));
+                $"INSERT INTO record VALUES (x'{Hex(record.Key)}', x'{Hex(record.Value)}', {record.CreateRevision}, "
+                + $"{record.ModRevision}, {record.Version}, {checksum})"));
         }
 
         var configuration = Hex(ClusterConfigurationCodec.Encode(Metadata.Configuration));
@@ -81,7 +82,9 @@ public sealed class CheckpointConversionTests : IDisposable
         var loaded = harness.Load();
         Assert.Null(loaded.Problem);
         Assert.Equal(Metadata, loaded.Metadata);
-        Assert.Equal(Enumerable.Range(0, Records).Select(i => CheckpointSamples.Describe(RecordOf(i))), loaded.Records.Select(CheckpointSamples.Describe));
+        Assert.Equal(
+            Enumerable.Range(0, Records).Select(i => CheckpointSamples.Describe(RecordOf(i))),
+            loaded.Records.Select(CheckpointSamples.Describe));
     }
 
     [Fact]
@@ -95,7 +98,10 @@ public sealed class CheckpointConversionTests : IDisposable
         harness.Reopen();
 
         Assert.Equal(Records - 1, harness.Load().Records.Count);
-        Assert.Equal(2, harness.Await<long>(told => harness.Sqlite.Post(() => told(harness.Sqlite.CurrentFile.Database.QueryInteger("PRAGMA user_version")))));
+        Assert.Equal(
+            2,
+            harness.Await<long>(told =>
+                harness.Sqlite.Post(() => told(harness.Sqlite.CurrentFile.Database.QueryInteger("PRAGMA user_version")))));
     }
 
     [Fact]
@@ -134,7 +140,8 @@ public sealed class CheckpointConversionTests : IDisposable
     }
 
     [Theory]
-    [InlineData("UPDATE record SET version = version + 1 WHERE key = x'6B65793030303037'", "record 7 (counted from 0) does not match its checksum")]
+    [InlineData(
+        "UPDATE record SET version = version + 1 WHERE key = x'6B65793030303037'", "record 7 (counted from 0) does not match its checksum")]
     [InlineData("DELETE FROM record WHERE key = x'6B65793030303037'", "it has 4999 records and should have 5000")]
     [InlineData("UPDATE checkpoint SET revision = 1", "the checksum of its description does not match")]
     public void A_damaged_one_is_refused_and_stays_as_it_is(string damage, string complaint)

@@ -37,9 +37,17 @@ public sealed class CheckpointMergeTests
         var merge = new CheckpointMerge(BlockBytes);
         var before = Merge(merge, [], [Put("b", "1"), Put("d", "1"), Put("f", "1"), Put("fa", "1")]).Single();
 
-        var after = Merge(merge, before.Bytes, [Delete("a"), Put("a", "2"), Delete("b"), Put("c", "2"), Put("d", "2"), Delete("e"), Put("f", "2"), Delete("f"), Put("g", "")]).Single();
+        var after = Merge(
+            merge,
+            before.Bytes,
+            [Delete("a"), Put("a", "2"), Delete("b"), Put("c", "2"), Put("d", "2"), Delete("e"), Put("f", "2"), Delete("f"), Put("g", "")])
+            .Single();
 
-        string[] expected = [Describe(Put("a", "2").Record!.Value), Describe(Put("c", "2").Record!.Value), Describe(Put("d", "2").Record!.Value), Describe(Put("fa", "1").Record!.Value), Describe(Put("g", "").Record!.Value)];
+        string[] expected =
+        [
+            Describe(Put("a", "2").Record!.Value), Describe(Put("c", "2").Record!.Value), Describe(Put("d", "2").Record!.Value),
+            Describe(Put("fa", "1").Record!.Value), Describe(Put("g", "").Record!.Value),
+        ];
         Assert.Equal(expected, after.Decode().Select(Describe));
     }
 
@@ -74,7 +82,8 @@ public sealed class CheckpointMergeTests
     [Fact]
     public void A_record_that_is_longer_than_a_block_is_one_by_itself()
     {
-        var blocks = Merge(new CheckpointMerge(BlockBytes), [], [Put("a", "1"), Put("b", new string('v', 5000)), Put("c", "1"), Put("d", "1")]);
+        var blocks = Merge(
+            new CheckpointMerge(BlockBytes), [], [Put("a", "1"), Put("b", new string('v', 5000)), Put("c", "1"), Put("d", "1")]);
 
         Assert.Equal([1, 1, 2], blocks.Select(block => block.RecordCount));
         Assert.Equal(["a", "b", "c", "d"], Keys(blocks));

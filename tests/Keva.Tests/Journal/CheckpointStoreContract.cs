@@ -24,7 +24,8 @@ public abstract class CheckpointStoreContract
 
     private static string[] Text(IEnumerable<CheckpointRecord> records) =>
         [.. records.Select(record =>
-            $"{Encoding.UTF8.GetString(record.Key.Span)}={Encoding.UTF8.GetString(record.Value.Span)} {record.CreateRevision}/{record.ModRevision}/{record.Version}")];
+            $"{Encoding.UTF8.GetString(record.Key.Span)}={Encoding.UTF8.GetString(record.Value.Span)} "
+            + $"{record.CreateRevision}/{record.ModRevision}/{record.Version}")];
 
     [Fact]
     public void A_new_store_holds_nothing()
@@ -152,7 +153,8 @@ public abstract class CheckpointStoreContract
         Assert.Null(harness.Write(At(1), before));
         using var snapshot = harness.OpenSnapshot(100).Snapshot!;
         var first = harness.Read(snapshot, 0).Chunk!;
-        Assert.Null(harness.Write(At(2), [.. Enumerable.Range(0, 50).Select(i => i % 2 == 0 ? Delete($"key{i:D3}") : Put($"key{i:D3}", "new", 2))]));
+        Assert.Null(harness.Write(
+            At(2), [.. Enumerable.Range(0, 50).Select(i => i % 2 == 0 ? Delete($"key{i:D3}") : Put($"key{i:D3}", "new", 2))]));
         Assert.Null(harness.Write(At(3), Put("key0005", "between")));
 
         Assert.Equal(At(1), snapshot.Metadata);

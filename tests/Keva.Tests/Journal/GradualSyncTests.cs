@@ -52,5 +52,6 @@ public sealed class GradualSyncTests : IDisposable
     }
 
     private static void Fill(SqliteDatabase database) => database.Execute(
-        $"WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < {Megabytes}) INSERT INTO t SELECT randomblob(1048576) FROM n");
+        $"WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < {Megabytes}) INSERT INTO "
+        + "t SELECT randomblob(1048576) FROM n");
 }

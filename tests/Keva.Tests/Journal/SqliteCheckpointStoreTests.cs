@@ -52,7 +52,8 @@ public sealed class SqliteCheckpointStoreTests : CheckpointStoreContract
         var intact = File.ReadAllBytes(harness.CheckpointPath);
         CheckpointChange[] delta =
         [
-            .. Enumerable.Range(0, 60).Select(i => i % 3 == 0 ? Delete($"key{i * 50:D4}") : Put($"key{i * 50:D4}{(i % 3 == 1 ? "" : "a")}", "new")),
+            .. Enumerable.Range(0, 60)
+                .Select(i => i % 3 == 0 ? Delete($"key{i * 50:D4}") : Put($"key{i * 50:D4}{(i % 3 == 1 ? "" : "a")}", "new")),
         ];
         harness.Open();
         Assert.Null(harness.Write(At(2), delta));
@@ -66,7 +67,12 @@ public sealed class SqliteCheckpointStoreTests : CheckpointStoreContract
         {
             var bytes = (byte[])intact.Clone();
             var page = random.Next(intact.Length / CheckpointBlockTable.PageSize) * CheckpointBlockTable.PageSize;
-            var offset = (i % 3) switch { 0 => random.Next(30), 1 => CheckpointBlockTable.PageSize - 1 - random.Next(80), _ => random.Next(CheckpointBlockTable.PageSize) };
+            var offset = (i % 3) switch
+            {
+                0 => random.Next(30),
+                1 => CheckpointBlockTable.PageSize - 1 - random.Next(80),
+                _ => random.Next(CheckpointBlockTable.PageSize),
+            };
             bytes[page + offset] ^= (byte)random.Next(1, 256);
             File.WriteAllBytes(harness.CheckpointPath, bytes);
 
@@ -97,7 +103,8 @@ public sealed class SqliteCheckpointStoreTests : CheckpointStoreContract
         var states = new Dictionary<long, string[]>();
         for (var index = 2; index <= 5; index++)
         {
-            Assert.Null(harness.Write(At(index), Put($"key{index * 7:D3}", $"new{index}"), Delete($"key{index * 11:D3}"), Put($"more{index}", "")));
+            Assert.Null(
+                harness.Write(At(index), Put($"key{index * 7:D3}", $"new{index}"), Delete($"key{index * 11:D3}"), Put($"more{index}", "")));
             states.Add(index, [.. harness.Load().Records.Select(CheckpointText)]);
         }
 
@@ -202,7 +209,10 @@ public sealed class SqliteCheckpointStoreTests : CheckpointStoreContract
         var problem = harness.Write(At(2), Put("b", "new"))!;
 
         Assert.Equal(StorageProblemKind.Corrupt, problem.Kind);
-        Assert.Contains($"{harness.CheckpointPath}: the records from key 62 (hexadecimal) on do not match their checksum", problem.Message, StringComparison.Ordinal);
+        Assert.Contains(
+            $"{harness.CheckpointPath}: the records from key 62 (hexadecimal) on do not match their checksum",
+            problem.Message,
+            StringComparison.Ordinal);
         Assert.Equal(problem, harness.Write(At(2), Put("a", "new")));
         harness.Store.Dispose();
         harness.Open();
@@ -292,7 +302,8 @@ public sealed class SqliteCheckpointStoreTests : CheckpointStoreContract
     }
 
     private static string CheckpointText(CheckpointRecord record) =>
-        $"{Convert.ToHexString(record.Key.Span)} {Convert.ToHexString(record.Value.Span)} {record.CreateRevision} {record.ModRevision} {record.Version}";
+        $"{Convert.ToHexString(record.Key.Span)} {Convert.ToHexString(record.Value.Span)} {record.CreateRevision} "
+        + $"{record.ModRevision} {record.Version}";
 
     private static bool IsWritten(SqliteCheckpointHarness harness, CheckpointChange[] delta)
     {

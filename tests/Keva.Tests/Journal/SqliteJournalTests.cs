@@ -23,8 +23,12 @@ public sealed class SqliteJournalTests : IDisposable
     public void What_comes_while_the_disk_is_busy_shares_one_transaction()
     {
         using var allHandedOver = new ManualResetEventSlim();
-        var storage = new FaultyStorage(JournalFile.Open(JournalPath, SqliteJournalHarness.Options)) { BeforeCommit = () => allHandedOver.Wait(Deadline) };
-        using var journal = new LogJournal(told => new SqliteJournal(storage, JournalPath, told, SqliteJournalHarness.Options), events, JournalPath);
+        var storage = new FaultyStorage(JournalFile.Open(JournalPath, SqliteJournalHarness.Options))
+        {
+            BeforeCommit = () => allHandedOver.Wait(Deadline),
+        };
+        using var journal = new LogJournal(
+            told => new SqliteJournal(storage, JournalPath, told, SqliteJournalHarness.Options), events, JournalPath);
         Recover(journal, Group);
         Recover(journal, OtherGroup);
         for (var i = 1; i <= 100; i++)
@@ -80,7 +84,8 @@ public sealed class SqliteJournalTests : IDisposable
                 journal.Enqueue(Append(i, Batch((2 * (round - 1)) + i, 1, 1), OtherGroup));
                 Assert.True(told.Wait(all => all.PersistedWrites.Count == 2 * i, Deadline));
                 journal.End(Group);
-                Assert.True(told.Wait(all => all.Told.Count(what => what.StartsWith($"deleted {Group}/", StringComparison.Ordinal)) == i, Deadline));
+                Assert.True(told.Wait(
+                    all => all.Told.Count(what => what.StartsWith($"deleted {Group}/", StringComparison.Ordinal)) == i, Deadline));
                 journal.Recover(Group);
                 Assert.True(told.Wait(all => all.Told.Count(what => what == "recovered") == 2 + i, Deadline));
             }
@@ -120,8 +125,10 @@ public sealed class SqliteJournalTests : IDisposable
     {
         var file = JournalFile.Open(JournalPath, SqliteJournalHarness.Options);
         var pages = 12L;
-        var storage = new FaultyStorage(file) { BeforeCommit = () => file.Database.Execute($"PRAGMA max_page_count={Volatile.Read(ref pages)}") };
-        using (var journal = new LogJournal(told => new SqliteJournal(storage, JournalPath, told, SqliteJournalHarness.Options), events, JournalPath))
+        var storage =
+            new FaultyStorage(file) { BeforeCommit = () => file.Database.Execute($"PRAGMA max_page_count={Volatile.Read(ref pages)}") };
+        using (var journal = new LogJournal(
+            told => new SqliteJournal(storage, JournalPath, told, SqliteJournalHarness.Options), events, JournalPath))
         {
             Recover(journal, Group);
             for (var i = 1; i <= 50; i++)
@@ -254,7 +261,8 @@ public sealed class SqliteJournalTests : IDisposable
         using var journal = LogJournal.Open(JournalPath, events, SqliteJournalHarness.Options);
         Recover(journal, Group);
 
-        var refusal = Assert.Throws<StorageException>(() => LogJournal.Open(JournalPath, new RecordingEvents(), SqliteJournalHarness.Options));
+        var refusal = Assert.Throws<StorageException>(() =>
+            LogJournal.Open(JournalPath, new RecordingEvents(), SqliteJournalHarness.Options));
 
         Assert.Equal(StorageProblemKind.InUse, refusal.Problem.Kind);
     }

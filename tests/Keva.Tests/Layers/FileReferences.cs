@@ -13,18 +13,25 @@ internal sealed record FileReference(string From, string To);
 internal static class FileReferences
 {
     private static readonly MetadataReference[] Libraries =
-        [.. ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator).Select(path => MetadataReference.CreateFromFile(path))];
+        [.. ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!)
+            .Split(Path.PathSeparator)
+            .Select(path => MetadataReference.CreateFromFile(path))];
 
     // The implicit usings of every project.
     private static readonly SyntaxTree ImplicitUsings = CSharpSyntaxTree.ParseText(string.Concat(
-        new[] { "System", "System.Collections.Generic", "System.IO", "System.Linq", "System.Net.Http", "System.Threading", "System.Threading.Tasks" }
+        new[]
+        {
+            "System", "System.Collections.Generic", "System.IO", "System.Linq", "System.Net.Http",
+            "System.Threading", "System.Threading.Tasks",
+        }
             .Select(name => $"global using {name};\n")));
 
     /// <param name="sources">All files of a project: their paths and texts.</param>
     public static IReadOnlySet<FileReference> Between(IEnumerable<(string Path, string Text)> sources)
     {
         var trees = sources.Select(source => CSharpSyntaxTree.ParseText(source.Text, path: source.Path)).ToArray();
-        var compilation = CSharpCompilation.Create("Sources", [.. trees, ImplicitUsings], Libraries, new CSharpCompilationOptions(OutputKind.DynamicallyLinkedLibrary));
+        var compilation = CSharpCompilation.Create(
+            "Sources", [.. trees, ImplicitUsings], Libraries, new CSharpCompilationOptions(OutputKind.DynamicallyLinkedLibrary));
         return trees.AsParallel().SelectMany(tree => Of(compilation.GetSemanticModel(tree))).ToHashSet();
     }
 
@@ -34,7 +41,10 @@ internal static class FileReferences
         var uses = references.ToLookup(reference => reference.From, reference => reference.To, StringComparer.Ordinal);
         var reachable = uses.ToDictionary(file => file.Key, file => Reachable(file.Key, uses), StringComparer.Ordinal);
         return reachable
-            .Select(file => file.Value.Where(other => reachable.TryGetValue(other, out var back) && back.Contains(file.Key)).Order(StringComparer.Ordinal).ToArray())
+            .Select(file => file.Value
+                .Where(other => reachable.TryGetValue(other, out var back) && back.Contains(file.Key))
+                .Order(StringComparer.Ordinal)
+                .ToArray())
             .MaxBy(circle => circle.Length) ?? [];
     }
 
@@ -52,7 +62,8 @@ internal static class FileReferences
     private static IEnumerable<string> DeclaringFiles(SymbolInfo info)
     {
         var symbol = info.Symbol ?? info.CandidateSymbols.FirstOrDefault();
-        var type = symbol as INamedTypeSymbol ?? (symbol is IMethodSymbol or IPropertySymbol or IFieldSymbol or IEventSymbol ? symbol.ContainingType : null);
+        var type = symbol as INamedTypeSymbol
+            ?? (symbol is IMethodSymbol or IPropertySymbol or IFieldSymbol or IEventSymbol ? symbol.ContainingType : null);
         return type?.OriginalDefinition.DeclaringSyntaxReferences.Select(reference => reference.SyntaxTree.FilePath) ?? [];
     }
 

@@ -12,7 +12,9 @@ namespace Keva.Tests.Linearizability;
 internal static class HistoryNotation
 {
     public static Operation[] Parse(string text) =>
-        text.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries).Select((line, number) => ParseLine(line, number + 1)).ToArray();
+        text.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
+            .Select((line, number) => ParseLine(line, number + 1))
+            .ToArray();
 
     private static Operation ParseLine(string line, int client)
     {
@@ -24,7 +26,13 @@ internal static class HistoryNotation
         {
             Client = client,
             Key = words[2],
-            Kind = words[1] switch { "set" => OperationKind.Set, "read" => OperationKind.Read, "delete" => OperationKind.Delete, _ => throw new FormatException(line) },
+            Kind = words[1] switch
+            {
+                "set" => OperationKind.Set,
+                "read" => OperationKind.Read,
+                "delete" => OperationKind.Delete,
+                _ => throw new FormatException(line),
+            },
             Value = results.Where(result => char.IsAsciiDigit(result[0])).Select(result => (long?)Number(result)).SingleOrDefault(),
             Existed = results.Contains("existed") ? true : results.Contains("absent") ? false : null,
             Invoked = Number(moments[0]),

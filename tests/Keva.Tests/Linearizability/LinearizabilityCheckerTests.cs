@@ -19,7 +19,9 @@ public sealed class LinearizabilityCheckerTests(ITestOutputHelper output)
             var history = SmallHistory(random, distinctValues);
             var expected = BruteForce.IsLinearizable(history);
             var result = LinearizabilityChecker.Check(history);
-            Assert.True(result.Verdict == (expected ? Verdict.Ok : Verdict.Violation), $"{(expected ? "right" : "wrong")} is\n{string.Join('\n', history.AsEnumerable())}\n{result}");
+            Assert.True(
+                result.Verdict == (expected ? Verdict.Ok : Verdict.Violation),
+                $"{(expected ? "right" : "wrong")} is\n{string.Join('\n', history.AsEnumerable())}\n{result}");
             (right, wrong) = expected ? (right + 1, wrong) : (right, wrong + 1);
         }
 
@@ -148,7 +150,10 @@ public sealed class LinearizabilityCheckerTests(ITestOutputHelper output)
     /// <summary>Lets one read return a value that was overwritten for certain before it began.</summary>
     private static Operation MakeStale(Operation[] history, Random random)
     {
-        var sets = history.Where(operation => operation is { Kind: OperationKind.Set, IsOutcomeKnown: true }).OrderBy(operation => operation.Completed).ToArray();
+        var sets = history
+            .Where(operation => operation is { Kind: OperationKind.Set, IsOutcomeKnown: true })
+            .OrderBy(operation => operation.Completed)
+            .ToArray();
         while (true)
         {
             var index = random.Next(history.Length);
@@ -171,7 +176,8 @@ public sealed class LinearizabilityCheckerTests(ITestOutputHelper output)
             var read = history[index];
             if (read is { Kind: OperationKind.Read, Value: not null }
                 && history.Any(set => set.Kind == OperationKind.Set && set.Completed < read.Invoked
-                    && !history.Any(delete => delete.Kind == OperationKind.Delete && delete.Completed >= set.Invoked && delete.Invoked <= read.Completed)))
+                    && !history.Any(delete =>
+                        delete.Kind == OperationKind.Delete && delete.Completed >= set.Invoked && delete.Invoked <= read.Completed)))
             {
                 return history[index] = read with { Value = null };
             }
@@ -187,7 +193,9 @@ public sealed class LinearizabilityCheckerTests(ITestOutputHelper output)
             return Enumerable.Range(1, count).Select(number => AnyOperation(random, number, distinctValues)).ToArray();
         }
 
-        var history = new RegisterClients(Clients: random.Next(2, 6), count, Writes: 60, Deletes: 40, Lost: 200, DistinctValues: distinctValues).Run(random.Next());
+        var history = new RegisterClients(
+            Clients: random.Next(2, 6), count, Writes: 60, Deletes: 40, Lost: 200, DistinctValues: distinctValues)
+            .Run(random.Next());
         for (var changes = random.Next(4); changes > 0; changes--)
         {
             var index = random.Next(history.Length);
@@ -214,7 +222,10 @@ public sealed class LinearizabilityCheckerTests(ITestOutputHelper output)
         {
             0 or 1 => Operation.Read(number, "key", random.Next(4) == 0 ? null : value, invoked, completed),
             2 => Operation.Delete(number, "key", random.Next(3) switch { 0 => true, 1 => false, _ => null }, invoked, completed),
-            _ => Operation.Set(number, "key", distinctValues is null ? number : value, invoked, completed) with { Existed = random.Next(4) switch { 0 => true, 1 => false, _ => null } },
+            _ => Operation.Set(number, "key", distinctValues is null ? number : value, invoked, completed) with
+            {
+                Existed = random.Next(4) switch { 0 => true, 1 => false, _ => null },
+            },
         };
     }
 }

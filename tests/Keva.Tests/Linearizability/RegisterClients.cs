@@ -36,8 +36,13 @@ internal sealed record RegisterClients(
             var answered = operation.IsOutcomeKnown;
             history[index] = operation.Kind switch
             {
-                OperationKind.Read => operation with { Value = answered ? held : null, ModRevision = answered && held is not null ? modRevision : null },
-                OperationKind.Delete => operation with { Existed = answered ? held is not null : null, Value = answered && operation.Invoked % 2 == 0 ? held : null },
+                OperationKind.Read =>
+                    operation with { Value = answered ? held : null, ModRevision = answered && held is not null ? modRevision : null },
+                OperationKind.Delete => operation with
+                {
+                    Existed = answered ? held is not null : null,
+                    Value = answered && operation.Invoked % 2 == 0 ? held : null,
+                },
                 _ => operation,
             };
             history[index] = history[index]! with { StoreRevision = answered ? revision : null };

@@ -2,6 +2,7 @@ using System.Net;
 using Akka.Actor;
 using Keva.Journal.Directories;
 using Keva.Node.Configuration;
+using Keva.Node.Consensus;
 using Keva.Node.Dispatch;
 using Keva.Node.Gateway;
 using Keva.Node.Gossip;
@@ -9,7 +10,9 @@ using Keva.Node.Hosting;
 using Keva.Node.Membership;
 using Keva.Node.Remoting;
 using Keva.Raft;
+using Keva.Raft.Membership;
 using Keva.Serf;
+using Keva.Tests.Gateway;
 using Keva.Tests.Gossip;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -22,8 +25,10 @@ public sealed class MembershipActorTests
     private static readonly NodeSettings Settings = SettingsLoader.Load(new StartOptions()).Settings!;
 
     private readonly GossipWorld world = new(seed: 1);
+    private readonly ClusterViewHolder views = new(Views.Leaderless with { IsReady = false });
     private readonly MemoryGossipNetwork gossip;
-    private readonly IActorRef membership;
+    private IActorRef membership = ActorRefs.Nobody;
+    private Exception? failure;
 
     public MembershipActorTests()
     {
@@ -31,7 +36,12 @@ public sealed class MembershipActorTests
         gossip = new MemoryGossipNetwork(world, new IPEndPoint(IPAddress.Parse("10.0.0.1"), 3700));
         var inbound = new InboundPeers(NullLogger.Instance, host.TimeProvider);
         var identities = new MemberOfACluster();
-        var gossipSetup = GossipWorld.SetupFor(Settings.Identity, Settings.ClusterName, Ours) with { Network = gossip, Clock = host.TimeProvider, Keys = new NoKeys() };
+        var gossipSetup = GossipWorld.SetupFor(Settings.Identity, Settings.ClusterName, Ours) with
+        {
+            Network = gossip,
+            Clock = host.TimeProvider,
+            Keys = new NoKeys(),
+        };
         var setup = new MembershipActorSetup(
             MembershipOptionsFrom.Settings(Settings),
             identities,
@@ -40,10 +50,11 @@ public sealed class MembershipActorTests
             new Random(1),
             inbound,
             ActorRefs.Nobody,
-            Views: null!,
+            views,
             (_, self) => ActorProps.Of(() => new SerfActor(gossipSetup, self)));
         var system = host.StartSystem("keva");
-        membership = system.ActorOf(ActorProps.Of(() => new MembershipActor(setup)), "membership");
+        var props = ActorProps.Of(() => new MembershipActor(setup));
+        system.ActorOf(ActorProps.Of(() => new Parent(props, child => membership = child, cause => failure = cause)), "node");
         world.Time.RunUntilIdle();
         Tell(new ConsensusStarted(GroupId.Zero));
     }
@@ -54,23 +65,85 @@ public sealed class MembershipActorTests
     {
         Assert.DoesNotContain(gossip.LookUps, lookUp => lookUp.Address == "elsewhere:3700");
 
-        Tell(new GreetingReceived(new PeerHello("keva", Ours, new NodeId(2), "n2", "elsewhere:3700", "elsewhere:3800", "1.0", FirstConfiguration: null)));
+        Tell(new GreetingReceived(
+            new PeerHello("keva", Ours, new NodeId(2), "n2", "elsewhere:3700", "elsewhere:3800", "1.0", FirstConfiguration: null)));
 
         Assert.Contains(gossip.LookUps, lookUp => lookUp.Address == "elsewhere:3700");
     }
 
-    private void Tell(object message)
+    /// <param name="wasReady">Whether the node served before its removal.</param>
+    /// <param name="before">How many entries arrive before the leader says that the node is no member; null if it never does.</param>
+    [Theory]
+    [InlineData(true, 0)]
+    [InlineData(true, 1)]
+    [InlineData(true, 2)]
+    [InlineData(true, null)]
+    [InlineData(false, 0)]
+    [InlineData(false, 1)]
+    [InlineData(false, 2)]
+    [InlineData(false, null)]
+    public void How_a_removed_node_ends_depends_on_whether_it_was_ready_and_not_on_the_order_of_messages(bool wasReady, int? before)
+    {
+        Tell(new ConfigurationInForce(Voters(1, 2, 3), IsCommitted: true));
+        views.Publish(new ViewPublished(views.Current with { IsReady = wasReady }, null));
+        views.Publish(new ViewPublished(views.Current with { IsReady = false }, null));
+        List<object> messages =
+            [new ConfigurationInForce(Voters(2, 3), IsCommitted: false), new ConfigurationInForce(Voters(2, 3), IsCommitted: true)];
+        if (before is { } position)
+        {
+            messages.Insert(position, MembershipHasEnded.Instance);
+        }
+
+        foreach (var message in messages.TakeWhile(_ => failure is null))
+        {
+            Tell(message, TimeSpan.FromMilliseconds(100));
+        }
+
+        Assert.Equal(wasReady, RunUntilRemoved().WasReady);
+    }
+
+    private static ClusterConfiguration Voters(params ulong[] ids) => ClusterConfiguration.OfVoters(
+        ids.Select(id => new RaftMember(new NodeId(id), id == 1 ? Settings.Identity : $"n{id}", $"n{id}:3700", $"n{id}:3800")));
+
+    private NodeRemovedException RunUntilRemoved()
+    {
+        world.Time.RunUntil(() => failure is not null, TimeSpan.FromSeconds(10));
+        return Assert.IsType<NodeRemovedException>(failure);
+    }
+
+    private void Tell(object message, TimeSpan? thenWait = null)
     {
         world.Time.Execute(() => membership.Tell(message, ActorRefs.Nobody));
-        world.Time.AdvanceBy(TimeSpan.FromSeconds(1));
+        world.Time.AdvanceBy(thenWait ?? TimeSpan.FromSeconds(1));
+    }
+
+    /// <summary>Starts an actor, and reports its failure.</summary>
+    private sealed class Parent(Props child, Action<IActorRef> started, Action<Exception> failed) : UntypedActor
+    {
+        protected override void PreStart() => started(Context.ActorOf(child, "membership"));
+
+        protected override void OnReceive(object message)
+        {
+            // No test depends on what the child tells its parent.
+        }
+
+        protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(cause =>
+        {
+            failed(cause);
+            return Directive.Stop;
+        });
     }
 
     private sealed class MemberOfACluster : IIdentityStore
     {
         public NodeIdentity Current { get; } =
-            new(new NodeId(1), Settings.Identity, Ours.Value, ReadOnlyMemory<byte>.Empty, IsAdmitted: true) { ElectionTimeout = Settings.Raft.ElectionTimeout };
+            new(new NodeId(1), Settings.Identity, Ours.Value, ReadOnlyMemory<byte>.Empty, IsAdmitted: true)
+            {
+                ElectionTimeout = Settings.Raft.ElectionTimeout,
+            };
 
-        public void Form(ulong cluster, string clusterName, ReadOnlyMemory<byte> firstConfiguration, Action<string?> completed) => throw new NotSupportedException();
+        public void Form(ulong cluster, string clusterName, ReadOnlyMemory<byte> firstConfiguration, Action<string?> completed) =>
+            throw new NotSupportedException();
 
         public void SetAdmitted(bool isAdmitted, Action<string?> completed) => throw new NotSupportedException();
 

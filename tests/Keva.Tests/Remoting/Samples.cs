@@ -35,25 +35,32 @@ internal static class Samples
         ("AppendEntriesAccepted", new AppendEntriesAccepted(new Term(7), new LogIndex(43))),
         ("AppendEntriesRejected", new AppendEntriesRejected(new Term(7), new LogIndex(40), Id(21, 3), new LogIndex(35))),
         ("CommitNotice", new CommitNotice(new Term(7), new LogIndex(43))),
-        ("HeartbeatRequest", new HeartbeatRequest(new Term(7), new LogIndex(43), 1000, new StateHashMark(new LogIndex(32), new UInt128(0xaabb, 0xccdd)))),
-        ("HeartbeatResponse", new HeartbeatResponse(new Term(7), 1000, new LogIndex(42), StateHashMark.None, CanPersist: true, TimeSpan.FromSeconds(0.4))),
+        ("HeartbeatRequest",
+            new HeartbeatRequest(new Term(7), new LogIndex(43), 1000, new StateHashMark(new LogIndex(32), new UInt128(0xaabb, 0xccdd)))),
+        ("HeartbeatResponse",
+            new HeartbeatResponse(new Term(7), 1000, new LogIndex(42), StateHashMark.None, CanPersist: true, TimeSpan.FromSeconds(0.4))),
         ("InstallSnapshotRequest", new InstallSnapshotRequest(new Term(7), Id(40, 6), Configuration, 2, "chunk"u8.ToArray(), IsLast: true)),
         ("InstallSnapshotResponse", new InstallSnapshotResponse(new Term(7), Id(40, 6), 3, Installed: true)),
         ("ForwardProposals", new ForwardProposals(new Term(7), [Proposal(5, 1, "one"), Proposal(5, 2, ""), Proposal(6, 1, "three")])),
-        ("ForwardRefused", new ForwardRefused(new Term(7), new Term(6), [new ProposalId(5, 1), new ProposalId(5, 2)], ProposalRefusal.Busy)),
+        ("ForwardRefused",
+            new ForwardRefused(new Term(7), new Term(6), [new ProposalId(5, 1), new ProposalId(5, 2)], ProposalRefusal.Busy)),
         ("ForwardBarrier", new ForwardBarrier(new Term(7), new ProposalId(5, 2))),
         ("ForwardBarrierSet", new ForwardBarrierSet(new Term(7), new ProposalId(5, 2), new LogIndex(43))),
         ("ReadIndexRequest", new ReadIndexRequest(new Term(7), 12)),
         ("ReadIndexResponse", new ReadIndexResponse(new Term(7), 12, new LogIndex(43), Confirmed: true)),
         ("ForwardChange", new ForwardChange(new Term(7), 5, new ConfigurationChange([Host1], [Host2.Id], [new NodeId(3)]))),
-        ("ForwardChangeAnswer", new ForwardChangeAnswer(new Term(7), 5, ConfigurationRefusal.Invalid, "no voter would be left", IsComplete: false)),
+        ("ForwardChangeAnswer",
+            new ForwardChangeAnswer(new Term(7), 5, ConfigurationRefusal.Invalid, "no voter would be left", IsComplete: false)),
         ("ForwardTransfer", new ForwardTransfer(new Term(7), Host2.Id)),
         ("ForwardTransfer to anyone", new ForwardTransfer(new Term(7), NodeId.None)),
         ("MembershipEnded", new MembershipEnded(new Term(7), Id(43, 6))),
         ("ConditionReport", new ConditionReport(new Term(7), JournalCondition.DiskStalls, [Host1.Id, Host2.Id])),
         ("HealthReport", new HealthReport(
             new Term(7),
-            [new(Host1.Id, VotingPart.Voter, MemberStanding.Serves), new(Host2.Id, VotingPart.Voter | VotingPart.OutgoingVoter, MemberStanding.LagsBehind)],
+            [
+                new(Host1.Id, VotingPart.Voter, MemberStanding.Serves),
+                new(Host2.Id, VotingPart.Voter | VotingPart.OutgoingVoter, MemberStanding.LagsBehind),
+            ],
             [BrokenLink.Between(Host2.Id, Host1.Id)])),
         ("HealthReport with the leader's time", new HealthReport(new Term(7), [], []) { LogTime = 1_700_000_000_000 }),
         ("ClientRequest", new ClientRequest(5, "question"u8.ToArray())),
@@ -88,7 +95,8 @@ internal static class Samples
         return BytesOf(batch);
     }
 
-    public static byte[] HandshakeOf(FrameType type, byte[] body) => [.. PrefaceBytes(Preface.Own), .. FrameOf(type, body, FrameHeader.HandshakeVersion)];
+    public static byte[] HandshakeOf(FrameType type, byte[] body) =>
+        [.. PrefaceBytes(Preface.Own), .. FrameOf(type, body, FrameHeader.HandshakeVersion)];
 
     public static byte[] GreetingOf(PeerHello hello, PeerLane lane) => HandshakeOf(FrameType.Greeting, GreetingCodec.Encode(hello, lane));
 
@@ -110,7 +118,8 @@ internal static class Samples
         switch (expected, actual)
         {
             case (AppendEntriesRequest left, AppendEntriesRequest right):
-                Assert.Equal((left.Previous, left.CommitIndex, left.Entries.Count), (right.Previous, right.CommitIndex, right.Entries.Count));
+                Assert.Equal(
+                    (left.Previous, left.CommitIndex, left.Entries.Count), (right.Previous, right.CommitIndex, right.Entries.Count));
                 Assert.Equal(left.Entries.Encoded.ToArray(), right.Entries.Encoded.ToArray());
                 break;
             case (InstallSnapshotRequest left, InstallSnapshotRequest right):
@@ -119,7 +128,9 @@ internal static class Samples
                 break;
             case (ForwardProposals left, ForwardProposals right):
                 Assert.Equal(left.Proposals.Select(proposal => proposal.Id), right.Proposals.Select(proposal => proposal.Id));
-                Assert.Equal(left.Proposals.Select(proposal => proposal.Payload.ToArray()), right.Proposals.Select(proposal => proposal.Payload.ToArray()));
+                Assert.Equal(
+                    left.Proposals.Select(proposal => proposal.Payload.ToArray()),
+                    right.Proposals.Select(proposal => proposal.Payload.ToArray()));
                 break;
             case (ForwardChange left, ForwardChange right):
                 Assert.Equal(left.RequestId, right.RequestId);

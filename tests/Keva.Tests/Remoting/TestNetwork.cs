@@ -63,7 +63,11 @@ internal sealed class TestNetwork(PeerNetworkOptions? options = null) : IPeerNet
         }
     }
 
-    private RemotePeerNetwork NetworkOf(RaftMember member) => network ??= new RemotePeerNetwork(member.Name, member.Id, options ?? new PeerNetworkOptions(Defaults.Transport)) { AdoptGossip = Gossip is null ? null : Gossip.TryAdopt };
+    private RemotePeerNetwork NetworkOf(RaftMember member) =>
+        network ??= new RemotePeerNetwork(member.Name, member.Id, options ?? new PeerNetworkOptions(Defaults.Transport))
+        {
+            AdoptGossip = Gossip is null ? null : Gossip.TryAdopt,
+        };
 
     private void Start()
     {

@@ -8,6 +8,8 @@ using Keva.Tests.Settings;
 
 namespace Keva.Tests.Security;
 
+using ChainCase = (X509Certificate2[] File, X509Certificate2 Shown, X509Certificate2[] Between, string? Problem);
+
 /// <summary>Which certificates are trusted under a given CA file. Nodes and clients must reach the same verdict.</summary>
 public sealed class AuthorityTests : IDisposable
 {
@@ -15,24 +17,33 @@ public sealed class AuthorityTests : IDisposable
     private static readonly TestAuthority Issuing = Root.CreateIssuer("Issuing");
     private static readonly TestAuthority Other = Root.CreateIssuer("Other");
     private static readonly TestAuthority Ended = Root.CreateIssuer("Ended", hasEnded: true);
-    private static readonly TestAuthority OfEndedRoot = TestAuthority.CreateRoot("Ended root", hasEnded: true).CreateIssuer("Of ended root");
+    private static readonly TestAuthority OfEndedRoot = TestAuthority.CreateRoot("Ended root", hasEnded: true)
+        .CreateIssuer("Of ended root");
     private static readonly TestAuthority Impostor = TestAuthority.CreateRoot("Impostor").CreateIssuer("Issuing");
     private static readonly TestAuthority NoAuthority = Root.CreateIssuer("No authority", isAuthority: false);
     private static readonly X509Certificate2 Listed = Issuing.Issue("host1");
 
-    private static readonly Dictionary<string, (X509Certificate2[] File, X509Certificate2 Shown, X509Certificate2[] Between, string? Problem)> Cases = new(StringComparer.Ordinal)
+    private static readonly Dictionary<string, ChainCase> Cases = new(StringComparer.Ordinal)
     {
         ["a root and what is between"] = ([Root.Certificate], Issuing.Issue("host1"), [Issuing.Certificate], null),
         ["an issuing authority alone"] = ([Issuing.Certificate], Issuing.Issue("host1"), [], null),
-        ["an issuing authority alone while the whole chain is shown"] = ([Issuing.Certificate], Issuing.Issue("host1"), [Issuing.Certificate, Root.Certificate], null),
+        ["an issuing authority alone while the whole chain is shown"] =
+            ([Issuing.Certificate], Issuing.Issue("host1"), [Issuing.Certificate, Root.Certificate], null),
         ["an issuing authority and its root"] = ([Issuing.Certificate, Root.Certificate], Issuing.Issue("host1"), [], null),
         ["an issuing authority whose root has ended"] = ([OfEndedRoot.Certificate], OfEndedRoot.Issue("host1"), [], null),
-        ["a root without what is between"] = ([Root.Certificate], Issuing.Issue("host1"), [], "it was issued by CN=Issuing, which is not in"),
+        ["a root without what is between"] =
+            ([Root.Certificate], Issuing.Issue("host1"), [], "it was issued by CN=Issuing, which is not in"),
         ["another authority of the same root"] = ([Other.Certificate], Issuing.Issue("host1"), [Issuing.Certificate], "which is not in"),
         ["an issuing authority that has ended"] = ([Ended.Certificate], Ended.Issue("host1"), [], "and not now"),
-        ["another authority of the same name"] = ([Issuing.Certificate], Impostor.Issue("host1"), [], "it names CN=Issuing as its issuer, which has not signed it"),
-        ["another authority of the same name, which is shown"] = ([Issuing.Certificate], Impostor.Issue("host1"), [Impostor.Certificate], "it names CN=Issuing as its issuer, which has not signed it"),
-        ["a certificate that may issue no others"] = ([NoAuthority.Certificate], NoAuthority.Issue("host1"), [], "CN=No authority may not issue certificates"),
+        ["another authority of the same name"] =
+            ([Issuing.Certificate], Impostor.Issue("host1"), [], "it names CN=Issuing as its issuer, which has not signed it"),
+        ["another authority of the same name, which is shown"] = (
+            [Issuing.Certificate],
+            Impostor.Issue("host1"),
+            [Impostor.Certificate],
+            "it names CN=Issuing as its issuer, which has not signed it"),
+        ["a certificate that may issue no others"] =
+            ([NoAuthority.Certificate], NoAuthority.Issue("host1"), [], "CN=No authority may not issue certificates"),
         ["the certificate itself"] = ([Listed], Listed, [], "it was issued by CN=Issuing, which is not in"),
     };
 
@@ -61,7 +72,10 @@ public sealed class AuthorityTests : IDisposable
     {
         var own = OfEndedRoot.Issue("host1");
 
-        var read = NodeCertificate.Of(InMemory(own.ExportCertificatePem()), InMemory(own.GetECDsaPrivateKey()!.ExportPkcs8PrivateKeyPem()), InMemory(OfEndedRoot.Certificate.ExportCertificatePem()));
+        var read = NodeCertificate.Of(
+            InMemory(own.ExportCertificatePem()),
+            InMemory(own.GetECDsaPrivateKey()!.ExportPkcs8PrivateKeyPem()),
+            InMemory(OfEndedRoot.Certificate.ExportCertificatePem()));
 
         Assert.Equal(own.NotAfter.ToUniversalTime(), read.Ends);
     }

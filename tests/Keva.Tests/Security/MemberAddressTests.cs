@@ -39,6 +39,10 @@ public sealed class MemberAddressTests
     private static ClusterView ViewOf(params TlsMode[] modes)
     {
         var view = Views.Leading("host1");
-        return view with { Members = [.. modes.Select((mode, i) => view.Members[0] with { Id = new(10 + (ulong)i), HttpAddress = $"{(char)('a' + i)}:1", Tls = mode })] };
+        return view with
+        {
+            Members = [.. modes.Select((mode, i) =>
+                view.Members[0] with { Id = new(10 + (ulong)i), HttpAddress = $"{(char)('a' + i)}:1", Tls = mode })],
+        };
     }
 }

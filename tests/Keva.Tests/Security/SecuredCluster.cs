@@ -33,7 +33,9 @@ internal sealed class SecuredCluster : IAsyncDisposable
         foreach (var name in Names)
         {
             ports[name] = FreePorts.Next();
-            toml.Append(CultureInfo.InvariantCulture, $"[[node]]\nidentity = '{name}'\naddress = '127.0.0.1'\nkeva_port = {FreePorts.Next()}\nuser_port = {ports[name]}\n");
+            toml.Append(
+                CultureInfo.InvariantCulture,
+                $"[[node]]\nidentity = '{name}'\naddress = '127.0.0.1'\nkeva_port = {FreePorts.Next()}\nuser_port = {ports[name]}\n");
         }
 
         file = directory.Write("keva.toml", toml.ToString());
@@ -76,7 +78,9 @@ internal sealed class SecuredCluster : IAsyncDisposable
 
     /// <summary>Completes when every running node knows a leader and is connected to the given number of other nodes.</summary>
     public Task WaitUntilServingAsync(int others = 2) => EventuallyAsync(
-        () => nodes.Values.All(node => node.Store.View is { IsReady: true } view && view.Members.Count(member => member.Status == Keva.Node.Gateway.MemberStatus.Up) == others + 1),
+        () => nodes.Values.All(node =>
+            node.Store.View is { IsReady: true } view
+            && view.Members.Count(member => member.Status == Keva.Node.Gateway.MemberStatus.Up) == others + 1),
         $"each node serves and has {others} others");
 
     public Task EventuallyAsync(Func<bool> condition, string what) => EventuallyAsync(() => Task.FromResult(condition()), what);
@@ -86,7 +90,9 @@ internal sealed class SecuredCluster : IAsyncDisposable
         using var deadline = new CancellationTokenSource(Patience);
         while (!await condition())
         {
-            Assert.False(deadline.IsCancellationRequested, $"not within {Patience.TotalSeconds} s: {what}\n{string.Join('\n', Log.All.TakeLast(ShownLines))}");
+            Assert.False(
+                deadline.IsCancellationRequested,
+                $"not within {Patience.TotalSeconds} s: {what}\n{string.Join('\n', Log.All.TakeLast(ShownLines))}");
             await Task.Delay(20, CancellationToken.None);
         }
     }
@@ -116,7 +122,11 @@ internal sealed class SecuredCluster : IAsyncDisposable
     public static HttpClient ClientTrusting(string ca)
     {
         var handler = new SocketsHttpHandler { UseProxy = false };
-        handler.SslOptions.CertificateChainPolicy = new X509ChainPolicy { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck };
+        handler.SslOptions.CertificateChainPolicy = new X509ChainPolicy
+        {
+            TrustMode = X509ChainTrustMode.CustomRootTrust,
+            RevocationMode = X509RevocationMode.NoCheck,
+        };
         handler.SslOptions.CertificateChainPolicy.CustomTrustStore.ImportFromPemFile(ca);
         return new HttpClient(handler) { Timeout = TimeSpan.FromSeconds(30) };
     }
@@ -133,7 +143,8 @@ internal sealed class SecuredCluster : IAsyncDisposable
 
         public bool IsEnabled(LogLevel logLevel) => logLevel >= LogLevel.Debug;
 
-        public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
+        public void Log<TState>(
+            LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
             lines.Add($"{node}: {formatter(state, exception)} {exception}");
 
         public void Dispose()
@@ -153,5 +164,7 @@ internal sealed class LogLines
     public void Add(string line) => lines.Enqueue(line);
 
     public bool Has(string node, params string[] parts) =>
-        lines.Any(line => line.StartsWith(node, StringComparison.Ordinal) && Array.TrueForAll(parts, part => line.Contains(part, StringComparison.Ordinal)));
+        lines.Any(line =>
+            line.StartsWith(node, StringComparison.Ordinal)
+            && Array.TrueForAll(parts, part => line.Contains(part, StringComparison.Ordinal)));
 }

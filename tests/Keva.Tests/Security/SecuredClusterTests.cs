@@ -46,7 +46,10 @@ public sealed class SecuredClusterTests : IDisposable
 
                 // Gossip also keeps working: all members still count as alive.
                 await cluster.EventuallyAsync(
-                    async () => (await cluster[name].Gossip.GetViewAsync()).Members.Count(member => member.Status == Keva.Serf.MemberStatus.Alive) == 3, $"{name} gossips with the others in step '{step}'");
+                    async () =>
+                        (await cluster[name].Gossip.GetViewAsync()).Members.Count(member => member.Status == Keva.Serf.MemberStatus.Alive)
+                            == 3,
+                    $"{name} gossips with the others in step '{step}'");
                 await load.WaitForMoreAsync();
             }
         }
@@ -74,11 +77,12 @@ public sealed class SecuredClusterTests : IDisposable
             certificates.Issue(name);
         }
 
-        await cluster.EventuallyAsync(async () => await cluster.ShownCertificateAsync("host1") != before, "new connections get the new certificate");
+        await cluster.EventuallyAsync(
+            async () => await cluster.ShownCertificateAsync("host1") != before, "new connections get the new certificate");
         await load.WaitForMoreAsync();
         await load.StopAsync();
 
-        Assert.Equal(0, load.Failures);
+        Assert.True(load.Failures == 0, $"{load.Failures} attempts failed:\n{string.Join('\n', cluster.Log.All)}");
         Assert.False(cluster.Log.Has("host", "Lost "), "no connection between nodes ended");
     }
 
@@ -95,7 +99,8 @@ public sealed class SecuredClusterTests : IDisposable
         await cluster.StartAllAsync(name => company.SettingsOf(name));
         await cluster.WaitUntilServingAsync();
 
-        await using var client = new KevaClient(new KevaClientOptions { Addresses = $"https://{cluster.AuthorityOf("host2")}", AuthorityFile = company.Ca });
+        await using var client = new KevaClient(
+            new KevaClientOptions { Addresses = $"https://{cluster.AuthorityOf("host2")}", AuthorityFile = company.Ca });
         await client.SetAsync("a", "v");
         Assert.Equal("v", (await client.GetAsync("a"))?.Text);
         Assert.Equal("v", (await client.OnCallingThread().GetAsync("a"))?.Text);
@@ -112,13 +117,16 @@ public sealed class SecuredClusterTests : IDisposable
 
         Assert.Equal(HttpStatusCode.BadRequest, answer.StatusCode);
         Assert.Equal("host1", answer.Headers.GetValues("Keva-Node").Single());
-        Assert.Equal("""{"error":"This node takes only HTTPS: use its address with https://.","code":"bad_request"}""", await answer.Content.ReadAsStringAsync());
+        Assert.Equal(
+            """{"error":"This node takes only HTTPS: use its address with https://.","code":"bad_request"}""",
+            await answer.Content.ReadAsStringAsync());
         Assert.True(cluster.Log.Has("host1", "it uses HTTP without TLS, and this node takes only HTTPS"));
     }
 
     [Theory]
     [MemberData(nameof(Strangers))]
-    public async Task A_node_whose_certificate_does_not_make_it_one_is_refused_with_the_reason_while_the_others_serve(string stranger, string reason)
+    public async Task A_node_whose_certificate_does_not_make_it_one_is_refused_with_the_reason_while_the_others_serve(
+        string stranger, string reason)
     {
         using var others = new CertificateFolder();
         others.Issue("host3");
@@ -138,14 +146,18 @@ public sealed class SecuredClusterTests : IDisposable
 
         // The node that refuses the stranger logs the reason. The stranger learns the reason and logs it too.
         await cluster.EventuallyAsync(() => cluster.Log.Has("host1", "Closed a connection", reason), "host1 says why it refuses host3");
-        await cluster.EventuallyAsync(() => cluster.Log.Has("host3", "refused by", reason) || cluster.Log.Has("host3", "is not trusted"), "host3 says why it is refused");
+        await cluster.EventuallyAsync(
+            () => cluster.Log.Has("host3", "refused by", reason) || cluster.Log.Has("host3", "is not trusted"),
+            "host3 says why it is refused");
         using var http = SecuredCluster.ClientTrusting(certificates.Ca);
         using var content = new ByteArrayContent("v"u8.ToArray());
         using var written = await http.PutAsync(new Uri($"https://{cluster.AuthorityOf("host1")}/v1/storage/key/a"), content);
         Assert.Equal(HttpStatusCode.OK, written.StatusCode);
         Assert.Equal("v", await http.GetStringAsync(new Uri($"https://{cluster.AuthorityOf("host2")}/v1/storage/key/a")));
         await cluster.EventuallyAsync(
-            () => cluster["host1"].Store.View.Members.Single(member => member.Name == "host3").Status == Keva.Node.Gateway.MemberStatus.Failed,
+            () =>
+                cluster["host1"].Store.View.Members.Single(member => member.Name == "host3").Status
+                    == Keva.Node.Gateway.MemberStatus.Failed,
             "host1 counts host3 as gone");
         foreach (var secret in certificates.Secrets().Concat(others.Secrets()))
         {

@@ -20,34 +20,60 @@ public sealed class UnusableCertificateTests
         ["nothing"] = ([], "it has no certificate in PEM, which begins with -----BEGIN CERTIFICATE-----"),
         ["a key"] = (Text(Key), "it has no certificate in PEM, which begins with -----BEGIN CERTIFICATE-----"),
         ["cut off"] = (Text(Certificate[..200]), "block 1 in it has no end; perhaps the file was cut off"),
-        ["cut off in the middle"] = (Text(Certificate + Certificate[..200] + "\n" + Certificate), "block 2 in it has no end; perhaps the file was cut off"),
+        ["cut off in the middle"] =
+            (Text(Certificate + Certificate[..200] + "\n" + Certificate), "block 2 in it has no end; perhaps the file was cut off"),
         ["damaged"] = (Text(Certificate + Certificate.Replace("MII", "AII", StringComparison.Ordinal)), "certificate 2 in it is damaged"),
         ["DER"] = (Own.RawData, "it has a certificate in DER, not in PEM; openssl x509 -inform der -in FILE -out NEW writes it in PEM"),
-        ["PKCS#12"] = (Own.Export(X509ContentType.Pkcs12, "password"), "it is a PKCS#12 file, not PEM; openssl pkcs12 -in FILE -nodes -out NEW writes its certificates and its key in PEM"),
-        ["PKCS#7"] = (Bundle(), "it is a PKCS#7 file, not PEM; openssl pkcs7 -inform der -in FILE -print_certs -out NEW writes its certificates in PEM"),
-        ["PKCS#7 in PEM"] = (Text(PemEncoding.WriteString("PKCS7", Bundle())), "it has its certificates in a PKCS#7 block; openssl pkcs7 -in FILE -print_certs -out NEW writes each as a CERTIFICATE"),
-        ["OpenSSL's own form"] = (Text(Certificate.Replace("CERTIFICATE", "TRUSTED CERTIFICATE", StringComparison.Ordinal)), "it has a TRUSTED CERTIFICATE, a form that only OpenSSL reads; openssl x509 -in FILE -out NEW writes a CERTIFICATE"),
-        ["a request"] = (Text(PemEncoding.WriteString("CERTIFICATE REQUEST", Own.RawData)), "it has a request for a certificate; the authority answers it with the certificate"),
+        ["PKCS#12"] = (
+            Own.Export(X509ContentType.Pkcs12, "password"),
+            "it is a PKCS#12 file, not PEM; openssl pkcs12 -in FILE -nodes -out NEW writes its certificates and its key in PEM"),
+        ["PKCS#7"] = (
+            Bundle(),
+            "it is a PKCS#7 file, not PEM; openssl pkcs7 -inform der -in FILE -print_certs -out NEW writes its certificates in PEM"),
+        ["PKCS#7 in PEM"] = (
+            Text(PemEncoding.WriteString("PKCS7", Bundle())),
+            "it has its certificates in a PKCS#7 block; openssl pkcs7 -in FILE -print_certs -out NEW writes each as a CERTIFICATE"),
+        ["OpenSSL's own form"] = (
+            Text(Certificate.Replace("CERTIFICATE", "TRUSTED CERTIFICATE", StringComparison.Ordinal)),
+            "it has a TRUSTED CERTIFICATE, a form that only OpenSSL reads; openssl x509 -in FILE -out NEW writes a CERTIFICATE"),
+        ["a request"] = (
+            Text(PemEncoding.WriteString("CERTIFICATE REQUEST", Own.RawData)),
+            "it has a request for a certificate; the authority answers it with the certificate"),
     };
 
     private static readonly Dictionary<string, (byte[] Content, string Reason)> Keys = new(StringComparer.Ordinal)
     {
         ["a certificate"] = (Text(Certificate), "it has no private key in PEM, which begins with -----BEGIN PRIVATE KEY-----"),
         ["two keys"] = (Text(Key + Key), "it has several private keys"),
-        ["another's key"] = (Text(Authority.Issue("host2").GetECDsaPrivateKey()!.ExportPkcs8PrivateKeyPem()), "the key does not belong to the certificate in certificate.pem"),
-        ["locked"] = (Text(Key.Replace("PRIVATE KEY", "ENCRYPTED PRIVATE KEY", StringComparison.Ordinal)), "the key is locked with a password; openssl pkey -in FILE -out NEW writes it without"),
-        ["locked in the older form"] = (
-            Text("-----BEGIN RSA PRIVATE KEY-----\nProc-Type: 4,ENCRYPTED\nDEK-Info: AES-128-CBC,5F141B60444F55521D44C9872EA4C7EC\n\nbG9ja2Vk\n-----END RSA PRIVATE KEY-----\n"),
+        ["another's key"] = (
+            Text(Authority.Issue("host2").GetECDsaPrivateKey()!.ExportPkcs8PrivateKeyPem()),
+            "the key does not belong to the certificate in certificate.pem"),
+        ["locked"] = (
+            Text(Key.Replace("PRIVATE KEY", "ENCRYPTED PRIVATE KEY", StringComparison.Ordinal)),
             "the key is locked with a password; openssl pkey -in FILE -out NEW writes it without"),
-        ["DER"] = (Own.GetECDsaPrivateKey()!.ExportPkcs8PrivateKey(), "it is in DER, not in PEM; if it is a key, openssl pkey -inform der -in FILE -out NEW writes it in PEM"),
-        ["PKCS#12"] = (Own.Export(X509ContentType.Pkcs12), "it is a PKCS#12 file, not PEM; openssl pkcs12 -in FILE -nodes -out NEW writes its certificates and its key in PEM"),
-        ["damaged"] = (Text(Key.Replace("MIG", "MIF", StringComparison.Ordinal)), "the PRIVATE KEY in it is damaged, or of a kind that .NET does not know"),
+        ["locked in the older form"] = (
+            Text(
+                "-----BEGIN RSA PRIVATE KEY-----\nProc-Type: 4,ENCRYPTED\nDEK-Info: AES-128-CBC,5F141B60444F55521D44C9872EA4C7EC\n\n"
+                + "bG9ja2Vk\n-----END RSA PRIVATE KEY-----\n"),
+            "the key is locked with a password; openssl pkey -in FILE -out NEW writes it without"),
+        ["DER"] = (
+            Own.GetECDsaPrivateKey()!.ExportPkcs8PrivateKey(),
+            "it is in DER, not in PEM; if it is a key, openssl pkey -inform der -in FILE -out NEW writes it in PEM"),
+        ["PKCS#12"] = (
+            Own.Export(X509ContentType.Pkcs12),
+            "it is a PKCS#12 file, not PEM; openssl pkcs12 -in FILE -nodes -out NEW writes its certificates and its key in PEM"),
+        ["damaged"] = (
+            Text(Key.Replace("MIG", "MIF", StringComparison.Ordinal)),
+            "the PRIVATE KEY in it is damaged, or of a kind that .NET does not know"),
 
         // The example of RFC 8410.
         ["Ed25519"] = (
-            Text("-----BEGIN PRIVATE KEY-----\nMC4CAQAwBQYDK2VwBCIEINTuctv5E1hK1bbY8fdp+K06/nwoy/HU++CXqI9EdVhC\n-----END PRIVATE KEY-----\n"),
+            Text(
+                "-----BEGIN PRIVATE KEY-----\nMC4CAQAwBQYDK2VwBCIEINTuctv5E1hK1bbY8fdp+K06/nwoy/HU++CXqI9EdVhC\n"
+                + "-----END PRIVATE KEY-----\n"),
             $"the key is of the kind {new Oid("1.3.101.112").FriendlyName ?? "1.3.101.112"}, and .NET uses only RSA and ECDSA for TLS; "
-            + "openssl genpkey -algorithm EC -pkeyopt ec_paramgen_curve:P-256 -out NEW makes another key, which needs a certificate of its own"),
+            + "openssl genpkey -algorithm EC -pkeyopt ec_paramgen_curve:P-256 -out NEW makes another key, "
+            + "which needs a certificate of its own"),
     };
 
     public static TheoryData<string> CertificateNames => [.. Certificates.Keys];
@@ -75,8 +101,8 @@ public sealed class UnusableCertificateTests
 
     [Fact]
     public void The_list_of_an_operating_system_makes_nobody_a_node() => Assert.Equal(
-        "ca: ca.pem: it has 140 authorities, like the list of an operating system. With a certificate from any of them, a stranger could act as a node. "
-        + "Name a file that has only the authority of this cluster",
+        "ca: ca.pem: it has 140 authorities, like the list of an operating system. "
+        + "With a certificate from any of them, a stranger could act as a node. Name a file that has only the authority of this cluster",
         ProblemWith(ca: Text(string.Concat(Enumerable.Repeat(Ca, 140)))));
 
     [Fact]
@@ -91,8 +117,11 @@ public sealed class UnusableCertificateTests
         Assert.StartsWith("certificate: certificate.pem: TLS is not possible with it: ", problem, StringComparison.Ordinal);
     }
 
-    private static string ProblemWith(byte[]? certificate = null, byte[]? key = null, byte[]? ca = null) => Assert.Throws<TlsFileException>(() => NodeCertificate.Of(
-        new PemFile("certificate", "certificate.pem", certificate ?? Text(Certificate)), new PemFile("key", "key.pem", key ?? Text(Key)), new PemFile("ca", "ca.pem", ca ?? Text(Ca)))).Message;
+    private static string ProblemWith(byte[]? certificate = null, byte[]? key = null, byte[]? ca = null) =>
+        Assert.Throws<TlsFileException>(() => NodeCertificate.Of(
+            new PemFile("certificate", "certificate.pem", certificate ?? Text(Certificate)),
+            new PemFile("key", "key.pem", key ?? Text(Key)),
+            new PemFile("ca", "ca.pem", ca ?? Text(Ca)))).Message;
 
     private static byte[] Text(string text) => Encoding.UTF8.GetBytes(text);
 

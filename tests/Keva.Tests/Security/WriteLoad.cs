@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Globalization;
+using System.Net.Sockets;
 using System.Text;
 
 namespace Keva.Tests.Security;
@@ -56,7 +57,9 @@ internal sealed class WriteLoad : IAsyncDisposable
         for (var number = 0; !stop.IsCancellationRequested; number++)
         {
             var key = string.Create(CultureInfo.InvariantCulture, $"{writer}-{number}");
-            while (!stop.IsCancellationRequested && !await TryWriteAsync(key, SecuredCluster.Names[attempt % 3], "https") && !await TryWriteAsync(key, SecuredCluster.Names[attempt % 3], "http"))
+            while (!stop.IsCancellationRequested
+                && !await TryWriteAsync(key, SecuredCluster.Names[attempt % 3], "https")
+                && !await TryWriteAsync(key, SecuredCluster.Names[attempt % 3], "http"))
             {
                 Interlocked.Increment(ref failures);
                 attempt++;
@@ -75,11 +78,16 @@ internal sealed class WriteLoad : IAsyncDisposable
             {
                 acknowledged.Enqueue(key);
             }
+            else
+            {
+                cluster.Log.Add($"client: {scheme} to {node} got {(int)written.StatusCode}: {await written.Content.ReadAsStringAsync()}");
+            }
 
             return written.IsSuccessStatusCode;
         }
-        catch (HttpRequestException)
+        catch (Exception exception) when (exception is HttpRequestException or SocketException)
         {
+            cluster.Log.Add($"client: {scheme} to {node} failed: {exception.GetBaseException().Message}");
             return false;
         }
     }

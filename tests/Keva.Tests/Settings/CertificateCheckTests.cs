@@ -50,7 +50,10 @@ public sealed class CertificateCheckTests : IDisposable
     public void Files_that_are_nowhere_are_told()
     {
         Assert.Equal(
-            [$"{file}:12: security.certificate: {folder.Path}/host1.pem cannot be read: there is no such file", $"{file}:12: security.certificate: {folder.Path}/host2.pem cannot be read: there is no such file"],
+            [
+                $"{file}:12: security.certificate: {folder.Path}/host1.pem cannot be read: there is no such file",
+                $"{file}:12: security.certificate: {folder.Path}/host2.pem cannot be read: there is no such file",
+            ],
             Check());
     }
 
@@ -60,7 +63,8 @@ public sealed class CertificateCheckTests : IDisposable
         folder.Issue("host1");
         File.WriteAllText(folder.Ca, "nothing");
 
-        Assert.Equal([$"{file}:14: security.ca: {folder.Ca}: it has no certificate in PEM, which begins with -----BEGIN CERTIFICATE-----"], Check());
+        Assert.Equal(
+            [$"{file}:14: security.ca: {folder.Ca}: it has no certificate in PEM, which begins with -----BEGIN CERTIFICATE-----"], Check());
     }
 
     [Fact]
@@ -72,7 +76,10 @@ public sealed class CertificateCheckTests : IDisposable
         var problems = Check();
 
         Assert.Equal(2, problems.Length);
-        Assert.Contains("host1.pem: 'host1' shows a certificate that is not its own: it is for host2, localhost, 127.0.0.1", problems[0], StringComparison.Ordinal);
+        Assert.Contains(
+            "host1.pem: 'host1' shows a certificate that is not its own: it is for host2, localhost, 127.0.0.1",
+            problems[0],
+            StringComparison.Ordinal);
         Assert.Contains("host2.pem: it is valid from ", problems[1], StringComparison.Ordinal);
         Assert.EndsWith("and not now: other nodes and users refuse it", problems[1], StringComparison.Ordinal);
     }

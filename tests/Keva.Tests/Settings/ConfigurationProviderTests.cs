@@ -6,14 +6,15 @@ namespace Keva.Tests.Settings;
 
 public sealed class ConfigurationProviderTests : IDisposable
 {
-    private readonly TemporaryDirectory _directory = new();
+    private readonly TemporaryDirectory directory = new();
 
-    public void Dispose() => _directory.Dispose();
+    public void Dispose() => directory.Dispose();
 
     [Fact]
     public void A_toml_file_is_a_source_of_configuration()
     {
-        _directory.Write("x.toml", "a = 'x'\nn = 1_000\nf = 2.0\nb = true\nd = 1979-05-27 07:32:00Z\ne = []\n[t.u]\nv = [1, {w = 2}]\n[[l]]\nk = 1");
+        directory.Write(
+            "x.toml", "a = 'x'\nn = 1_000\nf = 2.0\nb = true\nd = 1979-05-27 07:32:00Z\ne = []\n[t.u]\nv = [1, {w = 2}]\n[[l]]\nk = 1");
         var root = Builder().AddTomlFile("x.toml").Build();
         Assert.Equal("x", root["A"]);
         Assert.Equal("1000", root["n"]);
@@ -29,8 +30,8 @@ public sealed class ConfigurationProviderTests : IDisposable
     [Fact]
     public void A_hocon_file_is_a_source_of_configuration()
     {
-        _directory.Write("sub/b.conf", "included = ${?HOME}");
-        _directory.Write("x.conf", "a = x y\nn = 1.50\nb = on\nu = null\ne = {}\nt.u = [1, {w = ${n}}]\ninclude \"sub/b.conf\"");
+        directory.Write("sub/b.conf", "included = ${?HOME}");
+        directory.Write("x.conf", "a = x y\nn = 1.50\nb = on\nu = null\ne = {}\nt.u = [1, {w = ${n}}]\ninclude \"sub/b.conf\"");
         var environment = new Dictionary<string, string>(StringComparer.Ordinal) { ["HOME"] = "/root" };
         var root = Builder().AddHoconFile("x.conf", environment: environment).Build();
         Assert.Equal("x y", root["a"]);
@@ -46,8 +47,8 @@ public sealed class ConfigurationProviderTests : IDisposable
     [Fact]
     public void Later_sources_win()
     {
-        _directory.Write("x.toml", "a = 1\nb = 1");
-        _directory.Write("x.conf", "a = 2");
+        directory.Write("x.toml", "a = 1\nb = 1");
+        directory.Write("x.conf", "a = 2");
         var root = Builder().AddTomlFile("x.toml").AddHoconFile("x.conf").Build();
         Assert.Equal(("2", "1"), (root["a"], root["b"]));
     }
@@ -55,8 +56,8 @@ public sealed class ConfigurationProviderTests : IDisposable
     [Fact]
     public void Empty_files_hold_nothing()
     {
-        _directory.Write("x.toml", "");
-        _directory.Write("x.conf", "");
+        directory.Write("x.toml", "");
+        directory.Write("x.conf", "");
         Assert.Empty(Builder().AddTomlFile("x.toml").AddHoconFile("x.conf").Build().GetChildren());
     }
 
@@ -70,13 +71,22 @@ public sealed class ConfigurationProviderTests : IDisposable
 
     [Theory]
     [InlineData("x.toml", "a = 1\na = 2", "x.toml:2: the key 'a' cannot be defined here")]
-    [InlineData("x.toml", "a = 1\nA = 2", "x.toml:2: the key 'A' is given twice; upper and lower case count as the same, and so do dots and colons")]
-    [InlineData("x.toml", "a.b = 1\n'a:b' = 2", "x.toml:2: the key 'a:b' is given twice; upper and lower case count as the same, and so do dots and colons")]
+    [InlineData(
+        "x.toml",
+        "a = 1\nA = 2",
+        "x.toml:2: the key 'A' is given twice; upper and lower case count as the same, and so do dots and colons")]
+    [InlineData(
+        "x.toml",
+        "a.b = 1\n'a:b' = 2",
+        "x.toml:2: the key 'a:b' is given twice; upper and lower case count as the same, and so do dots and colons")]
     [InlineData("x.conf", "a = 1\nb = ]", "x.conf:2: the key 'b' has no value")]
-    [InlineData("x.conf", "a = 1\nA = 2", "x.conf:2: the key 'A' is given twice; upper and lower case count as the same, and so do dots and colons")]
+    [InlineData(
+        "x.conf",
+        "a = 1\nA = 2",
+        "x.conf:2: the key 'A' is given twice; upper and lower case count as the same, and so do dots and colons")]
     public void A_bad_file_is_refused_with_its_line(string name, string content, string expected)
     {
-        _directory.Write(name, content);
+        directory.Write(name, content);
         var builder = Builder();
         _ = name.EndsWith(".toml", StringComparison.Ordinal) ? builder.AddTomlFile(name) : builder.AddHoconFile(name);
         var failure = Assert.Throws<InvalidDataException>(builder.Build);
@@ -89,14 +99,15 @@ public sealed class ConfigurationProviderTests : IDisposable
     public void A_long_name_above_many_values_does_not_take_memory_with_the_square_of_the_file(string name, string format)
     {
         var values = string.Concat(Enumerable.Range(0, 50_000).Select(i => $"k{i}=1\n"));
-        _directory.Write(name, string.Format(CultureInfo.InvariantCulture, format, new string('n', 500_000), values));
+        directory.Write(name, string.Format(CultureInfo.InvariantCulture, format, new string('n', 500_000), values));
         var builder = Builder();
         _ = name.EndsWith(".toml", StringComparison.Ordinal) ? builder.AddTomlFile(name) : builder.AddHoconFile(name);
 
         var failure = Assert.Throws<InvalidDataException>(builder.Build);
 
-        Assert.EndsWith("the names of the groups around the values are too long", failure.InnerException!.Message, StringComparison.Ordinal);
+        Assert.EndsWith(
+            "the names of the groups around the values are too long", failure.InnerException!.Message, StringComparison.Ordinal);
     }
 
-    private IConfigurationBuilder Builder() => new ConfigurationBuilder().SetBasePath(_directory.Path);
+    private IConfigurationBuilder Builder() => new ConfigurationBuilder().SetBasePath(directory.Path);
 }

@@ -16,16 +16,25 @@ public sealed class EmptyVariableTests : IDisposable
     [Fact]
     public void No_setting_is_refused_for_an_empty_variable_and_those_that_cannot_be_empty_keep_their_value()
     {
-        var settings = SettingsLoader.Load(new StartOptions()).Effective.Values.Where(value => !value.Path.StartsWith("node.", StringComparison.Ordinal)).ToArray();
+        var settings = SettingsLoader.Load(new StartOptions()).Effective.Values
+            .Where(value => !value.Path.StartsWith("node.", StringComparison.Ordinal))
+            .ToArray();
         var file = directory.Write("mine.conf", string.Join('\n', settings.Select(value => $"{value.Path} = ${{?EMPTY}}")));
-        var variables = settings.ToDictionary(value => "KEVA__" + value.Path.Replace(".", "__", StringComparison.Ordinal).Replace('-', '_').ToUpperInvariant(), _ => "");
+        var variables = settings.ToDictionary(
+            value => "KEVA__" + value.Path.Replace(".", "__", StringComparison.Ordinal).Replace('-', '_').ToUpperInvariant(), _ => "");
 
-        foreach (var options in new[] { new StartOptions { Hocon = [file], Environment = Empty }, new StartOptions { Environment = variables } })
+        foreach (var options in new[]
+        {
+            new StartOptions { Hocon = [file], Environment = Empty },
+            new StartOptions { Environment = variables },
+        })
         {
             var result = SettingsLoader.Load(options);
 
             Assert.Empty(result.Problems);
-            Assert.Equal(settings.Select(value => (value.Path, value.Value)), Values(result).Where(value => !value.Path.StartsWith("node.", StringComparison.Ordinal)));
+            Assert.Equal(
+                settings.Select(value => (value.Path, value.Value)),
+                Values(result).Where(value => !value.Path.StartsWith("node.", StringComparison.Ordinal)));
         }
     }
 
@@ -42,7 +51,9 @@ public sealed class EmptyVariableTests : IDisposable
         var result = SettingsLoader.Load(new StartOptions { Hocon = [file], Environment = Empty });
 
         Assert.Null(result.Settings!.Telemetry.OtlpEndpoint);
-        Assert.Contains(result.Effective.Values, value => value is { Path: "telemetry.otlp-endpoint", Value: "" } && value.Origin.ToString() == $"{file}:2");
+        Assert.Contains(
+            result.Effective.Values,
+            value => value is { Path: "telemetry.otlp-endpoint", Value: "" } && value.Origin.ToString() == $"{file}:2");
         Assert.Equal(TimeSpan.FromSeconds(7), result.Settings.Http.RequestTimeout);
     }
 
@@ -50,7 +61,8 @@ public sealed class EmptyVariableTests : IDisposable
     public void Later_layers_win_as_ever()
     {
         var hocon = directory.Write("mine.conf", "gossip.encrypt-key = ${?EMPTY}");
-        var toml = directory.Write("keva.toml", $"[[node]]\nidentity='host1'\naddress='localhost'\nkeva_port=1\nuser_port=2\n[security]\ngossip_key='{Key}'\n");
+        var toml = directory.Write(
+            "keva.toml", $"[[node]]\nidentity='host1'\naddress='localhost'\nkeva_port=1\nuser_port=2\n[security]\ngossip_key='{Key}'\n");
         var options = new StartOptions { Hocon = [hocon], ConfigFile = toml, Environment = Empty };
 
         Assert.False(SettingsLoader.Load(options).Settings!.Gossip.EncryptKey.IsEmpty);
@@ -70,5 +82,6 @@ public sealed class EmptyVariableTests : IDisposable
         Assert.StartsWith(expected, Assert.Single(result.Problems).Message, StringComparison.Ordinal);
     }
 
-    private static IEnumerable<(string Path, string Value)> Values(SettingsLoadResult result) => result.Effective.Values.Select(value => (value.Path, value.Value));
+    private static IEnumerable<(string Path, string Value)> Values(SettingsLoadResult result) =>
+        result.Effective.Values.Select(value => (value.Path, value.Value));
 }

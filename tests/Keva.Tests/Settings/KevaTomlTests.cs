@@ -14,9 +14,9 @@ public sealed class KevaTomlTests : IDisposable
 
         """;
 
-    private readonly TemporaryDirectory _directory = new();
+    private readonly TemporaryDirectory directory = new();
 
-    public void Dispose() => _directory.Dispose();
+    public void Dispose() => directory.Dispose();
 
     [Fact]
     public void Ports_and_wait_times_may_be_strings_or_numbers()
@@ -70,17 +70,32 @@ public sealed class KevaTomlTests : IDisposable
     }
 
     [Theory]
-    [InlineData("[[node]]\n", 6, "this [[node]] has no identity", "this [[node]] has no address", "this [[node]] has no keva_port", "this [[node]] has no user_port")]
+    [InlineData(
+        "[[node]]\n",
+        6,
+        "this [[node]] has no identity",
+        "this [[node]] has no address",
+        "this [[node]] has no keva_port",
+        "this [[node]] has no user_port")]
     [InlineData("[[nodes]]\nx=1", 6, "unknown key 'nodes'; did you mean 'node'?")]
     [InlineData("[http]\nrequest_timout='5s'", 7, "unknown setting 'http.request_timout'; did you mean 'http.request_timeout'?")]
     [InlineData("[http]\nrequest_timeout=5", 7, "http.request_timeout needs a unit, as in '5s' or '5ms'; it is '5'")]
-    [InlineData("[http]\nrequest_timeout=2024-01-01", 7, "http.request_timeout must be a time such as 10ms (units: us, ms, s, m, h); it is a local date")]
+    [InlineData(
+        "[http]\nrequest_timeout=2024-01-01",
+        7,
+        "http.request_timeout must be a time such as 10ms (units: us, ms, s, m, h); it is a local date")]
     [InlineData("[http]\nmax_connections=\"7\\u0000\"", 7, "http.max_connections must be a whole number; it is '7\\u0000'")]
     [InlineData("[http]\nrequest_timeout='20m'", 7, "http.request_timeout must be from 10ms to 10m; it is '20m'")]
     [InlineData("[http]\nleader_wait='1s'\nleader-wait='2s'", 8, "'leader-wait' is the same setting as 'leader_wait' in line 7")]
     [InlineData("http=1", 6, "this is not checked", null)]
-    [InlineData("[cluster]\nname='a b'", 7, "cluster.name must be 1 to 64 characters out of A-Z a-z 0-9 . _ -, the first a letter or a digit; it is 'a b'")]
-    [InlineData("[cluster]\nname=[]", 7, "cluster.name must be 1 to 64 characters out of A-Z a-z 0-9 . _ -, the first a letter or a digit; it is an array")]
+    [InlineData(
+        "[cluster]\nname='a b'",
+        7,
+        "cluster.name must be 1 to 64 characters out of A-Z a-z 0-9 . _ -, the first a letter or a digit; it is 'a b'")]
+    [InlineData(
+        "[cluster]\nname=[]",
+        7,
+        "cluster.name must be 1 to 64 characters out of A-Z a-z 0-9 . _ -, the first a letter or a digit; it is an array")]
     [InlineData("[cluster]\nnam='a'", 7, "unknown key 'nam' in [cluster]; did you mean 'name'?")]
     [InlineData("[[cluster]]\nname='a'", 6, "'cluster' must be a table, [cluster], not an array of tables")]
     [InlineData("[security]\nx=1", 7, "unknown setting 'security.x'; did you mean 'security.ca'?")]
@@ -109,21 +124,64 @@ public sealed class KevaTomlTests : IDisposable
     [InlineData("keva_port = '3700'", "keva_port = 'http'", 4, "keva_port: 'http' is not a port: it must be a number from 1 to 65535")]
     [InlineData("keva_port = '3700'", "keva_port = ''", 4, "keva_port: '' is not a port: it must be a number from 1 to 65535")]
     [InlineData("keva_port = '3700'", "keva_port = ' 1'", 4, "keva_port: ' 1' is not a port: it must be a number from 1 to 65535")]
-    [InlineData("keva_port = '3700'", "keva_port = \"1\\u0000\"", 4, "keva_port: '1\\u0000' is not a port: it must be a number from 1 to 65535")]
+    [InlineData(
+        "keva_port = '3700'", "keva_port = \"1\\u0000\"", 4, "keva_port: '1\\u0000' is not a port: it must be a number from 1 to 65535")]
     [InlineData("keva_port = '3700'", "keva_port = 37.5", 4, "keva_port: it must be a number or a string with one, not a float")]
     [InlineData("user_port = '3800'", "user_port = true", 5, "user_port: it must be a number or a string with one, not a boolean")]
-    [InlineData("user_port = '3800'", "user_prt = 3800", 5, "unknown key 'user_prt' in [[node]]; did you mean 'user_port'?", "1: this [[node]] has no user_port")]
-    [InlineData("user_port = '3800'", "user-port = 3800", 5, "unknown key 'user-port' in [[node]]; did you mean 'user_port'?", "1: this [[node]] has no user_port")]
-    [InlineData("user_port = '3800'", "user_port = 3700", 1, "localhost:3700 as the user_port of 'host1' is taken: it is the keva_port of 'host1' (FILE:1)")]
-    [InlineData("identity = 'host1'", "identity = ''", 2, "identity: '' is not a name: it must be 1 to 64 characters out of A-Z a-z 0-9 . _ -, the first a letter or a digit")]
-    [InlineData("identity = 'host1'", "identity = '../x'", 2, "identity: '../x' is not a name: it must be 1 to 64 characters out of A-Z a-z 0-9 . _ -, the first a letter or a digit")]
-    [InlineData("identity = 'host1'", "identity = 'ho st'", 2, "identity: 'ho st' is not a name: it must be 1 to 64 characters out of A-Z a-z 0-9 . _ -, the first a letter or a digit")]
+    [InlineData(
+        "user_port = '3800'",
+        "user_prt = 3800",
+        5,
+        "unknown key 'user_prt' in [[node]]; did you mean 'user_port'?",
+        "1: this [[node]] has no user_port")]
+    [InlineData(
+        "user_port = '3800'",
+        "user-port = 3800",
+        5,
+        "unknown key 'user-port' in [[node]]; did you mean 'user_port'?",
+        "1: this [[node]] has no user_port")]
+    [InlineData(
+        "user_port = '3800'",
+        "user_port = 3700",
+        1,
+        "localhost:3700 as the user_port of 'host1' is taken: it is the keva_port of 'host1' (FILE:1)")]
+    [InlineData(
+        "identity = 'host1'",
+        "identity = ''",
+        2,
+        "identity: '' is not a name: it must be 1 to 64 characters out of A-Z a-z 0-9 . _ -, the first a letter or a digit")]
+    [InlineData(
+        "identity = 'host1'",
+        "identity = '../x'",
+        2,
+        "identity: '../x' is not a name: it must be 1 to 64 characters out of A-Z a-z 0-9 . _ -, the first a letter or a digit")]
+    [InlineData(
+        "identity = 'host1'",
+        "identity = 'ho st'",
+        2,
+        "identity: 'ho st' is not a name: it must be 1 to 64 characters out of A-Z a-z 0-9 . _ -, the first a letter or a digit")]
     [InlineData("identity = 'host1'", "identity = 7", 2, "identity: it must be a string, not an integer")]
     [InlineData("address = 'localhost'", "address = ''", 3, "address: the host is empty")]
-    [InlineData("address = 'localhost'", "address = '0.0.0.0'", 3, "address: '0.0.0.0' stands for every address of this machine; give one that the other nodes can reach")]
-    [InlineData("address = 'localhost'", "address = 'localhost:3700'", 3, "address: 'localhost:3700' is not a host: a port does not belong here, and an IPv6 address stands without brackets")]
-    [InlineData("address = 'localhost'", "address = 'http://x'", 3, "address: 'http://x' is not a host: a port does not belong here, and an IPv6 address stands without brackets")]
-    [InlineData("address = 'localhost'", "address = \"fe80::1%\\u0012\"", 3, "address: 'fe80::1%\\u0012' is not a host: a port does not belong here, and an IPv6 address stands without brackets")]
+    [InlineData(
+        "address = 'localhost'",
+        "address = '0.0.0.0'",
+        3,
+        "address: '0.0.0.0' stands for every address of this machine; give one that the other nodes can reach")]
+    [InlineData(
+        "address = 'localhost'",
+        "address = 'localhost:3700'",
+        3,
+        "address: 'localhost:3700' is not a host: a port does not belong here, and an IPv6 address stands without brackets")]
+    [InlineData(
+        "address = 'localhost'",
+        "address = 'http://x'",
+        3,
+        "address: 'http://x' is not a host: a port does not belong here, and an IPv6 address stands without brackets")]
+    [InlineData(
+        "address = 'localhost'",
+        "address = \"fe80::1%\\u0012\"",
+        3,
+        "address: 'fe80::1%\\u0012' is not a host: a port does not belong here, and an IPv6 address stands without brackets")]
     [InlineData("address = 'localhost'", "address = 'a b'", 3, "address: 'a b' is neither a host name nor an IP address")]
     [InlineData("address = 'localhost'", "address = '3700'", 3, "address: '3700' is neither a host name nor an IP address")]
     [InlineData("address = 'localhost'", "address = '127.0.0.300'", 3, "address: '127.0.0.300' is neither a host name nor an IP address")]
@@ -132,7 +190,9 @@ public sealed class KevaTomlTests : IDisposable
         var options = Options(OneNode.Replace(good, bad, StringComparison.Ordinal));
         var problems = SettingsLoader.Load(options).Problems.Select(problem => problem.ToString());
         var expected = another is null ? [$"{line}: {message}"] : new[] { $"{line}: {message}", another };
-        Assert.Equal(expected.Select(text => $"{options.ConfigFile}:{text.Replace("FILE", options.ConfigFile, StringComparison.Ordinal)}"), problems);
+        Assert.Equal(
+            expected.Select(text => $"{options.ConfigFile}:{text.Replace("FILE", options.ConfigFile, StringComparison.Ordinal)}"),
+            problems);
     }
 
     [Theory]
@@ -150,7 +210,8 @@ public sealed class KevaTomlTests : IDisposable
     {
         var options = Options(OneNode + $"wait_time = {written}");
         Assert.Equal(
-            $"{options.ConfigFile}:6: wait_time: it must be a number of seconds above zero, such as 5 or 0.8, or a time with its unit, such as '800ms'",
+            $"{options.ConfigFile}:6: wait_time: "
+            + "it must be a number of seconds above zero, such as 5 or 0.8, or a time with its unit, such as '800ms'",
             Assert.Single(SettingsLoader.Load(options).Problems).ToString());
     }
 
@@ -169,14 +230,17 @@ public sealed class KevaTomlTests : IDisposable
     {
         var options = Options(OneNode + "wait_time = 0.15");
         var problem = Assert.Single(SettingsLoader.Load(options).Problems).ToString();
-        Assert.StartsWith($"{options.ConfigFile}:6: raft.heartbeat-interval (100ms, from built-in reference.conf:", problem, StringComparison.Ordinal);
-        Assert.EndsWith($"must be under half of raft.election-timeout (150ms, from {options.ConfigFile}:6)", problem, StringComparison.Ordinal);
+        Assert.StartsWith(
+            $"{options.ConfigFile}:6: raft.heartbeat-interval (100ms, from built-in reference.conf:", problem, StringComparison.Ordinal);
+        Assert.EndsWith(
+            $"must be under half of raft.election-timeout (150ms, from {options.ConfigFile}:6)", problem, StringComparison.Ordinal);
     }
 
     [Fact]
     public void A_doubled_identity_is_refused()
     {
-        var options = Options(OneNode + OneNode.Replace("37", "47", StringComparison.Ordinal).Replace("38", "48", StringComparison.Ordinal));
+        var options = Options(
+            OneNode + OneNode.Replace("37", "47", StringComparison.Ordinal).Replace("38", "48", StringComparison.Ordinal));
         Assert.Equal(
             $"{options.ConfigFile}:6: identity 'host1' is taken: {options.ConfigFile}:1 has it, too",
             Assert.Single(SettingsLoader.Load(options).Problems).ToString());
@@ -232,7 +296,7 @@ public sealed class KevaTomlTests : IDisposable
     [Fact]
     public void A_file_that_is_not_there_is_refused()
     {
-        var path = Path.Combine(_directory.Path, "no.toml");
+        var path = Path.Combine(directory.Path, "no.toml");
         Assert.Equal(
             $"{path}: the configuration file cannot be read: there is no such file",
             Assert.Single(SettingsLoader.Load(new StartOptions { ConfigFile = path }).Problems).ToString());
@@ -242,14 +306,14 @@ public sealed class KevaTomlTests : IDisposable
     public void A_directory_is_refused()
     {
         Assert.Equal(
-            $"{_directory.Path}: the configuration file cannot be read: it is a directory, not a file",
-            Assert.Single(SettingsLoader.Load(new StartOptions { ConfigFile = _directory.Path }).Problems).ToString());
+            $"{directory.Path}: the configuration file cannot be read: it is a directory, not a file",
+            Assert.Single(SettingsLoader.Load(new StartOptions { ConfigFile = directory.Path }).Problems).ToString());
     }
 
     [Fact]
     public void A_file_without_end_is_refused()
     {
-        var path = _directory.Write("long.toml", new string('\n', 1024 * 1024 + 1));
+        var path = directory.Write("long.toml", new string('\n', 1024 * 1024 + 1));
         Assert.Equal(
             $"{path}: the configuration file cannot be read: it is longer than 1MiB",
             Assert.Single(SettingsLoader.Load(new StartOptions { ConfigFile = path }).Problems).ToString());
@@ -263,8 +327,12 @@ public sealed class KevaTomlTests : IDisposable
     {
         var result = SettingsLoader.Load(new StartOptions { ConfigFile = Repository.PathOf("keva.toml"), NodeIdentity = identity });
         Assert.Empty(result.Problems);
-        Assert.Equal(["localhost:3700", "localhost:3701", "localhost:3702"], result.Settings!.InitialMembers.Select(member => member.PeerEndpoint.ToString()));
-        Assert.Equal(["localhost:3800", "localhost:3801", "localhost:3802"], result.Settings.InitialMembers.Select(member => member.HttpEndpoint.ToString()));
+        Assert.Equal(
+            ["localhost:3700", "localhost:3701", "localhost:3702"],
+            result.Settings!.InitialMembers.Select(member => member.PeerEndpoint.ToString()));
+        Assert.Equal(
+            ["localhost:3800", "localhost:3801", "localhost:3802"],
+            result.Settings.InitialMembers.Select(member => member.HttpEndpoint.ToString()));
     }
 
     [Fact]
@@ -289,8 +357,8 @@ public sealed class KevaTomlTests : IDisposable
         }
 
         Assert.Equal(101, SettingsLoader.Load(Options(text + OneNode)).Problems.Length);
-        Assert.Equal(101, SettingsLoader.Load(new StartOptions { Hocon = [_directory.Write("x.conf", text.ToString())] }).Problems.Length);
+        Assert.Equal(101, SettingsLoader.Load(new StartOptions { Hocon = [directory.Write("x.conf", text.ToString())] }).Problems.Length);
     }
 
-    private StartOptions Options(string document) => new() { ConfigFile = _directory.Write("keva.toml", document) };
+    private StartOptions Options(string document) => new() { ConfigFile = directory.Write("keva.toml", document) };
 }

@@ -10,22 +10,34 @@ public sealed class PlacementTests
         var file = Repository.PathOf("keva.toml");
         Assert.StartsWith(
             $"--keva-address: {file}:",
-            Problem(new StartOptions { ConfigFile = file, NodeIdentity = "host1", KevaAddress = "127.0.0.1:1", UserAddress = "127.0.0.1:2" }),
+            Problem(
+                new StartOptions { ConfigFile = file, NodeIdentity = "host1", KevaAddress = "127.0.0.1:1", UserAddress = "127.0.0.1:2" }),
             StringComparison.Ordinal);
     }
 
     [Theory]
     [InlineData("127.0.0.1:1", null, "--user-address: --keva-address and --user-address belong together; give both, each as host:port")]
     [InlineData(null, "127.0.0.1:1", "--keva-address: --keva-address and --user-address belong together; give both, each as host:port")]
-    [InlineData("127.0.0.1", "127.0.0.1:1", "--keva-address: '127.0.0.1' is not of the form host:port (an IPv6 address needs brackets: [::1]:3700)")]
-    [InlineData("::1:3700", "127.0.0.1:1", "--keva-address: '::1:3700' is not of the form host:port (an IPv6 address needs brackets: [::1]:3700)")]
-    [InlineData("[::1]", "127.0.0.1:1", "--keva-address: '[::1]' is not of the form host:port (an IPv6 address needs brackets: [::1]:3700)")]
+    [InlineData(
+        "127.0.0.1",
+        "127.0.0.1:1",
+        "--keva-address: '127.0.0.1' is not of the form host:port (an IPv6 address needs brackets: [::1]:3700)")]
+    [InlineData(
+        "::1:3700", "127.0.0.1:1", "--keva-address: '::1:3700' is not of the form host:port (an IPv6 address needs brackets: [::1]:3700)")]
+    [InlineData(
+        "[::1]", "127.0.0.1:1", "--keva-address: '[::1]' is not of the form host:port (an IPv6 address needs brackets: [::1]:3700)")]
     [InlineData("127.0.0.1:", "127.0.0.1:1", "--keva-address: '' is not a port: it must be a number from 1 to 65535")]
     [InlineData("127.0.0.1:70000", "127.0.0.1:1", "--keva-address: '70000' is not a port: it must be a number from 1 to 65535")]
     [InlineData(":3700", "127.0.0.1:1", "--keva-address: the host is empty")]
     [InlineData("*:3700", "127.0.0.1:1", "--keva-address: '*' is neither a host name nor an IP address")]
-    [InlineData("[::]:3700", "127.0.0.1:1", "--keva-address: '::' stands for every address of this machine; give one that the other nodes can reach")]
-    [InlineData("localhost:3700", "127.0.0.1:3700", "--user-address: 127.0.0.1:3700 is the --keva-address, too; nodes and users need different ports")]
+    [InlineData(
+        "[::]:3700",
+        "127.0.0.1:1",
+        "--keva-address: '::' stands for every address of this machine; give one that the other nodes can reach")]
+    [InlineData(
+        "localhost:3700",
+        "127.0.0.1:3700",
+        "--user-address: 127.0.0.1:3700 is the --keva-address, too; nodes and users need different ports")]
     public void Addresses_are_checked(string? kevaAddress, string? userAddress, string expected)
     {
         Assert.Equal(expected, Problem(new StartOptions { NodeIdentity = "x", KevaAddress = kevaAddress, UserAddress = userAddress }));
@@ -47,16 +59,25 @@ public sealed class PlacementTests
     public void An_identity_alone_does_not_say_where_the_node_is()
     {
         Assert.Equal(
-            "--node-identity: the addresses of 'host1' are not known; give --config-file with a file that lists this node, or --keva-address and --user-address",
+            "--node-identity: the addresses of 'host1' are not known; "
+            + "give --config-file with a file that lists this node, or --keva-address and --user-address",
             Problem(new StartOptions { NodeIdentity = "host1" }));
     }
 
     [Fact]
     public void A_joining_node_needs_a_name_and_a_place()
     {
-        Assert.Equal("--join: a node that joins needs a name of its own: --node-identity NAME", Problem(new StartOptions { Join = ["127.0.0.1:1"] }));
-        Assert.StartsWith("--join: the addresses of 'x' are not known", Problem(new StartOptions { NodeIdentity = "x", Join = ["127.0.0.1:1"] }), StringComparison.Ordinal);
-        Assert.StartsWith("--join: 'x' is not of the form host:port", Problem(new StartOptions { NodeIdentity = "x", Join = ["x"], KevaAddress = "h:1", UserAddress = "h:2" }), StringComparison.Ordinal);
+        Assert.Equal(
+            "--join: a node that joins needs a name of its own: --node-identity NAME",
+            Problem(new StartOptions { Join = ["127.0.0.1:1"] }));
+        Assert.StartsWith(
+            "--join: the addresses of 'x' are not known",
+            Problem(new StartOptions { NodeIdentity = "x", Join = ["127.0.0.1:1"] }),
+            StringComparison.Ordinal);
+        Assert.StartsWith(
+            "--join: 'x' is not of the form host:port",
+            Problem(new StartOptions { NodeIdentity = "x", Join = ["x"], KevaAddress = "h:1", UserAddress = "h:2" }),
+            StringComparison.Ordinal);
     }
 
     [Theory]
@@ -74,13 +95,18 @@ public sealed class PlacementTests
     [InlineData("ä")]
     public void An_identity_is_a_name(string identity)
     {
-        Assert.StartsWith($"--node-identity: '{identity}' is not a name", Problem(new StartOptions { NodeIdentity = identity, KevaAddress = "h:1", UserAddress = "h:2" }), StringComparison.Ordinal);
+        Assert.StartsWith(
+            $"--node-identity: '{identity}' is not a name",
+            Problem(new StartOptions { NodeIdentity = identity, KevaAddress = "h:1", UserAddress = "h:2" }),
+            StringComparison.Ordinal);
     }
 
     [Fact]
     public void An_unknown_profile_is_refused_with_those_that_there_are()
     {
-        Assert.Equal("--hocon nosuch: there is no such file; give a file, or a profile: local, lan, wan", Problem(new StartOptions { Hocon = ["nosuch"] }));
+        Assert.Equal(
+            "--hocon nosuch: there is no such file; give a file, or a profile: local, lan, wan",
+            Problem(new StartOptions { Hocon = ["nosuch"] }));
     }
 
     [Theory]

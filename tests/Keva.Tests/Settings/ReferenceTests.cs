@@ -43,7 +43,8 @@ public sealed class ReferenceTests
     public void Every_property_has_a_default_and_every_default_a_property()
     {
         var properties = Sections
-            .SelectMany(section => section.Value.GetProperties(BindingFlags.Public | BindingFlags.Instance), (section, property) => $"{section.Key}.{KebabCase(property.Name)}")
+            .SelectMany(section => section.Value.GetProperties(BindingFlags.Public | BindingFlags.Instance), (section, property) =>
+                $"{section.Key}.{KebabCase(property.Name)}")
             .Append("cluster.name");
         Assert.Equal(properties.Order(StringComparer.Ordinal), Defaults().Keys.Order(StringComparer.Ordinal));
     }
@@ -52,9 +53,11 @@ public sealed class ReferenceTests
     public void Every_default_is_a_setting_that_the_loader_knows()
     {
         var shown = SettingsLoader.Load(new StartOptions()).Effective.Values
-            .Where(value => !value.Path.StartsWith("node.", StringComparison.Ordinal) && !value.Path.StartsWith("akka.", StringComparison.Ordinal))
+            .Where(value =>
+                !value.Path.StartsWith("node.", StringComparison.Ordinal) && !value.Path.StartsWith("akka.", StringComparison.Ordinal))
             .ToDictionary(value => value.Path, value => value.Value, StringComparer.Ordinal);
-        Assert.Equal(Defaults().OrderBy(value => value.Key, StringComparer.Ordinal), shown.OrderBy(value => value.Key, StringComparer.Ordinal));
+        Assert.Equal(
+            Defaults().OrderBy(value => value.Key, StringComparer.Ordinal), shown.OrderBy(value => value.Key, StringComparer.Ordinal));
     }
 
     [Fact]
@@ -72,7 +75,19 @@ public sealed class ReferenceTests
             settings++;
             var comment = lines.Take(i).Reverse().TakeWhile(line => line.TrimStart().StartsWith('#')).Reverse().ToList();
             Assert.True(comment.Count >= 2, $"line {i + 1} needs a comment with meaning, unit and range");
-            Assert.Contains(comment, line => (string[])["# Time, ", "# Size, ", "# Number, ", "# Fraction, ", "# on or off", "# text or json", "# An address such as ", "# 1 to 64 characters", "# 16, 24 or 32 bytes", "# keva or sql", "# A name such as ", "# The format is that of the database's driver", "# A PEM file", "# none, accept or send"] is var forms
+            Assert.Contains(comment, line => (string[])[
+                "# Time, ",
+                "# Size, ",
+                "# Number, ",
+                "# Fraction, ",
+                "# Values: ",
+                "# An address such as ",
+                "# 1 to 64 characters",
+                "# 16, 24 or 32 bytes",
+                "# A name such as ",
+                "# The format is that of the database's driver",
+                "# A PEM file",
+            ] is var forms
                 && forms.Any(form => line.TrimStart().StartsWith(form, StringComparison.Ordinal)));
         }
 
@@ -114,7 +129,8 @@ public sealed class ReferenceTests
                     foreach (var inside in (string[])[min, max])
                     {
                         var result = SettingsLoader.Load(new StartOptions { Set = [$"{path}={inside}"] });
-                        Assert.DoesNotContain(result.Problems, problem => problem.Message.Contains("must be from", StringComparison.Ordinal));
+                        Assert.DoesNotContain(
+                            result.Problems, problem => problem.Message.Contains("must be from", StringComparison.Ordinal));
                     }
 
                     checkedRanges++;
@@ -145,12 +161,15 @@ public sealed class ReferenceTests
         var fromName = SettingsLoader.Load(new StartOptions { Hocon = [profile] });
         var fromFile = SettingsLoader.Load(new StartOptions { Hocon = [Repository.PathOf("hocon", profile + ".conf")] });
         Assert.Empty(fromName.Problems);
-        Assert.Equal(fromFile.Effective.Values.Select(value => (value.Path, value.Value)), fromName.Effective.Values.Select(value => (value.Path, value.Value)));
+        Assert.Equal(
+            fromFile.Effective.Values.Select(value => (value.Path, value.Value)),
+            fromName.Effective.Values.Select(value => (value.Path, value.Value)));
     }
 
     // Skip the Akka block, which comes last. Akka defines those settings, not Keva.
     private static string[] SettingLines() =>
-        [.. File.ReadLines(Repository.PathOf("hocon", "reference.conf")).TakeWhile(line => !line.StartsWith("akka {", StringComparison.Ordinal))];
+        [.. File.ReadLines(Repository.PathOf("hocon", "reference.conf"))
+            .TakeWhile(line => !line.StartsWith("akka {", StringComparison.Ordinal))];
 
     private static Dictionary<string, string> Defaults()
     {
@@ -178,7 +197,8 @@ public sealed class ReferenceTests
             return ByteSizeFormat.Render(bytes + direction);
         }
 
-        return (decimal.Parse(bound, System.Globalization.CultureInfo.InvariantCulture) + direction).ToString(System.Globalization.CultureInfo.InvariantCulture);
+        return (decimal.Parse(bound, System.Globalization.CultureInfo.InvariantCulture) + direction)
+            .ToString(System.Globalization.CultureInfo.InvariantCulture);
     }
 
     private static string KebabCase(string name)

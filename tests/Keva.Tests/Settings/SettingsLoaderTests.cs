@@ -25,17 +25,20 @@ public sealed class SettingsLoaderTests : IDisposable
         user_port = '3801'
         """;
 
-    private readonly TemporaryDirectory _directory = new();
+    private readonly TemporaryDirectory directory = new();
 
-    public void Dispose() => _directory.Dispose();
+    public void Dispose() => directory.Dispose();
 
     [Fact]
     public void A_long_name_above_many_settings_does_not_take_memory_with_the_square_of_the_file()
     {
         var settings = string.Concat(Enumerable.Range(0, 50_000).Select(i => $"k{i}=1\n"));
-        var file = _directory.Write("my.conf", new string('n', 500_000) + " {\n" + settings + "}");
+        var file = directory.Write("my.conf", new string('n', 500_000) + " {\n" + settings + "}");
 
-        Assert.EndsWith("the names of the groups around the settings are too long", Problem(new StartOptions { Hocon = [file] }), StringComparison.Ordinal);
+        Assert.EndsWith(
+            "the names of the groups around the settings are too long",
+            Problem(new StartOptions { Hocon = [file] }),
+            StringComparison.Ordinal);
     }
 
     [Fact]
@@ -109,7 +112,8 @@ public sealed class SettingsLoaderTests : IDisposable
             Join = ["127.0.0.1:3700,10.0.0.2:3702", "seed.example:3701"],
         });
         Assert.Empty(settings.InitialMembers);
-        Assert.Equal(["127.0.0.1:3700", "10.0.0.2:3702", "seed.example:3701"], settings.JoinAddresses.Select(address => address.ToString()));
+        Assert.Equal(
+            ["127.0.0.1:3700", "10.0.0.2:3702", "seed.example:3701"], settings.JoinAddresses.Select(address => address.ToString()));
         Assert.Equal("10.0.0.4:3703", settings.PeerEndpoint.ToString());
         Assert.Equal("[::1]:3803", settings.HttpEndpoint.ToString());
         Assert.Equal("::1", settings.HttpEndpoint.Host);
@@ -143,10 +147,14 @@ public sealed class SettingsLoaderTests : IDisposable
         var options = new StartOptions();
         Assert.Equal(TimeSpan.FromSeconds(5), Good(options).Http.RequestTimeout);
 
-        options = options with { Hocon = [_directory.Write("my.conf", "http { request-timeout = 6s }")] };
+        options = options with { Hocon = [directory.Write("my.conf", "http { request-timeout = 6s }")] };
         Assert.Equal(TimeSpan.FromSeconds(6), Good(options).Http.RequestTimeout);
 
-        options = options with { ConfigFile = _directory.Write("keva.toml", ThreeNodes + "\n[http]\nrequest_timeout = '7s'"), NodeIdentity = "host1" };
+        options = options with
+        {
+            ConfigFile = directory.Write("keva.toml", ThreeNodes + "\n[http]\nrequest_timeout = '7s'"),
+            NodeIdentity = "host1",
+        };
         Assert.Equal(TimeSpan.FromSeconds(7), Good(options).Http.RequestTimeout);
 
         options = options with { Environment = Variables(("KEVA__HTTP__REQUEST_TIMEOUT", "8s")) };
@@ -162,8 +170,8 @@ public sealed class SettingsLoaderTests : IDisposable
     [Fact]
     public void Later_hocon_files_win_over_earlier_ones_and_see_their_values()
     {
-        var first = _directory.Write("first.conf", "raft.election-timeout = 2s, base = 3s");
-        var second = _directory.Write("second.conf", "raft { election-timeout = ${http.request-timeout}, tick-interval = ${?NO_SUCH} }");
+        var first = directory.Write("first.conf", "raft.election-timeout = 2s, base = 3s");
+        var second = directory.Write("second.conf", "raft { election-timeout = ${http.request-timeout}, tick-interval = ${?NO_SUCH} }");
         var result = SettingsLoader.Load(new StartOptions { Hocon = ["wan", first, second] });
         Assert.Equal($"{first}:1: unknown setting 'base'", Assert.Single(result.Problems).ToString());
         Assert.Equal("20s", Value(result, "raft.election-timeout").Value);
@@ -173,7 +181,7 @@ public sealed class SettingsLoaderTests : IDisposable
     [Fact]
     public void Substitutions_see_the_environment_that_was_handed_in()
     {
-        var file = _directory.Write("my.conf", "cluster.name = ${KEVA_NAME}");
+        var file = directory.Write("my.conf", "cluster.name = ${KEVA_NAME}");
         Assert.Equal("green", Good(new StartOptions { Hocon = [file], Environment = Variables(("KEVA_NAME", "green")) }).ClusterName);
         Assert.StartsWith($"{file}:1: ${{KEVA_NAME}} has no value", Problem(new StartOptions { Hocon = [file] }), StringComparison.Ordinal);
     }
@@ -190,8 +198,8 @@ public sealed class SettingsLoaderTests : IDisposable
     [Fact]
     public void Every_value_shows_where_it_came_from()
     {
-        var hocon = _directory.Write("my.conf", "journal {\n  wal-bytes = 1MiB\n}");
-        var file = _directory.Write("keva.toml", ThreeNodes);
+        var hocon = directory.Write("my.conf", "journal {\n  wal-bytes = 1MiB\n}");
+        var file = directory.Write("keva.toml", ThreeNodes);
         var result = SettingsLoader.Load(new StartOptions
         {
             ConfigFile = file,
@@ -217,24 +225,42 @@ public sealed class SettingsLoaderTests : IDisposable
     [Theory]
     [InlineData("nonsense", "--set nonsense: --set takes path=value, for example --set raft.election-timeout=800ms")]
     [InlineData("=5", "--set : --set takes path=value, for example --set raft.election-timeout=800ms")]
-    [InlineData("raft.election-timout=1s", "--set raft.election-timout: unknown setting 'raft.election-timout'; did you mean 'raft.election-timeout'?")]
-    [InlineData("raft.election_timeout=1s", "--set raft.election_timeout: unknown setting 'raft.election_timeout'; did you mean 'raft.election-timeout'?")]
+    [InlineData(
+        "raft.election-timout=1s",
+        "--set raft.election-timout: unknown setting 'raft.election-timout'; did you mean 'raft.election-timeout'?")]
+    [InlineData(
+        "raft.election_timeout=1s",
+        "--set raft.election_timeout: unknown setting 'raft.election_timeout'; did you mean 'raft.election-timeout'?")]
     [InlineData("completely.different=1s", "--set completely.different: unknown setting 'completely.different'")]
     [InlineData("raft=1", "--set raft: 'raft' is a group of settings and cannot have a value of its own")]
-    [InlineData("raft.tick-interval.x=1", "--set raft.tick-interval.x: unknown setting 'raft.tick-interval.x': raft.tick-interval is a setting itself, not a group")]
-    [InlineData("raft.tick-interval=fast", "--set raft.tick-interval: raft.tick-interval must be a time such as 1ms (units: us, ms, s, m, h); it is 'fast'")]
-    [InlineData("raft.tick-interval=", "--set raft.tick-interval: raft.tick-interval must be a time such as 1ms (units: us, ms, s, m, h); it is ''")]
+    [InlineData(
+        "raft.tick-interval.x=1",
+        "--set raft.tick-interval.x: unknown setting 'raft.tick-interval.x': raft.tick-interval is a setting itself, not a group")]
+    [InlineData(
+        "raft.tick-interval=fast",
+        "--set raft.tick-interval: raft.tick-interval must be a time such as 1ms (units: us, ms, s, m, h); it is 'fast'")]
+    [InlineData(
+        "raft.tick-interval=",
+        "--set raft.tick-interval: raft.tick-interval must be a time such as 1ms (units: us, ms, s, m, h); it is ''")]
     [InlineData("raft.tick-interval=2s", "--set raft.tick-interval: raft.tick-interval must be from 1ms to 1s; it is '2s'")]
     [InlineData("raft.tick-interval=-5ms", "--set raft.tick-interval: raft.tick-interval must be from 1ms to 1s; it is '-5ms'")]
-    [InlineData("raft.max-append-bytes=1KB", "--set raft.max-append-bytes: raft.max-append-bytes must be a size such as 64KiB (units: B, KiB, MiB, GiB, kB, MB, GB); it is '1KB'")]
+    [InlineData(
+        "raft.max-append-bytes=1KB",
+        "--set raft.max-append-bytes: raft.max-append-bytes must be a size such as 64KiB (units: "
+        + "B, KiB, MiB, GiB, kB, MB, GB); it is '1KB'")]
     [InlineData("raft.max-append-bytes=1B", "--set raft.max-append-bytes: raft.max-append-bytes must be from 1KiB to 64MiB; it is '1B'")]
-    [InlineData("raft.max-inflight-appends=1.5", "--set raft.max-inflight-appends: raft.max-inflight-appends must be a whole number; it is '1.5'")]
-    [InlineData("raft.max-inflight-appends=0", "--set raft.max-inflight-appends: raft.max-inflight-appends must be from 1 to 4096; it is '0'")]
-    [InlineData("raft.lease-clock-drift=much", "--set raft.lease-clock-drift: raft.lease-clock-drift must be a number such as 0.1; it is 'much'")]
+    [InlineData(
+        "raft.max-inflight-appends=1.5", "--set raft.max-inflight-appends: raft.max-inflight-appends must be a whole number; it is '1.5'")]
+    [InlineData(
+        "raft.max-inflight-appends=0", "--set raft.max-inflight-appends: raft.max-inflight-appends must be from 1 to 4096; it is '0'")]
+    [InlineData(
+        "raft.lease-clock-drift=much", "--set raft.lease-clock-drift: raft.lease-clock-drift must be a number such as 0.1; it is 'much'")]
     [InlineData("raft.lease-clock-drift=1", "--set raft.lease-clock-drift: raft.lease-clock-drift must be from 0 to 0.9; it is '1'")]
     [InlineData("raft.lease-clock-drift=NaN", "--set raft.lease-clock-drift: raft.lease-clock-drift must be from 0 to 0.9; it is 'NaN'")]
     [InlineData("http.forward-writes=maybe", "--set http.forward-writes: http.forward-writes must be on or off; it is 'maybe'")]
-    [InlineData("cluster.name=a b", "--set cluster.name: cluster.name must be 1 to 64 characters out of A-Z a-z 0-9 . _ -, the first a letter or a digit; it is 'a b'")]
+    [InlineData(
+        "cluster.name=a b",
+        "--set cluster.name: cluster.name must be 1 to 64 characters out of A-Z a-z 0-9 . _ -, the first a letter or a digit; it is 'a b'")]
     public void A_bad_setting_is_refused_by_name(string assignment, string expected)
     {
         Assert.Equal(expected, Problem(new StartOptions { Set = [assignment] }));
@@ -268,7 +294,8 @@ public sealed class SettingsLoaderTests : IDisposable
     public void An_unknown_variable_is_refused_with_the_nearest_name()
     {
         Assert.Equal(
-            "environment variable KEVA__RAFT__ELECTION_TIMOUT: unknown setting 'KEVA__RAFT__ELECTION_TIMOUT'; did you mean 'KEVA__RAFT__ELECTION_TIMEOUT'?",
+            "environment variable KEVA__RAFT__ELECTION_TIMOUT: unknown setting 'KEVA__RAFT__ELECTION_TIMOUT'; "
+            + "did you mean 'KEVA__RAFT__ELECTION_TIMEOUT'?",
             Problem(new StartOptions { Environment = Variables(("KEVA__RAFT__ELECTION_TIMOUT", "1s")) }));
     }
 
@@ -276,8 +303,12 @@ public sealed class SettingsLoaderTests : IDisposable
     public void Two_variables_for_one_setting_are_refused()
     {
         Assert.Equal(
-            "environment variable keva__raft__election_timeout: KEVA__RAFT__ELECTION_TIMEOUT sets raft.election-timeout, too; remove one of them",
-            Problem(new StartOptions { Environment = Variables(("KEVA__RAFT__ELECTION_TIMEOUT", "1s"), ("keva__raft__election_timeout", "1s")) }));
+            "environment variable keva__raft__election_timeout: "
+            + "KEVA__RAFT__ELECTION_TIMEOUT sets raft.election-timeout, too; remove one of them",
+            Problem(new StartOptions
+            {
+                Environment = Variables(("KEVA__RAFT__ELECTION_TIMEOUT", "1s"), ("keva__raft__election_timeout", "1s")),
+            }));
     }
 
     [Theory]
@@ -290,21 +321,30 @@ public sealed class SettingsLoaderTests : IDisposable
     [InlineData("raft.tick-interval = 5ms }", "this } has no matching {")]
     public void A_bad_hocon_file_is_refused_with_its_line(string content, string expected)
     {
-        var file = _directory.Write("my.conf", "# first line\n" + content);
+        var file = directory.Write("my.conf", "# first line\n" + content);
         Assert.Equal($"{file}:2: {expected}", Problem(new StartOptions { Hocon = [file] }));
     }
 
     [Fact]
     public void An_empty_group_changes_nothing()
     {
-        Good(new StartOptions { Hocon = [_directory.Write("my.conf", "raft {}\nhttp = {}")] });
+        Good(new StartOptions { Hocon = [directory.Write("my.conf", "raft {}\nhttp = {}")] });
     }
 
     [Theory]
-    [InlineData("raft.heartbeat-interval=300ms", "raft.heartbeat-interval (300ms, from --set raft.heartbeat-interval) must be under half of raft.election-timeout (500ms, from built-in reference.conf:")]
+    [InlineData(
+        "raft.heartbeat-interval=300ms",
+        "raft.heartbeat-interval (300ms, from --set raft.heartbeat-interval) must be under half of raft.election-timeout (500ms, "
+        + "from built-in reference.conf:")]
     [InlineData("raft.election-timeout=200ms", "raft.heartbeat-interval (100ms, from built-in reference.conf:")]
-    [InlineData("raft.election-timeout=221ms", "raft.heartbeat-interval (110ms, from --set raft.heartbeat-interval) must be under half, in whole ticks of 25ms, of raft.election-timeout (221ms", "raft.heartbeat-interval=110ms")]
-    [InlineData("raft.heartbeat-interval=20ms", "raft.heartbeat-interval (20ms, from --set raft.heartbeat-interval) must be at least raft.tick-interval (25ms")]
+    [InlineData(
+        "raft.election-timeout=221ms",
+        "raft.heartbeat-interval (110ms, from --set raft.heartbeat-interval) must be under half, in whole ticks of 25ms, "
+        + "of raft.election-timeout (221ms",
+        "raft.heartbeat-interval=110ms")]
+    [InlineData(
+        "raft.heartbeat-interval=20ms",
+        "raft.heartbeat-interval (20ms, from --set raft.heartbeat-interval) must be at least raft.tick-interval (25ms")]
     [InlineData("raft.snapshot-transfer-timeout=1s", "", "raft.snapshot-retry-interval=2s")]
     [InlineData("http.leader-wait=6s", "http.leader-wait (6s, from --set http.leader-wait) must be at most http.request-timeout (5s")]
     [InlineData("transport.reconnect-backoff-min=3s", "transport.reconnect-backoff-min (3s")]
@@ -312,10 +352,15 @@ public sealed class SettingsLoaderTests : IDisposable
     [InlineData("raft.max-append-bytes=16MiB", "", "raft.max-inflight-bytes=16MiB")]
     [InlineData("raft.snapshot-chunk-bytes=16MiB", "transport.max-frame-bytes (16MiB, from built-in reference.conf:")]
     [InlineData("raft.max-inflight-bytes=100KiB", "raft.max-inflight-bytes (100KiB")]
-    [InlineData("raft.max-uncommitted-bytes=1MiB", "raft.max-uncommitted-bytes (1MiB, from --set raft.max-uncommitted-bytes) must be at least 64KiB more than store.max-key-bytes and store.max-value-bytes together (1028KiB")]
+    [InlineData(
+        "raft.max-uncommitted-bytes=1MiB",
+        "raft.max-uncommitted-bytes (1MiB, from --set raft.max-uncommitted-bytes) must be at least 64KiB more than store.max-key-bytes "
+        + "and store.max-value-bytes together (1028KiB")]
     [InlineData("raft.max-unapplied-bytes=1MiB", "raft.max-unapplied-bytes (1MiB")]
     [InlineData("http.max-queued-bytes=1MiB", "http.max-queued-bytes (1MiB")]
-    [InlineData("transport.max-frame-bytes=1080KiB", "transport.max-frame-bytes (1080KiB, from --set transport.max-frame-bytes) must be at least 64KiB more than store")]
+    [InlineData(
+        "transport.max-frame-bytes=1080KiB",
+        "transport.max-frame-bytes (1080KiB, from --set transport.max-frame-bytes) must be at least 64KiB more than store")]
     public void Settings_that_contradict_each_other_are_refused(string assignment, string expected, string? another = null)
     {
         var result = SettingsLoader.Load(new StartOptions { Set = another is null ? [assignment] : [assignment, another] });
@@ -356,7 +401,7 @@ public sealed class SettingsLoaderTests : IDisposable
     private static EffectiveValue Value(SettingsLoadResult result, string path) =>
         Assert.Single(result.Effective.Values, value => string.Equals(value.Path, path, StringComparison.Ordinal));
 
-    private StartOptions File(string content) => new() { ConfigFile = _directory.Write("keva.toml", content) };
+    private StartOptions File(string content) => new() { ConfigFile = directory.Write("keva.toml", content) };
 
     private static Dictionary<string, string> Variables(params (string Name, string Value)[] variables) =>
         variables.ToDictionary(variable => variable.Name, variable => variable.Value, StringComparer.Ordinal);

@@ -28,9 +28,11 @@ public sealed class DeletedSpaceTests
         Assert.Null(FindWay(new ReusedKey(Jumps: true)));
     }
 
-    private static IReadOnlyList<string>? FindWay(EndingSpace first) => StateSpace.FindWay(first, space => space.Next(), space => space.IsServedAfterItsEnd, MostStates);
+    private static IReadOnlyList<string>? FindWay(EndingSpace first) =>
+        StateSpace.FindWay(first, space => space.Next(), space => space.IsServedAfterItsEnd, MostStates);
 
-    private static IReadOnlyList<string>? FindWay(ReusedKey first) => StateSpace.FindWay(first, key => key.Next(), key => key.IsMistaken, MostStates);
+    private static IReadOnlyList<string>? FindWay(ReusedKey first) =>
+        StateSpace.FindWay(first, key => key.Next(), key => key.IsMistaken, MostStates);
 
     /// <summary>A space on three members. A set of members is a bit mask with one bit per member.</summary>
     /// <param name="EndsInLogFirst">Whether the space's log ends before the table drops the space.</param>
@@ -77,7 +79,8 @@ public sealed class DeletedSpaceTests
 
         // A leader has a majority behind it, and its log is as long as any log of that majority.
         private bool CanServe(int leader) => ((Ended | Gone) & leader) == 0
-            && Enumerable.Range(1, (1 << Members) - 1).Any(voters => (voters & leader) != 0 && IsMajority(voters) && (voters & (Ended | Gone)) == 0);
+            && Enumerable.Range(1, (1 << Members) - 1)
+                .Any(voters => (voters & leader) != 0 && IsMajority(voters) && (voters & (Ended | Gone)) == 0);
 
         private static bool IsMajority(int members) => BitOperations.PopCount((uint)members) > Members / 2;
     }
@@ -109,16 +112,26 @@ public sealed class DeletedSpaceTests
 
             if (!HasSpaceEnded && SpaceRevision < Highest)
             {
-                yield return ("somebody writes the key, and the client reads it", this with { SpaceRevision = SpaceRevision + 1, Read = SpaceRevision + 1 });
+                yield return ("somebody writes the key, and the client reads it", this with
+                {
+                    SpaceRevision = SpaceRevision + 1,
+                    Read = SpaceRevision + 1,
+                });
             }
 
             if (!HasSpaceEnded)
             {
-                yield return ("the space ends", this with { HasSpaceEnded = true, GroupRevision = Jumps ? Math.Max(GroupRevision, SpaceRevision) : GroupRevision });
+                yield return ("the space ends", this with
+                {
+                    HasSpaceEnded = true,
+                    GroupRevision = Jumps ? Math.Max(GroupRevision, SpaceRevision) : GroupRevision,
+                });
             }
             else
             {
-                yield return ("somebody writes the key, and the client changes it if it is as the client read it", this with { IsMistaken = GroupRevision + 1 == Read });
+                yield return (
+                    "somebody writes the key, and the client changes it if it is as the client read it",
+                    this with { IsMistaken = GroupRevision + 1 == Read });
             }
         }
     }

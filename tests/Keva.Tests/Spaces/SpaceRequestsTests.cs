@@ -16,10 +16,14 @@ public sealed class SpaceRequestsTests
     [
         new ClientWrite(new SetCommand(Bytes("a"), Bytes("1")), WriteRouting.Forward),
         new ClientWrite(new DeleteCommand(Bytes("a")), WriteRouting.LeaderOnly),
-        new ClientWrite(Transaction.Of(TransactionStep.Set(Bytes("a"), Bytes("1")) with { TimeToLive = 5 }) with { IdempotencyKey = Bytes("i") }, WriteRouting.Forward),
+        new ClientWrite(
+            Transaction.Of(TransactionStep.Set(Bytes("a"), Bytes("1")) with { TimeToLive = 5 }) with { IdempotencyKey = Bytes("i") },
+            WriteRouting.Forward),
         new ClientRead(Bytes("a"), ReadConsistency.Stale),
         new ClientReadSeveral([Bytes("a"), Bytes("b")]),
-        new ClientListing(new KeyRange { Prefix = Bytes("a"), After = Bytes("ab"), Delimiter = Bytes("/"), Limit = 7, WithValues = true }, ReadConsistency.Lease),
+        new ClientListing(
+            new KeyRange { Prefix = Bytes("a"), After = Bytes("ab"), Delimiter = Bytes("/"), Limit = 7, WithValues = true },
+            ReadConsistency.Lease),
         OpenSpaceSnapshot.Instance,
         new KeepSpaceSnapshot(long.MaxValue),
         new ReadSpaceSnapshot(7, 2),
@@ -33,7 +37,8 @@ public sealed class SpaceRequestsTests
     [
         new WriteOutcome(null, 7, true, Bytes("old")),
         new WriteOutcome(null, 7, false, default) { Transaction = new TransactionResult(true, [Record("a"), default], 3) },
-        new ReadOutcome(new KevaFailure(KevaError.Busy, "busy", 5), true, Bytes("1"), 4, 9, ReadConsistency.Stale, TimeSpan.FromMilliseconds(20)),
+        new ReadOutcome(
+            new KevaFailure(KevaError.Busy, "busy", 5), true, Bytes("1"), 4, 9, ReadConsistency.Stale, TimeSpan.FromMilliseconds(20)),
         new ListOutcome { Keys = [new ListedKey { Key = Bytes("ac"), ValueLength = 5 }], Prefixes = [Bytes("a/")], Next = Bytes("b") },
         new SpaceSnapshotState(null, new NodeId(3), 7, new StoreMetadata(9, 2, 8, 1, 5)),
         new SpaceSnapshotChunk(null, new CheckpointChunk(2, [Kept("a"), Kept("b")], IsLast: true)),
@@ -69,15 +74,24 @@ public sealed class SpaceRequestsTests
         var ends = DateTimeOffset.FromUnixTimeMilliseconds(1_800_000_000_000);
         var write = (WriteOutcome)Exchange(0, new WriteOutcome(null, 7, true, Bytes("old")));
         Assert.Equal((null, 7L, true, "old"), (write.Error, write.Revision, write.Existed, Encoding.UTF8.GetString(write.Previous.Span)));
-        var transaction = ((WriteOutcome)Exchange(2, new WriteOutcome(null, 7, false, default) { Transaction = new TransactionResult(true, [Record("a"), default], 3) })).Transaction!;
-        Assert.Equal((true, 3, "a", true), (transaction.Succeeded, transaction.Deleted, Encoding.UTF8.GetString(transaction.Steps[0].Key.Span), transaction.Steps[1].IsNone));
+        var transaction = ((WriteOutcome)Exchange(2, new WriteOutcome(null, 7, false, default)
+        {
+            Transaction = new TransactionResult(true, [Record("a"), default], 3),
+        })).Transaction!;
+        Assert.Equal(
+            (true, 3, "a", true),
+            (transaction.Succeeded, transaction.Deleted,
+                Encoding.UTF8.GetString(transaction.Steps[0].Key.Span), transaction.Steps[1].IsNone));
         var found = new ReadOutcome(null, true, Bytes("1"), 4, 9, ReadConsistency.Stale, TimeSpan.FromMilliseconds(20)) { EndsAt = ends };
         var read = (ReadOutcome)Exchange(3, found);
         Assert.Equal(found with { Value = default, EndsAt = ends + ClockDifference }, read with { Value = default });
         var missing = new ReadOutcome(null, false, default, 0, 9, ReadConsistency.Stale, null);
         Assert.Equal(missing, (ReadOutcome)Exchange(3, missing));
-        Assert.Equal([false, true], ((SeveralOutcome)Exchange(4, new SeveralOutcome(null, [Record("a"), default], 9))).Records.Select(record => record.IsNone));
-        var last = (ListOutcome)Exchange(5, new ListOutcome { Keys = [new ListedKey { Key = Bytes("ac"), ValueLength = 5, EndsAt = ends }], StoreRevision = 9 });
+        Assert.Equal(
+            [false, true],
+            ((SeveralOutcome)Exchange(4, new SeveralOutcome(null, [Record("a"), default], 9))).Records.Select(record => record.IsNone));
+        var last = (ListOutcome)Exchange(
+            5, new ListOutcome { Keys = [new ListedKey { Key = Bytes("ac"), ValueLength = 5, EndsAt = ends }], StoreRevision = 9 });
         Assert.Equal((null, 5, ends + ClockDifference), (last.Next, last.Keys[0].ValueLength, last.Keys[0].EndsAt));
         Assert.Equal(2, ((ListOutcome)Exchange(5, new ListOutcome { Prefixes = [Bytes("a/")], Next = Bytes("a/") })).Next?.Length);
     }
@@ -107,13 +121,15 @@ public sealed class SpaceRequestsTests
     [Fact]
     public void Changes_of_keys_arrive_with_their_values()
     {
-        var sent = new WatchPage(null, [new KeyChange(KeyChangeKind.Set, 4, Record("a")), new KeyChange(KeyChangeKind.Ended, 5, Record("b"))], 4);
+        var sent = new WatchPage(
+            null, [new KeyChange(KeyChangeKind.Set, 4, Record("a")), new KeyChange(KeyChangeKind.Ended, 5, Record("b"))], 4);
 
         var page = (WatchPage)Exchange(10, sent);
 
         Assert.Equal(4, page.Revision);
         Assert.Equal(["Set a 1 4", "Ended b 1 5"], page.Changes.Select(change =>
-            $"{change.Kind} {Encoding.UTF8.GetString(change.Record.Key.Span)} {Encoding.UTF8.GetString(change.Record.Value.Span)} {change.Revision}"));
+            $"{change.Kind} {Encoding.UTF8.GetString(change.Record.Key.Span)} "
+            + $"{Encoding.UTF8.GetString(change.Record.Value.Span)} {change.Revision}"));
     }
 
     [Fact]
@@ -141,5 +157,6 @@ public sealed class SpaceRequestsTests
         Assert.Equal(KevaError.AnswerTooLarge, refused.Error?.Error);
     }
 
-    private static object Exchange(int request, object answer) => SpaceRequests.DecodeAnswer(Requests[request], SpaceRequests.EncodeAnswer(answer, Now), Now + ClockDifference)!;
+    private static object Exchange(int request, object answer) =>
+        SpaceRequests.DecodeAnswer(Requests[request], SpaceRequests.EncodeAnswer(answer, Now), Now + ClockDifference)!;
 }

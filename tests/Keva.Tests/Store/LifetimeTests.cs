@@ -20,7 +20,9 @@ public sealed class LifetimeTests
     private static TransactionStep Set(string key, string value = "1") => TransactionStep.Set(Bytes(key), Bytes(value));
 
     private IEnumerable<string> Keys =>
-        machine.From(default).Where(record => !SystemKeys.Contains(record.Key.Span)).Select(record => Encoding.UTF8.GetString(record.Key.Span));
+        machine.From(default)
+            .Where(record => !SystemKeys.Contains(record.Key.Span))
+            .Select(record => Encoding.UTF8.GetString(record.Key.Span));
 
     [Fact]
     public void A_key_ends_after_its_time_and_not_before()
@@ -145,7 +147,10 @@ public sealed class LifetimeTests
     public void A_repeated_transaction_has_the_first_result_and_does_nothing()
     {
         Do(Set("a", "1"));
-        var taken = Transaction.Guarded(Condition.RevisionIs(Bytes("a"), 1), TransactionStep.Delete(Bytes("a"))) with { IdempotencyKey = Bytes("x") };
+        var taken = Transaction.Guarded(Condition.RevisionIs(Bytes("a"), 1), TransactionStep.Delete(Bytes("a"))) with
+        {
+            IdempotencyKey = Bytes("x"),
+        };
         var first = Do(taken);
         Do(Set("a", "2"));
         var again = Do(taken);
@@ -154,7 +159,8 @@ public sealed class LifetimeTests
         Assert.True(again.Transaction!.Succeeded);
         Assert.Equal(first.Transaction!.Steps, again.Transaction.Steps);
         Assert.Equal(["a"], Keys);
-        Assert.Equal(TransactionRefusal.AnswerOfAnother, Do(Transaction.Of(Set("b")) with { IdempotencyKey = Bytes("x") }).Transaction!.Refusal);
+        Assert.Equal(
+            TransactionRefusal.AnswerOfAnother, Do(Transaction.Of(Set("b")) with { IdempotencyKey = Bytes("x") }).Transaction!.Refusal);
 
         EndAt(now + KeptAnswers.TimeToLive);
         Assert.Equal(0, machine.AnswerCount);
@@ -173,12 +179,20 @@ public sealed class LifetimeTests
         Do(one);
         Assert.Equal(large.Length, Do(one).Transaction!.Steps[0].Value.Length);
 
-        var read = new Transaction([], [TransactionStep.Get(Bytes("b")), TransactionStep.Delete(Bytes("c"))], []) { IdempotencyKey = Bytes("read"), IsKeptInBrief = true };
+        var read = new Transaction([], [TransactionStep.Get(Bytes("b")), TransactionStep.Delete(Bytes("c"))], [])
+        {
+            IdempotencyKey = Bytes("read"),
+            IsKeptInBrief = true,
+        };
         Assert.Equal([large.Length, large.Length], Do(read).Transaction!.Steps.Select(step => step.Value.Length));
         Assert.Equal([large.Length, 0], Do(read).Transaction!.Steps.Select(step => step.Value.Length));
 
         Do(Set("c", large));
-        var tooMuch = new Transaction([], [TransactionStep.Get(Bytes("b")), TransactionStep.Get(Bytes("c")), Set("d")], []) { IdempotencyKey = Bytes("much"), IsKeptInBrief = true };
+        var tooMuch = new Transaction([], [TransactionStep.Get(Bytes("b")), TransactionStep.Get(Bytes("c")), Set("d")], [])
+        {
+            IdempotencyKey = Bytes("much"),
+            IsKeptInBrief = true,
+        };
         var (first, again) = (Do(tooMuch), Do(tooMuch));
         Assert.False(first.Transaction!.LacksValues);
         Assert.Equal((true, true, first.Revision), (again.Transaction!.LacksValues, again.Transaction.Succeeded, again.Revision));
@@ -232,7 +246,9 @@ public sealed class LifetimeTests
         Do(Set("b") with { TimeToLive = 2_000 });
 
         var loaded = Reload(machine);
-        Assert.Equal((machine.StateHash, machine.Count, machine.FirstEnd, machine.SessionCount), (loaded.StateHash, loaded.Count, loaded.FirstEnd, loaded.SessionCount));
+        Assert.Equal(
+            (machine.StateHash, machine.Count, machine.FirstEnd, machine.SessionCount),
+            (loaded.StateHash, loaded.Count, loaded.FirstEnd, loaded.SessionCount));
         machine = loaded;
         EndAt(now + 2_000);
         Assert.Empty(Keys);

@@ -16,14 +16,20 @@ internal static class RandomKeys
         "shared beginnings" => Encoding.UTF8.GetBytes(new string('a', random.Next(1, 40)) + new string('b', random.Next(0, 20))),
 
         // Zero bytes, where a shorter key filled up with zeros would look the same.
-        "zeros" => [.. Enumerable.Repeat((byte)'z', random.Next(0, 2)), .. Enumerable.Range(0, random.Next(1, 14)).Select(_ => (byte)random.Next(2))],
+        "zeros" =>
+        [
+            .. Enumerable.Repeat((byte)'z', random.Next(0, 2)),
+            .. Enumerable.Range(0, random.Next(1, 14)).Select(_ => (byte)random.Next(2)),
+        ],
 
-        "scripts" => Encoding.UTF8.GetBytes(string.Concat(Enumerable.Range(0, random.Next(1, 4)).Select(_ => Scripts[random.Next(Scripts.Length)]))),
+        "scripts" =>
+            Encoding.UTF8.GetBytes(string.Concat(Enumerable.Range(0, random.Next(1, 4)).Select(_ => Scripts[random.Next(Scripts.Length)]))),
 
         "long" => Encoding.UTF8.GetBytes(new string('k', random.Next(4000, 4090)) + random.Next(10)),
 
         _ => Next(random, random.Next(50) == 0 ? "long" : Families[random.Next(4)]),
     };
 
-    private static readonly string[] Scripts = ["ключ", "鍵", "κλειδί", "🔑", "🗝️", "مفتاح", "clé", "\u007f", "\u0080", "\u07ff", "\u0800", "\uffff", "\U0010ffff", "a"];
+    private static readonly string[] Scripts =
+        ["ключ", "鍵", "κλειδί", "🔑", "🗝️", "مفتاح", "clé", "\u007f", "\u0080", "\u07ff", "\u0800", "\uffff", "\U0010ffff", "a"];
 }

@@ -7,6 +7,8 @@ namespace Keva.Tests.Store;
 /// <summary>The table of spaces in the state of group 0, and what becomes of requests for keys that belong to a space.</summary>
 public sealed class SpaceTests
 {
+    private static readonly int VersionWithSpaces = Math.Max(CommandVersions.Of(CommandKind.SpaceTransaction), CommandVersions.Automatic);
+
     private static readonly byte[] Founders = [1, 2, 3];
 
     private readonly StoreReplica replica = new();
@@ -18,7 +20,8 @@ public sealed class SpaceTests
     private TransactionResult Apply(params TransactionStep[] steps) =>
         replica.Apply(new Transaction([], [.. steps], []).Encode(new ProposalOrigin(1, 1))).Transaction!;
 
-    private string? SpaceOf(string key) => replica.Machine.Spaces.Find(Bytes(key)) is { } space ? Encoding.UTF8.GetString(space.Prefix.Span) : null;
+    private string? SpaceOf(string key) =>
+        replica.Machine.Spaces.Find(Bytes(key)) is { } space ? Encoding.UTF8.GetString(space.Prefix.Span) : null;
 
     [Fact]
     public void A_space_begins_where_the_log_is_and_has_a_group_of_its_own()
@@ -80,7 +83,8 @@ public sealed class SpaceTests
 
         Assert.True(replica.Set("cache/x", "1").IsElsewhere);
         Assert.True(replica.Delete("cache/x").IsElsewhere);
-        Assert.Equal(TransactionRefusal.Elsewhere, Apply(TransactionStep.Set(Bytes("a"), default), TransactionStep.Get(Bytes("cache/x"))).Refusal);
+        Assert.Equal(
+            TransactionRefusal.Elsewhere, Apply(TransactionStep.Set(Bytes("a"), default), TransactionStep.Get(Bytes("cache/x"))).Refusal);
         foreach (var prefix in (string[])["c", "cache/", "cache/x"])
         {
             Assert.Equal(TransactionRefusal.Elsewhere, Apply(TransactionStep.DeletePrefix(Bytes(prefix))).Refusal);
@@ -99,7 +103,9 @@ public sealed class SpaceTests
         byte[] others = [4, 5];
         var key = SystemKeys.Space(space.Prefix.Span);
         var move = new Transaction(
-            [Condition.RevisionIs(key, space.RecordRevision)], [TransactionStep.Set(key, (space with { Wanted = others, HasMoved = true, IsEnding = true }).Encode())], []);
+            [Condition.RevisionIs(key, space.RecordRevision)],
+            [TransactionStep.Set(key, (space with { Wanted = others, HasMoved = true, IsEnding = true }).Encode())],
+            []);
 
         Assert.True(replica.Apply(move.Encode(new ProposalOrigin(1, 1))).Transaction!.Succeeded);
         Assert.False(replica.Apply(move.Encode(new ProposalOrigin(1, 1))).Transaction!.Succeeded);
@@ -152,7 +158,7 @@ public sealed class SpaceTests
         var loaded = checkpoint.Load().StateMachine!;
 
         Assert.Equal(replica.Machine.Spaces.All.Select(space => space.Group), loaded.Spaces.All.Select(space => space.Group));
-        Assert.Equal(CommandVersions.Latest, loaded.WantedCommands);
+        Assert.Equal(VersionWithSpaces, loaded.WantedCommands);
     }
 
     [Fact]
@@ -174,7 +180,7 @@ public sealed class SpaceTests
 
         Assert.True(CommandVersions.Of(wish.Kind) <= CommandVersions.Automatic);
         replica.Apply(wish.Encode(new ProposalOrigin(1, 1)));
-        Assert.Equal(CommandVersions.Of(CommandKind.SpaceTransaction), replica.Machine.WantedCommands);
+        Assert.Equal(VersionWithSpaces, replica.Machine.WantedCommands);
         Create("a/");
         Assert.Equal(1u, replica.Machine.Spaces.All[0].Group);
     }

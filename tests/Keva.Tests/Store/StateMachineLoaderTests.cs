@@ -112,16 +112,22 @@ public sealed class StateMachineLoaderTests
             var key = record.Key.ToArray();
             var value = record.Value.ToArray();
             key[^1] ^= 0x40;
-            Assert.NotEqual(LoadProblem.None, LoadWith(position, new RecordView(key, value, record.CreateRevision, record.ModRevision, record.Version)));
+            Assert.NotEqual(
+                LoadProblem.None,
+                LoadWith(position, new RecordView(key, value, record.CreateRevision, record.ModRevision, record.Version)));
             key[^1] ^= 0x40;
             if (value.Length > 0)
             {
                 value[0] ^= 1;
-                Assert.Equal(LoadProblem.HashMismatch, LoadWith(position, new RecordView(key, value, record.CreateRevision, record.ModRevision, record.Version)));
+                Assert.Equal(
+                    LoadProblem.HashMismatch,
+                    LoadWith(position, new RecordView(key, value, record.CreateRevision, record.ModRevision, record.Version)));
                 value[0] ^= 1;
             }
 
-            Assert.Equal(LoadProblem.HashMismatch, LoadWith(position, new RecordView(key, value, record.CreateRevision, record.ModRevision, record.Version + 1)));
+            Assert.Equal(
+                LoadProblem.HashMismatch,
+                LoadWith(position, new RecordView(key, value, record.CreateRevision, record.ModRevision, record.Version + 1)));
         }
 
         LoadProblem LoadWith(int position, RecordView changed)
@@ -158,7 +164,11 @@ public sealed class StateMachineLoaderTests
         Assert.Equal(LoadProblem.HashMismatch, Load(good with { Revision = good.Revision + 1 }, original.From(default)).Problem);
         Assert.Equal(LoadProblem.HashMismatch, Load(good with { StateHash = good.StateHash + 1 }, original.From(default)).Problem);
         Assert.Equal(LoadProblem.MalformedRecord, Load(good with { Revision = 1 }, original.From(default)).Problem);
-        foreach (var bad in new[] { good with { AppliedIndex = -1 }, good with { AppliedTerm = -1 }, good with { Revision = -1 }, good with { RecordCount = -1 }, good with { AppliedIndex = 0 } })
+        foreach (var bad in new[]
+        {
+            good with { AppliedIndex = -1 }, good with { AppliedTerm = -1 },
+            good with { Revision = -1 }, good with { RecordCount = -1 }, good with { AppliedIndex = 0 },
+        })
         {
             Assert.Equal(LoadProblem.MalformedMetadata, Load(bad, original.From(default)).Problem);
         }

@@ -22,7 +22,10 @@ public sealed class TransactionTests
 
         var result = Apply(new Transaction(
             [],
-            [TransactionStep.Set(Bytes("a"), Bytes("new")), TransactionStep.Get(Bytes("a")), TransactionStep.Set(Bytes("b"), Bytes("1")), TransactionStep.Delete(Bytes("a")), TransactionStep.Get(Bytes("a"))],
+            [
+                TransactionStep.Set(Bytes("a"), Bytes("new")), TransactionStep.Get(Bytes("a")),
+                TransactionStep.Set(Bytes("b"), Bytes("1")), TransactionStep.Delete(Bytes("a")), TransactionStep.Get(Bytes("a")),
+            ],
             []));
 
         Assert.Equal(2, result.Revision);
@@ -47,7 +50,8 @@ public sealed class TransactionTests
 
         Assert.Equal((7, 3), (result.Revision, result.Transaction!.Deleted));
         Assert.Equal((7, 0), (again.Revision, again.Transaction!.Deleted));
-        Assert.Equal(["a", "b0", "c"], replica.Machine.From(default).Select(record => System.Text.Encoding.UTF8.GetString(record.Key.Span)));
+        Assert.Equal(
+            ["a", "b0", "c"], replica.Machine.From(default).Select(record => System.Text.Encoding.UTF8.GetString(record.Key.Span)));
         replica.Machine.CheckInvariants();
     }
 
@@ -89,7 +93,9 @@ public sealed class TransactionTests
     public void The_bytes_of_a_transaction_never_change_and_only_whole_ones_are_read()
     {
         var transaction = new Transaction(
-            [Condition.RevisionIs(Bytes("k"), 7), Condition.ValueIs(Bytes("k"), Bytes("v"))], [TransactionStep.Set(Bytes("k"), Bytes("w")) with { TimeToLive = 9, Session = 5 }], [TransactionStep.Delete(Bytes("k"))])
+            [Condition.RevisionIs(Bytes("k"), 7), Condition.ValueIs(Bytes("k"), Bytes("v"))],
+            [TransactionStep.Set(Bytes("k"), Bytes("w")) with { TimeToLive = 9, Session = 5 }],
+            [TransactionStep.Delete(Bytes("k"))])
         {
             IdempotencyKey = Bytes("x"),
             Time = 3,
@@ -117,7 +123,9 @@ public sealed class TransactionTests
     public void A_transaction_without_times_sessions_or_an_idempotency_key_keeps_its_first_form_and_applies()
     {
         var transaction = new Transaction(
-            [Condition.RevisionIs(Bytes("k"), 0), Condition.ValueIs(Bytes("k"), Bytes("v"))], [TransactionStep.Delete(Bytes("k"))], [TransactionStep.Set(Bytes("k"), Bytes("w"))]);
+            [Condition.RevisionIs(Bytes("k"), 0), Condition.ValueIs(Bytes("k"), Bytes("v"))],
+            [TransactionStep.Delete(Bytes("k"))],
+            [TransactionStep.Set(Bytes("k"), Bytes("w"))]);
         var payload = Convert.FromHexString(
             "010000000000000002000000000000000103"
             + "0200" + "010000000000000000" + "010000006b" + "00000000" + "030000000000000000" + "010000006b" + "0100000076"

@@ -55,7 +55,12 @@ public sealed partial class MetricDocumentTests : IDisposable
         var known = (await InstrumentsAsync()).Select(instrument => instrument.Name).Concat(RuntimeMetrics())
             .SelectMany(name => Suffixes, (name, suffix) => name + suffix)
             .ToHashSet(StringComparer.Ordinal);
-        var named = Name().Matches(text).Select(match => match.Value).Where(name => name is not ("keva_port" or "keva_address")).Distinct().ToArray();
+        var named = Name()
+            .Matches(text)
+            .Select(match => match.Value)
+            .Where(name => name is not ("keva_port" or "keva_address"))
+            .Distinct()
+            .ToArray();
         Assert.True(named.Length > 10, "the file names metrics");
         Assert.All(named, name => Assert.Contains(name, known));
     }
@@ -81,7 +86,8 @@ public sealed partial class MetricDocumentTests : IDisposable
             if (panel.GetProperty("type").GetString() != "row")
             {
                 Assert.NotEmpty(panel.GetProperty("description").GetString()!);
-                Assert.All(panel.GetProperty("targets").EnumerateArray(), target => Assert.NotEmpty(target.GetProperty("expr").GetString()!));
+                Assert.All(
+                    panel.GetProperty("targets").EnumerateArray(), target => Assert.NotEmpty(target.GetProperty("expr").GetString()!));
             }
         }
     }
@@ -117,7 +123,11 @@ public sealed partial class MetricDocumentTests : IDisposable
 
     private static IEnumerable<string> AllCodes() => typeof(IWarningRule).Assembly.GetTypes()
         .Where(type => type.IsAssignableTo(typeof(IWarningRule)) && !type.IsInterface)
-        .Select(type => ((IWarningRule)Activator.CreateInstance(type, [.. type.GetConstructors().Single().GetParameters().Select(parameter => Activator.CreateInstance(parameter.ParameterType))])!).Code);
+        .Select(type => ((IWarningRule)Activator.CreateInstance(
+            type,
+            [
+                .. type.GetConstructors().Single().GetParameters().Select(parameter => Activator.CreateInstance(parameter.ParameterType)),
+            ])!).Code);
 
     private static IEnumerable<string> RuntimeMetrics()
     {
@@ -143,10 +153,22 @@ public sealed partial class MetricDocumentTests : IDisposable
                 }
             },
         };
-        var settings = SettingsLoader.Load(new StartOptions { NodeIdentity = node, WorkingDirectory = temporary.Path, KevaAddress = "127.0.0.1:3700", UserAddress = "127.0.0.1:3800" }).Settings!;
+        var settings = SettingsLoader.Load(new StartOptions
+        {
+            NodeIdentity = node,
+            WorkingDirectory = temporary.Path,
+            KevaAddress = "127.0.0.1:3700",
+            UserAddress = "127.0.0.1:3800",
+        }).Settings!;
         using var directory = WorkingDirectory.Open(temporary.Path, node, new NodeId(1));
         await using var telemetry = new NodeTelemetry(
-            TelemetrySetupFrom.Settings(settings), directory, new ClusterViewHolder(Views.Leading("host1")), new PeerTraffic(), new InboundPeers(NullLogger.Instance, TimeProvider.System), TimeProvider.System, NullLogger.Instance);
+            TelemetrySetupFrom.Settings(settings),
+            directory,
+            new ClusterViewHolder(Views.Leading("host1")),
+            new PeerTraffic(),
+            new InboundPeers(NullLogger.Instance, TimeProvider.System),
+            TimeProvider.System,
+            NullLogger.Instance);
         listener.Start();
         lock (instruments)
         {

@@ -26,8 +26,10 @@ public sealed class WarningRuleTests
 
     private static IWarningRule[] AllRules() =>
     [
-        new SlowDiskRule(Slow), new FullDiskRule(), new LowDiskRule(1 << 30), new CheckpointRule(), new DamagedCheckpointRule(), new MailboxRule(1_000), new LaggingPeerRule(1_000),
-        new MissingMemberRule(), new QuorumRule(), new LeaderRule(), new IsolationRule(), new OpenNodeRule(), new AnonymousRightsRule(), new CertificateEndRule(), new CertificateFileRule(), new ClockRule(), new ClockDifferenceRule(), new PauseRule(),
+        new SlowDiskRule(Slow), new FullDiskRule(), new LowDiskRule(1 << 30), new CheckpointRule(),
+        new DamagedCheckpointRule(), new MailboxRule(1_000), new LaggingPeerRule(1_000),
+        new MissingMemberRule(), new QuorumRule(), new LeaderRule(), new IsolationRule(), new OpenNodeRule(), new AnonymousRightsRule(),
+        new CertificateEndRule(), new CertificateFileRule(), new ClockRule(), new ClockDifferenceRule(), new PauseRule(),
     ];
 
     [Fact]
@@ -46,7 +48,8 @@ public sealed class WarningRuleTests
     public void A_slow_synchronisation_is_told_with_its_time()
     {
         var rule = new SlowDiskRule(Slow);
-        Assert.Contains("took 640 ms", rule.Judge(Well with { WorstSync = TimeSpan.FromMilliseconds(640) })!.Text, StringComparison.Ordinal);
+        Assert.Contains(
+            "took 640 ms", rule.Judge(Well with { WorstSync = TimeSpan.FromMilliseconds(640) })!.Text, StringComparison.Ordinal);
         Assert.Null(new SlowDiskRule(Slow).Judge(Well with { WorstSync = TimeSpan.FromMilliseconds(199) }));
     }
 
@@ -64,7 +67,10 @@ public sealed class WarningRuleTests
     {
         var rule = new SlowDiskRule(Slow);
         Assert.Null(rule.Judge(At(0, Well with { Journal = new JournalStatistics { BusyFor = Slow / 2 } })));
-        Assert.Contains("has not answered for 1.0 s", rule.Judge(At(1, Well with { Journal = new JournalStatistics { BusyFor = TimeSpan.FromSeconds(1) } }))!.Text, StringComparison.Ordinal);
+        Assert.Contains(
+            "has not answered for 1.0 s",
+            rule.Judge(At(1, Well with { Journal = new JournalStatistics { BusyFor = TimeSpan.FromSeconds(1) } }))!.Text,
+            StringComparison.Ordinal);
         Assert.Null(rule.Judge(At(2, Well)));
     }
 
@@ -104,7 +110,10 @@ public sealed class WarningRuleTests
 
     [Fact]
     public void A_checkpoint_that_cannot_be_read_is_told_with_the_reason() =>
-        Assert.Contains("page 7 is damaged", new DamagedCheckpointRule().Judge(Well with { CheckpointDamage = "page 7 is damaged" })!.Text, StringComparison.Ordinal);
+        Assert.Contains(
+            "page 7 is damaged",
+            new DamagedCheckpointRule().Judge(Well with { CheckpointDamage = "page 7 is damaged" })!.Text,
+            StringComparison.Ordinal);
 
     [Fact]
     public void A_mailbox_that_is_full_for_a_moment_is_none_and_one_that_stays_full_is_named()
@@ -126,7 +135,8 @@ public sealed class WarningRuleTests
         Assert.Null(rule.Judge(At(0, late)));
         Assert.Null(rule.Judge(At(9, late)));
         Assert.Contains("host2 (5000 entries).", rule.Judge(At(10, late))!.Text, StringComparison.Ordinal);
-        Assert.Null(Last(new LaggingPeerRule(1_000), Enumerable.Range(0, 60).Select(second => At(second, late with { View = Views.Leading("host2") }))));
+        Assert.Null(Last(
+            new LaggingPeerRule(1_000), Enumerable.Range(0, 60).Select(second => At(second, late with { View = Views.Leading("host2") }))));
     }
 
     [Fact]
@@ -136,7 +146,8 @@ public sealed class WarningRuleTests
         var down = Well with { View = Down("host2") };
         Assert.Null(rule.Judge(At(0, down)));
         var finding = rule.Judge(At(5, down));
-        Assert.Contains("host2 at 127.0.0.1:3701 does not answer; 2 of 3 voters serve, 2 are needed", finding!.Text, StringComparison.Ordinal);
+        Assert.Contains(
+            "host2 at 127.0.0.1:3701 does not answer; 2 of 3 voters serve, 2 are needed", finding!.Text, StringComparison.Ordinal);
         Assert.Null(rule.Judge(At(6, Well)));
     }
 
@@ -144,7 +155,10 @@ public sealed class WarningRuleTests
     public void The_last_voter_that_may_not_fail_and_the_one_too_few_are_told_apart()
     {
         var rule = new QuorumRule();
-        Assert.Contains("next failure", Last(rule, [At(0, Well with { View = Down("host2") }), At(5, Well with { View = Down("host2") })])!.Text, StringComparison.Ordinal);
+        Assert.Contains(
+            "next failure",
+            Last(rule, [At(0, Well with { View = Down("host2") }), At(5, Well with { View = Down("host2") })])!.Text,
+            StringComparison.Ordinal);
         Assert.Contains("no majority", rule.Judge(At(6, Well with { View = Down("host2", "host3") }))!.Text, StringComparison.Ordinal);
     }
 
@@ -189,7 +203,9 @@ public sealed class WarningRuleTests
     public void A_clock_that_is_slewed_is_none()
     {
         var rule = new ClockRule();
-        Assert.Null(Last(rule, Enumerable.Range(0, 1_000).Select(second => At(second) with { WallClock = At(second).WallClock.AddMilliseconds(second * 5) })));
+        Assert.Null(Last(
+            rule,
+            Enumerable.Range(0, 1_000).Select(second => At(second) with { WallClock = At(second).WallClock.AddMilliseconds(second * 5) })));
     }
 
     [Theory]
@@ -223,7 +239,10 @@ public sealed class WarningRuleTests
     [Fact]
     public void A_node_that_nobody_reaches_says_why()
     {
-        Assert.Contains("'kv1' is 127.0.1.1 here", new IsolationRule().Judge(Well with { Isolation = "'kv1' is 127.0.1.1 here" })!.Text, StringComparison.Ordinal);
+        Assert.Contains(
+            "'kv1' is 127.0.1.1 here",
+            new IsolationRule().Judge(Well with { Isolation = "'kv1' is 127.0.1.1 here" })!.Text,
+            StringComparison.Ordinal);
     }
 
     private static VitalSigns At(double second, VitalSigns? signs = null)
@@ -234,6 +253,9 @@ public sealed class WarningRuleTests
 
     private static ClusterView Down(params string[] names) => (Well.View with
     {
-        Members = [.. Well.View.Members.Select(member => names.Contains(member.Name) ? member with { Status = MemberStatus.Failed } : member)],
+        Members =
+        [
+            .. Well.View.Members.Select(member => names.Contains(member.Name) ? member with { Status = MemberStatus.Failed } : member),
+        ],
     }).Judged();
 }

@@ -7,8 +7,8 @@ namespace Keva.Cli.Commands.Cluster;
 internal static class ClusterJoinCommand
 {
     private const string Description = """
-        Connects a node with the gossip of another node. Use this if a node was started with
-        --join and a wrong address, and so has not found its cluster. Two clusters never merge.
+        Makes the node at --address contact another node by gossip. Use this if a node was started with a wrong address in --join, and
+        so has not found its cluster. The command cannot merge two existing clusters.
 
         Example:
           keva cluster join 127.0.0.1:3701
@@ -20,7 +20,7 @@ internal static class ClusterJoinCommand
     public static Command Create()
     {
         var node = new NodeOptions();
-        var address = new Argument<string>("address") { Description = "the keva address of the other node, host:port" };
+        var address = new Argument<string>("address") { Description = "the --keva-address of the other node, as host:port" };
         var command = new Command("join", Description) { address };
         node.AddTo(command);
         command.SetAction((parsed, cancellation) => node.RunAsync(

@@ -4,28 +4,30 @@ namespace Keva.Cli.Commands.Cluster;
 
 /// <summary>
 /// <c>keva cluster leave|remove|down|down-unreachable|transfer</c>: changes the members or the leader. If the remaining voters could not
-/// tolerate a failure, the cluster refuses the change, and compares the voters before and after. <c>--yes</c> overrides this check.
+/// tolerate a failure, the cluster refuses the change. The error message describes the voters before and after the change. <c>--yes</c>
+/// overrides this check. But even with <c>--yes</c>, the cluster refuses a removal that would leave it without a working majority.
 /// </summary>
 internal static class ClusterMemberCommands
 {
     private const string LeaveDescription = """
-        Removes the node at --address from its cluster, and stops it. Its data stays on its disk. If the remaining voters survive no
-        failure, the command needs --yes.
+        Removes the node at --address from its cluster, and stops the node. The node's data stays on its disk. If the remaining cluster
+        could not survive the failure of one voter, the command needs --yes. If the remaining voters would have no working majority, the
+        command fails even with --yes.
 
         Example:
           keva cluster leave --address http://127.0.0.1:3802 --yes
         """;
 
     private const string RemoveDescription = """
-        Removes a member from the cluster. If the member runs, it stops. If the remaining voters survive no failure, the command
-        needs --yes.
+        Removes a member from the cluster. If the member is still running, it stops. If the remaining cluster could not survive the failure
+        of one voter, the command needs --yes. If the remaining voters would have no working majority, the command fails even with --yes.
 
         Example:
           keva cluster remove host3 --yes
         """;
 
     private const string DownDescription = """
-        Removes a member that has failed. Refuses if the member answers.
+        Removes a member that has failed. If the member still answers, the command refuses to remove it.
 
         Example:
           keva cluster down host3
@@ -39,7 +41,7 @@ internal static class ClusterMemberCommands
         """;
 
     private const string TransferDescription = """
-        Makes a member the leader, or else the follower with the latest log.
+        Makes a member the leader. The default is the most up-to-date follower.
 
         Example:
           keva cluster transfer
@@ -145,7 +147,8 @@ internal static class ClusterMemberCommands
         return command;
     }
 
-    private static async Task<string?> AwaitLeaderAsync(ClusterClient client, string? before, string? wanted, CancellationToken cancellation)
+    private static async Task<string?> AwaitLeaderAsync(
+        ClusterClient client, string? before, string? wanted, CancellationToken cancellation)
     {
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         patience.CancelAfter(TransferPatience);
@@ -169,5 +172,10 @@ internal static class ClusterMemberCommands
         return null;
     }
 
-    private static Option<bool> Yes() => new("--yes") { Description = "do it even if the remaining voters could survive no failure" };
+    private static Option<bool> Yes() =>
+        new("--yes")
+        {
+            Description = "remove the member even if the remaining cluster could not survive the failure of one voter; "
+                + "also skip moving the member's replicas of spaces to other nodes",
+        };
 }

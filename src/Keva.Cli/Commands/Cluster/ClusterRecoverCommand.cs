@@ -7,17 +7,18 @@ using Keva.Node.Remoting;
 
 namespace Keva.Cli.Commands.Cluster;
 
-/// <summary><c>keva cluster recover</c>: makes one surviving node a new cluster after a majority is permanently lost.</summary>
+/// <summary>
+/// <c>keva cluster recover</c>: turns one surviving node into a new cluster after a majority of the voters is permanently lost.
+/// </summary>
 internal static class ClusterRecoverCommand
 {
     private const string Description = """
-        Makes a new cluster from one survivor, if a majority is lost for good. The new cluster starts with the data from this stopped node's disk.
-
-        Without --yes, the command changes nothing. It shows what the node has, and what may be lost. Stop the node first. If several
-        nodes survive, take the one with the highest last term. If the terms are equal, take the highest last index.
-
-        The new cluster has no spaces. Create them again, and restore their keys from backups. For this, the command backs up the
-        keys of those spaces of which this node has a replica.
+        Makes a new cluster from one surviving node, if most voters are lost for good. Stop the surviving node first. The new cluster
+        starts with the data from that node's disk. Without --yes, the command changes nothing: it only shows which data the node has,
+        and what may be lost. If several nodes survive, run it without --yes on each, and choose the node whose last log entry has the
+        highest term. If the terms are equal, choose the node whose last entry has the highest index. The new cluster has no spaces (see
+        'keva space'). Create the spaces again, and restore their keys from backups. If the surviving node has replicas of spaces, the
+        command saves their keys in a backup.
 
         Example:
           keva cluster recover --working-directory ./workdir1
@@ -26,7 +27,11 @@ internal static class ClusterRecoverCommand
 
     public static Command Create()
     {
-        var directory = new Option<string>("--working-directory") { Description = "where the stopped node keeps its data", Required = true };
+        var directory = new Option<string>("--working-directory")
+        {
+            Description = "where the stopped node keeps its data",
+            Required = true,
+        };
         var yes = new Option<bool>("--yes") { Description = "make the new cluster; without --yes, nothing changes" };
         var format = new OutputFormatOption();
         var command = new Command("recover", Description) { directory, yes };
@@ -78,8 +83,8 @@ internal static class ClusterRecoverCommand
     }
 
     /// <summary>
-    /// Writes the backup into the node's directory. The backup is needed because, after the recovery, no command can read the old cluster's
-    /// replicas of spaces in that directory.
+    /// Writes the backup into the node's directory. The directory may contain replicas of spaces (key prefixes with a Raft group of their
+    /// own). After the recovery, no command can read these replicas, so the backup preserves their keys.
     /// </summary>
     private static async Task<string> BackUpAsync(StoppedNode node)
     {

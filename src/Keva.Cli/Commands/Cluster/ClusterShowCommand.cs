@@ -5,13 +5,16 @@ using Spectre.Console.Rendering;
 
 namespace Keva.Cli.Commands.Cluster;
 
-/// <summary><c>keva cluster show</c>: lists the members in the format of Petabridge.Cmd's <c>cluster show</c>.</summary>
+/// <summary>
+/// <c>keva cluster show</c>: lists the members in the same format as <c>cluster show</c> of Petabridge.Cmd, the command-line tool for
+/// Akka.NET.
+/// </summary>
 internal static class ClusterShowCommand
 {
     private const string Description = """
-        Lists the members, as one node sees them. If the cluster has no leader, the command still works, and says so. In a pipe, each
-        line has these fields:
-        address | [roles] | status | reachability | version | status in Akka.Cluster
+        Lists the members, as one node sees them. If the cluster has no leader, the command still works, and reports that there is no
+        leader. If the output is piped, each line has these fields: address | [roles] | status | reachability | version | status in
+        Akka.Cluster
 
         Example:
           keva cluster show
@@ -37,7 +40,9 @@ internal static class ClusterShowCommand
         return command;
     }
 
-    /// <summary>This warning is not a part of the list, so that scripts can still parse the list.</summary>
+    /// <summary>
+    /// This warning goes to the standard error and not into the list of members, so that scripts can still parse the list.
+    /// </summary>
     public static string WithoutLeader(ClusterModel cluster) =>
         $"no leader is known; this is what {cluster.Node ?? "the node"} knows by itself";
 
@@ -50,7 +55,8 @@ internal static class ClusterShowCommand
         return member.Version is null ? line : string.Join(" | ", new[] { line, member.Version, member.Akka }.OfType<string>());
     }
 
-    private static string CountOf(ClusterModel cluster) => string.Create(CultureInfo.InvariantCulture, $"Count: {cluster.Members.Count} nodes");
+    private static string CountOf(ClusterModel cluster) =>
+        string.Create(CultureInfo.InvariantCulture, $"Count: {cluster.Members.Count} nodes");
 
     private static object JsonOf(ClusterModel cluster) => new
     {

@@ -9,9 +9,10 @@ namespace Keva.Cli.Commands.Cluster;
 internal static class ClusterStatusCommand
 {
     private const string Description = """
-        Tells what is wrong, and what is safe to do. Shows the leader, each member's progress in the log, whether all members have the
-        same data, and how many more failures the cluster survives. Asks one node, and then every member for its own view. Works
-        without a leader, and says so. Exits with 1 only if members have different data, or if no node answers.
+        Reports what is wrong with the cluster, and which actions are safe. Shows the leader, each member's progress in the log, whether all
+        members have the same data, and how many more node failures the cluster can survive. Asks the node at --address for the list of
+        members, and then asks each member how it sees the cluster. If the cluster has no leader, the command still works, and reports that
+        there is no leader. Exits with 1 only if members have different data, or if no node answers.
 
         Example:
           keva cluster status
@@ -19,7 +20,8 @@ internal static class ClusterStatusCommand
           keva cluster status --watch
         """;
 
-    // A healthy node answers at once. If a node hangs, the user soon wants to ask another node.
+    // The timeout is short, because a healthy node answers at once. If a node hangs, the command should fail quickly, so that the user can
+    // try another node.
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
 
     public static Command Create()
@@ -57,7 +59,8 @@ internal static class ClusterStatusCommand
         }
         catch (KevaException exception) when (output.IsJson)
         {
-            // Scripts use jq -e to ask whether a node may stop. If jq 1.6 gets no input, it reports success. So always print an object.
+            // Scripts pipe this output into jq -e to check whether a node can be stopped safely. If jq 1.6 gets no input, it reports
+            // success, and the script would stop the node. So print a JSON object even after an error.
             output.Show(new { healthy = false, error = RequestFailure.Explain(exception, node.Node) }, "");
             throw;
         }

@@ -25,7 +25,7 @@ internal sealed record MemberStatusLine(
     string? Tls,
     string Standing);
 
-/// <summary>A warning and the node that gives it.</summary>
+/// <summary>A warning, together with the name of the node that reported it.</summary>
 internal sealed record NodeWarning(string Node, string Code, string? Since, string Text, string? Hint);
 
 /// <summary>
@@ -37,7 +37,7 @@ internal sealed class ClusterStatusReport
     private readonly ClusterModel basis;
     private readonly HealthAdvice advice;
 
-    /// <param name="seen">The cluster as the first node sees it.</param>
+    /// <param name="seen">The cluster as seen by the node that the command asked first.</param>
     /// <param name="answers">The answers of all members.</param>
     /// <param name="spaces">The state of the spaces.</param>
     public ClusterStatusReport(ClusterModel seen, IReadOnlyList<MemberAnswer> answers, SpaceSurvey spaces)
@@ -46,9 +46,10 @@ internal sealed class ClusterStatusReport
         Spaces = spaces;
         var pictures = answers.Select(answer => answer.Picture).OfType<ClusterModel>().Append(seen).Distinct().ToList();
 
-        // The leader knows how much of the log the other members have, and which of them answer. If several members claim to lead, the
-        // claim with the highest term counts.
-        basis = pictures.Where(picture => picture.Node is not null && picture.Leader == picture.Node).MaxBy(picture => picture.Term) ?? seen;
+        // The leader knows how much of the log the other members have, and which of them answer. If several members claim to be the leader,
+        // believe the one with the highest term.
+        basis = pictures.Where(picture => picture.Node is not null && picture.Leader == picture.Node).MaxBy(picture => picture.Term)
+            ?? seen;
         Leader = basis.Leader ?? pictures.Where(picture => picture.Leader is not null).MaxBy(picture => picture.Term)?.Leader;
         Term = pictures.Max(picture => picture.Term);
         CommitIndex = pictures.Max(picture => picture.CommitIndex);
@@ -60,14 +61,16 @@ internal sealed class ClusterStatusReport
             NeededBySpaces = [.. Health.Members.Select(member => member.Name).Where(name => !spaces.MayStop(name))],
         };
         Members = [.. basis.Members.Select(member => LineOf(member, answers.FirstOrDefault(answer => answer.Name == member.Name)))];
-        Warnings = [.. answers.SelectMany(answer => answer.Warnings.Select(warning => new NodeWarning(answer.Name, warning.Code, warning.Since, warning.Text, warning.Hint)))];
+        Warnings = [.. answers.SelectMany(answer =>
+            answer.Warnings.Select(warning => new NodeWarning(answer.Name, warning.Code, warning.Since, warning.Text, warning.Hint)))];
     }
 
-    /// <summary>Asks the node, and then all members that the node knows.</summary>
+    /// <summary>Builds the report by querying the given node, and then every member that this node knows.</summary>
     public static async Task<ClusterStatusReport> TakeAsync(NodeConnection node, CancellationToken cancellation)
     {
         var seen = await new ClusterClient(node).GetAsync(cancellation);
-        return new ClusterStatusReport(seen, await MemberSurvey.AskAllAsync(node, seen, cancellation), await SpaceSurvey.TakeAsync(node, cancellation));
+        return new ClusterStatusReport(
+            seen, await MemberSurvey.AskAllAsync(node, seen, cancellation), await SpaceSurvey.TakeAsync(node, cancellation));
     }
 
     public ClusterModel Seen { get; }
@@ -79,13 +82,13 @@ internal sealed class ClusterStatusReport
     /// <summary>The highest commit index that any member knows.</summary>
     public long CommitIndex { get; }
 
-    /// <summary>The health of the cluster, from the answers of the leader and of all members.</summary>
+    /// <summary>The health of the cluster, derived from the answers of the leader and of all members.</summary>
     public ClusterHealth Health { get; }
 
     public SpaceSurvey Spaces { get; }
 
     /// <summary>
-    /// The members that are safe to stop, one at a time. The cluster and all spaces keep working without any single one of them.
+    /// The members that are safe to stop, one at a time. If one of these members stops, the cluster and all spaces keep working.
     /// </summary>
     public IEnumerable<string> MayStop => Health.MayStop.Select(member => member.Name).Where(Spaces.MayStop);
 
@@ -115,7 +118,8 @@ internal sealed class ClusterStatusReport
         {
             if (State.HasDiverged)
             {
-                yield return $"{string.Join(", ", State.Groups.Skip(1).SelectMany(group => group.Members))}: stop, keep the directory so that the fault can be analysed, and start again with an empty one";
+                yield return $"{string.Join(", ", State.Groups.Skip(1).SelectMany(group => group.Members))}: "
+                    + "stop, keep the directory so that the fault can be analysed, and start again with an empty one";
             }
 
             foreach (var toDo in advice.ToDo)
@@ -125,7 +129,8 @@ internal sealed class ClusterStatusReport
 
             if (basis.UpgradeWaitsFor is { Count: > 0 } old && !advice.Problems.Any())
             {
-                yield return $"start {string.Join(", ", old)} with the release of the other nodes: until then, the cluster refuses conditional writes and transactions";
+                yield return $"start {string.Join(", ", old)} with the release of the other nodes: "
+                    + "until then, the cluster refuses conditional writes and transactions";
             }
 
             if (TlsProgress.Advise([.. Members.Select(member => (member.Name, member.Tls))]) is { } next)

@@ -7,9 +7,9 @@ namespace Keva.Cli.Commands.Cluster;
 internal static class ClusterTailCommand
 {
     private const string Description = """
-        Shows changes of the leader and of the members as they happen, until Ctrl-C. If the node stops, the command continues at
-        another member. With --since, it first shows past events; nodes keep the last 200. With --format json, each event is an
-        object on a line of its own.
+        Shows changes of the leader and of the members as they happen, until Ctrl-C. If the node that reports the events stops, the
+        command continues with another member. With --since, the command first shows past events. Each node keeps its last 200 events. With
+        --format json, each event is an object on a line of its own.
 
         Example:
           keva cluster tail
@@ -22,7 +22,7 @@ internal static class ClusterTailCommand
         var node = new NodeOptions();
         var since = new Option<string?>("--since")
         {
-            Description = "first show past events: those of the last 90s, 10m or 1h30m, for example; 'all' shows every stored event",
+            Description = "first show past events from this far back, such as 90s, 10m or 1h30m; 'all' shows every stored event",
             HelpName = "time|all",
         };
         since.Validators.Add(result =>
@@ -52,7 +52,7 @@ internal static class ClusterTailCommand
         return command;
     }
 
-    // The ids of events begin with the time in milliseconds since 1970.
+    // Event ids are based on the time in milliseconds since 1970, so such a time can serve as an id.
     private static long? SinceOf(string? text) => text switch
     {
         null => null,

@@ -8,7 +8,8 @@ namespace Keva.Cli.Commands.Cluster;
 internal sealed class ClusterTailPrinter(CommandOutput output)
 {
     /// <summary>
-    /// Says which node sends the events from now on. This goes to the standard error, so that the standard output contains only events.
+    /// Says which node sends the events from now on. This notice goes to the standard error, so that the standard output contains only
+    /// events.
     /// </summary>
     /// <param name="picture">The cluster as the node sees it.</param>
     /// <param name="address">The address of the node.</param>
@@ -19,7 +20,8 @@ internal sealed class ClusterTailPrinter(CommandOutput output)
         var beginning = before.Length == 0 ? "following" : before == node ? $"{node} is back; following" : $"{before} is gone; following";
         Terminal.Error(string.Create(
             CultureInfo.InvariantCulture,
-            $"{beginning} {node} at {address.Url}: {(picture.Leader is { } leader ? $"{leader} leads" : "nobody leads")} in term {picture.Term}"));
+            $"{beginning} {node} at {address.Url}: "
+            + $"{(picture.Leader is { } leader ? $"{leader} leads" : "nobody leads")} in term {picture.Term}"));
     }
 
     public void Show(SseItem<ClusterEventModel> item, string node)
@@ -27,7 +29,16 @@ internal sealed class ClusterTailPrinter(CommandOutput output)
         var (kind, news) = (item.EventType, item.Data);
         if (output.IsJson)
         {
-            Terminal.Line(CommandOutput.LineOf(new { node, id = news.Id, time = news.Time, @event = kind, member = news.Member, term = news.Term, sentence = news.Sentence }));
+            Terminal.Line(CommandOutput.LineOf(new
+            {
+                node,
+                id = news.Id,
+                time = news.Time,
+                @event = kind,
+                member = news.Member,
+                term = news.Term,
+                sentence = news.Sentence,
+            }));
         }
         else if (output.IsTable)
         {
@@ -44,7 +55,8 @@ internal sealed class ClusterTailPrinter(CommandOutput output)
     private static Style StyleOf(string kind) => kind switch
     {
         "leader_lost" or "member_failed" or "node_not_ready" or "lost" => TerminalTable.Bad,
-        "member_suspected" or "member_removed" or "member_left" or "member_demoted" or "term_changed" or "node_stopping" => TerminalTable.Doubtful,
+        "member_suspected" or "member_removed" or "member_left" or "member_demoted" or "term_changed" or "node_stopping" =>
+            TerminalTable.Doubtful,
         "leader_elected" or "member_recovered" or "member_promoted" or "node_ready" => TerminalTable.Good,
         _ => Style.Plain,
     };

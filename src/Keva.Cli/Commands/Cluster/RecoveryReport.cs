@@ -6,10 +6,13 @@ using Keva.Raft;
 
 namespace Keva.Cli.Commands.Cluster;
 
-/// <summary>Formats what <c>keva cluster recover</c> prints before and after the recovery. Text and JSON contain the same facts.</summary>
+/// <summary>
+/// Formats what <c>keva cluster recover</c> prints before and after the recovery. The text output and the JSON output contain the same
+/// facts.
+/// </summary>
 /// <param name="directory">The node's working directory.</param>
 /// <param name="survivor">The state of the node before the recovery.</param>
-/// <param name="newCluster">The id of the new cluster; none if nothing was changed.</param>
+/// <param name="newCluster">The id of the new cluster; <c>ClusterId.None</c> if nothing was changed.</param>
 /// <param name="backup">The backup with the keys of the node's spaces; null if there is none.</param>
 internal sealed class RecoveryReport(string directory, Survivor survivor, ClusterId newCluster, string? backup)
 {
@@ -17,7 +20,8 @@ internal sealed class RecoveryReport(string directory, Survivor survivor, Cluste
 
     private string Warning => survivor.IsOnlyVoter
         ? "This node is the only voter, so its cluster needs no recovery: start it."
-        : "Do this only when a majority is lost for good. If the other nodes still make a majority, they go on without this one, as another cluster.";
+        : "Do this only when a majority is lost for good. "
+            + "If the other nodes still make a majority, they go on without this one, as another cluster.";
 
     public object ToJson() => new
     {
@@ -71,7 +75,9 @@ internal sealed class RecoveryReport(string directory, Survivor survivor, Cluste
         text.AppendLine(CultureInfo.InvariantCulture, $"    last term {survivor.LastEntry.Term}, last index {survivor.LastEntry.Index}");
         if (survivor.Spaces.Count > 0)
         {
-            text.AppendLine("The new cluster has no spaces. For each space, the survivor with the highest group has the latest data. If the groups are equal, compare the last term, then the last index.");
+            text.AppendLine(
+                "The new cluster has no spaces. For each space, the survivor with the highest group has the latest data. "
+                + "If the groups are equal, compare the last term, then the last index.");
         }
 
         text.Append(Warning);
@@ -81,12 +87,14 @@ internal sealed class RecoveryReport(string directory, Survivor survivor, Cluste
     /// <summary>The risks that the operator must weigh.</summary>
     private IEnumerable<string> MayBeLost()
     {
-        yield return "Writes that the other nodes acknowledged and that never reached this node's log are lost. This node does not know how many.";
+        yield return "Writes that the other nodes acknowledged and that never reached this node's log are lost. "
+            + "This node does not know how many.";
         if (survivor.EntriesBehindCheckpoint > 0)
         {
             yield return string.Create(
                 CultureInfo.InvariantCulture,
-                $"All entries in this node's log count as committed. Of the last {survivor.EntriesBehindCheckpoint} it is not known whether they were: a write that failed or was never answered may take effect.");
+                $"All entries in this node's log count as committed. Of the last {survivor.EntriesBehindCheckpoint} it is not "
+                + $"known whether they were: a write that failed or was never answered may take effect.");
         }
 
         if (survivor.Role == SurvivorRole.Learner)
@@ -95,7 +103,8 @@ internal sealed class RecoveryReport(string directory, Survivor survivor, Cluste
         }
         else if (survivor.Role == SurvivorRole.None)
         {
-            yield return "This node was removed from the cluster, so it has no data from after its removal. Prefer a member, if one is left.";
+            yield return "This node was removed from the cluster, so it has no data from after its removal. "
+                + "Prefer a member, if one is left.";
         }
     }
 
@@ -118,7 +127,8 @@ internal sealed class RecoveryReport(string directory, Survivor survivor, Cluste
         {
             text.AppendLine(
                 CultureInfo.InvariantCulture,
-                $"{label,-11} {member.Name.PadRight(width)} ({member.Id}), {RoleOf(member.Id)}, nodes at {member.PeerAddress}, users at {member.HttpAddress}");
+                $"{label,-11} {member.Name.PadRight(width)} ({member.Id}), {RoleOf(member.Id)}, nodes at {member.PeerAddress}, "
+                + $"users at {member.HttpAddress}");
             label = "";
         }
 
@@ -126,7 +136,8 @@ internal sealed class RecoveryReport(string directory, Survivor survivor, Cluste
         text.AppendLine(
             CultureInfo.InvariantCulture,
             $"log         {Entries()}, the last of term {survivor.LastEntry.Term}");
-        text.AppendLine(CultureInfo.InvariantCulture, $"checkpoint  up to entry {survivor.Checkpoint.Index}, {survivor.CheckpointKeys} keys");
+        text.AppendLine(
+            CultureInfo.InvariantCulture, $"checkpoint  up to entry {survivor.Checkpoint.Index}, {survivor.CheckpointKeys} keys");
         AppendSpaces(text);
     }
 
@@ -137,7 +148,9 @@ internal sealed class RecoveryReport(string directory, Survivor survivor, Cluste
         foreach (var space in survivor.Spaces)
         {
             var replica = space.Replica is { } found
-                ? string.Create(CultureInfo.InvariantCulture, $"group {space.Group}, last term {found.LastEntry.Term}, last index {found.LastEntry.Index}, {found.Keys} keys")
+                ? string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"group {space.Group}, last term {found.LastEntry.Term}, last index {found.LastEntry.Index}, {found.Keys} keys")
                 : "no replica on this node";
             text.AppendLine(CultureInfo.InvariantCulture, $"{label,-11} {space.Prefix.PadRight(width)} {replica}");
             label = "";
@@ -152,17 +165,23 @@ internal sealed class RecoveryReport(string directory, Survivor survivor, Cluste
     {
         text.AppendLine(
             CultureInfo.InvariantCulture,
-            $"'{survivor.Name}' belonged to the cluster {survivor.Cluster} and is now the cluster {newCluster}, alone, with its log up to entry {survivor.LastEntry.Index} of term {survivor.LastEntry.Term}.");
+            $"'{survivor.Name}' belonged to the cluster {survivor.Cluster} and is now the cluster {newCluster}, alone, "
+            + $"with its log up to entry {survivor.LastEntry.Index} of term {survivor.LastEntry.Term}.");
         AppendLosses(text);
         text.AppendLine("Start it as always, with its keva.toml or with its addresses:");
-        text.AppendLine(CultureInfo.InvariantCulture, $"    keva start --config-file FILE --node-identity {survivor.Name} --working-directory {Quoted(directory)}");
+        text.AppendLine(
+            CultureInfo.InvariantCulture,
+            $"    keva start --config-file FILE --node-identity {survivor.Name} --working-directory {Quoted(directory)}");
         if (survivor.Configuration.Find(survivor.Node) is { } self)
         {
             text.AppendLine(
-                $"    keva start --node-identity {survivor.Name} --working-directory {Quoted(directory)} --keva-address {self.PeerAddress} --user-address {self.HttpAddress}");
+                $"    keva start --node-identity {survivor.Name} --working-directory {Quoted(directory)} --keva-address "
+                + $"{self.PeerAddress} --user-address {self.HttpAddress}");
         }
 
-        text.Append("Start all other nodes with empty directories and --join: with their present data they belong to the old cluster, and this node refuses them.");
+        text.Append(
+            "Start all other nodes with empty directories and --join: "
+            + "with their present data they belong to the old cluster, and this node refuses them.");
         if (survivor.Spaces.Count > 0)
         {
             text.AppendLine();
@@ -170,7 +189,9 @@ internal sealed class RecoveryReport(string directory, Survivor survivor, Cluste
             foreach (var space in survivor.Spaces)
             {
                 text.AppendLine($"    keva space create {space.Prefix}");
-                text.AppendLine($"    keva restore {(space.Replica is not null && backup is not null ? Quoted(backup) : "FILE")} --space {space.Prefix}");
+                text.AppendLine(
+                    $"    keva restore {(space.Replica is not null && backup is not null ? Quoted(backup) : "FILE")} "
+                    + $"--space {space.Prefix}");
             }
 
             text.Append("To make a backup of another survivor: keva backup FILE --working-directory DIRECTORY");

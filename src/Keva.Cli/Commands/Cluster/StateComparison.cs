@@ -4,7 +4,8 @@ namespace Keva.Cli.Commands.Cluster;
 
 /// <summary>
 /// Finds out whether the members have the same data. Each member reports a hash of its state and the index of the last log entry applied to
-/// that state. The leader also reports the hashes of the other members. Only hashes for the same index can be compared.
+/// that state. The leader also reports the hashes of the other members. Two hashes can be compared only if they were taken at the same log
+/// index.
 /// </summary>
 internal sealed class StateComparison
 {
@@ -22,7 +23,10 @@ internal sealed class StateComparison
             .GroupBy(mark => mark.Index)
             .ToList();
         var chosen = marks.Where(IsDifferent).MaxBy(group => group.Key)
-            ?? marks.OrderByDescending(group => group.Select(mark => mark.Name).Distinct(StringComparer.Ordinal).Count()).ThenByDescending(group => group.Key).FirstOrDefault();
+            ?? marks
+                .OrderByDescending(group => group.Select(mark => mark.Name).Distinct(StringComparer.Ordinal).Count())
+                .ThenByDescending(group => group.Key)
+                .FirstOrDefault();
         Index = chosen?.Key;
         groups =
         [
@@ -45,12 +49,15 @@ internal sealed class StateComparison
     public string Sentence => groups switch
     {
         [] => "nothing to compare yet",
-        [var only] when only.Count() == 1 => string.Create(CultureInfo.InvariantCulture, $"known of {only.First()} only, at entry {Index}: nothing to compare it with"),
-        [var only] => string.Create(CultureInfo.InvariantCulture, $"equal on {string.Join(", ", only.Order(StringComparer.Ordinal))} at entry {Index}"),
-        _ => string.Create(
-            CultureInfo.InvariantCulture,
-            $"DIFFERENT at entry {Index}: {string.Join("; ", Groups.Select(group => $"{string.Join(", ", group.Members)} {(group.Members.Count() == 1 ? "has" : "have")} {Short(group.Hash)}"))}"),
+        [var only] when only.Count() == 1 =>
+            string.Create(CultureInfo.InvariantCulture, $"known of {only.First()} only, at entry {Index}: nothing to compare it with"),
+        [var only] => string.Create(
+            CultureInfo.InvariantCulture, $"equal on {string.Join(", ", only.Order(StringComparer.Ordinal))} at entry {Index}"),
+        _ => string.Create(CultureInfo.InvariantCulture, $"DIFFERENT at entry {Index}: {string.Join("; ", Groups.Select(Describe))}"),
     };
+
+    private static string Describe((string Hash, IEnumerable<string> Members) group) =>
+        $"{string.Join(", ", group.Members)} {(group.Members.Count() == 1 ? "has" : "have")} {Short(group.Hash)}";
 
     /// <summary>The beginning of a hash, which is enough for people to compare two hashes.</summary>
     public static string Short(string hash) => hash.Length > 8 ? hash[..8] : hash;

@@ -6,7 +6,7 @@ namespace Keva.Cli.Commands.Completion;
 internal static class CompletionCommand
 {
     private const string Description = """
-        Prints a script for completion in bash, zsh or PowerShell. The script says where to put it.
+        Prints a tab completion script for bash, zsh or PowerShell. A comment in the script says how to install it.
 
         Example:
           keva completion bash

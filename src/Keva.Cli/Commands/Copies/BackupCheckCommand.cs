@@ -16,7 +16,7 @@ internal static class BackupCheckCommand
 
     public static Command Create()
     {
-        var file = new Argument<string>("file") { Description = "the backup; - for the standard input" };
+        var file = new Argument<string>("file") { Description = "the backup file, or '-' to read standard input" };
         var format = new OutputFormatOption();
         var check = new Command("check", Description) { file };
         format.AddTo(check);
@@ -41,7 +41,10 @@ internal static class BackupCheckCommand
             var facts = new BackupFacts(description, reader.Keys, reader.Length);
             output.Show(
                 facts.ToJson(path),
-                string.Create(CultureInfo.InvariantCulture, $"whole: {facts.ToText()}, taken from {description.Node} of '{description.Cluster}' at {description.Time:yyyy-MM-ddTHH:mm:ssZ}"));
+                string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"whole: {facts.ToText()}, "
+                    + $"taken from {description.Node} of '{description.Cluster}' at {description.Time:yyyy-MM-ddTHH:mm:ssZ}"));
             return ExitCode.Ok;
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)

@@ -12,12 +12,13 @@ namespace Keva.Cli.Commands.Copies;
 internal static class BackupCommand
 {
     private const string Description = """
-        Writes a backup: all data of one revision, in one file. The cluster keeps serving. The backup has every write that was acknowledged before it
-        began: keys with their revisions and times to live, and tokens. It has no sessions, and no keys that end with a session. If the file exists, it
-        is replaced only when the new backup is complete. 'keva restore' makes a new cluster from a backup.
+        Writes a backup file with all data as it was at one revision. The cluster keeps serving requests meanwhile. The backup includes
+        every write that was acknowledged before the backup began. It contains the access tokens, and the keys with their revisions and
+        times to live. It contains no sessions, and no keys that are bound to a session. An existing file is replaced only when the new
+        backup is complete. 'keva restore' makes a new cluster from a backup.
 
-        With --working-directory, the command reads the data of a stopped node instead. It needs no cluster. Of the spaces, the backup then
-        has only those with a replica on this node.
+        With --working-directory, the command reads the data of a stopped node, instead of asking a running node. The cluster need not be
+        running. Such a backup contains a space (see 'keva space') only if that node has a replica of the space.
 
         Example:
           keva backup nightly.backup
@@ -28,8 +29,12 @@ internal static class BackupCommand
 
     public static Command Create()
     {
-        var file = new Argument<string>("file") { Description = "the file for the backup; - for the standard output" };
-        var directory = new Option<string?>("--working-directory") { HelpName = "directory", Description = "read this directory of a stopped node instead of asking a running node" };
+        var file = new Argument<string>("file") { Description = "the backup file, or '-' for standard output" };
+        var directory = new Option<string?>("--working-directory")
+        {
+            HelpName = "directory",
+            Description = "the working directory of a stopped node, to read instead of asking a running node",
+        };
         var node = new NodeOptions();
         var backup = new Command("backup", Description) { file, directory };
         node.AddTo(backup);
@@ -57,7 +62,8 @@ internal static class BackupCommand
         var isOutput = path is "-" or "/dev/stdout" or "/dev/fd/1" or "/proc/self/fd/1";
         if (isOutput && !Console.IsOutputRedirected)
         {
-            Terminal.Error("a backup is not text, so a terminal cannot show it: name a file, or use a pipe, as in 'keva backup - | gzip > FILE'");
+            Terminal.Error(
+                "a backup is not text, so a terminal cannot show it: name a file, or use a pipe, as in 'keva backup - | gzip > FILE'");
             return ExitCode.Usage;
         }
 
@@ -86,7 +92,7 @@ internal static class BackupCommand
         }
     }
 
-    /// <summary>Takes the backup from the directory of a stopped node. Names the spaces that the backup lacks.</summary>
+    /// <summary>Takes the backup from the directory of a stopped node. Tells the user which spaces are missing from the backup.</summary>
     private static async Task<BackupFacts> CopyAsync(string directory, NewFile file, CancellationToken cancellation)
     {
         using var node = await Progress.ShowAsync("reading the node's log and checkpoint", () => StoppedNode.OpenAsync(directory));
@@ -99,7 +105,7 @@ internal static class BackupCommand
         return copy;
     }
 
-    /// <summary>Takes the backup from one node. If the connection breaks, begins again at the next node.</summary>
+    /// <summary>Takes the backup from one node. If the connection breaks, starts over with the next node.</summary>
     private static async Task<BackupFacts> CopyAsync(Requester nodes, NewFile file, CancellationToken cancellation)
     {
         for (var left = Attempts; ; left--)
@@ -116,7 +122,8 @@ internal static class BackupCommand
                 if (!isForgotten || left == 1)
                 {
                     var result = isForgotten ? "there is no new backup" : "the output is not a whole backup";
-                    throw new IOException($"the node broke off the backup ({exception.Message}), and {result}; the node's log says why", exception);
+                    throw new IOException(
+                        $"the node broke off the backup ({exception.Message}), and {result}; the node's log says why", exception);
                 }
 
                 Terminal.Error($"the node broke off the backup ({exception.Message}); starting again");

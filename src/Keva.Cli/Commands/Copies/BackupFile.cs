@@ -18,11 +18,13 @@ internal static class BackupFile
             throw new IOException($"{path} is a directory, and no backup");
         }
 
-        return new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete, bufferSize: 1 << 16, FileOptions.SequentialScan);
+        return new FileStream(
+            path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete, bufferSize: 1 << 16, FileOptions.SequentialScan);
     }
 
     /// <summary>
-    /// Opens the input so that it can be read twice. The content of a pipe goes to a temporary file that only its owner may read.
+    /// Opens the input so that it can be read twice. If the input is a pipe, its content is copied to a temporary file that only its owner
+    /// may read.
     /// </summary>
     /// <exception cref="IOException">The file does not exist, or cannot be read.</exception>
     public static async Task<Stream> OpenSeekableAsync(string path, CancellationToken cancellation)
@@ -35,7 +37,12 @@ internal static class BackupFile
 
         await using (input)
         {
-            var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.ReadWrite, Options = FileOptions.DeleteOnClose };
+            var options = new FileStreamOptions
+            {
+                Mode = FileMode.CreateNew,
+                Access = FileAccess.ReadWrite,
+                Options = FileOptions.DeleteOnClose,
+            };
             if (!OperatingSystem.IsWindows())
             {
                 options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
@@ -58,7 +65,9 @@ internal static class BackupFile
 
     public static string NameOf(string path) => path == "-" ? "the standard input" : path;
 
-    /// <summary>Says how many keys were read, and for a file also what percentage was read.</summary>
+    /// <summary>Says how many keys have been read. If the input is a file, also says what percentage of the file has been read.</summary>
     public static string ProgressOf(BackupReader reader, Stream stream) =>
-        stream.CanSeek && stream.Length > 0 ? FormattableString.Invariant($"{reader.Keys} keys, {100 * reader.Length / stream.Length} %") : FormattableString.Invariant($"{reader.Keys} keys");
+        stream.CanSeek && stream.Length > 0
+            ? FormattableString.Invariant($"{reader.Keys} keys, {100 * reader.Length / stream.Length} %")
+            : FormattableString.Invariant($"{reader.Keys} keys");
 }

@@ -7,9 +7,9 @@ using Keva.Node.Gateway.Http;
 namespace Keva.Cli.Commands.Copies;
 
 /// <summary>
-/// Reads the JSON object of one key, in the format of the program that has written it. The property names show which format it is. Keva
-/// writes <c>val</c> or <c>val64</c>. Consul writes <c>flags</c>, and a <c>value</c> in base64. etcd writes a <c>mod_revision</c>, and both
-/// key and value in base64.
+/// Parses the JSON object that describes one key. The object may be in the format of Keva, Consul or etcd. The property names show which
+/// format it is. Keva writes <c>val</c> or <c>val64</c>. Consul writes <c>flags</c>, and a <c>value</c> in base64. etcd writes a
+/// <c>mod_revision</c>, and both key and value in base64.
 /// </summary>
 internal ref struct EntryParser
 {
@@ -39,9 +39,12 @@ internal ref struct EntryParser
     /// <exception cref="ImportException">The value does not have the type that the name of the property requires.</exception>
     public void Take(string name, ref Utf8JsonReader reader)
     {
-        // Consul's HTTP interface writes the same names as Consul's program, but with capital letters.
+        // Consul's HTTP API uses the same property names as 'consul kv export', but capitalizes them.
         var known = name.ToLowerInvariant();
-        notOfConsul ??= known is "key" or "value" or "flags" or "session" or "namespace" or "partition" or "lockindex" or "createindex" or "modifyindex" ? null : name;
+        notOfConsul ??=
+            known is "key" or "value" or "flags" or "session" or "namespace" or "partition" or "lockindex" or "createindex" or "modifyindex"
+                ? null
+                : name;
         notOfEtcd ??= known is "key" or "value" or "lease" or "create_revision" or "mod_revision" or "version" ? null : name;
         switch (known)
         {
@@ -88,7 +91,7 @@ internal ref struct EntryParser
         _ = reader.TrySkip();
     }
 
-    /// <param name="isInKvs">Whether the object is in etcd's list of keys.</param>
+    /// <param name="isInKvs">Whether the object is an element of <c>kvs</c>, the list of keys in etcd's output.</param>
     /// <exception cref="ImportException">The object has no key, no value, or an unknown property.</exception>
     public readonly ImportedEntry Build(bool isInKvs)
     {
@@ -106,25 +109,37 @@ internal ref struct EntryParser
 
         if (bytes64 is not null || text is not null)
         {
-            // If a misspelt "ttl" were ignored, the key would never expire.
+            // Refuse unknown properties: if a misspelt "ttl" were ignored, the key would never expire.
             return unknown is null || isList
-                ? Checked(new ImportedEntry(key, bytes64 is null ? Encoding.UTF8.GetBytes(text!) : BytesOf("val64", bytes64), timeToLive) { HasLease = hasLease })
-                : throw new ImportException($"there is no property '{Terminal.OneLine(unknown)}'; a key has 'key', 'val' or 'val64', and 'ttl'");
+                ? Checked(new ImportedEntry(key, bytes64 is null ? Encoding.UTF8.GetBytes(text!) : BytesOf("val64", bytes64), timeToLive)
+                {
+                    HasLease = hasLease,
+                })
+                : throw new ImportException(
+                    $"there is no property '{Terminal.OneLine(unknown)}'; a key has 'key', 'val' or 'val64', and 'ttl'");
         }
 
         if (value is null)
         {
-            throw new ImportException(isList ? "there is no value; 'keva export' writes keys with their values" : "there is neither 'val' nor 'val64'");
+            throw new ImportException(
+                isList ? "there is no value; 'keva export' writes keys with their values" : "there is neither 'val' nor 'val64'");
         }
 
         if (!isOfConsul && value.Length > 0)
         {
             // Do not guess whether the value is text or base64. For example, "blue" is valid as both.
-            throw new ImportException("'value' may be text or base64: call it 'val' if it is text, and 'val64' if it is base64; a time to live is 'ttl', such as \"60s\"");
+            throw new ImportException(
+                "'value' may be text or base64: call it 'val' if it is text, and 'val64' if it is base64; "
+                + "a time to live is 'ttl', such as \"60s\"");
         }
 
         return notOfConsul is null
-            ? Checked(new ImportedEntry(key, BytesOf("value", value), null) { HasFlags = hasFlags, HasLease = hasLease, HasNamespace = hasNamespace })
+            ? Checked(new ImportedEntry(key, BytesOf("value", value), null)
+            {
+                HasFlags = hasFlags,
+                HasLease = hasLease,
+                HasNamespace = hasNamespace,
+            })
             : throw new ImportException($"a key of Consul has no property '{Terminal.OneLine(notOfConsul)}'");
     }
 
@@ -137,7 +152,8 @@ internal ref struct EntryParser
 
     private static ImportedEntry Checked(ImportedEntry entry) =>
         entry.Key.Length == 0 ? entry with { Problem = "a key is not empty" }
-        : entry.TimeToLive is { } time && TimeText.Read("ttl", time, TimeText.LongestTimeToLive, out _) is { } failure ? entry with { Problem = failure.Message }
+        : entry.TimeToLive is { } time && TimeText.Read("ttl", time, TimeText.LongestTimeToLive, out _) is { } failure
+            ? entry with { Problem = failure.Message }
         : entry;
 
     private static bool IsSet(Utf8JsonReader reader) => reader.TokenType switch
@@ -151,7 +167,9 @@ internal ref struct EntryParser
     private static byte[] BytesOf(string name, string text)
     {
         var bytes = new byte[(text.Length / 4 * 3) + 3];
-        return Convert.TryFromBase64String(text, bytes, out var length) ? bytes[..length] : throw new ImportException($"'{name}' is not base64");
+        return Convert.TryFromBase64String(text, bytes, out var length)
+            ? bytes[..length]
+            : throw new ImportException($"'{name}' is not base64");
     }
 
     private static string TextOf(string name, ref Utf8JsonReader reader)

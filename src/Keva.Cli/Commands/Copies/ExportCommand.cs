@@ -8,9 +8,9 @@ namespace Keva.Cli.Commands.Copies;
 internal static class ExportCommand
 {
     private const string Description = """
-        Prints keys with their values as JSON, one per line: {"key":"a","val":"1"}. Values that are not text are in val64, as base64. Keys that expire have
-        a ttl. 'keva import' reads this output. If keys change during the export, the output may have their old or their new values.
-        For all data of one revision, use 'keva backup'.
+        Prints keys with their values as JSON, one per line: {"key":"a","val":"1"}. A value that is not text appears as base64, in the
+        property val64. A key that expires also has the property ttl. 'keva import' reads this output. If keys change during the export,
+        the output may have their old or their new values. For a consistent copy of all data at one revision, use 'keva backup'.
 
         Example:
           keva export users/
@@ -21,11 +21,16 @@ internal static class ExportCommand
 
     public static Command Create()
     {
-        var prefix = new Argument<string?>("prefix") { Description = "the beginning of the keys; without it, all keys", Arity = ArgumentArity.ZeroOrOne };
+        var prefix = new Argument<string?>("prefix")
+        {
+            Description = "only keys with this prefix (default: all keys)",
+            Arity = ArgumentArity.ZeroOrOne,
+        };
         var node = new NodeOptions(printsNothing: true);
         var export = new Command("export", Description) { prefix };
         node.AddTo(export);
-        export.SetAction((parsed, cancellation) => node.RunAsync(parsed, (connection, _) => RunAsync(connection, parsed.GetValue(prefix) ?? "", cancellation)));
+        export.SetAction((parsed, cancellation) =>
+            node.RunAsync(parsed, (connection, _) => RunAsync(connection, parsed.GetValue(prefix) ?? "", cancellation)));
         return export;
     }
 
@@ -37,8 +42,8 @@ internal static class ExportCommand
         var range = new KevaRange { Prefix = prefix, WithValues = true };
         do
         {
-            // If the cluster cannot serve the first page, the user should learn that at once. For later pages, wait until the cluster
-            // serves again.
+            // If the cluster cannot serve the first page, the user should learn that at once. For later pages, retry until the cluster is
+            // available again.
             var page = await (range.After is null ? connection.Keys : cluster).ListPageAsync(range, cancellation);
             var lines = new ExportLines();
             foreach (var key in page.Keys)
@@ -67,9 +72,10 @@ internal static class ExportCommand
         progress.Dispose();
         if (ended > 0)
         {
-            // In most cases, the cluster deletes these expired keys a moment later. If it does not, a clock is wrong, and the user should
-            // know.
-            Terminal.Error(string.Create(CultureInfo.InvariantCulture, $"keys left out, because they have expired by the node's clock: {ended}"));
+            // Usually the cluster deletes these expired keys a moment later, so the export loses nothing by omitting them. But if a clock
+            // is wrong, the keys may stay in the cluster, so tell the user that they were left out.
+            Terminal.Error(
+                string.Create(CultureInfo.InvariantCulture, $"keys left out, because they have expired by the node's clock: {ended}"));
         }
 
         if (ofSessions > 0)

@@ -5,14 +5,14 @@ using Keva.Client;
 
 namespace Keva.Cli.Commands.Copies;
 
-/// <summary><c>keva import</c>: sets the keys that an export contains.</summary>
+/// <summary><c>keva import</c>: writes the keys from an export file to the cluster.</summary>
 internal static class ImportCommand
 {
     private const string Description = """
         Imports keys from Keva, Consul or etcd. The command reads the output of 'keva export', 'consul kv export' and 'etcdctl get --prefix "" -w json'.
 
-        You can import the same file again, with the same result. If an import is interrupted, repeat it, or continue with the --skip
-        that the command prints.
+        Importing a file twice has the same result as importing it once. If an import is interrupted, run it again. To continue where it
+        stopped, pass the number that it printed to --skip.
 
         Example:
           keva import keys.jsonl
@@ -25,10 +25,21 @@ internal static class ImportCommand
 
     public static Command Create(CommandInput input)
     {
-        var file = new Argument<string?>("file") { Description = "the file with the keys; without it, or with -, the standard input", Arity = ArgumentArity.ZeroOrOne };
-        var dryRun = new Option<bool>("--dry-run") { Description = "change nothing; only check the file, and whether the cluster accepts its keys" };
+        var file = new Argument<string?>("file")
+        {
+            Description = "the file with the keys; if omitted or -, the standard input is read",
+            Arity = ArgumentArity.ZeroOrOne,
+        };
+        var dryRun = new Option<bool>("--dry-run")
+        {
+            Description = "change nothing; only check that the file is valid and that the cluster would accept its keys",
+        };
         var create = new Option<bool>("--create") { Description = "do not overwrite keys that exist already" };
-        var skip = new Option<long>("--skip") { HelpName = "number", Description = "skip this number of keys at the beginning of the file" };
+        var skip = new Option<long>("--skip")
+        {
+            HelpName = "number",
+            Description = "skip this number of keys at the beginning of the file",
+        };
         var node = new NodeOptions();
         var import = new Command("import", Description) { file, dryRun, create, skip };
         node.AddTo(import);
@@ -47,11 +58,16 @@ internal static class ImportCommand
         return import;
     }
 
-    private static async Task<int> RunAsync(NodeConnection connection, ImportPlan plan, CommandOutput output, CancellationToken cancellation)
+    private static async Task<int> RunAsync(
+        NodeConnection connection, ImportPlan plan, CommandOutput output, CancellationToken cancellation)
     {
         using var stop = new StopSignals(cancellation);
         var report = new ImportReport(plan.IsDryRun);
-        using var run = new ImportRun(connection.ForCluster(Patience), !plan.IsDryRun && plan.IsCreation) { Refused = report.Refuse, IsTrial = plan.IsDryRun };
+        using var run = new ImportRun(connection.ForCluster(Patience), !plan.IsDryRun && plan.IsCreation)
+        {
+            Refused = report.Refuse,
+            IsTrial = plan.IsDryRun,
+        };
         try
         {
             if (!plan.IsDryRun)
@@ -104,12 +120,14 @@ internal static class ImportCommand
 
         if (reader.Count > 0 && !hasValues)
         {
-            throw new ImportException("no key in it has a value, so it is a list of keys; 'etcdctl get' without --keys-only writes the values, too");
+            throw new ImportException(
+                "no key in it has a value, so it is a list of keys; 'etcdctl get' without --keys-only writes the values, too");
         }
     }
 
     /// <summary>
-    /// Finds out whether the cluster answers. A dry run also works without the cluster, but then checks only the file, and says so.
+    /// Finds out whether the cluster answers. A dry run also works without the cluster, but then it checks only the file, and tells the
+    /// user so.
     /// </summary>
     private static async Task<bool> CanAskAsync(NodeConnection connection, CancellationToken cancellation)
     {
@@ -120,7 +138,9 @@ internal static class ImportCommand
         }
         catch (KevaException exception)
         {
-            Terminal.Error($"only the file was checked, and not whether the cluster accepts its keys: {RequestFailure.Explain(exception, connection.Node)}");
+            Terminal.Error(
+                "only the file was checked, and not whether the cluster accepts its keys: "
+                + $"{RequestFailure.Explain(exception, connection.Node)}");
             return false;
         }
     }
@@ -158,14 +178,17 @@ internal static class ImportCommand
         await run.FlushAsync(cancellation);
     }
 
-    /// <summary>Prints the problem, and how to continue.</summary>
+    /// <summary>Prints the problem, and tells the user how to resume the import.</summary>
     private static async Task<int> EndAsync(ImportRun run, ImportPlan plan, string problem, int exitCode)
     {
         Terminal.Error(problem);
         if (!plan.IsDryRun && await run.EndAsync() is > 0 and var done && done > plan.Skip)
         {
             var command = $"keva import {ShellWords.Quote(plan.Path)}{(plan.IsCreation ? " --create" : "")}";
-            Terminal.Error(string.Create(CultureInfo.InvariantCulture, $"the first {done} keys are done. Import the whole file again, which does no harm, or continue with: {command} --skip {done}"));
+            Terminal.Error(string.Create(
+                CultureInfo.InvariantCulture,
+                $"the first {done} keys are done. "
+                + $"Import the whole file again, which does no harm, or continue with: {command} --skip {done}"));
         }
 
         return exitCode;

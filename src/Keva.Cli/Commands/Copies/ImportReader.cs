@@ -5,8 +5,8 @@ namespace Keva.Cli.Commands.Copies;
 
 /// <summary>
 /// Reads the keys in the output of <c>keva export</c>, <c>consul kv export</c> or <c>etcdctl get -w json</c>. Each key is a JSON object.
-/// These objects follow each other, or are in a list, or are in a list within an object. The reader's memory use does not depend on the
-/// length of the file.
+/// These objects may appear one after another at the top level, in a JSON array, or in an array inside an enclosing object. The reader's
+/// memory use does not depend on the length of the file.
 /// </summary>
 internal sealed class ImportReader(Stream utf8)
 {
@@ -15,16 +15,16 @@ internal sealed class ImportReader(Stream utf8)
     /// <summary>The position of the reader in the JSON.</summary>
     private enum Place
     {
-        /// <summary>Outside of any list. Objects of keys may follow.</summary>
+        /// <summary>Outside of any list. JSON objects that each describe a key may follow.</summary>
         Outside,
 
         /// <summary>In a list of keys.</summary>
         InList,
 
-        /// <summary>In etcd's list of keys.</summary>
+        /// <summary>In <c>kvs</c>, the list of keys in etcd's output.</summary>
         InKvs,
 
-        /// <summary>Behind a list of keys, in the object that contains the list.</summary>
+        /// <summary>After a list of keys, in the object that contains the list.</summary>
         InAnswer,
     }
 
@@ -90,13 +90,15 @@ internal sealed class ImportReader(Stream utf8)
                 piece.Next = Place.Outside;
                 return true;
             default:
-                throw new ImportException("this is not a key with its value; import the output of 'keva export', 'consul kv export' or 'etcdctl get --prefix \"\" -w json'");
+                throw new ImportException(
+                    "this is not a key with its value; "
+                    + "import the output of 'keva export', 'consul kv export' or 'etcdctl get --prefix \"\" -w json'");
         }
     }
 
     /// <summary>
-    /// Reads an object. The object is either a key, or an answer that contains a list of keys. In the second case, reads only up to the
-    /// beginning of the list.
+    /// Reads an object. The object is either a key, or a server's response that wraps a list of keys. In the second case, reads only up to
+    /// the beginning of the list.
     /// </summary>
     private static bool TryTakeObject(ref Utf8JsonReader reader, Place from, ref (Place Next, ImportedEntry? Entry, bool HasMore) piece)
     {

@@ -26,14 +26,16 @@ internal sealed class ImportReport(bool isDryRun)
         withNamespace += entry.HasNamespace ? 1 : 0;
     }
 
-    /// <summary>Counts a refused key, and prints the first few. Thread-safe.</summary>
+    /// <summary>Counts a refused key. Only the first few refused keys are printed. Thread-safe.</summary>
     public void Refuse(ImportedEntry entry, string problem)
     {
         lock (gate)
         {
             if (++refused <= MostNamed)
             {
-                Terminal.Error($"left out '{Terminal.OneLine(WholeCharacters.First(entry.Key, MostShown).ToString())}{(entry.Key.Length > MostShown ? "…" : "")}': {problem}");
+                Terminal.Error(
+                    $"left out '{Terminal.OneLine(WholeCharacters.First(entry.Key, MostShown).ToString())}"
+                    + $"{(entry.Key.Length > MostShown ? "…" : "")}': {problem}");
             }
         }
     }
@@ -58,7 +60,9 @@ internal sealed class ImportReport(bool isDryRun)
         output.Show(
             new { found, imported = run.Written, existing = run.Existing, refused, dry_run = isDryRun },
             isDryRun ? string.Create(CultureInfo.InvariantCulture, $"{found - refused} keys can be imported; nothing was changed")
-            : string.Create(CultureInfo.InvariantCulture, $"{run.Written} keys imported{(run.Existing > 0 ? $", {run.Existing} existed already" : "")}"));
+            : string.Create(
+                CultureInfo.InvariantCulture,
+                $"{run.Written} keys imported{(run.Existing > 0 ? $", {run.Existing} existed already" : "")}"));
     }
 
     private static void Say(long count, string what)

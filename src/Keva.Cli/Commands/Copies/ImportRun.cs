@@ -5,24 +5,27 @@ using Keva.Client.Requests;
 namespace Keva.Cli.Commands.Copies;
 
 /// <summary>
-/// Sets the keys of a file, with several requests at the same time. If the answer to a request gets lost, the request is sent again. A
-/// retry is safe, because it writes the same values again.
+/// Writes the keys from a file to the cluster, using several concurrent requests. If the answer to a request gets lost, the request is sent
+/// again. A retry is safe, because it writes the same values again.
 /// </summary>
 /// <param name="cluster">Sends the requests.</param>
-/// <param name="isCreation">Whether to keep keys that exist already.</param>
+/// <param name="isCreation">Whether to skip keys that already exist in the cluster.</param>
 internal sealed class ImportRun(Requester cluster, bool isCreation) : IDisposable
 {
-    /// <summary>The most requests at the same time. More would not be faster, and would disturb other clients.</summary>
+    /// <summary>
+    /// The maximum number of concurrent requests. More requests would not speed up the import, and would slow down other clients.
+    /// </summary>
     private const int Lanes = 4;
 
-    // When this many keys are remembered, the import waits for all running requests and forgets the keys.
+    // The maximum number of keys that the import remembers in order to detect duplicates. At this limit, the import waits for all running
+    // requests and then forgets the keys.
     private const int MostRemembered = 100_000;
 
     private readonly SemaphoreSlim anyFree = new(Lanes);
     private readonly List<Task> underWay = [];
 
-    // The keys in the running requests. If a key appears twice in the file, the second value must not be sent before the first one is
-    // written.
+    // The keys whose requests may still be running. If a key appears twice in the file, the second value must not be sent before the first
+    // one is written.
     private readonly HashSet<string> remembered = new(StringComparer.Ordinal);
     private readonly SortedSet<long> unfinished = [];
     private readonly Lock gate = new();
@@ -35,7 +38,7 @@ internal sealed class ImportRun(Requester cluster, bool isCreation) : IDisposabl
     /// <summary>The number of keys that were set.</summary>
     public long Written => Interlocked.Read(ref written);
 
-    /// <summary>The number of keys that existed already and were kept.</summary>
+    /// <summary>The number of keys that existed already and were not overwritten.</summary>
     public long Existing => Interlocked.Read(ref existing);
 
     /// <summary>Whether the cluster only checks the keys and sets none.</summary>
@@ -55,7 +58,8 @@ internal sealed class ImportRun(Requester cluster, bool isCreation) : IDisposabl
 
         if (IsTrial && entry.Value.Length <= Interlocked.Read(ref longestTaken))
         {
-            // A value of at least this length has already passed the cluster's size check. So the dry run need not send this value.
+            // The cluster has already accepted a value that was at least as long as this one. So this value would pass the size check too,
+            // and the dry run need not send it.
             entry = entry with { Value = [] };
         }
 
@@ -87,10 +91,10 @@ internal sealed class ImportRun(Requester cluster, bool isCreation) : IDisposabl
     }
 
     /// <summary>Ends a failed import: waits for the running requests.</summary>
-    /// <returns>How many keys at the beginning of the file are certainly done.</returns>
+    /// <returns>How many keys at the beginning of the file are known to have been processed.</returns>
     public async Task<long> EndAsync()
     {
-        // The reason of the failure has been printed already.
+        // The reason for the failure has been printed already.
         await Task.WhenAll(underWay).ContinueWith(static _ => { }, TaskScheduler.Default);
         lock (gate)
         {
@@ -145,8 +149,8 @@ internal sealed class ImportRun(Requester cluster, bool isCreation) : IDisposabl
     }
 
     /// <summary>
-    /// Sets all keys in one transaction, except for keys that exist and must be kept. If the cluster refuses the transaction, sets the keys
-    /// one by one.
+    /// Sets all keys in one transaction, except for existing keys that must not be overwritten. If the cluster refuses the transaction,
+    /// sets the keys one by one.
     /// </summary>
     private async Task WriteAsync(IReadOnlyList<ImportedEntry> entries, CancellationToken cancellation)
     {
@@ -190,13 +194,19 @@ internal sealed class ImportRun(Requester cluster, bool isCreation) : IDisposabl
     }
 
     /// <summary>
-    /// Sends a transaction. Returns null if it has set the keys. If some keys exist and must be kept, the transaction sets nothing, and
-    /// this method returns the keys that do not exist yet.
+    /// Sends a transaction. Returns null if it has set the keys. If some keys exist and must not be overwritten, the transaction sets
+    /// nothing, and this method returns the keys that do not exist yet.
     /// </summary>
     private async Task<IReadOnlyList<ImportedEntry>?> TransactAsync(IReadOnlyList<ImportedEntry> entries, CancellationToken cancellation)
     {
-        var request = new NodeRequest("transact", HttpMethod.Post, "/v1/storage/txn") { Body = ImportBatch.BodyOf(entries, isCreation, IsTrial), IsJson = true };
+        var request = new NodeRequest("transact", HttpMethod.Post, "/v1/storage/txn")
+        {
+            Body = ImportBatch.BodyOf(entries, isCreation, IsTrial),
+            IsJson = true,
+        };
         var result = KevaJson.Read((await cluster.AskAsync(request, cancellation)).Body.Span, KevaJson.Default.TransactedMessage);
-        return IsTrial || result.Succeeded ? null : [.. result.Results.Zip(entries).Where(pair => pair.First.Code is not null).Select(pair => pair.Second)];
+        return IsTrial || result.Succeeded
+            ? null
+            : [.. result.Results.Zip(entries).Where(pair => pair.First.Code is not null).Select(pair => pair.Second)];
     }
 }

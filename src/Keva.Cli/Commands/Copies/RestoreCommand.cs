@@ -16,14 +16,16 @@ namespace Keva.Cli.Commands.Copies;
 internal static class RestoreCommand
 {
     private const string Description = """
-        Makes the first node of a new cluster from a backup. Start this node, and then the others with empty directories and --join. They get all data
-        from the first node.
+        Makes the first node of a new cluster from a backup. Afterwards, start this node. Then start the other nodes with --join and empty
+        working directories. They get all data from the first node.
 
-        Keys keep their revisions. New revisions are higher than all revisions of the old cluster. The directory must be new or empty. If the command is
-        interrupted, run it again.
+        Keys keep their revisions. New revisions are higher than all revisions of the old cluster. The working directory must be new or
+        empty. If the command is interrupted, run it again.
 
-        With --space, the command writes the keys of one space into a running cluster instead. The space must exist and be empty. If the backup has more
-        keys than one node can hold, leave out the keys of spaces with --without, and restore the spaces when all nodes have joined.
+        With --space, the command makes no new cluster. Instead, it writes the keys of one space (see 'keva space') into a running cluster.
+        The space must exist and be empty. If the backup has more keys than one node can hold, first restore it without the keys of its
+        spaces. To skip a space's keys, pass its prefix to --without. When all nodes have joined, create the spaces, and restore each with
+        --space.
 
         Example:
           keva restore nightly.backup --working-directory ./restored1 --node-identity host1
@@ -34,19 +36,27 @@ internal static class RestoreCommand
 
     public static Command Create()
     {
-        var file = new Argument<string>("file") { Description = "the backup; - for the standard input" };
-        var directory = new Option<string?>("--working-directory") { HelpName = "directory", Description = "where the new node will keep its data; new or empty" };
+        var file = new Argument<string>("file") { Description = "the backup file, or '-' to read standard input" };
+        var directory = new Option<string?>("--working-directory")
+        {
+            HelpName = "directory",
+            Description = "a new or empty directory in which the new node will keep its data",
+        };
         var identity = new Option<string>("--node-identity")
         {
             HelpName = "name",
             Description = "the name of the new node",
             DefaultValueFactory = _ => DefaultIdentity,
         };
-        var space = new Option<string?>("--space") { HelpName = "prefix", Description = "restore only the keys of this space, into a running cluster" };
+        var space = new Option<string?>("--space")
+        {
+            HelpName = "prefix",
+            Description = "restore only the keys of this space, into a running cluster",
+        };
         var without = new Option<string[]>("--without")
         {
             HelpName = "prefix",
-            Description = "leave out the keys with this prefix; may be repeated",
+            Description = "do not restore keys that have this prefix; may be repeated",
             DefaultValueFactory = _ => [],
         };
         var node = new NodeOptions(printsNothing: true);
@@ -59,7 +69,8 @@ internal static class RestoreCommand
             return (parsed.GetValue(directory), parsed.GetValue(space)) switch
             {
                 ({ } target, null) => RunAsync(path, target, parsed.GetRequiredValue(identity), leftOut, cancellation),
-                (null, { } prefix) when leftOut is [] => node.RunAsync(parsed, (connection, _) => new SpaceRestore(connection, path, prefix).RunAsync(cancellation)),
+                (null, { } prefix) when leftOut is [] =>
+                    node.RunAsync(parsed, (connection, _) => new SpaceRestore(connection, path, prefix).RunAsync(cancellation)),
                 _ => Task.FromResult(RefuseTarget()),
             };
         });
@@ -68,11 +79,14 @@ internal static class RestoreCommand
 
     private static int RefuseTarget()
     {
-        Terminal.Error("where to restore the backup? Give --working-directory, and perhaps --without, for the first node of a new cluster, or only --space for a running cluster");
+        Terminal.Error(
+            "where to restore the backup? Give --working-directory, and perhaps --without, for the first node of a new cluster, "
+            + "or only --space for a running cluster");
         return ExitCode.Usage;
     }
 
-    private static async Task<int> RunAsync(string path, string directory, string identity, string[] without, CancellationToken cancellation)
+    private static async Task<int> RunAsync(
+        string path, string directory, string identity, string[] without, CancellationToken cancellation)
     {
         if (NodeName.ProblemWith(identity) is { } problem)
         {
@@ -92,7 +106,8 @@ internal static class RestoreCommand
             await using var stream = BackupFile.Open(path);
             using var reader = new BackupReader(stream, BackupFile.NameOf(path));
             var description = await reader.BeginAsync(stop.Token);
-            var node = new RestoredNode(identity, new NodeId(RandomIdentity.Draw()), new ClusterId(RandomIdentity.Draw()), TimeProvider.System.GetUtcNow());
+            var node = new RestoredNode(
+                identity, new NodeId(RandomIdentity.Draw()), new ClusterId(RandomIdentity.Draw()), TimeProvider.System.GetUtcNow());
             var restore = new ClusterRestore(reader, description, node) { Without = without };
             using (var progress = new ProgressLine())
             {
@@ -114,13 +129,14 @@ internal static class RestoreCommand
         }
     }
 
-    private static string Describe(RestoredNode node, BackupDescription description, long revision, long keys, string place) => string.Create(
-        CultureInfo.InvariantCulture,
-        $"""
-        '{node.Name}' has {keys} keys as they were at revision {description.Revision}, on {description.Time:yyyy-MM-dd HH:mm:ss} UTC. New revisions will be higher than {revision}.
-        Start it with its keva.toml or with its addresses:
-            keva start --config-file FILE --node-identity {node.Name} --working-directory {place}
-            keva start --node-identity {node.Name} --working-directory {place} --keva-address HOST:PORT --user-address HOST:PORT
-        Then start the others with empty directories and --join.
-        """);
+    private static string Describe(RestoredNode node, BackupDescription description, long revision, long keys, string place) =>
+        string.Create(
+            CultureInfo.InvariantCulture,
+            $"""
+            '{node.Name}' has {keys} keys as they were at revision {description.Revision}, on {description.Time:yyyy-MM-dd HH:mm:ss} UTC. New revisions will be higher than {revision}.
+            Start it with its keva.toml or with its addresses:
+                keva start --config-file FILE --node-identity {node.Name} --working-directory {place}
+                keva start --node-identity {node.Name} --working-directory {place} --keva-address HOST:PORT --user-address HOST:PORT
+            Then start the others with empty directories and --join.
+            """);
 }

@@ -4,8 +4,9 @@ using Keva.Client;
 namespace Keva.Cli.Commands.Copies;
 
 /// <summary>
-/// Compares the keys that a space has with those in the backup. A new space has no keys. After an interrupted restore, the space has some
-/// keys of the backup, with the same values. If the space has anything else, it is in use, and a restore would mix old data with new data.
+/// Checks that a backup can be restored into a space (a key prefix with its own Raft group), by comparing the keys in the backup with the
+/// keys in the space. A new space has no keys. After an interrupted restore, the space has some of the backup's keys, each with the same
+/// value as in the backup. If the space has any other key or value, it is in use, and a restore would mix old data with new data.
 /// </summary>
 internal sealed class RestoredSpace
 {
@@ -14,7 +15,8 @@ internal sealed class RestoredSpace
     private KevaPage page;
     private int next;
 
-    private RestoredSpace(KevaClient cluster, string prefix, KevaPage page) => (this.cluster, this.prefix, this.page) = (cluster, prefix, page);
+    private RestoredSpace(KevaClient cluster, string prefix, KevaPage page) =>
+        (this.cluster, this.prefix, this.page) = (cluster, prefix, page);
 
     /// <summary>The current revision of the space. Later writes get higher revisions.</summary>
     public long Revision => page.Revision;
@@ -25,7 +27,9 @@ internal sealed class RestoredSpace
         new(cluster, prefix, await cluster.ListPageAsync(RangeAfter(prefix, null), cancellation));
 
     /// <summary>Call this for each key of the backup, in key order.</summary>
-    /// <exception cref="IOException">The space has a key that the backup does not have, or another value.</exception>
+    /// <exception cref="IOException">
+    /// The space has a key that is not in the backup, or a key with a different value than in the backup.
+    /// </exception>
     public async ValueTask CompareAsync(ImportedEntry entry, CancellationToken cancellation)
     {
         if (Next is not { } existing)
@@ -65,9 +69,10 @@ internal sealed class RestoredSpace
     private static KevaRange RangeAfter(string prefix, string? after) => new() { Prefix = prefix, After = after, WithValues = true };
 
     /// <summary>Compares keys by their bytes, because nodes and backups sort keys that way.</summary>
-    private static int Compare(string one, string other) => Encoding.UTF8.GetBytes(one).AsSpan().SequenceCompareTo(Encoding.UTF8.GetBytes(other));
+    private static int Compare(string one, string other) =>
+        Encoding.UTF8.GetBytes(one).AsSpan().SequenceCompareTo(Encoding.UTF8.GetBytes(other));
 
     private IOException InUse(KevaKey existing) => new(
-        $"the space '{prefix}' is in use: its key '{Terminal.OneLine(existing.Key)}' is not in the backup, or has another value there. Nothing was restored. "
-        + "To replace all keys of the space by those in the backup, first delete the space and create it again");
+        $"the space '{prefix}' is in use: its key '{Terminal.OneLine(existing.Key)}' is not in the backup, or has another value there. "
+        + "Nothing was restored. To replace all keys of the space by those in the backup, first delete the space and create it again");
 }

@@ -5,8 +5,8 @@ using Keva.Node.Copies;
 namespace Keva.Cli.Commands.Copies;
 
 /// <summary>
-/// Restores the keys of one space from a backup into a running cluster. The command checks the backup and the space first, and changes nothing
-/// if either is wrong. It never replaces a key that exists, so it can be repeated.
+/// Restores the keys of one space from a backup into a running cluster. The command checks the backup and the space first, and changes
+/// nothing if either check fails. The command never overwrites an existing key, so it is safe to run again.
 /// </summary>
 /// <param name="connection">The cluster.</param>
 /// <param name="path">The path of the backup, or <c>-</c> for the standard input.</param>
@@ -30,7 +30,8 @@ internal sealed class SpaceRestore(NodeConnection connection, string path, strin
             await connection.CheckAsync(stop.Token);
             if (await SpaceCommand.FindAsync(connection, prefix, stop.Token) is not { IsEnding: false })
             {
-                Terminal.Error($"there is no space '{prefix}', so nothing was restored. Create the space first: keva space create {prefix}");
+                Terminal.Error(
+                    $"there is no space '{prefix}', so nothing was restored. Create the space first: keva space create {prefix}");
                 return ExitCode.NotFound;
             }
 
@@ -41,7 +42,8 @@ internal sealed class SpaceRestore(NodeConnection connection, string path, strin
             var expired = await WriteAsync(file, run, stop.Token);
             Terminal.Line(string.Create(
                 CultureInfo.InvariantCulture,
-                $"{prefix} has {run.Written + run.Existing} keys as they were at revision {description.Revision}, on {description.Time:yyyy-MM-dd HH:mm:ss} UTC{(expired > 0 ? $"; {expired} have expired since" : "")}"));
+                $"{prefix} has {run.Written + run.Existing} keys as they were at revision {description.Revision}, "
+                + $"on {description.Time:yyyy-MM-dd HH:mm:ss} UTC{(expired > 0 ? $"; {expired} have expired since" : "")}"));
             return report.HasRefused ? ExitCode.Failure : ExitCode.Ok;
         }
         catch (KevaException exception)
@@ -58,7 +60,7 @@ internal sealed class SpaceRestore(NodeConnection connection, string path, strin
         }
     }
 
-    /// <summary>Reads the whole backup before the first key is written, and compares it with what the space has.</summary>
+    /// <summary>Reads the whole backup before the first key is written, and compares the backup with the keys in the space.</summary>
     /// <exception cref="IOException">The backup or the space cannot be used.</exception>
     private async Task<BackupDescription> CheckAsync(Stream file, CancellationToken cancellation)
     {
@@ -84,7 +86,8 @@ internal sealed class SpaceRestore(NodeConnection connection, string path, strin
         if (space.Revision < latest)
         {
             Terminal.Error(
-                "this cluster has lower revisions than the backup, so it was not made from a backup or by 'keva cluster recover'. Restart all clients that still hold revisions of the old cluster");
+                "this cluster has lower revisions than the backup, so it was not made from a backup or by 'keva cluster recover'. "
+                + "Restart all clients that still hold revisions of the old cluster");
         }
 
         return description;

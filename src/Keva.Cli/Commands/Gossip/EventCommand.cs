@@ -6,7 +6,7 @@ namespace Keva.Cli.Commands.Gossip;
 internal static class EventCommand
 {
     private const string Description = """
-        Sends an event to all nodes. Name and payload may have at most 512 bytes together.
+        Sends an event to all nodes. The name and the payload together must not exceed 512 bytes.
 
         Example:
           keva event deploy 1.4.2
@@ -18,7 +18,8 @@ internal static class EventCommand
         var node = new NodeOptions();
         var name = new Argument<string>("name") { Description = "the name of the event" };
         var payload = new Argument<string>("payload") { Description = "data to send with the event", Arity = ArgumentArity.ZeroOrOne };
-        var coalesce = GossipOption.Of<bool>("coalesce", "if several events with this name arrive close together, let nodes skip all but the last");
+        var coalesce = GossipOption.Of<bool>(
+            "coalesce", "if several events with this name arrive close together, let nodes skip all but the last");
         coalesce.DefaultValueFactory = _ => true;
         var command = new Command("event", Description) { name, payload, coalesce };
         node.AddTo(command);

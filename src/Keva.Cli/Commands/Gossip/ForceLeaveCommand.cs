@@ -2,12 +2,13 @@ using System.CommandLine;
 
 namespace Keva.Cli.Commands.Gossip;
 
-/// <summary><c>keva force-leave</c>: marks a failed member as left.</summary>
+/// <summary><c>keva force-leave</c>: changes the status of a failed member to <c>left</c>.</summary>
 internal static class ForceLeaveCommand
 {
     private const string Description = """
-        Marks a failed member of the gossip as left. With -prune, all nodes forget it. If the member is alive, it rejoins. The
-        command does not change who votes: see 'keva cluster remove'. Exits with 4 if there is no such member.
+        Changes a member's status in the gossip from 'failed' to 'left'. With -prune, all nodes forget the member. If the member is in fact
+        still alive, it rejoins the gossip. The command does not change Raft's voters: for that, use 'keva cluster remove'. Exits with 4 if
+        there is no such member.
 
         Example:
           keva force-leave host3
@@ -24,9 +25,10 @@ internal static class ForceLeaveCommand
         command.SetAction((parsed, cancellation) => node.RunAsync(parsed, async (connection, output) =>
         {
             var who = parsed.GetValue(name)!;
-            await connection.SendAsync(HttpMethod.Post, "/v1/members/force-leave", cancellation, new { name = who, prune = parsed.GetValue(prune) });
+            await connection.SendAsync(
+                HttpMethod.Post, "/v1/members/force-leave", cancellation, new { name = who, prune = parsed.GetValue(prune) });
 
-            // Like Serf's program, the command prints no text when it succeeds.
+            // Like the serf CLI, this command prints no text when it succeeds.
             if (output.IsJson)
             {
                 output.Done("left", "", who);

@@ -9,7 +9,8 @@ internal static class KeygenCommand
     private const int KeyBytes = 32;
 
     private const string Description = """
-        Creates a new key for the encryption of gossip. It is 32 random bytes in base 64, for gossip.encrypt-key or 'keva keys'.
+        Creates a new key for the encryption of gossip. The key is 32 random bytes in base 64. Use it in the setting gossip.encrypt-key,
+        or with 'keva keys'.
 
         Example:
           keva keygen

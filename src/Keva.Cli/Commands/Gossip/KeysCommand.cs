@@ -6,8 +6,8 @@ namespace Keva.Cli.Commands.Gossip;
 internal static class KeysCommand
 {
     private const string Description = """
-        Changes or lists the gossip keys of all nodes. To change the key that encrypts, install the new key, use it, and then
-        remove the old key. Exits with 1 if the operation fails on any node.
+        Changes or lists the gossip keys of all nodes. To replace the key with which the nodes encrypt, run the command three times: first
+        with -install NEW_KEY, then with -use NEW_KEY, and finally with -remove OLD_KEY. Exits with 1 if the operation fails on any node.
 
         Example:
           keva keys -install "$(keva keygen)"
@@ -20,8 +20,9 @@ internal static class KeysCommand
     {
         var node = new NodeOptions();
         var install = GossipOption.Of<string?>("install", "add a key to all nodes, so that they can decrypt with it");
-        var use = GossipOption.Of<string?>("use", "make all nodes encrypt with this key, which must be installed");
-        var remove = GossipOption.Of<string?>("remove", "remove a key from all nodes; it must not be the key that encrypts");
+        var use = GossipOption.Of<string?>("use", "make all nodes encrypt with this key, which must already be installed");
+        var remove = GossipOption.Of<string?>(
+            "remove", "remove a key from all nodes; it must not be the key that they currently encrypt with");
         var list = GossipOption.Of<bool>("list", "print all keys, and how many nodes have each of them");
         var command = new Command("keys", Description) { install, use, remove, list };
         node.AddTo(command);

@@ -6,8 +6,8 @@ namespace Keva.Cli.Commands.Gossip;
 internal static class MembersCommand
 {
     private const string Description = """
-        Lists the members that a node knows, as 'serf members' does. A regular expression must match the whole name, status
-        or tag value.
+        Lists the members that a node knows, as 'serf members' does. The filters are regular expressions, which must match the whole
+        name, status or tag value.
 
         Example:
           keva members

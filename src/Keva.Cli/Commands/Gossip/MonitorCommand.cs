@@ -7,8 +7,9 @@ namespace Keva.Cli.Commands.Gossip;
 internal static class MonitorCommand
 {
     private const string Description = """
-        Shows the events of a node's gossip until the command is stopped. These are members that join, leave, fail or change, user
-        events, and queries. With --format json, each event is an object on a line of its own.
+        Shows the events of a node's gossip until the command is stopped. The command shows when a member joins, leaves, fails or
+        changes. It also shows the events and queries sent with 'keva event' and 'keva query'. With --format json, each event is an
+        object on a line of its own.
 
         Example:
           keva monitor

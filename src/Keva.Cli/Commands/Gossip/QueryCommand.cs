@@ -7,7 +7,8 @@ namespace Keva.Cli.Commands.Gossip;
 internal static class QueryCommand
 {
     private const string Description = """
-        Sends a query to all nodes, or to some, and prints each answer as it arrives. Name and payload may have about 1000 bytes.
+        Sends a query to all nodes, or to some, and prints each answer as it arrives. The name and the payload together must not exceed
+        about 1000 bytes.
 
         Example:
           keva query load
@@ -23,14 +24,17 @@ internal static class QueryCommand
         var payload = new Argument<string>("payload") { Description = "data that is sent with the query", Arity = ArgumentArity.ZeroOrOne };
         var nodes = GossipOption.Of<string[]>("node", "ask only this node; may be repeated");
         var tags = GossipOption.Tags();
-        var timeout = GossipOption.Of<string?>("timeout", "how long to wait for answers, as in 15s or 500ms; the default depends on the size of the cluster");
+        var timeout = GossipOption.Of<string?>(
+            "timeout", "how long to wait for answers, as in 15s or 500ms; the default depends on the size of the cluster");
         timeout.Validators.Add(result =>
         {
             if (result.Tokens is [var token] && GoDuration.Parse(token.Value) is not { } time)
             {
                 result.AddError($"-timeout must be a time such as 15s or 500ms, not '{token.Value}'");
             }
-            else if (result.Tokens is [var given] && GoDuration.Parse(given.Value) is { } parsed && (parsed.TotalMilliseconds < 1 || parsed > LongestTimeout))
+            else if (result.Tokens is [var given]
+                && GoDuration.Parse(given.Value) is { } parsed
+                && (parsed.TotalMilliseconds < 1 || parsed > LongestTimeout))
             {
                 result.AddError("-timeout must be from 1ms to 1h");
             }
@@ -54,7 +58,10 @@ internal static class QueryCommand
                     parsed.GetValue(name)!,
                     parsed.GetValue(payload) ?? "",
                     parsed.GetValue(nodes) ?? [],
-                    (parsed.GetValue(tags) ?? []).Select(tag => tag.Split('=', 2)).GroupBy(tag => tag[0], StringComparer.Ordinal).ToDictionary(tag => tag.Key, tag => tag.Last()[1], StringComparer.Ordinal),
+                    (parsed.GetValue(tags) ?? [])
+                        .Select(tag => tag.Split('=', 2))
+                        .GroupBy(tag => tag[0], StringComparer.Ordinal)
+                        .ToDictionary(tag => tag.Key, tag => tag.Last()[1], StringComparer.Ordinal),
                     parsed.GetValue(timeout) is { } text ? (int)GoDuration.Parse(text)!.Value.TotalMilliseconds : null,
                     parsed.GetValue(relay),
                     parsed.GetValue(noAck)),

@@ -7,8 +7,8 @@ namespace Keva.Cli.Commands.Gossip;
 internal static class ReachabilityCommand
 {
     private const string Description = """
-        Tests whether all live members answer. The node asks all members for an acknowledgement, and compares the answers with its
-        list of live members. Exits with 1 if the answers and the list differ.
+        Tests whether all live members answer. The node at --address asks all members for an acknowledgement. The members that answer are
+        then compared with the members that this node considers alive. Exits with 1 if the two sets differ.
 
         Example:
           keva reachability -verbose

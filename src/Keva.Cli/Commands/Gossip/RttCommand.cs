@@ -7,7 +7,7 @@ namespace Keva.Cli.Commands.Gossip;
 internal static class RttCommand
 {
     private const string Description = """
-        Estimates how long a message takes from one member to another and back. The default for the second member is the node at
+        Estimates how long a message takes from one member to another and back. If you name only one member, the other is the node at
         --address. Exits with 4 if there is no estimate.
 
         Example:

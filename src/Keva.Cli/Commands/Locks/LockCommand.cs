@@ -4,15 +4,16 @@ using Keva.Node.Configuration.Hocon;
 
 namespace Keva.Cli.Commands.Locks;
 
-/// <summary><c>keva lock</c>: runs a program while it holds a lock of the cluster.</summary>
+/// <summary><c>keva lock</c>: acquires a distributed lock, and holds it while another program runs.</summary>
 internal static class LockCommand
 {
     private const string Description = """
-        Holds a lock while a command runs, and exits with the command's code. KEVA_FENCE in the command's environment is a number that
-        grows with each holder of the lock. A system to which the command writes can use it to refuse the writes of earlier holders. If no
-        node confirms the lock for 9 s, the command gets SIGTERM, and SIGKILL 4 s later. So the command has ended before anybody else can
-        get the lock. keva passes signals on to the command. Without --wait, keva waits for the lock without a time limit. If the lock
-        is still taken after the time of --wait, keva exits with 5.
+        Holds a lock while your command runs, and exits with that command's exit code. The command gets the environment variable
+        KEVA_FENCE, a number that increases each time the lock is acquired. If the command sends this number with its writes to another
+        system, that system can refuse delayed writes from earlier holders of the lock. While the command runs, keva keeps renewing the
+        lock. If no renewal succeeds for 9 s, keva sends the command SIGTERM, followed by SIGKILL 4 s later. This ensures that the command
+        has ended before anybody else can get the lock. keva passes signals on to the command. Without --wait, keva waits for the lock
+        without a time limit. If the lock is still taken when the time given with --wait is up, keva exits with 5.
 
         Example:
           keva lock nightly-report -- echo "nobody else does this now"

@@ -6,9 +6,9 @@ namespace Keva.Cli.Commands.Shell;
 internal static class ShellCommand
 {
     private const string Description = """
-        Opens a prompt with completion and history. It accepts all commands that talk to a running node. Lines from a pipe run one after the
-        other. The shell stops at the first line that fails, and exits with that line's code. The history on the disk contains no
-        values of kv set, no gossip keys, and no lines that begin with a space.
+        Opens a prompt with completion and history. The prompt accepts all commands that talk to a running node. If the input is piped, the
+        shell runs the lines in order, stops at the first line that fails, and exits with that line's exit code. The saved history contains
+        no values that were given to 'kv set', no gossip keys, and no lines that begin with a space.
 
         Example:
           keva shell
@@ -23,13 +23,15 @@ internal static class ShellCommand
         var command = new Command("shell", Description) { address, ca, tokenFile };
         command.SetAction(async (parsed, cancellation) =>
         {
-            if (!NodeAddress.TryFind(parsed.GetValue(address), parsed.GetValue(ca), parsed.GetValue(tokenFile), out var node, out var problem))
+            if (!NodeAddress.TryFind(
+                parsed.GetValue(address), parsed.GetValue(ca), parsed.GetValue(tokenFile), out var node, out var problem))
             {
                 Terminal.Error(problem);
                 return ExitCode.Usage;
             }
 
-            // The commands read these variables, as they do outside of the shell.
+            // Pass the shell's options on to its commands through the same environment variables that the commands read outside of the
+            // shell.
             Environment.SetEnvironmentVariable(NodeAddress.Variable, string.Join(',', node.Others.Prepend(node.Url)));
             Environment.SetEnvironmentVariable(TrustedAuthorities.Variable, node.Trusted?.File);
             Environment.SetEnvironmentVariable(ClientToken.Variable, node.Token);

@@ -6,7 +6,9 @@ using Keva.Client;
 
 namespace Keva.Cli.Commands.Shell;
 
-/// <summary>Runs command lines, either from a prompt until the user quits, or from a script until a line fails.</summary>
+/// <summary>
+/// Runs command lines from a prompt or from a script. A prompt runs until the user quits. A script stops at the first line that fails.
+/// </summary>
 internal sealed class ShellSession(RootCommand root)
 {
     private static readonly string[] OwnWords = ["help", "exit"];
@@ -112,7 +114,9 @@ internal sealed class ShellSession(RootCommand root)
             MemberNames.Keep([.. cluster.Members.Select(member => member.Name)]);
             if (isFirst)
             {
-                Terminal.Line($"{cluster.Node ?? "A node"} of the cluster '{cluster.Cluster}': {cluster.Members.Count} members, {(cluster.Leader is { } leader ? $"{leader} leads" : "NOBODY LEADS")}.");
+                Terminal.Line(
+                    $"{cluster.Node ?? "A node"} of the cluster '{cluster.Cluster}': "
+                    + $"{cluster.Members.Count} members, {(cluster.Leader is { } leader ? $"{leader} leads" : "NOBODY LEADS")}.");
             }
         }
         catch (KevaException exception)

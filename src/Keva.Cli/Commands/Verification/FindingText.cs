@@ -3,7 +3,9 @@ using Keva.Linearizability;
 
 namespace Keva.Cli.Commands.Verification;
 
-/// <summary>Explains a broken promise: what is wrong, and the few operations that show it.</summary>
+/// <summary>
+/// Explains a violation of a consistency guarantee. The text says what is wrong, and lists the few operations that show the violation.
+/// </summary>
 internal sealed class FindingText(VerifyFinding finding, RunTime time)
 {
     private static readonly string[] Headings = ["sent", "answered", "client", "node", "request", "answer"];
@@ -25,13 +27,17 @@ internal sealed class FindingText(VerifyFinding finding, RunTime time)
     public string Sentence => missed switch
     {
         null => "No order of these operations explains all the answers.",
-        { Kind: OperationKind.Read } => $"The read through {offender.Note} returned {ValueOf(offender)}, although a read through {missed.Note} had returned the later value {ValueOf(missed)} before.",
-        _ => $"The read through {offender.Note} returned {ValueOf(offender)}, although {NameOf(missed)} was acknowledged before that read was sent.",
+        { Kind: OperationKind.Read } =>
+            $"The read through {offender.Note} returned {ValueOf(offender)}, "
+            + $"although a read through {missed.Note} had returned the later value {ValueOf(missed)} before.",
+        _ =>
+            $"The read through {offender.Note} returned {ValueOf(offender)}, "
+            + $"although {NameOf(missed)} was acknowledged before that read was sent.",
     };
 
     public int OperationCount => conflict.Count;
 
-    /// <summary>A row for each operation, under headings.</summary>
+    /// <summary>The rows of a table: the column headings, and then one row for each operation.</summary>
     public IReadOnlyList<IReadOnlyList<string>> Rows => [Headings, .. conflict.Select(RowOf)];
 
     public object ToJson() => new
@@ -79,7 +85,9 @@ internal sealed class FindingText(VerifyFinding finding, RunTime time)
     private string[] RowOf(Operation operation) =>
     [
         time.ExactTextOf(operation.Invoked),
-        operation.Completed is { } completed ? string.Create(CultureInfo.InvariantCulture, $"after {time.Between(operation.Invoked, completed).TotalMilliseconds:0.0} ms") : "never",
+        operation.Completed is { } completed
+            ? string.Create(CultureInfo.InvariantCulture, $"after {time.Between(operation.Invoked, completed).TotalMilliseconds:0.0} ms")
+            : "never",
         operation.Client == KeyJudge.LastReader ? "last" : operation.Client.ToString(CultureInfo.InvariantCulture),
         operation.Note ?? "",
         operation.Kind == OperationKind.Set ? string.Create(CultureInfo.InvariantCulture, $"set {operation.Value}") : RequestOf(operation),
@@ -87,20 +95,26 @@ internal sealed class FindingText(VerifyFinding finding, RunTime time)
     ];
 
     /// <summary>
-    /// Returns an operation that ended before the wrong read was sent, and that shows a later write than the read does. Returns null if
-    /// there is no such operation, or if the operation with the wrong answer is not a read.
+    /// Returns an operation that proves that the read was stale. That operation ended before the read was sent, and wrote or saw a state of
+    /// the key that is newer than the state that the read returned. Returns null if there is no such operation, or if the operation with
+    /// the wrong answer is not a read.
     /// </summary>
     private static Operation? FindMissed(Operation offender, IReadOnlyList<Operation> conflict)
     {
         var source = SetOf(offender);
         var later = conflict
-            .Where(earlier => earlier.Completed < offender.Invoked && earlier != source && WriteOf(earlier) is { } write && (source is null || source.Completed < write.Invoked))
+            .Where(earlier =>
+                earlier.Completed < offender.Invoked
+                && earlier != source
+                && WriteOf(earlier) is { } write
+                && (source is null || source.Completed < write.Invoked))
             .OrderBy(earlier => earlier.IsWrite)
             .ThenBy(earlier => earlier.Invoked)
             .LastOrDefault();
         return offender.Kind != OperationKind.Read || (offender.Value is null && later?.Kind == OperationKind.Delete) ? null : later;
 
-        Operation? SetOf(Operation read) => conflict.FirstOrDefault(operation => operation.Kind == OperationKind.Set && operation.Value == read.Value);
+        Operation? SetOf(Operation read) =>
+            conflict.FirstOrDefault(operation => operation.Kind == OperationKind.Set && operation.Value == read.Value);
 
         Operation? WriteOf(Operation operation) => operation.IsWrite ? operation : SetOf(operation);
     }

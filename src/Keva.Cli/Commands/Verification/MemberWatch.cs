@@ -3,7 +3,7 @@ using Keva.Client.Operations;
 
 namespace Keva.Cli.Commands.Verification;
 
-/// <summary>Tells the roster who the members of the cluster are, and who leads.</summary>
+/// <summary>Tells the <see cref="NodeRoster"/> which nodes are members of the cluster, and which node is the leader.</summary>
 internal sealed class MemberWatch(NodeConnection connection, NodeRoster roster, TimeProvider clock)
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
@@ -14,11 +14,11 @@ internal sealed class MemberWatch(NodeConnection connection, NodeRoster roster, 
 
     private readonly KevaClient anyNode = new(connection.ForCluster(Patience));
 
-    // The user may reach a node at another address than the one that the node announces.
+    // The addresses that the user has given, by node name. They may differ from the addresses that the nodes advertise.
     private readonly Dictionary<string, Uri> given = new(StringComparer.Ordinal);
     private readonly Dictionary<(string Name, Uri Url), VerifiedNode> known = [];
 
-    /// <summary>The name of the cluster; null if the token lacks the right to read it.</summary>
+    /// <summary>The name of the cluster; null if the user's access token lacks the right to read the name.</summary>
     public string? Cluster { get; private set; }
 
     /// <summary>Finds the nodes for the first time.</summary>
@@ -41,7 +41,8 @@ internal sealed class MemberWatch(NodeConnection connection, NodeRoster roster, 
         }
         catch (KevaException exception) when (exception.Code is "forbidden" or "unauthenticated")
         {
-            // Listing the members requires the right 'operate'. Without it, only the given nodes are asked, and nobody knows who leads.
+            // Listing the members requires the right 'operate'. Without that right, the run uses only the nodes that the user has given,
+            // and does not know the leader.
             roster.Update([.. urls.Select(url => NodeAt(url.Authority, url))], leader: null);
         }
 
@@ -49,7 +50,7 @@ internal sealed class MemberWatch(NodeConnection connection, NodeRoster roster, 
         await Task.WhenAll(known.Select(async node => node.Value.HasServed = await AnswersAsync(node.Key.Url, cancellation)));
     }
 
-    /// <summary>Follows changes until cancelled.</summary>
+    /// <summary>Tracks changes of the members and of the leader until cancelled.</summary>
     public async Task RunAsync(CancellationToken stop)
     {
         using var timer = new PeriodicTimer(Interval, clock);
@@ -103,7 +104,10 @@ internal sealed class MemberWatch(NodeConnection connection, NodeRoster roster, 
     {
         var cluster = await anyNode.Operations.GetClusterAsync(cancellation);
         Cluster = cluster.Name;
-        roster.Update([.. cluster.Members.Select(NodeOf).OfType<VerifiedNode>()], cluster.Leader);
+
+        // A node that is not ready may list too few members. A node that is still loading its data lists no members at all.
+        var keepsMembers = !cluster.IsReady && roster.Nodes.Count > 0;
+        roster.Update(keepsMembers ? roster.Nodes : [.. cluster.Members.Select(NodeOf).OfType<VerifiedNode>()], cluster.Leader);
     }
 
     private VerifiedNode? NodeOf(KevaMember member)

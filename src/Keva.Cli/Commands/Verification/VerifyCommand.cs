@@ -16,10 +16,11 @@ internal static class VerifyCommand
     private const int HighestRate = 10_000;
 
     private const string Description = """
-        Checks whether your cluster keeps its promises while nodes fail. Clients read and write keys of their own, which are deleted at the
-        end. Meanwhile, kill, pause or disconnect nodes as you like. Ctrl-C ends the run. Then keva says whether acknowledged writes were
-        lost, whether reads were linearizable, and how long writes paused for each failure. It exits with 0 if everything held, with 6 if a
-        promise was broken, and with 7 if missing answers leave the verdict undecided.
+        Checks whether your cluster keeps its consistency guarantees while nodes fail. The command runs clients that read and write test
+        keys, and deletes these keys at the end. Meanwhile, kill, pause or disconnect nodes as you like. Ctrl-C ends the run. Then keva says
+        whether acknowledged writes were lost, whether reads were linearizable, and how long writes were interrupted by each failure. It
+        exits with 0 if all guarantees held, with 6 if a guarantee was violated, and with 7 if keva cannot decide, for example because
+        requests got no answer.
 
         Example:
           keva verify
@@ -28,9 +29,14 @@ internal static class VerifyCommand
 
     public static Command Create()
     {
-        var duration = new Option<string?>("--duration") { HelpName = "time", Description = "how long the clients run, such as 10m (default: until Ctrl-C)" };
+        var duration = new Option<string?>("--duration")
+        {
+            HelpName = "time",
+            Description = "how long the clients run, such as 10m (default: until Ctrl-C)",
+        };
         var clients = Number("--clients", "how many clients there are", VerifyLoad.Default.Clients, MostClients);
-        var rate = Number("--rate", "how many requests all clients together send in a second, at most", VerifyLoad.Default.Rate, HighestRate);
+        var rate = Number(
+            "--rate", "the maximum requests per second, for all clients together", VerifyLoad.Default.Rate, HighestRate);
         var node = new NodeOptions();
         var command = new Command("verify", Description) { duration, clients, rate };
         duration.Validators.Add(CheckTime);
@@ -77,7 +83,12 @@ internal static class VerifyCommand
 
     /// <summary>Returns null if the text is not a valid duration for a run.</summary>
     public static TimeSpan? ReadTime(string text) =>
-        DurationFormat.TryParse(text, out var time, out var hasUnit) && hasUnit && time > TimeSpan.Zero && time.TotalMilliseconds < int.MaxValue ? time : null;
+        DurationFormat.TryParse(text, out var time, out var hasUnit)
+        && hasUnit
+        && time > TimeSpan.Zero
+        && time.TotalMilliseconds < int.MaxValue
+            ? time
+            : null;
 
     private static Option<int> Number(string name, string description, int standard, int highest) => new(name)
     {

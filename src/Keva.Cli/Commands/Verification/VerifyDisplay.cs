@@ -4,7 +4,7 @@ using Spectre.Console;
 
 namespace Keva.Cli.Commands.Verification;
 
-/// <summary>Shows what happens during a run. If the output is JSON, it contains only the report.</summary>
+/// <summary>Shows what happens during a run. With JSON output, only the final report is printed.</summary>
 internal sealed class VerifyDisplay : IDisposable
 {
     private static readonly TimeSpan ProgressInterval = TimeSpan.FromMilliseconds(500);
@@ -29,30 +29,41 @@ internal sealed class VerifyDisplay : IDisposable
         var whole = cluster is null ? "a cluster" : $"the cluster '{cluster}'";
         ShowText(string.Create(
             CultureInfo.InvariantCulture,
-            $"Verifying {whole}: {load.Clients} clients send up to {load.Rate} requests a second to {string.Join(", ", nodes.Select(node => node.Name))}."));
+            $"Verifying {whole}: "
+            + $"{load.Clients} clients send up to {load.Rate} requests a second to {string.Join(", ", nodes.Select(node => node.Name))}."));
         ShowText($"Their keys begin with {prefix} and are deleted at the end.");
         ShowText("Kill, pause or disconnect nodes as you like. Ctrl-C ends the run and prints the verdict.");
     }
 
     public void ShowEnding()
     {
-        ShowText("The clients have ended. All keys are read once more. If a node does not answer, that takes up to a minute, and Ctrl-C skips it.");
+        ShowText(
+            "The clients have ended. All keys are read once more. "
+            + "If a node does not answer, that takes up to a minute, and Ctrl-C skips it.");
 
         // Show no more findings: the report follows and contains them.
         findingsToShow = 0;
     }
 
-    /// <summary>Shows that a node has failed, or serves again.</summary>
+    /// <summary>Shows that a node has failed or has recovered.</summary>
     public void Show(NodeOutage failure)
     {
         if (failure.Ended is { } ended)
         {
-            var pause = failure.LongestPause == 0 ? "writes did not pause" : $"writes paused for {RunTime.TextOf(Time.Between(0, failure.LongestPause))}";
-            ShowEvent(ended, $"{failure.Node} serves again after {RunTime.TextOf(Time.Between(failure.Began, ended))}; {pause}", TerminalTable.Good);
+            var pause = failure.LongestPause == 0
+                ? "writes did not pause"
+                : $"writes paused for {RunTime.TextOf(Time.Between(0, failure.LongestPause))}";
+            ShowEvent(
+                ended,
+                $"{failure.Node} serves again after {RunTime.TextOf(Time.Between(failure.Began, ended))}; {pause}",
+                TerminalTable.Good);
         }
         else
         {
-            ShowEvent(failure.Began, $"{failure.Node}{(failure.WasLeader ? ", the leader," : "")} does not serve: {failure.Reason}", TerminalTable.Doubtful);
+            ShowEvent(
+                failure.Began,
+                $"{failure.Node}{(failure.WasLeader ? ", the leader," : "")} does not serve: {failure.Reason}",
+                TerminalTable.Doubtful);
         }
     }
 
@@ -66,11 +77,12 @@ internal sealed class VerifyDisplay : IDisposable
     {
         if (Interlocked.Decrement(ref findingsToShow) >= 0)
         {
-            ShowEvent(clock.GetTimestamp(), $"BROKEN: {new FindingText(finding, Time).Headline}; Ctrl-C shows the report", TerminalTable.Bad);
+            ShowEvent(
+                clock.GetTimestamp(), $"BROKEN: {new FindingText(finding, Time).Headline}; Ctrl-C shows the report", TerminalTable.Bad);
         }
     }
 
-    /// <summary>Shows on a terminal how far the run is, until cancelled.</summary>
+    /// <summary>Shows the progress of the run on a terminal, until cancelled.</summary>
     public async Task ShowProgressAsync(VerifyTally tally, CancellationToken stop)
     {
         var began = clock.GetTimestamp();

@@ -5,15 +5,15 @@ namespace Keva.Cli.Commands.Verification;
 
 /// <summary>The load that a run puts on the cluster.</summary>
 /// <param name="Clients">How many clients there are.</param>
-/// <param name="Rate">How many requests all clients together send in a second, at most.</param>
+/// <param name="Rate">The maximum number of requests per second, for all clients together.</param>
 internal sealed record VerifyLoad(int Clients, int Rate)
 {
     public static VerifyLoad Default { get; } = new(Clients: 12, Rate: 200);
 }
 
 /// <summary>
-/// Runs clients against a cluster, on keys that only this run uses. Meanwhile, nodes may fail. At the end, reports which promises the
-/// cluster has kept, and deletes the keys.
+/// Runs clients against a cluster, on keys that only this run uses. Meanwhile, nodes may fail. At the end, reports which consistency
+/// guarantees the cluster has met, and deletes the keys.
 /// </summary>
 internal sealed class VerifyRun
 {
@@ -23,7 +23,8 @@ internal sealed class VerifyRun
     private const int ClientsForKey = 4;
 
     /// <summary>
-    /// After the clients have ended, failed nodes get this long to recover. The final reads then get the same time again.
+    /// After the clients have ended, failed nodes get this long to recover. The final reads that follow have a separate time limit of the
+    /// same length.
     /// </summary>
     private static readonly TimeSpan LastPatience = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(200);
@@ -57,9 +58,9 @@ internal sealed class VerifyRun
         judge = new KeyJudge(nodes, keva, tally, clock) { Found = display.Show };
     }
 
-    /// <summary>Runs until cancelled, or until the time is over.</summary>
+    /// <summary>Runs until cancelled, or until the time limit is reached.</summary>
     /// <param name="duration">How long the clients run; null for no limit.</param>
-    /// <param name="stop">Ends the clients. The report follows.</param>
+    /// <param name="stop">Stops the clients. The method still returns a report.</param>
     /// <exception cref="KevaException">The cluster does not answer, or refuses the keys, before the clients have begun.</exception>
     public async Task<VerifyReport> RunAsync(TimeSpan? duration, CancellationToken stop)
     {
@@ -85,11 +86,13 @@ internal sealed class VerifyRun
         display.ShowEnding();
         var unread = await FinishAsync(signals.Token);
         var leftover = await DeleteAsync(signals.Token);
-        var silent = nodes.Nodes.Where(node => !node.HasServed && !node.HasLastRead).Select(node => $"{node.Name} was not verified: it has never answered at {node.Url}");
+        var silent = nodes.Nodes
+            .Where(node => !node.HasServed && !node.HasLastRead)
+            .Select(node => $"{node.Name} was not verified: it has never answered at {node.Url}");
         return new VerifyReport(tally, failures, unread, lasted, [.. silent, .. leftover], display.Time);
     }
 
-    /// <summary>Uses the keys once, so that the user learns at once if a right is missing.</summary>
+    /// <summary>Sets, reads and deletes one key before the run, so that the user learns at once if the token lacks a right.</summary>
     private async Task TryAsync(CancellationToken cancellation)
     {
         var key = prefix + "0";
@@ -104,7 +107,8 @@ internal sealed class VerifyRun
         var keys = new KeySupply(prefix, Math.Max(1, load.Clients / ClientsForKey));
         var pace = TimeSpan.FromSeconds((double)load.Clients / load.Rate);
         var clients = Enumerable.Range(1, load.Clients)
-            .Select(number => new VerifyClient(number, pace, keys, nodes, judge, tally, clock).RunAsync(() => Interlocked.Increment(ref lastValue), stop));
+            .Select(number => new VerifyClient(number, pace, keys, nodes, judge, tally, clock)
+                .RunAsync(() => Interlocked.Increment(ref lastValue), stop));
         Task[] all = [.. clients, members.RunAsync(stop), judge.RunAsync(stop), display.ShowProgressAsync(tally, stop)];
         await Task.WhenAll(all.Select(EndAllIfItFailsAsync));
         foreach (var key in keys.TakeRest())
@@ -112,7 +116,7 @@ internal sealed class VerifyRun
             judge.Add(key);
         }
 
-        // If this program has a bug, the user must see that at once, and not only at the end of the run.
+        // If this program has a bug, end the run at once, so that the user does not have to wait for the end to see the error.
         async Task EndAllIfItFailsAsync(Task task)
         {
             try
@@ -146,7 +150,7 @@ internal sealed class VerifyRun
         await end.CancelAsync();
         await watch;
 
-        // If somebody has removed a member meanwhile, nobody expects answers from it.
+        // Leave out members that were removed from the cluster meanwhile, because they are not expected to answer.
         return [.. expected.Intersect(nodes.Nodes).Where(node => node.HasServed && !node.HasLastRead).Select(node => node.Name)];
     }
 
@@ -156,7 +160,13 @@ internal sealed class VerifyRun
     {
         while (!hurry.IsCancellationRequested && nodes.Nodes.Contains(member))
         {
-            var read = new Operation { Client = KeyJudge.LastReader, Key = prefix + "0", Kind = OperationKind.Read, Invoked = clock.GetTimestamp() };
+            var read = new Operation
+            {
+                Client = KeyJudge.LastReader,
+                Key = prefix + "0",
+                Kind = OperationKind.Read,
+                Invoked = clock.GetTimestamp(),
+            };
             if ((await member.AskAsync(read)).Failure is null)
             {
                 return true;

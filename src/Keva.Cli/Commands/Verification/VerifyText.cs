@@ -5,7 +5,7 @@ using Columns = Keva.Cli.Commands.Gossip.Columns;
 
 namespace Keva.Cli.Commands.Verification;
 
-/// <summary>Formats the report of a run: the same facts in a pipe and on a terminal.</summary>
+/// <summary>Formats the report of a run. The output contains the same facts in a pipe and on a terminal.</summary>
 internal sealed class VerifyText(VerifyReport report)
 {
     private const int MostFindings = 3;
@@ -15,7 +15,8 @@ internal sealed class VerifyText(VerifyReport report)
 
     private readonly VerifyTally tally = report.Tally;
 
-    public string ToText() => string.Join("\n\n", Parts().Select(part => part.Text).Prepend(Columns.Align([.. Facts().Select(fact => new[] { fact.Label, fact.Text })])));
+    public string ToText() => string.Join(
+        "\n\n", Parts().Select(part => part.Text).Prepend(Columns.Align([.. Facts().Select(fact => new[] { fact.Label, fact.Text })])));
 
     public IRenderable ToTable()
     {
@@ -39,12 +40,24 @@ internal sealed class VerifyText(VerifyReport report)
         yield return tally.KeysWithLostWrites > 0
             ? ("writes", Say($"LOST: acknowledged writes of {tally.KeysWithLostWrites} keys are gone"), TerminalTable.Bad)
             : ("writes", Say($"none of {tally.Writes} acknowledged writes was lost"), Style.Plain);
-        yield return tally.KeysWithLostWrites + tally.KeysWithWrongAnswers > 0
-            ? ("reads", Say($"NOT LINEARIZABLE: the answers about {tally.KeysWithLostWrites + tally.KeysWithWrongAnswers} of {tally.Keys} keys contradict each other"), TerminalTable.Bad)
+        var wrong = tally.KeysWithLostWrites + tally.KeysWithWrongAnswers;
+        yield return wrong > 0
+            ? ("reads", Say($"NOT LINEARIZABLE: the answers about {wrong} of {tally.Keys} keys contradict each other"), TerminalTable.Bad)
             : ("reads", Say($"linearizable: {tally.Reads} reads returned the latest value"), Style.Plain);
         yield return ("pauses", Say($"at most {RunTime.TextOf(report.LongestPause)} without an acknowledged write"), Style.Plain);
-        yield return ("failures", report.Failures.Count switch { 0 => "no node failed", 1 => "one node failed once", var count => Say($"nodes failed {count} times") }, Style.Plain);
-        yield return ("run", Say($"{RunTime.TextOf(report.Lasted)}, {tally.Keys} keys, {tally.Failed} requests without an answer or with an error"), Style.Plain);
+        yield return (
+            "failures",
+            report.Failures.Count switch
+            {
+                0 => "no node failed",
+                1 => "one node failed once",
+                var count => Say($"nodes failed {count} times"),
+            },
+            Style.Plain);
+        yield return (
+            "run",
+            Say($"{RunTime.TextOf(report.Lasted)}, {tally.Keys} keys, {tally.Failed} requests without an answer or with an error"),
+            Style.Plain);
     }
 
     private IEnumerable<(string Text, Style Style)> Parts()
@@ -53,7 +66,10 @@ internal sealed class VerifyText(VerifyReport report)
         {
             // Show the failures with the longest pauses, ordered by time.
             var shown = failures.OrderByDescending(failure => failure.LongestPause).Take(MostFailures).OrderBy(failure => failure.Began);
-            yield return (Columns.Align([FailureHeadings, .. shown.Select(RowOf)]) + More(report.Failures.Count - MostFailures, "failures with shorter pauses"), Style.Plain);
+            yield return (
+                Columns.Align([FailureHeadings, .. shown.Select(RowOf)])
+                + More(report.Failures.Count - MostFailures, "failures with shorter pauses"),
+                Style.Plain);
         }
 
         foreach (var finding in report.Findings.Take(MostFindings))

@@ -2,14 +2,14 @@ namespace Keva.Node.Configuration.Hocon;
 
 /// <summary>
 /// Opens included files, within limits: a file must not include itself, includes must not be nested too deeply, and there must not be too
-/// many.
+/// many includes in total.
 /// </summary>
 internal sealed class HoconIncludes(HoconIncludeReader? reader)
 {
-    private readonly Stack<string> _open = new();
-    private int _count;
+    private readonly Stack<string> open = new();
+    private int count;
 
-    /// <summary>Parses the file <paramref name="name"/> and puts its content at the path <paramref name="at"/> of the tree.</summary>
+    /// <summary>Parses the named file. <paramref name="at"/> is the path in the tree where the file's content belongs.</summary>
     public ObjectNode Include(HoconSource includingFile, string name, IReadOnlyList<string> at, SourcePosition position)
     {
         if (reader is null || includingFile.FullPath is null)
@@ -17,26 +17,26 @@ internal sealed class HoconIncludes(HoconIncludeReader? reader)
             throw new ConfigurationSyntaxException(position, "include is not possible here: this is not a file on the disk");
         }
 
-        if (_open.Count == HoconReader.MaxIncludeDepth)
+        if (open.Count == HoconReader.MaxIncludeDepth)
         {
             throw new ConfigurationSyntaxException(position, $"includes are nested more than {HoconReader.MaxIncludeDepth} files deep");
         }
 
-        if (++_count > HoconReader.MaxIncludes)
+        if (++count > HoconReader.MaxIncludes)
         {
             throw new ConfigurationSyntaxException(position, $"there are more than {HoconReader.MaxIncludes} includes");
         }
 
         var included = Find(includingFile, name, position);
         if (string.Equals(included.FullPath, includingFile.FullPath, StringComparison.Ordinal)
-            || _open.Contains(included.FullPath, StringComparer.Ordinal))
+            || open.Contains(included.FullPath, StringComparer.Ordinal))
         {
             throw new ConfigurationSyntaxException(position, $"the file '{name}' would include itself");
         }
 
-        _open.Push(includingFile.FullPath);
+        open.Push(includingFile.FullPath);
         var parsed = HoconParser.Parse(included, this, at);
-        _open.Pop();
+        open.Pop();
         return parsed;
     }
 
@@ -44,8 +44,8 @@ internal sealed class HoconIncludes(HoconIncludeReader? reader)
     {
         try
         {
-            // The specification ignores a missing file. But then a misspelt name would start a database with default settings that nobody
-            // chose. So a missing file is an error here, as with required("…").
+            // The HOCON specification says to ignore a missing file. But then a misspelled file name would make the node start with default
+            // settings that nobody chose. So a missing file is an error here, as with required("…").
             return reader!(includingFile, name)
                 ?? throw new ConfigurationSyntaxException(position, $"the included file '{name}' does not exist");
         }

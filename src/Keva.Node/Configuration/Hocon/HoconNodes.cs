@@ -1,6 +1,8 @@
 namespace Keva.Node.Configuration.Hocon;
 
-/// <summary>A parsed value, before any substitution is resolved and before objects are merged across substitutions.</summary>
+/// <summary>
+/// A parsed value. Its substitutions are not resolved yet, and merges of objects that depend on a substitution are not done yet.
+/// </summary>
 internal abstract class HoconNode(SourcePosition position)
 {
     public SourcePosition Position { get; } = position;
@@ -27,7 +29,8 @@ internal sealed class ArrayNode(SourcePosition position, IReadOnlyList<HoconNode
 /// <param name="path">The path as written.</param>
 /// <param name="isOptional">Whether the substitution may have no value.</param>
 /// <param name="includedAt">
-/// The path of the object that includes this file. The substitution's path is looked up below this object first, then from the root.
+/// If another file includes this file, the path of the object that contains the <c>include</c>. The substitution's path is looked up below
+/// that object first, and then from the root.
 /// </param>
 internal sealed class SubstitutionNode(
     SourcePosition position,
@@ -68,31 +71,31 @@ internal sealed class AppendNode(SourcePosition position, HoconNode element) : H
 }
 
 /// <summary>
-/// An object. Its keys are in the order of their first appearance. For each key, it keeps all assigned values, oldest first, because which
-/// values count is known only after the substitutions are resolved.
+/// An object. Its keys are in the order of their first appearance. For each key, it keeps all assigned values, oldest first. Which of them
+/// apply is known only after the substitutions are resolved.
 /// </summary>
 internal sealed class ObjectNode(SourcePosition position) : HoconNode(position)
 {
-    private readonly OrderedDictionary<string, FieldStack> _fields = new(StringComparer.Ordinal);
+    private readonly OrderedDictionary<string, FieldStack> fields = new(StringComparer.Ordinal);
 
     public override string KindName => "an object";
 
-    public IReadOnlyDictionary<string, FieldStack> Fields => _fields;
+    public IReadOnlyDictionary<string, FieldStack> Fields => fields;
 
     public FieldStack Stack(string key)
     {
-        if (!_fields.TryGetValue(key, out var stack))
+        if (!fields.TryGetValue(key, out var stack))
         {
             stack = new FieldStack();
-            _fields.Add(key, stack);
+            fields.Add(key, stack);
         }
 
         return stack;
     }
 
     /// <summary>
-    /// Returns the object at <paramref name="key"/> to which new fields are added. This is the last assigned value if that is an object, or
-    /// else a new object.
+    /// Returns the object at <paramref name="key"/> to which new fields are added. If the last value assigned to the key is an object,
+    /// returns that object. Otherwise assigns a new object to the key and returns it.
     /// </summary>
     public ObjectNode OpenChild(string key, SourcePosition position)
     {
@@ -107,7 +110,7 @@ internal sealed class ObjectNode(SourcePosition position) : HoconNode(position)
         return child;
     }
 
-    /// <summary>Assigns a value. If an object follows directly on another object, both are merged at once.</summary>
+    /// <summary>Assigns a value. If both the new value and the key's previous value are objects, they are merged immediately.</summary>
     public void Assign(string key, HoconNode value)
     {
         if (value is ObjectNode added)
@@ -121,12 +124,12 @@ internal sealed class ObjectNode(SourcePosition position) : HoconNode(position)
     }
 
     /// <summary>
-    /// Assigns all fields of <paramref name="later"/>, as if its text stood here. The caller must not use <paramref name="later"/> any
-    /// more.
+    /// Assigns all fields of <paramref name="later"/>, as if they were written at the end of this object. The caller must not use
+    /// <paramref name="later"/> any more.
     /// </summary>
     public void MergeFrom(ObjectNode later)
     {
-        foreach (var (key, stack) in later._fields)
+        foreach (var (key, stack) in later.fields)
         {
             for (var level = 0; level < stack.Count; level++)
             {
@@ -139,23 +142,23 @@ internal sealed class ObjectNode(SourcePosition position) : HoconNode(position)
 /// <summary>All values of one key of an object, oldest first, with their resolved values as far as they are known.</summary>
 internal sealed class FieldStack
 {
-    private readonly List<HoconNode> _nodes = [];
-    private Dictionary<int, HoconNode?>? _resolved;
+    private readonly List<HoconNode> nodes = [];
+    private Dictionary<int, HoconNode?>? resolved;
 
-    public int Count => _nodes.Count;
+    public int Count => nodes.Count;
 
-    public HoconNode this[int level] => _nodes[level];
+    public HoconNode this[int level] => nodes[level];
 
-    public void Push(HoconNode node) => _nodes.Add(node);
+    public void Push(HoconNode node) => nodes.Add(node);
 
-    public void PushAll(FieldStack later) => _nodes.AddRange(later._nodes);
+    public void PushAll(FieldStack later) => nodes.AddRange(later.nodes);
 
-    /// <summary>Returns the resolved value of all levels up to <paramref name="level"/>, if it is known already.</summary>
+    /// <summary>Returns the resolved value of the key's assignments up to <paramref name="level"/>, if it is known already.</summary>
     public bool TryGetResolved(int level, out HoconNode? node)
     {
         node = null;
-        return _resolved is not null && _resolved.TryGetValue(level, out node);
+        return resolved is not null && resolved.TryGetValue(level, out node);
     }
 
-    public void SetResolved(int level, HoconNode? node) => (_resolved ??= [])[level] = node;
+    public void SetResolved(int level, HoconNode? node) => (resolved ??= [])[level] = node;
 }

@@ -1,44 +1,48 @@
 namespace Keva.Node.Configuration.Hocon;
 
-/// <summary>Parses one file into nodes. <see cref="HoconResolver"/> resolves substitutions and merges objects across them.</summary>
+/// <summary>
+/// Parses one file into nodes. <see cref="HoconResolver"/> later resolves the substitutions, and does the merges of objects that depend on
+/// them.
+/// </summary>
 internal sealed class HoconParser
 {
-    private readonly TextCursor _cursor;
-    private readonly HoconSource _source;
-    private readonly HoconIncludes _includes;
-    private readonly IReadOnlyList<string> _includedAt;
+    private readonly TextCursor cursor;
+    private readonly HoconSource source;
+    private readonly HoconIncludes includes;
+    private readonly IReadOnlyList<string> includedAt;
 
     private HoconParser(HoconSource source, HoconIncludes includes, IReadOnlyList<string> includedAt)
     {
-        _cursor = TextCursor.Over(source.Name, source.Utf8.Span);
-        _source = source;
-        _includes = includes;
-        _includedAt = includedAt;
+        cursor = TextCursor.Over(source.Name, source.Utf8.Span);
+        this.source = source;
+        this.includes = includes;
+        this.includedAt = includedAt;
     }
 
     /// <summary>
-    /// Parses a file. Its content belongs to the root, or to the path <paramref name="includedAt"/> if another file includes it.
+    /// Parses a file. If another file includes this file, the content belongs at the path <paramref name="includedAt"/>. Otherwise it
+    /// belongs at the root.
     /// </summary>
     public static ObjectNode Parse(HoconSource source, HoconIncludes includes, IReadOnlyList<string>? includedAt = null) =>
         new HoconParser(source, includes, includedAt ?? []).ParseFile();
 
     private ObjectNode ParseFile()
     {
-        HoconText.SkipBlank(_cursor);
-        var root = new ObjectNode(_cursor.Position);
-        if (_cursor.Peek() == '[')
+        HoconText.SkipBlank(cursor);
+        var root = new ObjectNode(cursor.Position);
+        if (cursor.Peek() == '[')
         {
-            throw _cursor.Error("this file holds an array; settings need an object");
+            throw cursor.Error("this file holds an array; settings need an object");
         }
 
         var place = new Place([], IsAddressable: true, Depth: 0);
-        if (_cursor.TryTake('{'))
+        if (cursor.TryTake('{'))
         {
             ParseFields(root, place, isClosedByBrace: true);
-            HoconText.SkipBlank(_cursor);
-            if (!_cursor.AtEnd)
+            HoconText.SkipBlank(cursor);
+            if (!cursor.AtEnd)
             {
-                throw _cursor.Error($"nothing can follow the closing brace of the file, but {_cursor.DescribeNext()} does");
+                throw cursor.Error($"nothing can follow the closing brace of the file, but {cursor.DescribeNext()} does");
             }
         }
         else
@@ -52,76 +56,78 @@ internal sealed class HoconParser
     /// <summary>Parses fields and includes up to and including the closing brace, or to the end of the file.</summary>
     private void ParseFields(ObjectNode target, Place place, bool isClosedByBrace)
     {
-        HoconText.SkipBlank(_cursor);
+        HoconText.SkipBlank(cursor);
         while (!TryEndFields(target, isClosedByBrace))
         {
             ParseField(target, place);
-            var isSeparated = HoconText.SkipBlank(_cursor);
-            if (_cursor.TryTake(','))
+            var isSeparated = HoconText.SkipBlank(cursor);
+            if (cursor.TryTake(','))
             {
                 isSeparated = true;
-                HoconText.SkipBlank(_cursor);
+                HoconText.SkipBlank(cursor);
             }
 
-            if (!isSeparated && !_cursor.AtEnd && _cursor.Peek() != '}')
+            if (!isSeparated && !cursor.AtEnd && cursor.Peek() != '}')
             {
-                throw _cursor.Error($"a comma or a new line must separate fields; {_cursor.DescribeNext()} stands here");
+                throw cursor.Error($"a comma or a new line must separate fields; {cursor.DescribeNext()} stands here");
             }
         }
     }
 
     private bool TryEndFields(ObjectNode target, bool isClosedByBrace)
     {
-        if (_cursor.AtEnd)
+        if (cursor.AtEnd)
         {
-            return !isClosedByBrace ? true : throw new ConfigurationSyntaxException(target.Position, "this object is not closed: } is missing");
+            return !isClosedByBrace
+                ? true
+                : throw new ConfigurationSyntaxException(target.Position, "this object is not closed: } is missing");
         }
 
-        if (_cursor.Peek() == '}' && !isClosedByBrace)
+        if (cursor.Peek() == '}' && !isClosedByBrace)
         {
-            throw _cursor.Error("this } has no matching {");
+            throw cursor.Error("this } has no matching {");
         }
 
-        return _cursor.TryTake('}');
+        return cursor.TryTake('}');
     }
 
     private void ParseField(ObjectNode target, Place place)
     {
-        var position = _cursor.Position;
+        var position = cursor.Position;
         if (AtInclude())
         {
             ParseInclude(target, place);
             return;
         }
 
-        var path = HoconText.ReadPath(_cursor);
+        var path = HoconText.ReadPath(cursor);
         if (path.Count == 0)
         {
-            throw _cursor.Error(_cursor.Peek() switch
+            throw cursor.Error(cursor.Peek() switch
             {
                 ',' => "a comma stands where a key belongs",
                 '$' => "a key cannot be a substitution",
-                _ => $"a key must stand here, not {_cursor.DescribeNext()}; if this is the key, put it in quotes",
+                _ => $"a key must stand here, not {cursor.DescribeNext()}; if this is the key, put it in quotes",
             });
         }
 
         var inner = place.Below(path);
         RequireDepth(inner.Depth, position);
-        HoconText.SkipBlank(_cursor);
-        var isAppend = _cursor.StartsWith("+=");
+        HoconText.SkipBlank(cursor);
+        var isAppend = cursor.StartsWith("+=");
         if (isAppend)
         {
-            _cursor.Advance(2);
+            cursor.Advance(2);
         }
-        else if (!_cursor.TryTake('=') && !_cursor.TryTake(':') && _cursor.Peek() != '{')
+        else if (!cursor.TryTake('=') && !cursor.TryTake(':') && cursor.Peek() != '{')
         {
             throw new ConfigurationSyntaxException(
                 position,
-                $"= must follow the key '{HoconPath.Render(path)}', not {_cursor.DescribeNext()}"
+                $"= must follow the key '{HoconPath.Render(path)}', not {cursor.DescribeNext()}"
                     + (path[0] is [>= '0' and <= '9', ..] ? TextCursor.CommaInNumber : ""));
         }
 
-        HoconText.SkipBlank(_cursor);
+        HoconText.SkipBlank(cursor);
         var value = ParseValue(isAppend ? inner.InsideArray() : inner, $"the key '{HoconPath.Render(path)}'");
         for (var i = 0; i < path.Count - 1; i++)
         {
@@ -133,11 +139,11 @@ internal sealed class HoconParser
 
     private HoconNode ParseValue(Place place, string owner)
     {
-        var position = _cursor.Position;
+        var position = cursor.Position;
         var pieces = new List<ConcatenationPiece>();
         while (true)
         {
-            var space = HoconText.TakeSpaces(_cursor);
+            var space = HoconText.TakeSpaces(cursor);
             if (ParsePiece(place) is not { } piece)
             {
                 break;
@@ -146,9 +152,9 @@ internal sealed class HoconParser
             pieces.Add(new ConcatenationPiece(pieces.Count == 0 ? "" : space, piece));
         }
 
-        if (!_cursor.AtEnd && _cursor.Peek() is not ('\n' or ',' or '}' or ']') && !HoconText.AtComment(_cursor))
+        if (!cursor.AtEnd && cursor.Peek() is not ('\n' or ',' or '}' or ']') && !HoconText.AtComment(cursor))
         {
-            throw _cursor.Error($"{_cursor.DescribeNext()} must stand in quotes to be part of a value");
+            throw cursor.Error($"{cursor.DescribeNext()} must stand in quotes to be part of a value");
         }
 
         return pieces.Count switch
@@ -169,15 +175,15 @@ internal sealed class HoconParser
     /// <summary>Parses one part of a value. Returns null if the next character does not begin a part.</summary>
     private HoconNode? ParsePiece(Place place)
     {
-        var position = _cursor.Position;
-        switch (_cursor.Peek())
+        var position = cursor.Position;
+        switch (cursor.Peek())
         {
             case '"':
-                return new ScalarNode(new HoconScalar(HoconScalarKind.String, HoconText.ReadQuoted(_cursor), position));
+                return new ScalarNode(new HoconScalar(HoconScalarKind.String, HoconText.ReadQuoted(cursor), position));
             case '{':
                 var inner = place.Inside();
                 RequireDepth(inner.Depth, position);
-                _cursor.Advance();
+                cursor.Advance();
                 var parsed = new ObjectNode(position);
                 ParseFields(parsed, inner, isClosedByBrace: true);
                 return parsed;
@@ -186,36 +192,36 @@ internal sealed class HoconParser
             case '$':
                 return ParseSubstitution();
             default:
-                var text = HoconText.TakeUnquoted(_cursor);
+                var text = HoconText.TakeUnquoted(cursor);
                 return text.Length == 0 ? null : new ScalarNode(new HoconScalar(KindOf(text), text, position));
         }
     }
 
     private ArrayNode ParseArray(Place place)
     {
-        var position = _cursor.Position;
+        var position = cursor.Position;
         RequireDepth(place.Depth, position);
-        _cursor.Advance();
+        cursor.Advance();
         var items = new List<HoconNode>();
-        HoconText.SkipBlank(_cursor);
-        while (!_cursor.TryTake(']'))
+        HoconText.SkipBlank(cursor);
+        while (!cursor.TryTake(']'))
         {
-            if (_cursor.AtEnd)
+            if (cursor.AtEnd)
             {
                 throw new ConfigurationSyntaxException(position, "this array is not closed: ] is missing");
             }
 
             items.Add(ParseValue(place, "an element of this array"));
-            var isSeparated = HoconText.SkipBlank(_cursor);
-            if (_cursor.TryTake(','))
+            var isSeparated = HoconText.SkipBlank(cursor);
+            if (cursor.TryTake(','))
             {
                 isSeparated = true;
-                HoconText.SkipBlank(_cursor);
+                HoconText.SkipBlank(cursor);
             }
 
-            if (!isSeparated && !_cursor.AtEnd && _cursor.Peek() != ']')
+            if (!isSeparated && !cursor.AtEnd && cursor.Peek() != ']')
             {
-                throw _cursor.Error($"a comma or a new line must separate elements; {_cursor.DescribeNext()} stands here");
+                throw cursor.Error($"a comma or a new line must separate elements; {cursor.DescribeNext()} stands here");
             }
         }
 
@@ -224,79 +230,80 @@ internal sealed class HoconParser
 
     private SubstitutionNode ParseSubstitution()
     {
-        var position = _cursor.Position;
-        _cursor.Advance();
-        if (!_cursor.TryTake('{'))
+        var position = cursor.Position;
+        cursor.Advance();
+        if (!cursor.TryTake('{'))
         {
             throw new ConfigurationSyntaxException(position, "$ begins a substitution, ${path}; to write a $ as text, put it in quotes");
         }
 
-        var isOptional = _cursor.TryTake('?');
-        HoconText.TakeSpaces(_cursor);
-        var path = HoconText.ReadPath(_cursor);
-        if (path.Count == 0 || _cursor.Peek() != '}')
+        var isOptional = cursor.TryTake('?');
+        HoconText.TakeSpaces(cursor);
+        var path = HoconText.ReadPath(cursor);
+        if (path.Count == 0 || cursor.Peek() != '}')
         {
-            throw _cursor.Error(_cursor.Peek() == '$'
+            throw cursor.Error(cursor.Peek() == '$'
                 ? "a substitution cannot stand inside another"
-                : $"a substitution is ${{path}} or ${{?path}}; {_cursor.DescribeNext()} does not fit here");
+                : $"a substitution is ${{path}} or ${{?path}}; {cursor.DescribeNext()} does not fit here");
         }
 
-        _cursor.Advance();
+        cursor.Advance();
         RequireDepth(path.Count, position);
-        return new SubstitutionNode(position, path, isOptional, _includedAt);
+        return new SubstitutionNode(position, path, isOptional, includedAt);
     }
 
     private bool AtInclude()
     {
         const string Word = "include";
-        return _cursor.StartsWith(Word) && !HoconText.IsUnquotedCharacter(_cursor.Peek(Word.Length));
+        return cursor.StartsWith(Word) && !HoconText.IsUnquotedCharacter(cursor.Peek(Word.Length));
     }
 
     private void ParseInclude(ObjectNode target, Place place)
     {
-        var position = _cursor.Position;
-        _cursor.Advance("include".Length);
-        HoconText.SkipBlank(_cursor);
+        var position = cursor.Position;
+        cursor.Advance("include".Length);
+        HoconText.SkipBlank(cursor);
         var name = ParseIncludeName(position, isInsideRequired: false);
         if (!place.IsAddressable)
         {
             throw new ConfigurationSyntaxException(position, "include is not supported inside an array");
         }
 
-        target.MergeFrom(_includes.Include(_source, name, [.. _includedAt, .. place.Path], position));
+        target.MergeFrom(includes.Include(source, name, [.. includedAt, .. place.Path], position));
     }
 
     /// <summary>Parses <c>"name"</c>, <c>file("name")</c>, <c>required("name")</c> or <c>required(file("name"))</c>.</summary>
     private string ParseIncludeName(SourcePosition position, bool isInsideRequired)
     {
-        if (_cursor.Peek() == '"')
+        if (cursor.Peek() == '"')
         {
-            return HoconText.ReadQuoted(_cursor);
+            return HoconText.ReadQuoted(cursor);
         }
 
-        if (_cursor.StartsWith("url(") || _cursor.StartsWith("classpath("))
+        if (cursor.StartsWith("url(") || cursor.StartsWith("classpath("))
         {
-            throw new ConfigurationSyntaxException(position, "include url(…) and include classpath(…) are not supported; include \"file\" is");
+            throw new ConfigurationSyntaxException(
+                position, "include url(…) and include classpath(…) are not supported; include \"file\" is");
         }
 
-        var isRequired = !isInsideRequired && _cursor.StartsWith("required(");
-        if (!isRequired && !_cursor.StartsWith("file("))
+        var isRequired = !isInsideRequired && cursor.StartsWith("required(");
+        if (!isRequired && !cursor.StartsWith("file("))
         {
             throw new ConfigurationSyntaxException(
                 position,
                 "include must be followed by the name of a file in quotes; for a key with this name, write \"include\" in quotes");
         }
 
-        _cursor.Advance(isRequired ? "required(".Length : "file(".Length);
-        HoconText.SkipBlank(_cursor);
-        if (!isRequired && _cursor.Peek() != '"')
+        cursor.Advance(isRequired ? "required(".Length : "file(".Length);
+        HoconText.SkipBlank(cursor);
+        if (!isRequired && cursor.Peek() != '"')
         {
-            throw _cursor.Error($"the name of a file in quotes must stand here, not {_cursor.DescribeNext()}");
+            throw cursor.Error($"the name of a file in quotes must stand here, not {cursor.DescribeNext()}");
         }
 
         var name = ParseIncludeName(position, isInsideRequired: true);
-        HoconText.SkipBlank(_cursor);
-        return _cursor.TryTake(')') ? name : throw _cursor.Error($") must close the include, not {_cursor.DescribeNext()}");
+        HoconText.SkipBlank(cursor);
+        return cursor.TryTake(')') ? name : throw cursor.Error($") must close the include, not {cursor.DescribeNext()}");
     }
 
     /// <summary>If an unquoted text is the whole value, it has the type that it would have in JSON.</summary>
@@ -351,12 +358,13 @@ internal sealed class HoconParser
     {
         if (depth > HoconReader.MaxDepth)
         {
-            throw new ConfigurationSyntaxException(position, $"objects and arrays are nested more than {HoconReader.MaxDepth} levels deep here");
+            throw new ConfigurationSyntaxException(
+                position, $"objects and arrays are nested more than {HoconReader.MaxDepth} levels deep here");
         }
     }
 
     /// <summary>The place of a value in the tree.</summary>
-    /// <param name="Path">The keys above the value in this file.</param>
+    /// <param name="Path">The keys that lead from the root of this file to the value.</param>
     /// <param name="IsAddressable">False inside an array, because no path leads into an array.</param>
     /// <param name="Depth">The number of levels above the value.</param>
     private readonly record struct Place(IReadOnlyList<string> Path, bool IsAddressable, int Depth)

@@ -4,29 +4,31 @@ using Keva.Raft;
 namespace Keva.Node.Configuration.Hocon;
 
 /// <summary>
-/// Resolves substitutions, and merges objects across them (specification, "Substitutions" and "Self-Referential Substitutions").
+/// Resolves substitutions, and does the merges of objects that depend on a substitution (see the HOCON specification, "Substitutions" and
+/// "Self-Referential Substitutions").
 /// <para>
 /// Evaluation is lazy. Evaluating an object or an array does not evaluate its fields, so objects may refer to paths within themselves. Only
-/// substitutions, and concatenations that contain one, are marked as "in progress" while their value is searched. If the search returns to
-/// such a field, it uses the values that were assigned to the field earlier. Each node is evaluated only once.
+/// substitutions, and concatenations that contain one, are marked as "in progress" while they are being resolved. If a lookup leads back to
+/// a field that is in progress, the lookup uses the values that were assigned to the field earlier. Each node is evaluated only once.
 /// </para>
 /// </summary>
 internal sealed class HoconResolver(ObjectNode root, IReadOnlyDictionary<string, string> environment)
 {
     /// <summary>
-    /// The maximum number of fields, elements and characters that may be copied, and the largest size of the result. With substitutions,
-    /// each line can double the length of a text. This limit is far higher than any real configuration needs, and low enough to do no harm.
+    /// The maximum number of fields, elements and characters that may be copied, and also the maximum size of the result. A limit is needed
+    /// because, with substitutions, each line of a file can double the length of a string. This limit is far higher than any real
+    /// configuration needs, and low enough to do no harm.
     /// </summary>
     private const long MaxWork = 4_000_000;
 
     private const int MaxRecursion = 400;
 
-    private readonly Dictionary<HoconNode, HoconNode?> _evaluated = new(ReferenceEqualityComparer.Instance);
-    private readonly HashSet<HoconNode> _inProgress = new(ReferenceEqualityComparer.Instance);
-    private readonly Dictionary<HoconNode, HoconValue> _built = new(ReferenceEqualityComparer.Instance);
-    private readonly HashSet<HoconNode> _beingBuilt = new(ReferenceEqualityComparer.Instance);
-    private long _work;
-    private int _recursion;
+    private readonly Dictionary<HoconNode, HoconNode?> evaluated = new(ReferenceEqualityComparer.Instance);
+    private readonly HashSet<HoconNode> inProgress = new(ReferenceEqualityComparer.Instance);
+    private readonly Dictionary<HoconNode, HoconValue> built = new(ReferenceEqualityComparer.Instance);
+    private readonly HashSet<HoconNode> beingBuilt = new(ReferenceEqualityComparer.Instance);
+    private long work;
+    private int recursion;
 
     /// <exception cref="ConfigurationSyntaxException">A substitution has no value, or there is a cycle.</exception>
     public HoconObject Resolve() => (HoconObject)Build(root);
@@ -39,32 +41,32 @@ internal sealed class HoconResolver(ObjectNode root, IReadOnlyDictionary<string,
             return scalar.Value;
         }
 
-        if (_built.TryGetValue(node, out var known))
+        if (built.TryGetValue(node, out var known))
         {
             return known;
         }
 
-        if (!_beingBuilt.Add(node))
+        if (!beingBuilt.Add(node))
         {
             throw new ConfigurationSyntaxException(node.Position, $"{node.KindName} contains itself through a substitution");
         }
 
         Enter(node);
-        HoconValue built = node switch
+        HoconValue result = node switch
         {
             ArrayNode array => BuildArray(array),
             ObjectNode obj => BuildObject(obj),
             _ => throw new InvariantViolationException("only evaluated nodes are built"),
         };
         Leave();
-        if (built.Weight > MaxWork)
+        if (result.Weight > MaxWork)
         {
             throw TooLarge(node);
         }
 
-        _beingBuilt.Remove(node);
-        _built.Add(node, built);
-        return built;
+        beingBuilt.Remove(node);
+        built.Add(node, result);
+        return result;
     }
 
     private HoconArray BuildArray(ArrayNode array)
@@ -96,9 +98,9 @@ internal sealed class HoconResolver(ObjectNode root, IReadOnlyDictionary<string,
     }
 
     /// <summary>
-    /// Returns the value of the oldest <paramref name="levels"/> assignments of a field: a scalar, an array or an object, or null if they
-    /// have no value. If one of these assignments is in progress, it and all later ones are ignored. This is how a self-reference finds the
-    /// earlier value.
+    /// Returns the value that a field has after its first N assignments, where N is <paramref name="levels"/>. The result is a scalar, an
+    /// array or an object, or null if these assignments yield no value. If an outer call is already evaluating one of these
+    /// assignments, this call ignores that assignment and all later ones. So a self-reference finds the earlier value.
     /// </summary>
     private HoconNode? Evaluate(FieldStack stack, int levels)
     {
@@ -144,12 +146,12 @@ internal sealed class HoconResolver(ObjectNode root, IReadOnlyDictionary<string,
 
     private int LevelsBeforeProgress(FieldStack stack, int levels)
     {
-        if (_inProgress.Count > 0)
+        if (inProgress.Count > 0)
         {
             Spend(levels, stack[0]);
             for (var level = 0; level < levels; level++)
             {
-                if (_inProgress.Contains(stack[level]))
+                if (inProgress.Contains(stack[level]))
                 {
                     return level;
                 }
@@ -197,12 +199,12 @@ internal sealed class HoconResolver(ObjectNode root, IReadOnlyDictionary<string,
             return node;
         }
 
-        if (_evaluated.TryGetValue(node, out var known))
+        if (evaluated.TryGetValue(node, out var known))
         {
             return known;
         }
 
-        if (!_inProgress.Add(node))
+        if (!inProgress.Add(node))
         {
             throw new ConfigurationSyntaxException(node.Position, "this value depends on itself");
         }
@@ -215,8 +217,8 @@ internal sealed class HoconResolver(ObjectNode root, IReadOnlyDictionary<string,
             _ => throw new InvariantViolationException("a field's += is evaluated with the field"),
         };
         Leave();
-        _inProgress.Remove(node);
-        _evaluated.Add(node, result);
+        inProgress.Remove(node);
+        evaluated.Add(node, result);
         return result;
     }
 
@@ -233,7 +235,8 @@ internal sealed class HoconResolver(ObjectNode root, IReadOnlyDictionary<string,
         {
             throw new ConfigurationSyntaxException(
                 substitution.Position,
-                $"{substitution} has no value: {HoconPath.Render(substitution.Path)} is not defined anywhere else, neither in these files nor in the environment");
+                $"{substitution} has no value: "
+                + $"{HoconPath.Render(substitution.Path)} is not defined anywhere else, neither in these files nor in the environment");
         }
 
         return found is ScalarNode scalar
@@ -299,7 +302,8 @@ internal sealed class HoconResolver(ObjectNode root, IReadOnlyDictionary<string,
     }
 
     /// <summary>
-    /// Joins texts. An optional substitution without a value becomes an empty string, and the white space around it stays.
+    /// Concatenates the parts into one string. An optional substitution without a value becomes an empty string, and the white space around
+    /// it stays.
     /// </summary>
     private ScalarNode JoinText(ConcatenationNode concatenation, HoconNode?[] values)
     {
@@ -338,8 +342,8 @@ internal sealed class HoconResolver(ObjectNode root, IReadOnlyDictionary<string,
 
     private void Spend(long work, HoconNode node)
     {
-        _work += 1 + work;
-        if (_work > MaxWork)
+        this.work += 1 + work;
+        if (this.work > MaxWork)
         {
             throw TooLarge(node);
         }
@@ -348,13 +352,13 @@ internal sealed class HoconResolver(ObjectNode root, IReadOnlyDictionary<string,
     private void Enter(HoconNode node)
     {
         Spend(0, node);
-        if (++_recursion > MaxRecursion)
+        if (++recursion > MaxRecursion)
         {
             throw new ConfigurationSyntaxException(node.Position, "substitutions are nested too deeply here");
         }
     }
 
-    private void Leave() => _recursion--;
+    private void Leave() => recursion--;
 
     private static ConfigurationSyntaxException TooLarge(HoconNode node) =>
         new(node.Position, "substitutions make the configuration too large here");

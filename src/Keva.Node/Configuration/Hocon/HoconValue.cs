@@ -3,8 +3,8 @@ using System.Diagnostics.CodeAnalysis;
 namespace Keva.Node.Configuration.Hocon;
 
 /// <summary>
-/// A value after all merging and substitution. Its position is the place of the assignment: for <c>a = ${b}</c>, that is the line of
-/// <c>a</c>. Several places of the tree may share the same value.
+/// A value after all merging and substitution. Its source position is that of the assignment. For <c>a = ${b}</c>, the position is the line
+/// that assigns <c>a</c>, not the line that assigns <c>b</c>. The same value may appear at several places in the tree.
 /// </summary>
 public abstract class HoconValue
 {
@@ -16,12 +16,12 @@ public abstract class HoconValue
 
     public SourcePosition Position { get; }
 
-    /// <summary>The kind of the value for messages, such as "an object".</summary>
+    /// <summary>The kind of the value as error messages name it, such as "an object".</summary>
     public abstract string KindName { get; }
 
     /// <summary>
-    /// The number of values and characters in the tree below. A shared value counts each time it appears, so this is the cost of walking
-    /// through the tree.
+    /// The number of values and characters in this value, including everything nested in it. A shared value counts each time it appears, so
+    /// this is the cost of walking through the tree.
     /// </summary>
     internal long Weight { get; }
 }
@@ -73,14 +73,14 @@ public sealed class HoconArray : HoconValue
 /// <summary>An object. Its keys are in the order of their first appearance.</summary>
 public sealed class HoconObject : HoconValue
 {
-    private readonly OrderedDictionary<string, HoconValue> _fields;
+    private readonly OrderedDictionary<string, HoconValue> fields;
 
     internal HoconObject(OrderedDictionary<string, HoconValue> fields, SourcePosition position)
-        : base(position, 1 + fields.Sum(field => field.Key.Length + field.Value.Weight)) => _fields = fields;
+        : base(position, 1 + fields.Sum(field => field.Key.Length + field.Value.Weight)) => this.fields = fields;
 
-    public IReadOnlyDictionary<string, HoconValue> Fields => _fields;
+    public IReadOnlyDictionary<string, HoconValue> Fields => fields;
 
     public override string KindName => "an object";
 
-    public bool TryGet(string key, [NotNullWhen(true)] out HoconValue? value) => _fields.TryGetValue(key, out value);
+    public bool TryGet(string key, [NotNullWhen(true)] out HoconValue? value) => fields.TryGetValue(key, out value);
 }

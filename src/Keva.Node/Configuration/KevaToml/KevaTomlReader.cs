@@ -6,22 +6,24 @@ namespace Keva.Node.Configuration;
 internal sealed class KevaTomlReader(List<ConfigurationProblem> problems)
 {
     /// <summary>
-    /// The maximum number of nodes in the file, far more than a Raft group needs. There is a limit because a node connects to every listed
-    /// node.
+    /// The maximum number of nodes in the file. A limit is needed because each node connects to every node that the file lists. This limit
+    /// is far higher than a Raft group needs.
     /// </summary>
     private const int MaxNodes = 1000;
 
     private static readonly string[] TopLevelKeys = ["node", "cluster", "http", "security"];
     private static readonly string[] ClusterKeys = ["name"];
 
-    /// <summary>The key that encrypts gossip. In keva.toml, it is among the settings for security, where users look for it.</summary>
+    /// <summary>
+    /// The name that keva.toml uses for the gossip encryption key. It is in the security section, because users look for it there.
+    /// </summary>
     private const string GossipKey = "security.gossip_key";
 
     private static readonly string[] Files = ["security.certificate", "security.key", "security.ca"];
 
-    private readonly List<ConfiguredNode> _nodes = [];
-    private readonly List<SettingValue> _settings = [];
-    private string _folder = "";
+    private readonly List<ConfiguredNode> nodes = [];
+    private readonly List<SettingValue> settings = [];
+    private string folder = "";
 
     /// <summary>Reads and parses the file. Returns null if the file cannot be read or is not valid TOML.</summary>
     public static KevaTomlFile? Read(string path, List<ConfigurationProblem> problems)
@@ -32,11 +34,13 @@ internal sealed class KevaTomlReader(List<ConfigurationProblem> problems)
         }
         catch (IOException failure)
         {
-            problems.Add(new ConfigurationProblem(new ConfigurationOrigin(OriginKind.Toml, path), $"the configuration file cannot be read: {failure.Message}"));
+            problems.Add(new ConfigurationProblem(
+                new ConfigurationOrigin(OriginKind.Toml, path), $"the configuration file cannot be read: {failure.Message}"));
         }
         catch (ConfigurationSyntaxException malformed)
         {
-            problems.Add(new ConfigurationProblem(new ConfigurationOrigin(OriginKind.Toml, malformed.Position.ToString()), malformed.Problem));
+            problems.Add(
+                new ConfigurationProblem(new ConfigurationOrigin(OriginKind.Toml, malformed.Position.ToString()), malformed.Problem));
         }
 
         return null;
@@ -50,7 +54,7 @@ internal sealed class KevaTomlReader(List<ConfigurationProblem> problems)
 
     private KevaTomlFile Read(string name, TomlTable root)
     {
-        _folder = Path.GetDirectoryName(name) ?? "";
+        folder = Path.GetDirectoryName(name) ?? "";
         foreach (var member in root.Members)
         {
             switch (member.Key)
@@ -73,8 +77,8 @@ internal sealed class KevaTomlReader(List<ConfigurationProblem> problems)
             }
         }
 
-        new NodeConflicts((origin, message) => problems.Add(new ConfigurationProblem(origin, message))).Check(_nodes);
-        return new KevaTomlFile(name, _nodes, _settings);
+        new NodeConflicts((origin, message) => problems.Add(new ConfigurationProblem(origin, message))).Check(nodes);
+        return new KevaTomlFile(name, nodes, settings);
     }
 
     private void ReadNodes(TomlMember member)
@@ -99,7 +103,7 @@ internal sealed class KevaTomlReader(List<ConfigurationProblem> problems)
             }
             else if (new NodeTableReader(table, Report).Read() is { } node)
             {
-                _nodes.Add(node);
+                nodes.Add(node);
             }
         }
     }
@@ -115,7 +119,7 @@ internal sealed class KevaTomlReader(List<ConfigurationProblem> problems)
         {
             if (string.Equals(setting.Key, "name", StringComparison.Ordinal))
             {
-                _settings.Add(ToSetting("cluster.name", "cluster.name", setting));
+                settings.Add(ToSetting("cluster.name", "cluster.name", setting));
             }
             else
             {
@@ -136,13 +140,17 @@ internal sealed class KevaTomlReader(List<ConfigurationProblem> problems)
         foreach (var setting in table.Members)
         {
             var writtenAs = $"{member.Key}.{setting.Key}";
-            var path = string.Equals(writtenAs, GossipKey, StringComparison.Ordinal) ? "gossip.encrypt-key" : $"{member.Key}.{setting.Key.Replace('_', '-')}";
+            var path = string.Equals(writtenAs, GossipKey, StringComparison.Ordinal)
+                ? "gossip.encrypt-key"
+                : $"{member.Key}.{setting.Key.Replace('_', '-')}";
             if (!seen.TryAdd(path, setting))
             {
-                Report(setting.KeyPosition, $"'{setting.Key}' is the same setting as '{seen[path].Key}' in line {seen[path].KeyPosition.Line}");
+                Report(
+                    setting.KeyPosition,
+                    $"'{setting.Key}' is the same setting as '{seen[path].Key}' in line {seen[path].KeyPosition.Line}");
             }
 
-            _settings.Add(InFolderOfFile(ToSetting(path, writtenAs, setting)));
+            settings.Add(InFolderOfFile(ToSetting(path, writtenAs, setting)));
         }
     }
 
@@ -158,11 +166,13 @@ internal sealed class KevaTomlReader(List<ConfigurationProblem> problems)
     }
 
     /// <summary>
-    /// A relative path in keva.toml is relative to that file. So it does not matter in which directory the node is started.
+    /// A relative path in keva.toml is relative to the directory that contains keva.toml. So it does not matter in which directory the node
+    /// is started.
     /// </summary>
-    private SettingValue InFolderOfFile(SettingValue setting) => setting is { NotSimple: null, Text.Length: > 0 } && Files.Contains(setting.Path, StringComparer.Ordinal)
-        ? setting with { Text = Path.Combine(_folder, setting.Text) }
-        : setting;
+    private SettingValue InFolderOfFile(SettingValue setting) =>
+        setting is { NotSimple: null, Text.Length: > 0 } && Files.Contains(setting.Path, StringComparer.Ordinal)
+            ? setting with { Text = Path.Combine(folder, setting.Text) }
+            : setting;
 
     private static SettingValue ToSetting(string path, string writtenAs, TomlMember member)
     {

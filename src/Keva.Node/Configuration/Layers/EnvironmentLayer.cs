@@ -16,7 +16,10 @@ internal static class EnvironmentLayer
         {
             var path = string.Join('.', name[Prefix.Length..].Split("__").Select(part => part.Replace('_', '-').ToLowerInvariant()));
             var origin = new ConfigurationOrigin(OriginKind.Environment, $"environment variable {name}");
-            var value = new SettingValue(path, name, environment[name], NotSimple: null, origin) { IsEmptyVariable = environment[name].Length == 0 };
+            var value = new SettingValue(path, name, environment[name], NotSimple: null, origin)
+            {
+                IsEmptyVariable = environment[name].Length == 0,
+            };
             if (!settings.TryAdd(path, value))
             {
                 problems.Add(new ConfigurationProblem(origin, $"{settings[path].WrittenAs} sets {path}, too; remove one of them"));

@@ -1,9 +1,9 @@
 namespace Keva.Node.Configuration.Toml;
 
 /// <summary>
-/// Checks what a document may define at which place (specification, sections Keys, Table, Inline Table, Array of Tables). Each key and each
-/// table may be defined only once. Nothing can be added to inline tables and arrays. A header cannot extend a table that dotted keys have
-/// defined.
+/// Enforces TOML's rules on where keys and tables may be defined (specification, sections Keys, Table, Inline Table, Array of Tables). Each
+/// key and each table may be defined only once. Nothing can be added to inline tables and arrays. If dotted keys have defined a table, a
+/// header cannot reopen that table.
 /// </summary>
 internal static class TomlDefinitions
 {
@@ -93,7 +93,10 @@ internal static class TomlDefinitions
         }
     }
 
-    /// <summary>Finds the table that contains the last part of a header's key. An array of tables stands for its last element.</summary>
+    /// <summary>
+    /// Finds the parent of the table that a header names: for <c>[a.b.c]</c>, that is the table <c>a.b</c>. If the key passes through an
+    /// array of tables, the search continues in the array's last element.
+    /// </summary>
     private static TomlTable FindParent(TomlTable root, List<TomlKeyPart> key)
     {
         var table = root;
@@ -124,7 +127,8 @@ internal static class TomlDefinitions
         var name = Name(key, parts);
         return new ConfigurationSyntaxException(
             key[^1].Position,
-            $"the {what} '{name}' cannot be defined here: in line {existing.KeyPosition.Line} it is already defined as {existing.Value.KindName}");
+            $"the {what} '{name}' cannot be defined here: "
+            + $"in line {existing.KeyPosition.Line} it is already defined as {existing.Value.KindName}");
     }
 
     private static ConfigurationSyntaxException CannotAdd(List<TomlKeyPart> key, int part, TomlMember existing)

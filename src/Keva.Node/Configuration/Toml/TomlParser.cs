@@ -3,30 +3,30 @@ using System.Text;
 namespace Keva.Node.Configuration.Toml;
 
 /// <summary>
-/// Reads TOML 1.0 (https://toml.io/en/v1.0.0) completely. Time and memory are linear in the length of the document, and nesting is limited.
-/// So no document can make the program hang or exhaust its stack.
+/// Parses TOML, and supports all of version 1.0 (https://toml.io/en/v1.0.0). Time and memory are linear in the length of the document, and
+/// nesting is limited. So no document can make the program hang or exhaust its stack.
 /// </summary>
 /// <remarks>
 /// No existing TOML library fits. CsToml 1.8 does not report the positions of values. Tomlyn 2.11 reports <c>a=yes</c> only as an
 /// unexpected token, throws on an incomplete escape, reads 0x8000000000000000 as a negative number, and takes twice as long as this parser
-/// at program start.
+/// to read a file when the program has just started.
 /// </remarks>
 public sealed class TomlParser
 {
     /// <summary>The maximum nesting depth of tables and arrays. The specification sets no limit.</summary>
     public const int MaxDepth = 128;
 
-    private readonly TextCursor _cursor;
-    private readonly TomlTable _root;
+    private readonly TextCursor cursor;
+    private readonly TomlTable root;
 
     private TomlParser(TextCursor cursor)
     {
-        _cursor = cursor;
-        _root = new TomlTable(cursor.Position, TomlTableDefinition.Header);
+        this.cursor = cursor;
+        root = new TomlTable(cursor.Position, TomlTableDefinition.Header);
     }
 
     /// <summary>Reads a whole document.</summary>
-    /// <param name="file">The name of the file in messages and positions.</param>
+    /// <param name="file">The file name to show in error messages and source positions.</param>
     /// <param name="utf8">The content of the file. A byte order mark is skipped.</param>
     /// <exception cref="ConfigurationSyntaxException">The document is not valid.</exception>
     public static TomlTable Parse(string file, ReadOnlySpan<byte> utf8) => new TomlParser(TextCursor.Over(file, utf8)).ParseDocument();
@@ -36,65 +36,65 @@ public sealed class TomlParser
 
     private TomlTable ParseDocument()
     {
-        var section = new Section(_root, Depth: 0);
-        while (!_cursor.AtEnd)
+        var section = new Section(root, Depth: 0);
+        while (!cursor.AtEnd)
         {
-            TomlText.SkipSpaces(_cursor);
-            if (_cursor.Peek() == '[')
+            TomlText.SkipSpaces(cursor);
+            if (cursor.Peek() == '[')
             {
                 section = ParseHeader();
-                TomlText.EndLine(_cursor, "a table's header");
+                TomlText.EndLine(cursor, "a table's header");
             }
-            else if (_cursor.Peek() is not ('#' or '\r' or '\n' or TextCursor.End))
+            else if (cursor.Peek() is not ('#' or '\r' or '\n' or TextCursor.End))
             {
                 ParseKeyValue(section.Table, section.Depth);
-                TomlText.EndLine(_cursor, "a value");
+                TomlText.EndLine(cursor, "a value");
             }
             else
             {
-                TomlText.EndLine(_cursor, "white space");
+                TomlText.EndLine(cursor, "white space");
             }
         }
 
-        return _root;
+        return root;
     }
 
     private Section ParseHeader()
     {
-        var position = _cursor.Position;
-        _cursor.Advance();
-        var isArray = _cursor.TryTake('[');
-        var key = TomlText.ReadKey(_cursor);
-        if (!_cursor.TryTake(']') || (isArray && !_cursor.TryTake(']')))
+        var position = cursor.Position;
+        cursor.Advance();
+        var isArray = cursor.TryTake('[');
+        var key = TomlText.ReadKey(cursor);
+        if (!cursor.TryTake(']') || (isArray && !cursor.TryTake(']')))
         {
-            throw _cursor.Error($"{(isArray ? "]]" : "]")} must close the table's header here, not {_cursor.DescribeNext()}");
+            throw cursor.Error($"{(isArray ? "]]" : "]")} must close the table's header here, not {cursor.DescribeNext()}");
         }
 
         // An array of tables counts as two levels: the array, and the table in it.
         RequireDepth(2 * key.Count, position);
         var table = isArray
-            ? TomlDefinitions.OpenArrayElement(_root, key, position)
-            : TomlDefinitions.OpenTable(_root, key, position);
+            ? TomlDefinitions.OpenArrayElement(root, key, position)
+            : TomlDefinitions.OpenTable(root, key, position);
         return new Section(table, 2 * key.Count);
     }
 
     private void ParseKeyValue(TomlTable table, int depth)
     {
-        var key = TomlText.ReadKey(_cursor);
-        if (!_cursor.TryTake('='))
+        var key = TomlText.ReadKey(cursor);
+        if (!cursor.TryTake('='))
         {
-            throw _cursor.Error($"= must follow the key '{key[^1].Name}' here, not {_cursor.DescribeNext()}");
+            throw cursor.Error($"= must follow the key '{key[^1].Name}' here, not {cursor.DescribeNext()}");
         }
 
-        TomlText.SkipSpaces(_cursor);
+        TomlText.SkipSpaces(cursor);
         var innermost = depth + key.Count;
         RequireDepth(innermost, key[0].Position);
         TomlDefinitions.Define(table, key, ParseValue(innermost));
     }
 
-    private TomlValue ParseValue(int depth) => _cursor.Peek() switch
+    private TomlValue ParseValue(int depth) => cursor.Peek() switch
     {
-        '"' or '\'' => TomlStringReader.Read(_cursor),
+        '"' or '\'' => TomlStringReader.Read(cursor),
         '[' => ParseArray(depth + 1),
         '{' => ParseInlineTable(depth + 1),
         _ => ParseToken(),
@@ -102,26 +102,28 @@ public sealed class TomlParser
 
     private TomlArray ParseArray(int depth)
     {
-        var array = new TomlArray(_cursor.Position, isOfTables: false);
+        var array = new TomlArray(cursor.Position, isOfTables: false);
         RequireDepth(depth, array.Position);
-        _cursor.Advance();
-        TomlText.SkipBlankLines(_cursor);
-        while (!_cursor.TryTake(']'))
+        cursor.Advance();
+        TomlText.SkipBlankLines(cursor);
+        while (!cursor.TryTake(']'))
         {
-            if (_cursor.AtEnd)
+            if (cursor.AtEnd)
             {
                 throw NotClosed(array, ']');
             }
 
             array.Add(ParseValue(depth));
-            TomlText.SkipBlankLines(_cursor);
-            if (_cursor.TryTake(','))
+            TomlText.SkipBlankLines(cursor);
+            if (cursor.TryTake(','))
             {
-                TomlText.SkipBlankLines(_cursor);
+                TomlText.SkipBlankLines(cursor);
             }
-            else if (_cursor.Peek() != ']')
+            else if (cursor.Peek() != ']')
             {
-                throw _cursor.AtEnd ? NotClosed(array, ']') : _cursor.Error($", or ] must follow an array's value, not {_cursor.DescribeNext()}");
+                throw cursor.AtEnd
+                    ? NotClosed(array, ']')
+                    : cursor.Error($", or ] must follow an array's value, not {cursor.DescribeNext()}");
             }
         }
 
@@ -130,25 +132,25 @@ public sealed class TomlParser
 
     private TomlTable ParseInlineTable(int depth)
     {
-        var table = new TomlTable(_cursor.Position, TomlTableDefinition.Header);
+        var table = new TomlTable(cursor.Position, TomlTableDefinition.Header);
         RequireDepth(depth, table.Position);
-        _cursor.Advance();
-        TomlText.SkipSpaces(_cursor);
-        if (!_cursor.TryTake('}'))
+        cursor.Advance();
+        TomlText.SkipSpaces(cursor);
+        if (!cursor.TryTake('}'))
         {
             do
             {
-                TomlText.SkipSpaces(_cursor);
+                TomlText.SkipSpaces(cursor);
                 RequireMember(table);
                 ParseKeyValue(table, depth);
-                TomlText.SkipSpaces(_cursor);
+                TomlText.SkipSpaces(cursor);
             }
-            while (_cursor.TryTake(','));
-            if (!_cursor.TryTake('}'))
+            while (cursor.TryTake(','));
+            if (!cursor.TryTake('}'))
             {
-                throw _cursor.AtEnd || TomlText.IsNewline(_cursor) || _cursor.Peek() == '#'
+                throw cursor.AtEnd || TomlText.IsNewline(cursor) || cursor.Peek() == '#'
                     ? NotClosed(table, '}')
-                    : _cursor.Error($", or }} must follow an inline table's value, not {_cursor.DescribeNext()}");
+                    : cursor.Error($", or }} must follow an inline table's value, not {cursor.DescribeNext()}");
             }
         }
 
@@ -158,36 +160,36 @@ public sealed class TomlParser
 
     private void RequireMember(TomlTable table)
     {
-        if (_cursor.Peek() == '}')
+        if (cursor.Peek() == '}')
         {
-            throw _cursor.Error("an inline table must not end with a comma");
+            throw cursor.Error("an inline table must not end with a comma");
         }
 
-        if (_cursor.AtEnd || TomlText.IsNewline(_cursor) || _cursor.Peek() == '#')
+        if (cursor.AtEnd || TomlText.IsNewline(cursor) || cursor.Peek() == '#')
         {
             throw NotClosed(table, '}');
         }
     }
 
-    /// <summary>Reads a boolean, number, date or time. These are all values without quotes or brackets.</summary>
+    /// <summary>Reads a boolean, number, date or time. These are the values that are written without quotes or brackets.</summary>
     private TomlValue ParseToken()
     {
-        var position = _cursor.Position;
-        var start = _cursor.Offset;
+        var position = cursor.Position;
+        var start = cursor.Offset;
         SkipTokenCharacters();
-        if (_cursor.Offset == start)
+        if (cursor.Offset == start)
         {
-            throw _cursor.Error($"a value must stand here, not {_cursor.DescribeNext()}");
+            throw cursor.Error($"a value must stand here, not {cursor.DescribeNext()}");
         }
 
-        if (TomlDateTimeReader.IsDateOnly(_cursor.TextSince(start))
-            && _cursor.Peek() == ' ' && _cursor.Peek(1) is >= '0' and <= '9')
+        if (TomlDateTimeReader.IsDateOnly(cursor.TextSince(start))
+            && cursor.Peek() == ' ' && cursor.Peek(1) is >= '0' and <= '9')
         {
-            _cursor.Advance();
+            cursor.Advance();
             SkipTokenCharacters();
         }
 
-        var token = _cursor.TextSince(start);
+        var token = cursor.TextSince(start);
         return token switch
         {
             "true" => new TomlBoolean(true, position),
@@ -199,9 +201,9 @@ public sealed class TomlParser
 
     private void SkipTokenCharacters()
     {
-        while (_cursor.Peek() is >= 0 and < 128 and var c && (char.IsAsciiLetterOrDigit((char)c) || c is '+' or '-' or '_' or '.' or ':'))
+        while (cursor.Peek() is >= 0 and < 128 and var c && (char.IsAsciiLetterOrDigit((char)c) || c is '+' or '-' or '_' or '.' or ':'))
         {
-            _cursor.Advance();
+            cursor.Advance();
         }
     }
 

@@ -10,7 +10,7 @@ public abstract class TomlValue
 
     public SourcePosition Position { get; }
 
-    /// <summary>The kind of the value for messages, such as "an integer".</summary>
+    /// <summary>The kind of the value as error messages name it, such as "an integer".</summary>
     public abstract string KindName { get; }
 }
 
@@ -67,19 +67,19 @@ public sealed class TomlBoolean(bool value, SourcePosition position) : TomlValue
 
 public sealed class TomlArray : TomlValue
 {
-    private readonly List<TomlValue> _items = [];
+    private readonly List<TomlValue> items = [];
 
     internal TomlArray(SourcePosition position, bool isOfTables)
         : base(position) => IsOfTables = isOfTables;
 
-    public IReadOnlyList<TomlValue> Items => _items;
+    public IReadOnlyList<TomlValue> Items => items;
 
     public override string KindName => IsOfTables ? "an array of tables" : "an array";
 
     /// <summary>Whether <c>[[name]]</c> headers have created the array. Only such an array can be extended.</summary>
     internal bool IsOfTables { get; }
 
-    internal void Add(TomlValue item) => _items.Add(item);
+    internal void Add(TomlValue item) => items.Add(item);
 }
 
 /// <summary>A key with its value.</summary>
@@ -88,28 +88,30 @@ public sealed record TomlMember(string Key, SourcePosition KeyPosition, TomlValu
 /// <summary>A table. Its members are in the order of the file.</summary>
 public sealed class TomlTable : TomlValue
 {
-    private readonly OrderedDictionary<string, TomlMember> _members = new(StringComparer.Ordinal);
+    private readonly OrderedDictionary<string, TomlMember> members = new(StringComparer.Ordinal);
 
     internal TomlTable(SourcePosition position, TomlTableDefinition definition)
         : base(position) => Definition = definition;
 
-    public IReadOnlyList<TomlMember> Members => _members.Values;
+    public IReadOnlyList<TomlMember> Members => members.Values;
 
     public override string KindName => "a table";
 
     /// <summary>How the table was defined. This decides what may be added to it.</summary>
     internal TomlTableDefinition Definition { get; set; }
 
-    public bool TryGet(string key, [NotNullWhen(true)] out TomlMember? member) => _members.TryGetValue(key, out member);
+    public bool TryGet(string key, [NotNullWhen(true)] out TomlMember? member) => members.TryGetValue(key, out member);
 
     internal void Add(string key, SourcePosition keyPosition, TomlValue value) =>
-        _members.Add(key, new TomlMember(key, keyPosition, value));
+        members.Add(key, new TomlMember(key, keyPosition, value));
 }
 
 /// <summary>The ways to define a table.</summary>
 internal enum TomlTableDefinition
 {
-    /// <summary>The table is only the parent in a header, <c>[parent.child]</c>. A header of its own may still define it.</summary>
+    /// <summary>
+    /// So far, the table has appeared only as the parent in a header, <c>[parent.child]</c>. A header of its own may still define it.
+    /// </summary>
     Implicit,
 
     /// <summary>The table is defined by <c>[name]</c>, is an element of <c>[[name]]</c>, or is the root.</summary>

@@ -4,8 +4,8 @@ using Keva.Store.Commands;
 namespace Keva.Node.Gateway.Http;
 
 /// <summary>
-/// <c>POST /</c>: runs a command that is given as JSON. If a write has no token and this node is not the leader, the node redirects the
-/// client to the leader.
+/// <c>POST /</c>: runs a command that is given as JSON. If a write carries no access token and this node is not the leader, the node
+/// redirects the client to the leader.
 /// </summary>
 internal sealed class CommandEndpoint(KevaHttpOptions options)
 {
@@ -13,7 +13,7 @@ internal sealed class CommandEndpoint(KevaHttpOptions options)
         KevaError.BadRequest,
         "The query parameter 'consistency' is for a get; a write is always durable on a majority.");
 
-    private readonly KevaFailure _bodyTooLarge = KeyRules.ValueTooLarge(options.MaxValueBytes);
+    private readonly KevaFailure bodyTooLarge = KeyRules.ValueTooLarge(options.MaxValueBytes);
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
     public async ValueTask HandleAsync(HttpExchange exchange)
@@ -26,7 +26,7 @@ internal sealed class CommandEndpoint(KevaHttpOptions options)
             return;
         }
 
-        var body = await BodyReader.ReadAsync(exchange, options.MaxJsonBytes, _bodyTooLarge);
+        var body = await BodyReader.ReadAsync(exchange, options.MaxJsonBytes, bodyTooLarge);
         failure = body.Failure;
         if (failure is null
             && JsonCommandParser.TryParse(body.Bytes, options.MaxKeyBytes, options.MaxValueBytes, out var command, out failure))
@@ -41,7 +41,8 @@ internal sealed class CommandEndpoint(KevaHttpOptions options)
     private ValueTask ExecuteAsync(HttpExchange exchange, JsonCommand command, ReadConsistency? consistency) => command.Verb switch
     {
         CommandVerb.Get => GetAsync(exchange, command, consistency ?? ReadConsistency.Linearizable),
-        CommandVerb.List => KeysJson.SendAsync(exchange, new KeyRange { Prefix = command.Key }, consistency ?? ReadConsistency.Linearizable),
+        CommandVerb.List =>
+            KeysJson.SendAsync(exchange, new KeyRange { Prefix = command.Key }, consistency ?? ReadConsistency.Linearizable),
         _ when consistency is not null => exchange.SendErrorAsync(ConsistencyOfWrite),
         _ => WriteAsync(exchange, command),
     };
@@ -89,22 +90,30 @@ internal sealed class CommandEndpoint(KevaHttpOptions options)
         await (value is { } there ? SendValueAsync(exchange, there) : SendNoSuchKeyAsync(exchange));
     }
 
-    // Clients do not send their token to another address, so after a redirect the leader would refuse the request. Forward such requests
-    // instead.
+    // Clients drop their access token when they follow a redirect to another address, so the leader would refuse the request. So forward a
+    // request that has a token to the leader, instead of redirecting the client.
     private static WriteRouting RoutingOf(HttpExchange exchange) =>
         exchange.Token is null or { IsAnonymous: true } ? WriteRouting.LeaderOnly : WriteRouting.Forward;
 
-    // Most writes have no options and need no transaction, which would cost more.
-    private static Task<WriteOutcome> WriteAsync(HttpExchange exchange, JsonCommand command, ReadOnlyMemory<byte> idempotencyKey) => command switch
-    {
-        { Verb: CommandVerb.Set, TimeToLive: 0 } when idempotencyKey.IsEmpty => exchange.Store.SetAsync(command.Key, command.Value, RoutingOf(exchange)),
-        { Verb: CommandVerb.Delete } when idempotencyKey.IsEmpty => exchange.Store.DeleteAsync(command.Key, RoutingOf(exchange)),
+    // Most writes have no time to live and no idempotency key. They are not wrapped in a transaction, because a transaction costs more.
+    private static Task<WriteOutcome> WriteAsync(HttpExchange exchange, JsonCommand command, ReadOnlyMemory<byte> idempotencyKey) =>
+        command switch
+        {
+            { Verb: CommandVerb.Set, TimeToLive: 0 } when idempotencyKey.IsEmpty =>
+                exchange.Store.SetAsync(command.Key, command.Value, RoutingOf(exchange)),
+            { Verb: CommandVerb.Delete } when idempotencyKey.IsEmpty => exchange.Store.DeleteAsync(command.Key, RoutingOf(exchange)),
+            _ => exchange.Store.TransactAsync(ToTransaction(command, idempotencyKey), RoutingOf(exchange)),
+        };
 
-        // To answer a retry, the store keeps the value that a get step returned, but not the value of a touched key. So add a get step.
-        { Verb: CommandVerb.Touch } when !idempotencyKey.IsEmpty => exchange.Store.TransactAsync(
-            new Transaction([], [command.ToStep(), TransactionStep.Get(command.Key)], []) with { IdempotencyKey = idempotencyKey }, RoutingOf(exchange)),
-        _ => exchange.Store.TransactAsync(Transaction.Of(command.ToStep()) with { IdempotencyKey = idempotencyKey }, RoutingOf(exchange)),
-    };
+    // The answer contains the key's value, and so must the answer to a retry. The store keeps a value for retries only if a step of the
+    // transaction returns that value. So if the command's own step returns no value, add a get step after it. A set needs no get step,
+    // because its answer repeats the value from the request.
+    private static Transaction ToTransaction(JsonCommand command, ReadOnlyMemory<byte> idempotencyKey)
+    {
+        var step = command.ToStep();
+        var needsGet = !idempotencyKey.IsEmpty && command.Verb != CommandVerb.Set && step.Form.Answer == StepAnswer.Revision;
+        return new Transaction([], needsGet ? [step, TransactionStep.Get(command.Key)] : [step], []) { IdempotencyKey = idempotencyKey };
+    }
 
     private static ValueTask SendFailureAsync(HttpExchange exchange, KevaFailure failure) =>
         exchange.SendErrorAsync(failure, exchange.Leader, redirect: true);
@@ -130,5 +139,7 @@ internal sealed class CommandEndpoint(KevaHttpOptions options)
     }
 
     private static KevaFailure? CheckHeaders(HttpExchange exchange) =>
-        JsonMediaType.Check(exchange.RequestHeaders) ?? WritePreconditions.Check(exchange.RequestHeaders) ?? IdempotencyKeys.Check(exchange.RequestHeaders);
+        JsonMediaType.Check(exchange.RequestHeaders)
+        ?? WritePreconditions.Check(exchange.RequestHeaders)
+        ?? IdempotencyKeys.Check(exchange.RequestHeaders);
 }

@@ -12,30 +12,32 @@ public enum CommandVerb
     List,
 }
 
-/// <summary>A command of the JSON interface. It has been checked.</summary>
+/// <summary>A validated command of the JSON interface.</summary>
 /// <param name="Key">The key. For the command <c>list</c>, the prefix of the keys.</param>
-/// <param name="Value">The value for a set; null for all other commands.</param>
+/// <param name="Value">The value; null if the command takes none.</param>
 public sealed record JsonCommand(CommandVerb Verb, byte[] Key, byte[]? Value)
 {
     /// <summary>The key expires after this many milliseconds; 0 for never.</summary>
     public long TimeToLive { get; init; }
 
-    /// <summary>Returns what the command does to the store. The command <c>list</c> does nothing to the store.</summary>
-    internal TransactionStep ToStep() => CommandForm.Of(Verb).ToStep?.Invoke(this) ?? throw new InvalidOperationException($"a command without a step: {Verb}");
+    /// <summary>Returns the transaction step that carries out the command. Throws for <c>list</c>, which has no step.</summary>
+    internal TransactionStep ToStep() => CommandForm.Of(Verb).Step is { } kind
+        ? new TransactionStep(kind, Key, Value) { TimeToLive = TimeToLive }
+        : throw new InvalidOperationException($"a command without a step: {Verb}");
 }
 
-/// <summary>A row of the table of commands: what a command takes, and what it does to the store.</summary>
+/// <summary>Describes one kind of command: which arguments it takes, and what it does to the store.</summary>
 /// <param name="Verb">The command.</param>
-/// <param name="ToStep">Returns what the command does to the store; null if it does nothing.</param>
-internal sealed record CommandForm(CommandVerb Verb, Func<JsonCommand, TransactionStep>? ToStep)
+/// <param name="Step">The transaction step that gets the command's key, value and time to live; null if the command has no step.</param>
+internal sealed record CommandForm(CommandVerb Verb, StepKind? Step)
 {
     private static readonly CommandForm[] All =
     [
-        new(CommandVerb.Set, command => TransactionStep.Set(command.Key, command.Value) with { TimeToLive = command.TimeToLive }) { TakesValue = true, TakesTimeToLive = true },
-        new(CommandVerb.Get, command => TransactionStep.Get(command.Key)),
-        new(CommandVerb.Delete, command => TransactionStep.Delete(command.Key)),
-        new(CommandVerb.Touch, command => TransactionStep.Touch(command.Key, command.TimeToLive)) { TakesTimeToLive = true, NeedsTimeToLive = true },
-        new(CommandVerb.List, ToStep: null),
+        new(CommandVerb.Set, StepKind.Set) { TakesValue = true, TakesTimeToLive = true },
+        new(CommandVerb.Get, StepKind.Get),
+        new(CommandVerb.Delete, StepKind.Delete),
+        new(CommandVerb.Touch, StepKind.Touch) { TakesTimeToLive = true, NeedsTimeToLive = true },
+        new(CommandVerb.List, Step: null),
     ];
 
     /// <summary>The names of all commands.</summary>
@@ -43,7 +45,7 @@ internal sealed record CommandForm(CommandVerb Verb, Func<JsonCommand, Transacti
 
     public string Name { get; } = Verb.ToString().ToLowerInvariant();
 
-    /// <summary>Whether the command needs a value. All other commands accept no value.</summary>
+    /// <summary>Whether the command needs a value. If false, the command accepts no value.</summary>
     public bool TakesValue { get; private init; }
 
     public bool TakesTimeToLive { get; private init; }

@@ -8,8 +8,8 @@ using System.Text.Unicode;
 namespace Keva.Node.Gateway.Http;
 
 /// <summary>
-/// Reads a command such as <c>{"cmd":"set","key":"…","val":"…"}</c>, strictly. If a property is unknown, appears twice, is missing or has
-/// the wrong type, the error names it. Every input results in a command or an error, after one pass over the input.
+/// A strict parser for commands such as <c>{"cmd":"set","key":"…","val":"…"}</c>. If a property is unknown, appears twice, is missing or
+/// has the wrong type, the error names it. The parser reads the input once, and always returns either a command or an error.
 /// </summary>
 public ref struct JsonCommandParser
 {
@@ -17,20 +17,20 @@ public ref struct JsonCommandParser
 
     private static readonly string Names = $"{string.Join(", ", CommandForm.Names.SkipLast(1))} and {CommandForm.Names.Last()}";
 
-    private readonly int _maxKeyBytes;
-    private readonly int _maxValueBytes;
-    private Utf8JsonReader _reader;
-    private string? _verb;
-    private byte[]? _key;
-    private byte[]? _text;
-    private byte[]? _bytes;
-    private string? _timeToLive;
+    private readonly int maxKeyBytes;
+    private readonly int maxValueBytes;
+    private Utf8JsonReader reader;
+    private string? verb;
+    private byte[]? key;
+    private byte[]? text;
+    private byte[]? bytes;
+    private string? timeToLive;
 
     private JsonCommandParser(ReadOnlySpan<byte> json, int maxKeyBytes, int maxValueBytes)
     {
-        _maxKeyBytes = maxKeyBytes;
-        _maxValueBytes = maxValueBytes;
-        _reader = new Utf8JsonReader(json);
+        this.maxKeyBytes = maxKeyBytes;
+        this.maxValueBytes = maxValueBytes;
+        reader = new Utf8JsonReader(json);
     }
 
     public static bool TryParse(
@@ -66,13 +66,13 @@ public ref struct JsonCommandParser
 
     private KevaFailure? ReadObject()
     {
-        _reader.Read();
-        if (_reader.TokenType != JsonTokenType.StartObject)
+        reader.Read();
+        if (reader.TokenType != JsonTokenType.StartObject)
         {
             return Refuse("""The body must be a JSON object such as {"cmd":"get","key":"hello"}.""");
         }
 
-        while (_reader.Read() && _reader.TokenType == JsonTokenType.PropertyName)
+        while (reader.Read() && reader.TokenType == JsonTokenType.PropertyName)
         {
             if (ReadProperty() is { } failure)
             {
@@ -80,7 +80,7 @@ public ref struct JsonCommandParser
             }
         }
 
-        _reader.Read(); // throws if anything but white space follows the object
+        reader.Read(); // throws if anything but white space follows the object
         return null;
     }
 
@@ -91,16 +91,16 @@ public ref struct JsonCommandParser
             return Refuse("A property name has an escape that stands for half a character.");
         }
 
-        _reader.Read();
-        var text = default(byte[]);
+        reader.Read();
+        var content = default(byte[]);
         if (name is "cmd" or "key" or "val" or "val64" or "ttl")
         {
-            if (_reader.TokenType != JsonTokenType.String)
+            if (reader.TokenType != JsonTokenType.String)
             {
                 return Refuse($"'{name}' must be a string.");
             }
 
-            if (!TryReadBytes(out text))
+            if (!TryReadBytes(out content))
             {
                 return Refuse($"'{name}' has an escape that stands for half a character (a lone surrogate).");
             }
@@ -108,13 +108,13 @@ public ref struct JsonCommandParser
 
         return name switch
         {
-            "cmd" => Once(name, ref _verb, Encoding.UTF8.GetString(text!)),
-            "key" => Once(name, ref _key, text!),
-            "val" => Once(name, ref _text, text!),
-            "val64" => _reader.TryGetBytesFromBase64(out var bytes)
-                ? Once(name, ref _bytes, bytes)
+            "cmd" => Once(name, ref verb, Encoding.UTF8.GetString(content!)),
+            "key" => Once(name, ref key, content!),
+            "val" => Once(name, ref text, content!),
+            "val64" => reader.TryGetBytesFromBase64(out var bytes)
+                ? Once(name, ref this.bytes, bytes)
                 : Refuse("'val64' is not base64."),
-            "ttl" => Once(name, ref _timeToLive, Encoding.UTF8.GetString(text!)),
+            "ttl" => Once(name, ref timeToLive, Encoding.UTF8.GetString(content!)),
             _ => Refuse($"There is no property '{Shorten(name)}'; a command has 'cmd', 'key', 'val' or 'val64', and 'ttl'."),
         };
     }
@@ -122,22 +122,22 @@ public ref struct JsonCommandParser
     private readonly KevaFailure? Build(out JsonCommand? command)
     {
         command = null;
-        if (_verb is null)
+        if (verb is null)
         {
             return Refuse($"'cmd' is missing; it is one of {Names}.");
         }
 
-        if (CommandForm.Find(_verb) is not { } form)
+        if (CommandForm.Find(verb) is not { } form)
         {
-            return Refuse($"There is no cmd '{Shorten(_verb)}'; it is one of {Names}.");
+            return Refuse($"There is no cmd '{Shorten(verb)}'; it is one of {Names}.");
         }
 
-        if (_key is null)
+        if (key is null)
         {
             return Refuse("'key' is missing.");
         }
 
-        if ((form.Verb == CommandVerb.List && _key.Length == 0 ? null : KeyRules.CheckLength(_key.Length, _maxKeyBytes)) is { } badKey)
+        if ((form.Verb == CommandVerb.List && key.Length == 0 ? null : KeyRules.CheckLength(key.Length, maxKeyBytes)) is { } badKey)
         {
             return badKey;
         }
@@ -152,7 +152,7 @@ public ref struct JsonCommandParser
             return badTime;
         }
 
-        command = new JsonCommand(form.Verb, _key, _text ?? _bytes) { TimeToLive = (long)timeToLive.TotalMilliseconds };
+        command = new JsonCommand(form.Verb, key, text ?? bytes) { TimeToLive = (long)timeToLive.TotalMilliseconds };
         return null;
     }
 
@@ -160,14 +160,14 @@ public ref struct JsonCommandParser
     {
         if (!form.TakesValue)
         {
-            return _text is null && _bytes is null ? null : Refuse($"A {_verb} takes no value.");
+            return text is null && bytes is null ? null : Refuse($"A {verb} takes no value.");
         }
 
-        return (_text, _bytes) switch
+        return (text, bytes) switch
         {
             (null, null) => Refuse($"A {form.Name} needs 'val', or 'val64' with base64."),
             (not null, not null) => Refuse($"A {form.Name} takes 'val' or 'val64', not both."),
-            var (text, bytes) when (text ?? bytes)!.Length > _maxValueBytes => KeyRules.ValueTooLarge(_maxValueBytes),
+            var (text, bytes) when (text ?? bytes)!.Length > maxValueBytes => KeyRules.ValueTooLarge(maxValueBytes),
             _ => null,
         };
     }
@@ -175,17 +175,17 @@ public ref struct JsonCommandParser
     private readonly KevaFailure? CheckTimeToLive(CommandForm form, out TimeSpan timeToLive)
     {
         timeToLive = default;
-        if (_timeToLive is null)
+        if (this.timeToLive is null)
         {
             return form.NeedsTimeToLive ? Refuse($"A {form.Name} needs 'ttl', such as 30s.") : null;
         }
 
         if (!form.TakesTimeToLive)
         {
-            return Refuse($"A {_verb} takes no 'ttl'.");
+            return Refuse($"A {verb} takes no 'ttl'.");
         }
 
-        var failure = TimeText.Read("ttl", _timeToLive, TimeText.LongestTimeToLive, out var given);
+        var failure = TimeText.Read("ttl", this.timeToLive, TimeText.LongestTimeToLive, out var given);
         timeToLive = given ?? default;
         return failure;
     }
@@ -211,8 +211,8 @@ public ref struct JsonCommandParser
     /// <summary>Returns the current string or property name, unescaped, as UTF-8. Returns false if an escape is a lone surrogate.</summary>
     private readonly bool TryReadBytes([NotNullWhen(true)] out byte[]? bytes)
     {
-        var raw = _reader.ValueSpan; // the reader has all input in one piece, so ValueSpan always has the value
-        if (!_reader.ValueIsEscaped)
+        var raw = reader.ValueSpan; // the reader has all input in one piece, so ValueSpan always has the value
+        if (!reader.ValueIsEscaped)
         {
             bytes = raw.ToArray();
             return true;
@@ -221,7 +221,7 @@ public ref struct JsonCommandParser
         var unescaped = ArrayPool<byte>.Shared.Rent(raw.Length); // unescaped text is never longer
         try
         {
-            bytes = unescaped.AsSpan(0, _reader.CopyString(unescaped)).ToArray();
+            bytes = unescaped.AsSpan(0, reader.CopyString(unescaped)).ToArray();
             return true;
         }
         catch (InvalidOperationException)

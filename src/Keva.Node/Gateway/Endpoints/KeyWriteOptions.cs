@@ -4,7 +4,8 @@ using Microsoft.AspNetCore.Http;
 namespace Keva.Node.Gateway.Http;
 
 /// <summary>
-/// The options of a request that writes one key: conditions and an idempotency key in headers, a time to live and a session in the query.
+/// The options of a request that writes one key. The conditions and the idempotency key come from the headers. The time to live and the
+/// session come from the query string.
 /// </summary>
 internal readonly record struct KeyWriteOptions
 {
@@ -27,7 +28,8 @@ internal readonly record struct KeyWriteOptions
     public bool IsPlain => Preconditions is null && TimeToLive == 0 && Session == UInt128.Zero && IdempotencyKey.IsEmpty;
 
     /// <returns>An error, or null.</returns>
-    public static KevaFailure? TryRead(string method, ReadOnlySpan<char> query, IHeaderDictionary headers, ReadOnlyMemory<byte> key, out KeyWriteOptions options)
+    public static KevaFailure? TryRead(
+        string method, ReadOnlySpan<char> query, IHeaderDictionary headers, ReadOnlyMemory<byte> key, out KeyWriteOptions options)
     {
         options = default;
         TimeSpan? timeToLive = null;
@@ -36,12 +38,15 @@ internal readonly record struct KeyWriteOptions
         {
             var failure = name switch
             {
-                _ when method == "DELETE" => new KevaFailure(KevaError.BadRequest, $"This request takes no query parameter '{ReadParameters.Shorten(name)}'."),
+                _ when method == "DELETE" =>
+                    new KevaFailure(KevaError.BadRequest, $"This request takes no query parameter '{ReadParameters.Shorten(name)}'."),
                 "ttl" when timeToLive is not null => ReadParameters.GivenTwice("ttl"),
                 "ttl" => TimeText.Read("ttl", value, TimeText.LongestTimeToLive, out timeToLive),
                 "session" when session != UInt128.Zero => ReadParameters.GivenTwice("session"),
                 "session" => SessionText.Read(value, out session),
-                _ => new KevaFailure(KevaError.BadRequest, $"There is no query parameter '{ReadParameters.Shorten(name)}'; a write takes 'ttl' and 'session'."),
+                _ => new KevaFailure(
+                    KevaError.BadRequest,
+                    $"There is no query parameter '{ReadParameters.Shorten(name)}'; a write takes 'ttl' and 'session'."),
             };
             if (failure is not null)
             {
@@ -49,7 +54,9 @@ internal readonly record struct KeyWriteOptions
             }
         }
 
-        var refusal = KeyPreconditions.TryRead(headers, out var preconditions) ?? WritePreconditions.CheckOthers(headers) ?? IdempotencyKeys.Check(headers);
+        var refusal = KeyPreconditions.TryRead(headers, out var preconditions)
+            ?? WritePreconditions.CheckOthers(headers)
+            ?? IdempotencyKeys.Check(headers);
         options = new KeyWriteOptions
         {
             Preconditions = preconditions,
@@ -58,8 +65,12 @@ internal readonly record struct KeyWriteOptions
             IdempotencyKey = refusal is null ? IdempotencyKeys.Of(headers) : default,
         };
 
-        // The store keeps the answer to a single transaction. So a write with an idempotency key must not need several transactions.
-        return refusal ?? (!options.IdempotencyKey.IsEmpty && preconditions is not null && preconditions.AsCondition(key) is null ? NotRepeatable : null);
+        // For each idempotency key, the store keeps the answer to only one transaction. So refuse a write with an idempotency key if
+        // checking its preconditions would take several transactions.
+        return refusal
+            ?? (!options.IdempotencyKey.IsEmpty && preconditions is not null && preconditions.AsCondition(key) is null
+                ? NotRepeatable
+                : null);
     }
 
     /// <param name="step">The write.</param>
@@ -67,6 +78,9 @@ internal readonly record struct KeyWriteOptions
     public Transaction ToTransaction(TransactionStep step, Condition? guard)
     {
         step = step.Kind == StepKind.Set ? step with { TimeToLive = TimeToLive, Session = Session } : step;
-        return (guard is { } condition ? Transaction.Guarded(condition, step) : Transaction.Of(step)) with { IdempotencyKey = IdempotencyKey };
+        return (guard is { } condition ? Transaction.Guarded(condition, step) : Transaction.Of(step)) with
+        {
+            IdempotencyKey = IdempotencyKey,
+        };
     }
 }

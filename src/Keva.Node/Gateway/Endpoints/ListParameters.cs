@@ -3,20 +3,20 @@ using System.Globalization;
 
 namespace Keva.Node.Gateway.Http;
 
-/// <summary>Reads from the query of a URL which keys to list. As strict as <see cref="ReadParameters"/>.</summary>
+/// <summary>Parses the query parameters that say which keys to list. This parser is as strict as <see cref="ReadParameters"/>.</summary>
 internal sealed class ListParameters
 {
-    private readonly int _maxKeyBytes;
-    private byte[]? _prefix;
-    private byte[]? _after;
-    private byte[]? _delimiter;
-    private int? _limit;
-    private bool? _values;
-    private ReadConsistency? _consistency;
+    private readonly int maxKeyBytes;
+    private byte[]? prefix;
+    private byte[]? after;
+    private byte[]? delimiter;
+    private int? limit;
+    private bool? values;
+    private ReadConsistency? consistency;
 
     private ListParameters(int maxKeyBytes)
     {
-        _maxKeyBytes = maxKeyBytes;
+        this.maxKeyBytes = maxKeyBytes;
     }
 
     public static bool TryParse(
@@ -33,30 +33,32 @@ internal sealed class ListParameters
             failure = given.Set(name, value);
         }
 
-        consistency = given._consistency ?? ReadConsistency.Linearizable;
+        consistency = given.consistency ?? ReadConsistency.Linearizable;
         range = failure is not null ? null : new KeyRange
         {
-            Prefix = given._prefix,
-            After = given._after,
-            Delimiter = given._delimiter,
-            Limit = given._limit ?? KeyRange.MaxLimit,
-            WithValues = given._values ?? false,
+            Prefix = given.prefix,
+            After = given.after,
+            Delimiter = given.delimiter,
+            Limit = given.limit ?? KeyRange.MaxLimit,
+            WithValues = given.values ?? false,
         };
         return failure is null;
     }
 
     private KevaFailure? Set(ReadOnlySpan<char> name, ReadOnlySpan<char> value) => name switch
     {
-        "prefix" => SetText("prefix", value, ref _prefix),
-        "after" => SetText("after", value, ref _after),
-        "delimiter" when value.IsEmpty => new KevaFailure(KevaError.BadRequest, "The delimiter is empty; it is text such as '/', or not given at all."),
-        "delimiter" => SetText("delimiter", value, ref _delimiter),
+        "prefix" => SetText("prefix", value, ref prefix),
+        "after" => SetText("after", value, ref after),
+        "delimiter" when value.IsEmpty =>
+            new KevaFailure(KevaError.BadRequest, "The delimiter is empty; it is text such as '/', or not given at all."),
+        "delimiter" => SetText("delimiter", value, ref delimiter),
         "limit" => SetLimit(value),
         "values" => SetValues(value),
-        "consistency" => ReadParameters.SetConsistency(value, ref _consistency),
+        "consistency" => ReadParameters.SetConsistency(value, ref consistency),
         _ => new KevaFailure(
             KevaError.BadRequest,
-            $"There is no query parameter '{ReadParameters.Shorten(name)}'; a listing takes 'prefix', 'after', 'limit', 'values', 'delimiter' and 'consistency'."),
+            $"There is no query parameter '{ReadParameters.Shorten(name)}'; "
+            + "a listing takes 'prefix', 'after', 'limit', 'values', 'delimiter' and 'consistency'."),
     };
 
     private KevaFailure? SetText(string name, ReadOnlySpan<char> value, ref byte[]? text)
@@ -66,34 +68,36 @@ internal sealed class ListParameters
             return ReadParameters.GivenTwice(name);
         }
 
-        _ = KeyDecoder.TryDecodePart(value, name, _maxKeyBytes, out text, out var failure);
+        _ = KeyDecoder.TryDecodePart(value, name, maxKeyBytes, out text, out var failure);
         return failure;
     }
 
     private KevaFailure? SetLimit(ReadOnlySpan<char> value)
     {
-        if (_limit is not null)
+        if (this.limit is not null)
         {
             return ReadParameters.GivenTwice("limit");
         }
 
         var isNumber = int.TryParse(value, NumberStyles.None, CultureInfo.InvariantCulture, out var limit);
-        _limit = limit;
+        this.limit = limit;
         return isNumber && limit is >= 1 and <= KeyRange.MaxLimit
             ? null
-            : new KevaFailure(KevaError.BadRequest, $"'{ReadParameters.Shorten(value)}' is not a limit; it is a number from 1 to {KeyRange.MaxLimit}.");
+            : new KevaFailure(
+                KevaError.BadRequest, $"'{ReadParameters.Shorten(value)}' is not a limit; it is a number from 1 to {KeyRange.MaxLimit}.");
     }
 
     private KevaFailure? SetValues(ReadOnlySpan<char> value)
     {
-        if (_values is not null)
+        if (values is not null)
         {
             return ReadParameters.GivenTwice("values");
         }
 
-        _values = value is "true";
+        values = value is "true";
         return value is "true" or "false"
             ? null
-            : new KevaFailure(KevaError.BadRequest, $"The query parameter 'values' is true or false, not '{ReadParameters.Shorten(value)}'.");
+            : new KevaFailure(
+                KevaError.BadRequest, $"The query parameter 'values' is true or false, not '{ReadParameters.Shorten(value)}'.");
     }
 }

@@ -7,23 +7,23 @@ namespace Keva.Node.Gateway.Http;
 /// <summary><c>/v1/locks/{name}</c>: POST acquires a lock for a session, DELETE releases it.</summary>
 internal sealed class LocksEndpoint
 {
-    private readonly KevaHttpOptions _options;
-    private readonly WriteRouting _routing;
-    private readonly LockRequests _requests = new(TimeProvider.System);
+    private readonly KevaHttpOptions options;
+    private readonly WriteRouting routing;
+    private readonly LockRequests requests = new(TimeProvider.System);
 
     public LocksEndpoint(KevaHttpOptions options)
     {
-        _options = options;
-        _routing = options.Settings.ForwardWrites ? WriteRouting.Forward : WriteRouting.LeaderOnly;
+        this.options = options;
+        routing = options.Settings.ForwardWrites ? WriteRouting.Forward : WriteRouting.LeaderOnly;
         Route = new HttpRoute("/v1/locks/{name}", RouteAccess.Keys, ("POST", AcquireAsync), ("DELETE", ReleaseAsync));
     }
 
     public HttpRoute Route { get; }
 
     /// <summary>
-    /// Ends all waits for locks. Returns when the sessions have left their queues, or when <paramref name="patience"/> is cancelled.
+    /// Ends all waits for locks. Returns when the sessions have left the lock queues, or when <paramref name="patience"/> is cancelled.
     /// </summary>
-    public Task EndWaitsAsync(CancellationToken patience) => _requests.StopAsync(patience);
+    public Task EndWaitsAsync(CancellationToken patience) => requests.StopAsync(patience);
 
     private async ValueTask AcquireAsync(HttpExchange exchange)
     {
@@ -34,14 +34,15 @@ internal sealed class LocksEndpoint
         failure ??= ReadParameters.RefuseAny(exchange.Target.Query) ?? SessionText.Read(values[0], out session);
         failure ??= ReadPlace(exchange, out keepsPlace);
         failure ??= values[1] is { } text ? TimeText.Read("wait", text, TimeText.LongestWait, out wait) : null;
-        if (failure is not null || !KeyDecoder.TryDecode(Route.NameIn(exchange.Target.Path), _options.MaxKeyBytes, out var name, out failure))
+        if (failure is not null
+            || !KeyDecoder.TryDecode(Route.NameIn(exchange.Target.Path), options.MaxKeyBytes, out var name, out failure))
         {
             await exchange.SendErrorAsync(failure!);
             return;
         }
 
         exchange.BeginWait();
-        var outcome = await LocksOf(exchange).AcquireAsync(name, session, wait ?? TimeSpan.Zero, keepsPlace, _routing, exchange.Aborted);
+        var outcome = await LocksOf(exchange).AcquireAsync(name, session, wait ?? TimeSpan.Zero, keepsPlace, routing, exchange.Aborted);
         exchange.EndWait();
         if (outcome.Error is { } error)
         {
@@ -60,20 +61,23 @@ internal sealed class LocksEndpoint
     {
         BodyReader.LeaveUnread(exchange);
         var failure = ReadSession(exchange, out var session);
-        if (failure is not null || !KeyDecoder.TryDecode(Route.NameIn(exchange.Target.Path), _options.MaxKeyBytes, out var name, out failure))
+        if (failure is not null
+            || !KeyDecoder.TryDecode(Route.NameIn(exchange.Target.Path), options.MaxKeyBytes, out var name, out failure))
         {
             await exchange.SendErrorAsync(failure!);
             return;
         }
 
-        var outcome = await LocksOf(exchange).ReleaseAsync(name, session, _routing);
-        await (outcome.Error is { } error ? exchange.SendErrorAsync(error, exchange.Store.View.LeaderMember) : exchange.SendStatusAsync(StatusCodes.Status204NoContent));
+        var outcome = await LocksOf(exchange).ReleaseAsync(name, session, routing);
+        await (outcome.Error is { } error
+            ? exchange.SendErrorAsync(error, exchange.Store.View.LeaderMember)
+            : exchange.SendStatusAsync(StatusCodes.Status204NoContent));
     }
 
-    private LockService LocksOf(HttpExchange exchange) => new(exchange.Store, _requests, TimeProvider.System);
+    private LockService LocksOf(HttpExchange exchange) => new(exchange.Store, requests, TimeProvider.System);
 
     // Anybody who knows a session's id can end the session, and with it all of its keys and locks. If the cluster uses tokens, only
-    // operators get the id. Other clients get a hash of the id.
+    // operators are shown the id of the session that holds the lock. Other clients get a hash of the id.
     private static string? TextOf(UInt128 holder, AccessToken? asker) =>
         holder == UInt128.Zero ? null
         : asker is null or { Rights.MayOperate: true } ? SessionText.Of(holder)
@@ -83,7 +87,9 @@ internal sealed class LocksEndpoint
     {
         var given = exchange.RequestHeaders[KevaHeaders.LockPlace];
         keepsPlace = given.Count > 0;
-        return !keepsPlace || given == KevaHeaders.Keep ? null : new KevaFailure(KevaError.BadRequest, $"The header '{KevaHeaders.LockPlace}' must be '{KevaHeaders.Keep}' or be left out.");
+        return !keepsPlace || given == KevaHeaders.Keep
+            ? null
+            : new KevaFailure(KevaError.BadRequest, $"The header '{KevaHeaders.LockPlace}' must be '{KevaHeaders.Keep}' or be left out.");
     }
 
     private static KevaFailure? ReadSession(HttpExchange exchange, out UInt128 session)
@@ -93,11 +99,16 @@ internal sealed class LocksEndpoint
         KevaFailure? failure = null;
         while (failure is null && ReadParameters.TryTake(ref query, out var name, out var value))
         {
-            failure = name is not "session" ? new KevaFailure(KevaError.BadRequest, $"There is no query parameter '{ReadParameters.Shorten(name)}'; the release of a lock takes 'session'.")
+            failure = name is not "session" ? new KevaFailure(
+                KevaError.BadRequest,
+                $"There is no query parameter '{ReadParameters.Shorten(name)}'; the release of a lock takes 'session'.")
                 : session != UInt128.Zero ? ReadParameters.GivenTwice("session")
                 : SessionText.Read(value, out session);
         }
 
-        return failure ?? (session == UInt128.Zero ? new KevaFailure(KevaError.BadRequest, "To release a lock, send ?session= with the session that holds the lock.") : null);
+        return failure
+            ?? (session == UInt128.Zero
+                ? new KevaFailure(KevaError.BadRequest, "To release a lock, send ?session= with the session that holds the lock.")
+                : null);
     }
 }

@@ -7,7 +7,7 @@ using Microsoft.AspNetCore.Http;
 namespace Keva.Node.Gateway.Http;
 
 /// <summary>
-/// <c>GET /openapi.json</c>: describes all paths in the format of OpenAPI. The file <c>openapi.json</c> in this folder is written by hand.
+/// <c>GET /openapi.json</c>: describes all paths in OpenAPI format. The file <c>openapi.json</c> in this folder is written by hand.
 /// Tests compare it with what a node really serves.
 /// </summary>
 internal sealed class OpenApiEndpoint
@@ -17,7 +17,7 @@ internal sealed class OpenApiEndpoint
     /// <summary>The placeholder for the version in openapi.json.</summary>
     private const string VersionMark = "{{version}}";
 
-    private readonly ReadOnlyMemory<byte> _document = Load();
+    private readonly ReadOnlyMemory<byte> document = Load();
 
     public HttpRoute Route => new("/openapi.json", RouteAccess.Anyone, ("GET", HandleAsync));
 
@@ -29,7 +29,7 @@ internal sealed class OpenApiEndpoint
         }
 
         exchange.ResponseHeaders.CacheControl = KevaHeaders.NoCache;
-        return exchange.SendAsync(StatusCodes.Status200OK, KevaHeaders.Json, _document);
+        return exchange.SendAsync(StatusCodes.Status200OK, KevaHeaders.Json, document);
     }
 
     private static byte[] Load()

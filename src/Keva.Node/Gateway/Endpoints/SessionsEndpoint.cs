@@ -9,11 +9,11 @@ namespace Keva.Node.Gateway.Http;
 
 /// <summary>
 /// <c>/v1/sessions</c>: creates, renews and ends sessions. If a client fails to renew its session, the session ends, and the store deletes
-/// its keys and releases its locks.
+/// the session's keys and releases the session's locks.
 /// </summary>
 internal sealed class SessionsEndpoint(KevaHttpOptions options)
 {
-    /// <summary>A shorter session could expire while its renewal waits for a new leader.</summary>
+    /// <summary>A session with a shorter time to live could expire while its renewal waits for a new leader.</summary>
     private static readonly TimeSpan ShortestTimeToLive = TimeSpan.FromSeconds(2);
 
     private static readonly TimeSpan LongestTimeToLive = TimeSpan.FromDays(1);
@@ -21,23 +21,25 @@ internal sealed class SessionsEndpoint(KevaHttpOptions options)
 
     private static readonly KevaFailure NoSuchSession = new(KevaError.NotFound, "There is no such session, or it has ended.");
 
-    private readonly WriteRouting _routing = options.Settings.ForwardWrites ? WriteRouting.Forward : WriteRouting.LeaderOnly;
-    private HttpRoute? _one;
+    private readonly WriteRouting routing = options.Settings.ForwardWrites ? WriteRouting.Forward : WriteRouting.LeaderOnly;
+    private HttpRoute? one;
 
     public IEnumerable<HttpRoute> Routes =>
     [
         new("/v1/sessions", RouteAccess.Keys, ("POST", CreateAsync)),
-        _one ??= new HttpRoute("/v1/sessions/{id}", RouteAccess.Keys, ("PUT", RenewAsync), ("DELETE", EndAsync)),
+        one ??= new HttpRoute("/v1/sessions/{id}", RouteAccess.Keys, ("PUT", RenewAsync), ("DELETE", EndAsync)),
     ];
 
     private async ValueTask CreateAsync(HttpExchange exchange)
     {
         var (values, failure) = await JsonFields.ReadAsync(exchange, "ttl");
         TimeSpan? given = null;
-        failure ??= ReadParameters.RefuseAny(exchange.Target.Query) ?? (values[0] is { } text ? TimeText.Read("ttl", text, LongestTimeToLive, out given) : null);
+        failure ??= ReadParameters.RefuseAny(exchange.Target.Query)
+            ?? (values[0] is { } text ? TimeText.Read("ttl", text, LongestTimeToLive, out given) : null);
         if (failure is null && given < ShortestTimeToLive)
         {
-            failure = new KevaFailure(KevaError.BadRequest, "The 'ttl' of a session must be at least 2s, so that the session outlasts a change of leadership.");
+            failure = new KevaFailure(
+                KevaError.BadRequest, "The 'ttl' of a session must be at least 2s, so that the session outlasts a change of leadership.");
         }
 
         if (failure is not null)
@@ -50,8 +52,11 @@ internal sealed class SessionsEndpoint(KevaHttpOptions options)
         var timeToLive = (long)(given ?? DefaultTimeToLive).TotalMilliseconds;
         var value = new byte[sizeof(long)];
         BinaryPrimitives.WriteInt64LittleEndian(value, timeToLive);
-        var outcome = await exchange.Store.TransactAsync(Transaction.Of(TransactionStep.Set(SystemKeys.Session(session), value) with { TimeToLive = timeToLive }), _routing);
-        await (outcome.Error is { } error ? exchange.SendErrorAsync(error, exchange.Store.View.LeaderMember) : SendAsync(exchange, session, timeToLive));
+        var outcome = await exchange.Store.TransactAsync(
+            Transaction.Of(TransactionStep.Set(SystemKeys.Session(session), value) with { TimeToLive = timeToLive }), routing);
+        await (outcome.Error is { } error
+            ? exchange.SendErrorAsync(error, exchange.Store.View.LeaderMember)
+            : SendAsync(exchange, session, timeToLive));
     }
 
     private async ValueTask RenewAsync(HttpExchange exchange)
@@ -61,7 +66,8 @@ internal sealed class SessionsEndpoint(KevaHttpOptions options)
             return;
         }
 
-        var outcome = await exchange.Store.TransactAsync(Transaction.Of(TransactionStep.Touch(SystemKeys.Session(session), timeToLive: 0)), _routing);
+        var outcome = await exchange.Store.TransactAsync(
+            Transaction.Of(TransactionStep.Touch(SystemKeys.Session(session), timeToLive: 0)), routing);
         if (outcome.Error is { } error)
         {
             await exchange.SendErrorAsync(error, exchange.Store.View.LeaderMember);
@@ -69,7 +75,9 @@ internal sealed class SessionsEndpoint(KevaHttpOptions options)
         }
 
         var record = outcome.Transaction!.Steps[0];
-        await (record.IsNone ? exchange.SendErrorAsync(NoSuchSession) : SendAsync(exchange, session, BinaryPrimitives.ReadInt64LittleEndian(record.Value.Span)));
+        await (record.IsNone
+            ? exchange.SendErrorAsync(NoSuchSession)
+            : SendAsync(exchange, session, BinaryPrimitives.ReadInt64LittleEndian(record.Value.Span)));
     }
 
     private async ValueTask EndAsync(HttpExchange exchange)
@@ -79,15 +87,18 @@ internal sealed class SessionsEndpoint(KevaHttpOptions options)
             return;
         }
 
-        var outcome = await exchange.Store.TransactAsync(Transaction.Of(TransactionStep.Delete(SystemKeys.Session(session))), _routing);
-        await (outcome.Error is { } error ? exchange.SendErrorAsync(error, exchange.Store.View.LeaderMember) : exchange.SendStatusAsync(StatusCodes.Status204NoContent));
+        var outcome = await exchange.Store.TransactAsync(Transaction.Of(TransactionStep.Delete(SystemKeys.Session(session))), routing);
+        await (outcome.Error is { } error
+            ? exchange.SendErrorAsync(error, exchange.Store.View.LeaderMember)
+            : exchange.SendStatusAsync(StatusCodes.Status204NoContent));
     }
 
     private async ValueTask<UInt128?> ReadSessionAsync(HttpExchange exchange)
     {
         BodyReader.LeaveUnread(exchange);
         var session = UInt128.Zero;
-        if ((ReadParameters.RefuseAny(exchange.Target.Query) ?? SessionText.Read(_one!.NameIn(exchange.Target.Path), out session)) is { } failure)
+        if ((ReadParameters.RefuseAny(exchange.Target.Query) ?? SessionText.Read(one!.NameIn(exchange.Target.Path), out session))
+            is { } failure)
         {
             await exchange.SendErrorAsync(failure);
             return null;

@@ -12,10 +12,10 @@ internal sealed class StorageEndpoint(KevaHttpOptions limits, KeyWaiter waiter)
 {
     public const string PathPrefix = "/v1/storage/key/";
 
-    /// <summary>The path of these requests in the list of routes.</summary>
+    /// <summary>The path pattern under which this endpoint appears in the node's list of routes.</summary>
     public const string Route = PathPrefix + "{key}";
 
-    /// <summary>The methods, in the form of the <c>Allow</c> header.</summary>
+    /// <summary>The allowed HTTP methods, formatted for the <c>Allow</c> header.</summary>
     public const string Allow = "GET, HEAD, PUT, POST, PATCH, DELETE";
 
     /// <summary>
@@ -24,13 +24,14 @@ internal sealed class StorageEndpoint(KevaHttpOptions limits, KeyWaiter waiter)
     private const long NoRevision = long.MaxValue;
 
     private static readonly KevaFailure NothingToWaitFor = new(
-        KevaError.BadRequest, """A read with 'wait' needs If-None-Match with the revision that the client knows ("7"; "0" for no such key).""");
+        KevaError.BadRequest,
+        """A read with 'wait' needs If-None-Match with the revision that the client knows ("7"; "0" for no such key).""");
 
     private static readonly KevaFailure NoTimeToLive = new(
         KevaError.BadRequest, "PATCH changes only the time to live of a key, and needs it as ?ttl=30s.");
 
-    private readonly WriteRouting _routing = limits.Settings.ForwardWrites ? WriteRouting.Forward : WriteRouting.LeaderOnly;
-    private readonly KevaFailure _valueTooLarge = KeyRules.ValueTooLarge(limits.MaxValueBytes);
+    private readonly WriteRouting routing = limits.Settings.ForwardWrites ? WriteRouting.Forward : WriteRouting.LeaderOnly;
+    private readonly KevaFailure valueTooLarge = KeyRules.ValueTooLarge(limits.MaxValueBytes);
 
     public ValueTask HandleAsync(HttpExchange exchange) => exchange.Method switch
     {
@@ -111,14 +112,16 @@ internal sealed class StorageEndpoint(KevaHttpOptions limits, KeyWaiter waiter)
             return;
         }
 
-        var body = await BodyReader.ReadAsync(exchange, limits.MaxValueBytes, _valueTooLarge);
+        var body = await BodyReader.ReadAsync(exchange, limits.MaxValueBytes, valueTooLarge);
         if (body.Failure is not null)
         {
             await exchange.SendErrorAsync(body.Failure);
             return;
         }
 
-        var outcome = options.IsPlain ? await exchange.Store.SetAsync(key, body.Bytes, _routing) : await WriteAsync(exchange.Store, options, TransactionStep.Set(key, body.Bytes));
+        var outcome = options.IsPlain
+            ? await exchange.Store.SetAsync(key, body.Bytes, routing)
+            : await WriteAsync(exchange.Store, options, TransactionStep.Set(key, body.Bytes));
         exchange.SetSpaceLeader(outcome.SpaceLeader);
         await (outcome.Error is { } error ? SendFailureAsync(exchange, error) : SendRevisionAsync(exchange, outcome.Revision));
     }
@@ -133,7 +136,9 @@ internal sealed class StorageEndpoint(KevaHttpOptions limits, KeyWaiter waiter)
             return;
         }
 
-        var outcome = options.IsPlain ? await exchange.Store.DeleteAsync(key, _routing) : await WriteAsync(exchange.Store, options, TransactionStep.Delete(key));
+        var outcome = options.IsPlain
+            ? await exchange.Store.DeleteAsync(key, routing)
+            : await WriteAsync(exchange.Store, options, TransactionStep.Delete(key));
         exchange.SetSpaceLeader(outcome.SpaceLeader);
         if (outcome.Error is { } error)
         {
@@ -154,7 +159,8 @@ internal sealed class StorageEndpoint(KevaHttpOptions limits, KeyWaiter waiter)
     private async ValueTask TouchAsync(HttpExchange exchange)
     {
         BodyReader.LeaveUnread(exchange);
-        if (!TryReadWrite(exchange, out var key, out var options, out var failure) || (failure = options.TimeToLive > 0 && options.Session == UInt128.Zero ? null : NoTimeToLive) is not null)
+        if (!TryReadWrite(exchange, out var key, out var options, out var failure)
+            || (failure = options.TimeToLive > 0 && options.Session == UInt128.Zero ? null : NoTimeToLive) is not null)
         {
             await exchange.SendErrorAsync(failure!);
             return;
@@ -183,7 +189,9 @@ internal sealed class StorageEndpoint(KevaHttpOptions limits, KeyWaiter waiter)
     private bool TryReadWrite(HttpExchange exchange, out byte[]? key, out KeyWriteOptions options, out KevaFailure? failure)
     {
         options = default;
-        return TryDecodeKey(exchange, out key, out failure) && (failure = KeyWriteOptions.TryRead(exchange.Method, exchange.Target.Query, exchange.RequestHeaders, key!, out options)) is null;
+        return TryDecodeKey(exchange, out key, out failure)
+            && (failure = KeyWriteOptions.TryRead(exchange.Method, exchange.Target.Query, exchange.RequestHeaders, key!, out options))
+                is null;
     }
 
     private async ValueTask<WriteOutcome> WriteAsync(IKeyValueStore store, KeyWriteOptions options, TransactionStep step)
@@ -192,7 +200,7 @@ internal sealed class StorageEndpoint(KevaHttpOptions limits, KeyWaiter waiter)
         Condition? guard = options.Preconditions is null ? null : wanted ?? Condition.RevisionIs(step.Key, NoRevision);
         while (true)
         {
-            var outcome = await store.TransactAsync(options.ToTransaction(step, guard), _routing);
+            var outcome = await store.TransactAsync(options.ToTransaction(step, guard), routing);
             if (outcome.Error is not null)
             {
                 return outcome;
@@ -217,8 +225,12 @@ internal sealed class StorageEndpoint(KevaHttpOptions limits, KeyWaiter waiter)
 
     private static KevaFailure Refusal(Condition? wanted, long revision)
     {
-        var found = revision == 0 ? "There is no such key" : string.Create(CultureInfo.InvariantCulture, $"The key's revision is {revision}");
-        var other = wanted is { Kind: ConditionKind.RevisionIs, Revision: > 0 and var one } ? string.Create(CultureInfo.InvariantCulture, $", not {one}") : "";
+        var found = revision == 0
+            ? "There is no such key"
+            : string.Create(CultureInfo.InvariantCulture, $"The key's revision is {revision}");
+        var other = wanted is { Kind: ConditionKind.RevisionIs, Revision: > 0 and var one }
+            ? string.Create(CultureInfo.InvariantCulture, $", not {one}")
+            : "";
         return new KevaFailure(KevaError.PreconditionFailed, $"{found}{other}; nothing was done.") { Revision = revision };
     }
 

@@ -5,28 +5,31 @@ using Keva.Store.Commands;
 namespace Keva.Node.Gateway.Http;
 
 /// <summary>
-/// <c>/v1/storage/keys</c>: GET returns a page of keys, with their values on request. DELETE deletes all keys with a prefix.
+/// <c>/v1/storage/keys</c>: GET returns a page of keys, optionally with their values. DELETE deletes all keys with a prefix.
 /// </summary>
 internal sealed class StorageKeysEndpoint(KevaHttpOptions options)
 {
     private static readonly KevaFailure NoPrefix = new(
         KevaError.BadRequest, "The deletion of keys needs a 'prefix' that is not empty; nothing was done.");
 
-    private readonly WriteRouting _routing = options.Settings.ForwardWrites ? WriteRouting.Forward : WriteRouting.LeaderOnly;
+    private readonly WriteRouting routing = options.Settings.ForwardWrites ? WriteRouting.Forward : WriteRouting.LeaderOnly;
 
     public HttpRoute Route => new("/v1/storage/keys", RouteAccess.Keys, ("GET", ListAsync), ("DELETE", DeleteAsync));
 
     private async ValueTask DeleteAsync(HttpExchange exchange)
     {
         BodyReader.LeaveUnread(exchange);
-        if ((FindPrefix(exchange.Target.Query, out var prefix) ?? WritePreconditions.Check(exchange.RequestHeaders) ?? IdempotencyKeys.Check(exchange.RequestHeaders)) is { } failure)
+        if ((FindPrefix(exchange.Target.Query, out var prefix)
+            ?? WritePreconditions.Check(exchange.RequestHeaders)
+            ?? IdempotencyKeys.Check(exchange.RequestHeaders)) is { } failure)
         {
             await exchange.SendErrorAsync(failure);
             return;
         }
 
-        var deletion = Transaction.Of(TransactionStep.DeletePrefix(prefix)) with { IdempotencyKey = IdempotencyKeys.Of(exchange.RequestHeaders) };
-        var outcome = await exchange.Store.TransactAsync(deletion, _routing);
+        var deletion =
+            Transaction.Of(TransactionStep.DeletePrefix(prefix)) with { IdempotencyKey = IdempotencyKeys.Of(exchange.RequestHeaders) };
+        var outcome = await exchange.Store.TransactAsync(deletion, routing);
         exchange.SetSpaceLeader(outcome.SpaceLeader);
         if (outcome.Error is { } error)
         {
@@ -51,7 +54,9 @@ internal sealed class StorageKeysEndpoint(KevaHttpOptions options)
         {
             if (name is not "prefix")
             {
-                return new KevaFailure(KevaError.BadRequest, $"There is no query parameter '{ReadParameters.Shorten(name)}'; the deletion of keys takes 'prefix'.");
+                return new KevaFailure(
+                    KevaError.BadRequest,
+                    $"There is no query parameter '{ReadParameters.Shorten(name)}'; the deletion of keys takes 'prefix'.");
             }
 
             if (prefix is not null)

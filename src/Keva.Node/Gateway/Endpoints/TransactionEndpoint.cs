@@ -4,17 +4,19 @@ using Keva.Store.Commands;
 
 namespace Keva.Node.Gateway.Http;
 
-/// <summary><c>POST /v1/storage/txn</c>: runs several commands together if all conditions hold, and other commands if not.</summary>
+/// <summary><c>POST /v1/storage/txn</c>: atomically runs one list of commands if all conditions hold, and another list otherwise.</summary>
 internal sealed class TransactionEndpoint(KevaHttpOptions options)
 {
     public const string Path = "/v1/storage/txn";
 
-    private readonly WriteRouting _routing = options.Settings.ForwardWrites ? WriteRouting.Forward : WriteRouting.LeaderOnly;
-    private readonly KevaFailure _bodyTooLarge = KeyRules.ValueTooLarge(options.MaxValueBytes);
+    private readonly WriteRouting routing = options.Settings.ForwardWrites ? WriteRouting.Forward : WriteRouting.LeaderOnly;
+    private readonly KevaFailure bodyTooLarge = KeyRules.ValueTooLarge(options.MaxValueBytes);
 
     public async ValueTask HandleAsync(HttpExchange exchange)
     {
-        var failure = ReadParameters.RefuseAny(exchange.Target.Query) ?? JsonMediaType.Check(exchange.RequestHeaders) ?? WritePreconditions.Check(exchange.RequestHeaders)
+        var failure = ReadParameters.RefuseAny(exchange.Target.Query)
+            ?? JsonMediaType.Check(exchange.RequestHeaders)
+            ?? WritePreconditions.Check(exchange.RequestHeaders)
             ?? IdempotencyKeys.Check(exchange.RequestHeaders);
         if (failure is not null)
         {
@@ -23,16 +25,17 @@ internal sealed class TransactionEndpoint(KevaHttpOptions options)
             return;
         }
 
-        var body = await BodyReader.ReadAsync(exchange, options.MaxJsonBytes, _bodyTooLarge);
+        var body = await BodyReader.ReadAsync(exchange, options.MaxJsonBytes, bodyTooLarge);
         failure = body.Failure;
-        if (failure is not null || !TransactionParser.TryParse(body.Bytes, options.MaxKeyBytes, options.MaxValueBytes, out var transaction, out failure))
+        if (failure is not null
+            || !TransactionParser.TryParse(body.Bytes, options.MaxKeyBytes, options.MaxValueBytes, out var transaction, out failure))
         {
             await exchange.SendErrorAsync(failure!);
             return;
         }
 
         transaction = transaction with { IdempotencyKey = IdempotencyKeys.Of(exchange.RequestHeaders) };
-        var outcome = await exchange.Store.TransactAsync(transaction, _routing);
+        var outcome = await exchange.Store.TransactAsync(transaction, routing);
         exchange.SetSpaceLeader(outcome.SpaceLeader);
         if (outcome.Error is { } error)
         {
@@ -41,7 +44,9 @@ internal sealed class TransactionEndpoint(KevaHttpOptions options)
         }
 
         exchange.SetRevision(outcome.Revision);
-        await (outcome.Transaction!.LacksValues ? exchange.SendErrorAsync(TransactionRefusals.LacksValues) : SendAsync(exchange, transaction, outcome));
+        await (outcome.Transaction!.LacksValues
+            ? exchange.SendErrorAsync(TransactionRefusals.LacksValues)
+            : SendAsync(exchange, transaction, outcome));
     }
 
     private static ValueTask SendAsync(HttpExchange exchange, Transaction transaction, WriteOutcome outcome)
@@ -56,7 +61,7 @@ internal sealed class TransactionEndpoint(KevaHttpOptions options)
         for (var i = 0; i < records.Count; i++)
         {
             json.WriteStartObject();
-            WriteResult(json, steps[i].Kind, records[i], outcome.Revision);
+            WriteResult(json, steps[i].Form.Answer, records[i], outcome.Revision);
             json.WriteEndObject();
         }
 
@@ -68,7 +73,7 @@ internal sealed class TransactionEndpoint(KevaHttpOptions options)
         return exchange.SendJsonAsync();
     }
 
-    private static void WriteResult(Utf8JsonWriter json, StepKind kind, KeyValueRecord record, long revision)
+    private static void WriteResult(Utf8JsonWriter json, StepAnswer answer, KeyValueRecord record, long revision)
     {
         if (record.IsNone)
         {
@@ -77,11 +82,11 @@ internal sealed class TransactionEndpoint(KevaHttpOptions options)
             return;
         }
 
-        if (kind == StepKind.Get)
+        if (answer == StepAnswer.Value)
         {
             ValueJson.Write(json, record.Value.Span);
         }
 
-        json.WriteNumber("revision"u8, kind == StepKind.Delete ? revision : record.ModRevision);
+        json.WriteNumber("revision"u8, answer == StepAnswer.DeletedValue ? revision : record.ModRevision);
     }
 }

@@ -10,7 +10,7 @@ using Keva.Store.Commands;
 namespace Keva.Node.Gateway.Http;
 
 /// <summary>
-/// Reads a transaction such as <c>{"if":[…],"then":[…],"else":[…]}</c>, strictly. If a property is unknown, appears twice, is missing or
+/// A strict parser for transactions such as <c>{"if":[…],"then":[…],"else":[…]}</c>. If a property is unknown, appears twice, is missing or
 /// has the wrong type, the error says where.
 /// </summary>
 internal sealed class TransactionParser
@@ -48,7 +48,9 @@ internal sealed class TransactionParser
         catch (JsonException error)
         {
             failure = new KevaFailure(KevaError.BadRequest, string.Create(
-                CultureInfo.InvariantCulture, $"The body is not one JSON object, or has a property twice: it goes wrong at line {error.LineNumber + 1}, byte {error.BytePositionInLine + 1}."));
+                CultureInfo.InvariantCulture,
+                $"The body is not one JSON object, or has a property twice: "
+                + $"it goes wrong at line {error.LineNumber + 1}, byte {error.BytePositionInLine + 1}."));
         }
         catch (InvalidOperationException)
         {
@@ -101,7 +103,9 @@ internal sealed class TransactionParser
         return transaction.ContentBytes <= most
             ? transaction
             : throw new RefusedException(new KevaFailure(
-                KevaError.ValueTooLarge, $"The keys and values of the transaction are longer than the {most} bytes that are allowed for all of them.", most));
+                KevaError.ValueTooLarge,
+                $"The keys and values of the transaction are longer than the {most} bytes that are allowed for all of them.",
+                most));
     }
 
     private ImmutableArray<T> ReadList<T>(JsonProperty list, Func<JsonElement, T> read)
@@ -146,18 +150,23 @@ internal sealed class TransactionParser
 
             Func<ReadOnlyMemory<byte>, Condition> next = property switch
             {
-                { Name: "revision", Value.ValueKind: JsonValueKind.Number } when property.Value.TryGetInt64(out var revision) && revision >= 0 => name => Condition.RevisionIs(name, revision),
+                { Name: "revision", Value.ValueKind: JsonValueKind.Number }
+                    when property.Value.TryGetInt64(out var revision) && revision >= 0 => name => Condition.RevisionIs(name, revision),
                 { Name: "revision" } => throw Refuse("'revision' must be a whole number, 0 for no such key"),
                 { Name: "exists", Value.ValueKind: JsonValueKind.True } => Condition.Exists,
                 { Name: "exists", Value.ValueKind: JsonValueKind.False } => name => Condition.RevisionIs(name, 0),
                 { Name: "exists" } => throw Refuse("'exists' must be true or false"),
                 { Name: "val" or "val64" } when ReadValue(property) is var value => name => Condition.ValueIs(name, value),
-                _ => throw Refuse($"has no property '{OneLineOf(property.Name)}'; a condition has 'key', and one of 'revision', 'exists', 'val' and 'val64'"),
+                _ => throw Refuse(
+                    $"has no property '{OneLineOf(property.Name)}'; "
+                    + "a condition has 'key', and one of 'revision', 'exists', 'val' and 'val64'"),
             };
             make = make is null ? next : throw Refuse("checks the key in two ways: write a condition for each");
         }
 
-        return make is null ? throw Refuse("needs one of 'revision', 'exists', 'val' and 'val64'") : make(key ?? throw Refuse("needs a 'key'"));
+        return make is null
+            ? throw Refuse("needs one of 'revision', 'exists', 'val' and 'val64'")
+            : make(key ?? throw Refuse("needs a 'key'"));
     }
 
     /// <summary>Reads a command, which has the same form as in <c>POST /</c>.</summary>
@@ -173,8 +182,12 @@ internal sealed class TransactionParser
 
     private ReadOnlyMemory<byte> ReadKey(JsonProperty property)
     {
-        var key = property.Value.ValueKind == JsonValueKind.String ? Encoding.UTF8.GetBytes(TextOf(property)) : throw Refuse("'key' must be a string");
-        return KeyRules.CheckLength(key.Length, maxKeyBytes) is { } bad ? throw new RefusedException(bad with { Message = $"{place}: {bad.Message}" }) : key;
+        var key = property.Value.ValueKind == JsonValueKind.String
+            ? Encoding.UTF8.GetBytes(TextOf(property))
+            : throw Refuse("'key' must be a string");
+        return KeyRules.CheckLength(key.Length, maxKeyBytes) is { } bad
+            ? throw new RefusedException(bad with { Message = $"{place}: {bad.Message}" })
+            : key;
     }
 
     private ReadOnlyMemory<byte> ReadValue(JsonProperty property)
@@ -214,7 +227,7 @@ internal sealed class TransactionParser
     private RefusedException Refuse(string problem) =>
         new(new KevaFailure(KevaError.BadRequest, $"{(place.Length == 0 ? "The transaction" : $"'{place}'")} {problem}."));
 
-    /// <summary>Ends the parsing from any method.</summary>
+    /// <summary>Thrown to abort parsing, so that nested methods need not return errors.</summary>
     private sealed class RefusedException(KevaFailure failure) : Exception(failure.Message)
     {
         public KevaFailure Failure { get; } = failure;

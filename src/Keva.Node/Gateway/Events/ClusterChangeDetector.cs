@@ -3,8 +3,8 @@ using Keva.Raft;
 namespace Keva.Node.Gateway.Events;
 
 /// <summary>
-/// Finds out what happened between one view of the cluster and the next. Views come many times a second and are mostly equal. In that case,
-/// this class allocates nothing.
+/// Finds out what happened between one view of the cluster and the next. A view is what this node knows about the cluster at one moment.
+/// Views arrive many times a second, and most are the same as the one before. For an unchanged view, this class allocates nothing.
 /// </summary>
 public sealed class ClusterChangeDetector
 {
@@ -13,7 +13,9 @@ public sealed class ClusterChangeDetector
     private readonly List<ClusterChange> changes = [];
     private ClusterView? before;
 
-    /// <summary>Returns the differences from the view of the last call. The list is valid until the next call.</summary>
+    /// <summary>
+    /// Returns the differences between this view and the view that was passed to the previous call. The list is valid until the next call.
+    /// </summary>
     public IReadOnlyList<ClusterChange> Observe(ClusterView now)
     {
         changes.Clear();
@@ -69,7 +71,11 @@ public sealed class ClusterChangeDetector
     {
         if (!last.Members.Any(IsConfigured) && now.Members.Any(IsConfigured))
         {
-            Add(now, ClusterEventKind.MembersKnown, member: null, $"{now.SelfName} knows the members: {string.Join(", ", now.Members.Select(Describe))}");
+            Add(
+                now,
+                ClusterEventKind.MembersKnown,
+                member: null,
+                $"{now.SelfName} knows the members: {string.Join(", ", now.Members.Select(Describe))}");
             return;
         }
 
@@ -140,7 +146,11 @@ public sealed class ClusterChangeDetector
         var (wasUp, isUp) = (IsUp(old), IsUp(member));
         if (!wasUp && isUp)
         {
-            Add(now, ClusterEventKind.MemberRecovered, member.Name, $"{member.Name} answers{(everUp.Contains(member.Id) ? " again" : "")}; {now.Health}");
+            Add(
+                now,
+                ClusterEventKind.MemberRecovered,
+                member.Name,
+                $"{member.Name} answers{(everUp.Contains(member.Id) ? " again" : "")}; {now.Health}");
         }
         else if (!isUp && (wasUp || old.IsSuspected != member.IsSuspected))
         {
@@ -162,7 +172,8 @@ public sealed class ClusterChangeDetector
                 now,
                 ClusterEventKind.MemberMoved,
                 member.Name,
-                $"{member.Name} has moved: nodes reach it at {member.PeerAddress}, users at {member.HttpAddress} (before: {old.PeerAddress}, {old.HttpAddress})");
+                $"{member.Name} has moved: nodes reach it at {member.PeerAddress}, users at {member.HttpAddress} (before: "
+                + $"{old.PeerAddress}, {old.HttpAddress})");
         }
     }
 
@@ -180,8 +191,8 @@ public sealed class ClusterChangeDetector
             Add(now, ClusterEventKind.MemberRemoved, old.Name, $"{old.Name} is no longer a member; {now.Health}");
         }
 
-        // When a node leaves, it first disappears from the configuration, and then announces in the gossip that it has left. Only this
-        // announcement tells a node that left from a node that was removed.
+        // When a node leaves, it first disappears from the Raft configuration, and then announces through gossip that it has left. Without
+        // this announcement, a node that left would look the same as a node that was removed.
         foreach (var id in now.Departed)
         {
             if (departing.Remove(id, out var name))
@@ -210,7 +221,8 @@ public sealed class ClusterChangeDetector
         }
         else if (last.Members.Any(IsConfigured))
         {
-            // If this node has only just loaded its members, the term may have begun long ago.
+            // Report the term only if the last view already had members. Otherwise this node has only just loaded the member list, and the
+            // term may have begun long ago.
             Add(now, ClusterEventKind.TermChanged, member: null, $"term {now.Term} has begun; nobody leads yet");
         }
     }
@@ -227,7 +239,11 @@ public sealed class ClusterChangeDetector
         }
         else if (last.IsReady && !now.IsReady)
         {
-            Add(now, ClusterEventKind.NodeNotReady, now.SelfName, $"{now.SelfName} is not ready: {now.NotReadyReason ?? "it does not say why"}");
+            Add(
+                now,
+                ClusterEventKind.NodeNotReady,
+                now.SelfName,
+                $"{now.SelfName} is not ready: {now.NotReadyReason ?? "it does not say why"}");
         }
     }
 

@@ -35,7 +35,8 @@ internal sealed class MemberFilter
         var equals = condition.IndexOf('=', StringComparison.Ordinal);
         if (equals <= 0)
         {
-            return new KevaFailure(KevaError.BadRequest, "A condition on a tag must be a name, '=' and a regular expression, as in tag=role=web.");
+            return new KevaFailure(
+                KevaError.BadRequest, "A condition on a tag must be a name, '=' and a regular expression, as in tag=role=web.");
         }
 
         var name = condition[..equals];
@@ -48,7 +49,8 @@ internal sealed class MemberFilter
         {
             return new KevaFailure(
                 KevaError.BadRequest,
-                $"The regular expression of '{parameter}' is malformed, looks back or ahead, is longer than {BoundedExpression.MostLength} characters, or repeats more than {BoundedExpression.MostRepetitions} times.");
+                $"The regular expression of '{parameter}' is malformed, looks back or ahead, is longer than "
+                + $"{BoundedExpression.MostLength} characters, or repeats more than {BoundedExpression.MostRepetitions} times.");
         }
 
         filter.conditions.Add((textOf, compiled));

@@ -25,11 +25,11 @@ public sealed record ClusterIdentity(
     MemberAddresses SelfAddresses,
     bool IsJoiner)
 {
-    /// <summary>Which connections this node accepts, and which it opens.</summary>
+    /// <summary>How this node uses TLS on incoming and outgoing connections.</summary>
     public TlsMode Tls { get; init; }
 }
 
-/// <summary>Creates the view of the cluster that users get, from the state of the consensus.</summary>
+/// <summary>Uses Raft's state to build the view of the cluster that users see: the members, the leader and their status.</summary>
 internal sealed class ClusterViewSource(ClusterIdentity identity, RaftCore core, Func<TimeSpan> now)
 {
     private readonly CommandUpgrade upgrade = new(identity.Self);
@@ -40,7 +40,8 @@ internal sealed class ClusterViewSource(ClusterIdentity identity, RaftCore core,
     private int commandVersion = CommandVersions.First;
 
     /// <summary>
-    /// The addresses that nodes have announced to this one. For all other nodes, the addresses in the Raft configuration apply.
+    /// The addresses that other nodes have announced to this node. For a node that has announced no addresses, the view uses the addresses
+    /// in the Raft configuration.
     /// </summary>
     public IReadOnlyDictionary<NodeId, MemberAddresses> Addresses { get; set; } = new Dictionary<NodeId, MemberAddresses>();
 
@@ -48,7 +49,7 @@ internal sealed class ClusterViewSource(ClusterIdentity identity, RaftCore core,
 
     public string NameOf(NodeId id) => id.IsNone ? "nobody" : core.Configuration.Find(id)?.Name ?? id.ToString();
 
-    /// <summary>Describes a change of the configuration, for the log.</summary>
+    /// <summary>Describes a change of the Raft configuration, for a log message.</summary>
     public string Describe(ConfigurationChange change) => string.Join(
         "; ",
         new (string Verb, IEnumerable<string> Names)[]
@@ -60,10 +61,10 @@ internal sealed class ClusterViewSource(ClusterIdentity identity, RaftCore core,
 
     /// <param name="driver">The consensus.</param>
     /// <param name="connected">The nodes that answer, and their versions.</param>
-    /// <param name="candidates">The nodes of this cluster that gossip knows.</param>
-    /// <param name="actorCluster">The cluster of actor systems; null if nothing is known about it yet.</param>
+    /// <param name="candidates">The nodes of this cluster known through gossip.</param>
+    /// <param name="actorCluster">The state of Akka.Cluster; null if it is not known yet.</param>
     /// <param name="health">The health of the members.</param>
-    /// <param name="wantedCommands">The version of log commands that the state needs.</param>
+    /// <param name="wantedCommands">The command version (the set of allowed kinds of log entries) that the state machine needs.</param>
     public ViewPublished Take(
         RaftDriver driver,
         IReadOnlyDictionary<NodeId, PeerConnected> connected,
@@ -79,7 +80,8 @@ internal sealed class ClusterViewSource(ClusterIdentity identity, RaftCore core,
 
         CountLeaders();
 
-        // A configuration that is not committed may be undone. So it does not prove that all members can read its version of commands.
+        // The Raft configuration names the command version, which says which kinds of log entries all members can read. Trust that version
+        // only once the configuration is committed, because until then the configuration may be undone.
         commandVersion = core.IsConfigurationCommitted ? Math.Max(commandVersion, core.Configuration.CommandVersion) : commandVersion;
         var followers = core.Followers.ToDictionary(follower => follower.Id);
         var members = core.Configuration.Members
@@ -113,7 +115,7 @@ internal sealed class ClusterViewSource(ClusterIdentity identity, RaftCore core,
             Statistics(driver));
     }
 
-    // The consensus publishes a view after each change of the leader, so this method misses none.
+    // The consensus publishes a view after each change of the leader, so this method sees every new leader.
     private void CountLeaders()
     {
         if (core.Leader != seenLeader && !core.Leader.IsNone)
@@ -141,8 +143,8 @@ internal sealed class ClusterViewSource(ClusterIdentity identity, RaftCore core,
 
         if (!core.Configuration.Members.IsEmpty && core.Configuration.Find(identity.Self) is null)
         {
-            // If the node has left the cluster, no leader contacts it. If it was told to join, or a leader contacts it, it will become a
-            // member.
+            // This node is not a member, so either it is joining or it has left. It is joining if it was started with --join. It is also
+            // joining if it knows a leader, because no leader contacts a node that has left.
             return identity.IsJoiner || !core.Leader.IsNone
                 ? "the node is joining its cluster"
                 : "this node is no longer a member of its cluster; to have it join again, start it with --join";
@@ -156,30 +158,34 @@ internal sealed class ClusterViewSource(ClusterIdentity identity, RaftCore core,
         // To be ready, the node must apply everything that was committed when a leader first contacted it. The end of the node's own log
         // cannot be the target, because some of its entries may never have been committed.
         committedAtFirst ??= core.LeaderCommitIndex > LogIndex.Zero ? core.LeaderCommitIndex : null;
-        if (committedAtFirst is { } target && driver.AppliedIndex >= target)
+        var hasCaughtUp = committedAtFirst is { } target && driver.AppliedIndex >= target;
+
+        // A node whose journal cannot write is not ready. The exception is a node that has caught up and that the other members need: it
+        // stays ready, so that it still serves reads.
+        if (!driver.CanPersist && (!hasCaughtUp || health.GoesOnWithout(identity.Self)))
         {
-            // A node whose journal takes no writes is not ready, unless the other members cannot continue without it. In that case it
-            // should still serve reads.
-            return !driver.CanPersist && health.GoesOnWithout(identity.Self)
-                ? "the journal takes no writes: its disk is full or read-only, or does not finish them; other nodes serve"
-                : null;
+            const string Reason = "the journal takes no writes: its disk is full or read-only, or does not finish them";
+            return health.GoesOnWithout(identity.Self) ? Reason + "; other nodes serve" : Reason;
         }
 
-        return $"the node is catching up: it has applied {driver.AppliedIndex} of {committedAtFirst ?? core.Log.LastIndex} entries";
+        return hasCaughtUp ? null
+            : committedAtFirst is { } committed ? $"the node is catching up: it has applied {driver.AppliedIndex} of {committed} entries"
+            : $"the node is catching up: it has applied {driver.AppliedIndex} entries, and waits for more from the leader";
     }
 
-    // After a restart, Akka.Cluster may know two runs of the same node for a while. Prefer the run that can be reached.
+    // After a restart, Akka.Cluster may know two incarnations of the same node for a while. Prefer the reachable one.
     private static ActorSystemStatus? StatusIn(ActorClusterView? cluster, NodeId node) => cluster?.Members
         .Where(member => member.Run.Node == node)
         .OrderBy(member => member.Status is ActorSystemStatus.Down or ActorSystemStatus.Unreachable)
         .Select(member => (ActorSystemStatus?)member.Status)
         .FirstOrDefault();
 
-    // If a node has lost its data and will replace the member of the same name, it appears in the view only after the replacement.
+    // A node that has lost its data rejoins by replacing the old member that has its name. The view shows such a node only after that
+    // replacement.
     private bool IsJoining(GossipPeer peer) =>
         peer is { IsJoining: true, Status: Serf.MemberStatus.Alive } && core.Configuration.Members.All(member => member.Name != peer.Name);
 
-    // During a replacement, the joint configuration contains both nodes.
+    // While a node replaces the member of the same name, the joint configuration contains both the old and the new node.
     private bool IsBeingReplaced(RaftMember member) =>
         !core.Configuration.Voters.Contains(member.Id)
         && !core.Configuration.Learners.Contains(member.Id)
@@ -208,7 +214,9 @@ internal sealed class ClusterViewSource(ClusterIdentity identity, RaftCore core,
         var addresses = isSelf
             ? identity.SelfAddresses
             : Addresses.GetValueOrDefault(member.Id) ?? new MemberAddresses(member.PeerAddress, member.HttpAddress);
-        var role = member.Id == core.Leader ? MemberRole.Leader : core.Configuration.IsVoter(member.Id) ? MemberRole.Voter : MemberRole.Learner;
+        var role = member.Id == core.Leader ? MemberRole.Leader
+            : core.Configuration.IsVoter(member.Id) ? MemberRole.Voter
+            : MemberRole.Learner;
         var standing = health.Members.FirstOrDefault(known => known.Id == member.Id)?.Standing ?? MemberStanding.Unknown;
         var status = isSelf || standing != MemberStanding.Silent ? MemberStatus.Up : MemberStatus.Failed;
         var mark = isSelf ? driver.LatestMark : follower?.StateHash ?? StateHashMark.None;

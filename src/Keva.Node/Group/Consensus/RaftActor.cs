@@ -17,10 +17,11 @@ using Microsoft.Extensions.Logging;
 namespace Keva.Node.Consensus;
 
 /// <summary>
-/// Runs a <see cref="RaftDriver"/>. Every message is an input for the driver. After all messages that are already waiting, one flush acts
-/// on their inputs together. So batches grow under load, and without load no input has to wait. If this actor fails, the node stops.
+/// Runs a <see cref="RaftDriver"/>. Every message is an input for the driver. The actor first passes all waiting messages to the driver,
+/// and then flushes the driver once. The flush makes the driver act on all these inputs together. So batches grow under load, and without
+/// load no input has to wait. If this actor fails, the node stops.
 /// </summary>
-public sealed class RaftActor : ReceiveActor, IWithTimers
+public sealed class RaftActor : UntypedActor, IWithTimers
 {
     private readonly RaftActorSetup setup;
     private readonly RaftCollaborators collaborators;
@@ -63,17 +64,17 @@ public sealed class RaftActor : ReceiveActor, IWithTimers
         setup.Observer?.OnConsensusStarted(driver);
         views = new ClusterViewSource(setup.Identity, core, setup.Now);
         var now = setup.Now();
-        ticks = new TickCount(options.TickInterval, options.SharesHeartbeats ? new TimeSpan(now.Ticks - (now.Ticks % options.TickInterval.Ticks)) : now);
+        ticks = new TickCount(
+            options.TickInterval, options.SharesHeartbeats ? new TimeSpan(now.Ticks - (now.Ticks % options.TickInterval.Ticks)) : now);
         governor = new Governor(driver, setup.Membership, setup.Self, setup.DownAfter);
         clock = new LeaderClock(setup.Clock);
         standstill = new Standstill(setup.Clock, setup.Now, options.LeaseTime);
         health = new HealthWatch(setup.Self);
         journal = new JournalWatch(setup.JournalBusyFor);
 
-        // The ids of requests start at a random number. So this node cannot mistake a late answer to a request from before its restart for
-        // the answer to a new request.
+        // Request ids start at a random number. Otherwise, after a restart, this node could mistake a late answer to an old request for the
+        // answer to a new one.
         lastChange = setup.Random.NextInt64(1L << 61);
-        ReceiveMessages();
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -91,53 +92,79 @@ public sealed class RaftActor : ReceiveActor, IWithTimers
         ScheduleFlush();
     }
 
-    private void ReceiveMessages()
+    protected override void OnReceive(object received)
     {
-        Receive<Flush>(_ => OnFlush());
-        Input<TickDue>(_ => armedFor = null);
-        Input<PeerMessageReceived>(OnPeerMessage);
-        Input<Propose>(message => Propose(message.Term, message.Proposals));
-        Input<RequestBarrier>(message => driver.RequestBarrier(message.Term, message.Last));
-        Input<EndDueRecords>(_ => OnRecordsDue());
-        Input<RequestReadIndex>(message => driver.RequestRead(message.ReadId, message.Lease && standstill.IsOver(), setup.Now()));
-        Input<WritesPersisted>(message => driver.OnPersisted(message.Sequence));
-        Input<JournalStalled>(message => OnJournalSaid(message.Problem));
-        Input<JournalResumed>(_ => OnJournalSaid(problem: null));
-        Input<EntriesApplied>(message =>
+        switch (received)
         {
-            wantedCommands = message.WantedCommands;
-            driver.OnApplied(message.Index, message.LatestMark);
-        });
-        Input<CheckpointAdvanced>(message => driver.OnCheckpoint(message.Index));
-        Input<PeerConnected>(message => connected[message.Peer] = message);
-        Input<PeerDisconnected>(OnPeerDisconnected);
-        Input<SnapshotOpened>(message => driver.OnSnapshotOpened(message.Peer, message.Snapshot));
-        Input<SnapshotChunkRead>(message => driver.OnSnapshotChunkRead(message.Peer, message.ChunkNumber, message.Data, message.IsLast));
-        Input<SnapshotFailed>(message => driver.OnSnapshotFailed(message.Peer, message.IsDamaged));
-        Input<SnapshotChunkWritten>(_ => driver.OnSnapshotChunkWritten());
-        Input<SnapshotInstalled>(_ => driver.OnSnapshotInstalled());
-        Input<SnapshotReceiveFailed>(_ => driver.OnSnapshotReceiveFailed());
-        Input<ChangeConfiguration>(OnChangeRequested);
-        Input<TransferLeadership>(message => Sender.Tell(new TransferBegun(driver.RequestTransfer(message.Target))));
-        Receive<PeersChanged>(OnPeersChanged);
-        Receive<SendToPeer>(message => ports.Send(message.To, message.Group, message.Message));
-        Receive<CandidatesChanged>(message => candidates = message.Peers);
-        Receive<ActorClusterSeen>(message =>
-        {
-            actorCluster = message.View;
-            TellWhoLeads();
-        });
-        Input<Campaign>(_ => driver.Core.Campaign());
-        Input<PrepareToStop>(_ => OnPrepareToStop());
+            case Flush: OnFlush(); break;
+            case PeersChanged message: OnPeersChanged(message); break;
+            case SendToPeer message: ports.Send(message.To, message.Group, message.Message); break;
+            case CandidatesChanged message: candidates = message.Peers; break;
+            case ActorClusterSeen message: OnActorClusterSeen(message); break;
+            default:
+                MakeUpForTicks();
+                OnInput(received);
+                FlushAfterWaitingMessages();
+                break;
+        }
     }
 
-    private void Input<T>(Action<T> handler) =>
-        Receive<T>(message =>
+    private void OnInput(object input)
+    {
+        switch (input)
         {
-            MakeUpForTicks();
-            handler(message);
+            case PeerMessageReceived message: OnPeerMessage(message); break;
+            case Propose message: Propose(message.Term, message.Proposals); break;
+            case WritesPersisted message: driver.OnPersisted(message.Sequence); break;
+            case EntriesApplied message: OnApplied(message); break;
+            case RequestReadIndex message: driver.RequestRead(message.ReadId, message.Lease && standstill.IsOver(), setup.Now()); break;
+            case TickDue: armedFor = null; break;
+            case RequestBarrier message: driver.RequestBarrier(message.Term, message.Last); break;
+            case EndDueRecords: OnRecordsDue(); break;
+            case JournalStalled message: OnJournalSaid(message.Problem); break;
+            case JournalResumed: OnJournalSaid(problem: null); break;
+            case CheckpointAdvanced message: driver.OnCheckpoint(message.Index); break;
+            case PeerConnected message: connected[message.Peer] = message; break;
+            case PeerDisconnected message: OnPeerDisconnected(message); break;
+            case SnapshotOpened message: driver.OnSnapshotOpened(message.Peer, message.Snapshot); break;
+            case SnapshotChunkRead chunk: driver.OnSnapshotChunkRead(chunk.Peer, chunk.ChunkNumber, chunk.Data, chunk.IsLast); break;
+            case SnapshotFailed message: driver.OnSnapshotFailed(message.Peer, message.IsDamaged); break;
+            case SnapshotChunkWritten: driver.OnSnapshotChunkWritten(); break;
+            case SnapshotInstalled: driver.OnSnapshotInstalled(); break;
+            case SnapshotReceiveFailed: driver.OnSnapshotReceiveFailed(); break;
+            case ChangeConfiguration message: OnChangeRequested(message); break;
+            case TransferLeadership message: Sender.Tell(new TransferBegun(driver.RequestTransfer(message.Target))); break;
+            case Campaign: driver.Core.Campaign(); break;
+            case PrepareToStop: OnPrepareToStop(); break;
+            default: Unhandled(input); break;
+        }
+    }
+
+    private void OnApplied(EntriesApplied message)
+    {
+        wantedCommands = message.WantedCommands;
+        driver.OnApplied(message.Index, message.LatestMark);
+    }
+
+    private void OnActorClusterSeen(ActorClusterSeen message)
+    {
+        actorCluster = message.View;
+        TellWhoLeads();
+    }
+
+    // If no message is waiting, flush at once. Otherwise the actor would schedule each flush by sending itself a message, which on an idle
+    // leader would add five messages for each write.
+    private void FlushAfterWaitingMessages()
+    {
+        if (((ActorCell)Context).HasMessages)
+        {
             ScheduleFlush();
-        });
+        }
+        else
+        {
+            OnFlush();
+        }
+    }
 
     private void ScheduleFlush()
     {
@@ -177,8 +204,9 @@ public sealed class RaftActor : ReceiveActor, IWithTimers
         ArmTimer();
     }
 
-    // Only the cluster of actor systems needs this message. If the leader hears nothing from this node, it will declare the node's actors
-    // dead. For these actors, that is the same as having no leader.
+    // Tells the membership actor who the Raft leader is. That actor uses this information only to manage the Akka cluster. A node may hear
+    // the leader, but be unable to reply because it cannot store the new term on its disk. The leader will then remove the node from the
+    // Akka cluster, just as if the node were cut off. So in that case, this method reports that there is no leader.
     private void TellWhoLeads()
     {
         var contact = driver.IsHeard ? leadership : leadership with { Leader = NodeId.None };
@@ -189,7 +217,8 @@ public sealed class RaftActor : ReceiveActor, IWithTimers
         }
     }
 
-    // Advances the time of the consensus before each input, so that the input is handled at the right time.
+    // Runs the Raft ticks that have become due. This happens before each input, so that Raft's clock is up to date when it handles the
+    // input.
     private void MakeUpForTicks()
     {
         for (var count = ticks.Take(setup.Now()); count > 0; count--)
@@ -200,12 +229,12 @@ public sealed class RaftActor : ReceiveActor, IWithTimers
 
     private void ArmTimer()
     {
-        // Usually a heartbeat causes a flush, and the view is published with it. The timer wakes the node for the view only if there are no
-        // heartbeats.
+        // The view of the cluster must be published regularly. Usually the flush after a heartbeat publishes it. The timer has to wake the
+        // node for this purpose only if there are no heartbeats.
         ticks.Plan(stopRequester is null ? Math.Min(driver.TicksUntilDue, options.ElectionTicks - ticksSinceView) : 1);
 
-        // Only move the timer to an earlier time. A timer that fires too early does no harm, and moving it with each message would cost
-        // more.
+        // Only move the timer to an earlier time. A timer that fires too early does no harm, and costs less than resetting the timer for
+        // each message.
         if (armedFor is null || ticks.PlannedFor < armedFor)
         {
             var wait = ticks.PlannedFor - setup.Now();
@@ -219,7 +248,8 @@ public sealed class RaftActor : ReceiveActor, IWithTimers
 
     private void OnRecordsDue()
     {
-        // The proposal has no id, because nobody waits for its result. If it gets lost, the store asks again.
+        // The proposal has no id, because nobody waits for its result. If the proposal gets lost, the store asks again for the expired
+        // records to be deleted.
         if (driver.IsLeader)
         {
             Propose(driver.Core.Term, [new Proposal(default, default(EndDueCommand).Encode(default))]);
@@ -232,7 +262,7 @@ public sealed class RaftActor : ReceiveActor, IWithTimers
         LookAtJournal();
     }
 
-    // A disk that hangs is treated like a full disk: the node does not lead, and its journal takes no writes.
+    // A hung disk is treated like a full disk: the journal counts as unable to write, and the node must not be the leader.
     private void LookAtJournal()
     {
         var takesWrites = journal.Look() == JournalCondition.TakesWrites;
@@ -250,8 +280,9 @@ public sealed class RaftActor : ReceiveActor, IWithTimers
     {
         if (message.Message is ConditionReport && setup.Group != GroupId.Zero && driver.IsLeader && IsOutsider(message.From))
         {
-            // Tell a non-member that its membership has ended. In group 0, gossip reveals nodes that wrongly consider themselves members;
-            // in other groups, only their reports do.
+            // The sender wrongly considers itself a member, so tell it that its membership has ended. In the main Raft group (group 0), the
+            // leader finds such nodes through gossip. In other groups, the leader learns of such a node only when the node sends a
+            // ConditionReport.
             driver.TellMembershipEnded(message.From);
             return;
         }
@@ -267,7 +298,8 @@ public sealed class RaftActor : ReceiveActor, IWithTimers
             return;
         }
 
-        if (message.Message is ForwardProposals forwarded && !forwarded.Proposals.All(proposal => CommandCodec.IsWellFormed(proposal.Payload)))
+        if (message.Message is ForwardProposals forwarded
+            && !forwarded.Proposals.All(proposal => CommandCodec.IsWellFormed(proposal.Payload)))
         {
             // If a malformed command got into the log, every node that applies it would stop.
             NodeLog.MalformedProposals(setup.Logger, views.NameOf(message.From));
@@ -286,7 +318,8 @@ public sealed class RaftActor : ReceiveActor, IWithTimers
     }
 
     private bool IsOutsider(NodeId node) =>
-        driver.Core is { IsConfigurationCommitted: true, Configuration: { IsJoint: false } configuration } && configuration.Find(node) is null;
+        driver.Core is { IsConfigurationCommitted: true, Configuration: { IsJoint: false } configuration }
+        && configuration.Find(node) is null;
 
     private void OnPeerDisconnected(PeerDisconnected message)
     {
@@ -338,13 +371,14 @@ public sealed class RaftActor : ReceiveActor, IWithTimers
 
     private void OnPrepareToStop()
     {
-        // Wait for the next leader. Until the next leader is known, nobody can serve the requests of this node's clients.
+        // If this node leads, it does not stop until it knows the next leader. It needs the next leader to serve the pending requests of
+        // its own clients.
         awaitsSuccessor = driver.IsLeader;
         driver.BeginStop();
         stopRequester = Sender;
 
-        // The node stops after two election timeouts at most. That is longer than a transfer of leadership may take. In the same time, the
-        // other nodes would elect a new leader anyway.
+        // The node waits at most two election timeouts before it stops. That is longer than the time limit for a leadership transfer. Even
+        // without a transfer, the other nodes would elect a new leader within that time.
         ticksUntilStopped = driver.Core.Configuration.Members.Length > 1 ? 2 * options.ElectionTicks : 0;
         PublishView();
     }
@@ -394,7 +428,7 @@ public sealed class RaftActor : ReceiveActor, IWithTimers
 /// <param name="Random">The source of random election timeouts.</param>
 /// <param name="Now">Returns the monotonic time.</param>
 /// <param name="Clock">The time of day, for records that expire.</param>
-/// <param name="DownAfter">How long a node may be without contact before its application's actors are considered dead.</param>
+/// <param name="DownAfter">If a node is out of contact for this long, the application's actors on that node count as dead.</param>
 /// <param name="Observer">Inspects the driver, for example in the simulator; may be null.</param>
 public sealed record RaftActorSetup(
     ClusterIdentity Identity,
@@ -410,9 +444,9 @@ public sealed record RaftActorSetup(
 {
     public NodeId Self => Identity.Self;
 
-    /// <summary>The Raft group to which this consensus belongs.</summary>
+    /// <summary>The Raft group that this actor runs.</summary>
     public GroupId Group { get; init; }
 
-    /// <summary>Returns how long the journal's present disk operation has lasted.</summary>
+    /// <summary>Returns how long the journal's current disk operation has lasted.</summary>
     public Func<TimeSpan> JournalBusyFor { get; init; } = () => TimeSpan.Zero;
 }

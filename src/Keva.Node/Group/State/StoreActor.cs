@@ -18,8 +18,10 @@ namespace Keva.Node.State;
 
 /// <summary>The settings and dependencies of a <see cref="StoreActor"/>.</summary>
 /// <param name="State">The state that was loaded from the checkpoint.</param>
-/// <param name="Session">Identifies this start of the process. This node answers the commands that contain this id.</param>
-/// <param name="Configuration">The configuration in the checkpoint.</param>
+/// <param name="Session">
+/// Identifies this run of the process. Log commands that carry this id came from this node's clients, so this node answers them.
+/// </param>
+/// <param name="Configuration">The Raft configuration in the checkpoint.</param>
 /// <param name="HistoryBytes">How many bytes of the latest changes are kept in the checkpoint.</param>
 /// <param name="Clock">The time of day, for records that expire.</param>
 /// <param name="Statistics">Receives the statistics.</param>
@@ -36,7 +38,10 @@ public sealed record StoreActorSetup(
     StoreStatistics Statistics,
     INodeObserver? Observer = null)
 {
-    /// <summary>Gets the table of spaces when the actor starts, and after each change before any client hears of the change.</summary>
+    /// <summary>
+    /// Called with the table of spaces (key prefixes with their own Raft groups) when the actor starts, and after each change of the table.
+    /// The call comes before any client hears of the change.
+    /// </summary>
     public Action<SpaceTable> ShowSpaces { get; init; } = static _ => { };
 }
 
@@ -44,11 +49,11 @@ public sealed record StoreActorSetup(
 /// Owns the live state. Applies committed entries, serves each read once the state has reached the index that the read needs, and writes
 /// changes to the checkpoint in the background.
 /// </summary>
-public sealed class StoreActor : ReceiveActor, IWithTimers
+public sealed class StoreActor : UntypedActor, IWithTimers
 {
     /// <summary>
-    /// The minimum number of times per checkpoint interval that the actor checks whether a pass (a write of the changed keys to the
-    /// checkpoint) is due. If the interval is long, the actor checks more often, to notice soon when clients stop writing.
+    /// At least this many times per checkpoint interval, the actor checks whether it is time to write the checkpoint. If the interval is
+    /// long, the actor makes more checks, so that it quickly notices when clients stop writing.
     /// </summary>
     private const int FewestLooksPerInterval = 6;
 
@@ -73,14 +78,15 @@ public sealed class StoreActor : ReceiveActor, IWithTimers
     private int looksSincePass;
     private long appliedAtLastLook;
 
-    // Three totals of command bytes: all commands applied so far, the commands up to the delta that is being written, and the commands up
-    // to the checkpoint.
+    // The total size of the applied log commands at three moments: now, when the running checkpoint write began, and when the last
+    // successful checkpoint write began.
     private long appliedBytes;
     private long deltaBytes;
     private long checkpointedBytes;
     private bool preparingReplacement;
 
-    // The last pass failed, for example because the disk is full. The next pass waits for the timer, however much clients write.
+    // The last write of the checkpoint failed, for example because the disk is full. The next attempt starts only at the next periodic
+    // check, even if the log grows quickly in the meantime.
     private bool isPostponed;
 
     /// <param name="setup">The settings and dependencies.</param>
@@ -100,24 +106,28 @@ public sealed class StoreActor : ReceiveActor, IWithTimers
         ShowStatistics();
         history = new CheckpointHistory(setup.HistoryBytes);
         BeginHistory();
-        Receive<ApplyEntries>(OnApply);
-        Receive<ReadKeys>(OnRead);
-        Receive<ForgetReads>(OnForget);
-        Receive<LookAtEndings>(_ => OnLookAtEndings());
-        Receive<LookAtCheckpoint>(_ => OnLookAtCheckpoint());
-        Receive<CheckpointWritten>(OnCheckpointWritten);
-        Receive<BringCheckpoint>(_ =>
-        {
-            waits.Add(state.AppliedIndex, Sender);
-            AnswerWaits();
-        });
-        Receive<PrepareReplacement>(_ => OnPrepareReplacement());
-        Receive<ReplaceState>(OnReplace);
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
 
     private EntryId LastApplied => new(new LogIndex(state.AppliedIndex), new Term(state.AppliedTerm));
+
+    protected override void OnReceive(object received)
+    {
+        switch (received)
+        {
+            case ApplyEntries message: OnApply(message); break;
+            case ReadKeys message: OnRead(message); break;
+            case ForgetReads message: OnForget(message); break;
+            case LookAtEndings: OnLookAtEndings(); break;
+            case LookAtCheckpoint: OnLookAtCheckpoint(); break;
+            case CheckpointWritten message: OnCheckpointWritten(message); break;
+            case BringCheckpoint: OnBringCheckpoint(); break;
+            case PrepareReplacement: OnPrepareReplacement(); break;
+            case ReplaceState message: OnReplace(message); break;
+            default: Unhandled(received); break;
+        }
+    }
 
     protected override void PreStart()
     {
@@ -167,7 +177,8 @@ public sealed class StoreActor : ReceiveActor, IWithTimers
         ShowStatistics();
         LookAtEndingsAfter(endings.Plan(state.FirstEnd, time.NowIn(state.AppliedTerm), hasEnded));
         if (!isPostponed
-            && (state.AppliedIndex - checkpointed >= setup.Settings.CheckpointMaxLogEntries || appliedBytes - checkpointedBytes >= setup.Settings.CheckpointMaxLogBytes))
+            && (state.AppliedIndex - checkpointed >= setup.Settings.CheckpointMaxLogEntries
+                || appliedBytes - checkpointedBytes >= setup.Settings.CheckpointMaxLogBytes))
         {
             BeginCheckpoint();
         }
@@ -228,7 +239,8 @@ public sealed class StoreActor : ReceiveActor, IWithTimers
         }
     }
 
-    // Drops reads for which no client waits. Otherwise a node that lags behind for a long time would collect more and more waiting reads.
+    // Drops reads that no client is waiting for any more. Otherwise a node that lags behind for a long time would collect more and more
+    // waiting reads.
     private void OnForget(ForgetReads message)
     {
         var wanted = waitingReads.UnorderedItems.Where(item => !message.BatchIds.Contains(item.Element.Read.BatchId)).ToArray();
@@ -276,8 +288,8 @@ public sealed class StoreActor : ReceiveActor, IWithTimers
         state.LatestMark is { } mark ? new StateHashMark(new LogIndex(mark.Index), mark.Hash) : StateHashMark.None;
 
     /// <summary>
-    /// Starts a pass if one is due. A pass is also due if nothing was applied since the last check: on an idle node the pass delays no
-    /// request, and it makes the next restart faster.
+    /// Starts to write the checkpoint if the checkpoint interval is over, or if nothing was applied since the last check. On an idle node,
+    /// writing early delays no request, and makes the next restart faster.
     /// </summary>
     private void OnLookAtCheckpoint()
     {
@@ -300,7 +312,7 @@ public sealed class StoreActor : ReceiveActor, IWithTimers
         var taken = delta = state.TakeDelta();
         deltaBytes = appliedBytes;
 
-        // Members of older releases cannot load a state that contains records of past changes.
+        // Members that run older releases cannot load a state that contains records of past changes.
         var past = configuration.CommandVersion >= CommandVersions.Of(CommandKind.TimedTransaction) ? history.Take() : [];
         var self = Self;
         setup.Checkpoints.Write(
@@ -323,8 +335,8 @@ public sealed class StoreActor : ReceiveActor, IWithTimers
         }
         else if (message.Problem.IsTransient)
         {
-            // The next pass includes these changes. That pass does not wait for the checkpoint interval, because the journal grows until
-            // the pass succeeds.
+            // The next write of the checkpoint includes these changes. That write starts at the next periodic check instead of after a
+            // whole checkpoint interval, because the journal grows until a write succeeds.
             state.ReturnDelta(written);
             looksSincePass = looksPerInterval;
             NodeLog.CheckpointPostponed(setup.Logger, message.Problem.Message);
@@ -341,6 +353,12 @@ public sealed class StoreActor : ReceiveActor, IWithTimers
         }
 
         AnswerWaits(message.Problem);
+    }
+
+    private void OnBringCheckpoint()
+    {
+        waits.Add(state.AppliedIndex, Sender);
+        AnswerWaits();
     }
 
     private void AnswerWaits(StorageProblem? problem = null)

@@ -6,27 +6,27 @@ using Keva.Store;
 namespace Keva.Node.Watching;
 
 /// <summary>
-/// Reports changes of keys to watchers, and keeps the latest changes. Reports what this node has applied, so it works without a leader,
-/// too.
+/// Reports changes of keys to watchers, and keeps the latest changes. The actor reports what this node has applied, so it works without a
+/// leader, too.
 /// </summary>
-public sealed class KeyWatchActor : ReceiveActor, IWithTimers
+public sealed class KeyWatchActor : UntypedActor, IWithTimers
 {
     /// <summary>How many watchers a node may have at a time.</summary>
     public const int MostWatchers = 10_000;
 
     /// <summary>
-    /// The history is divided into this many parts. Whenever new changes have filled one part, all watchers get the latest revision, even
-    /// if the changes do not concern them. A watcher that reconnects names the last revision that it got, and the history should still
-    /// contain all changes since then.
+    /// The actor sends the latest revision to all watchers whenever the new changes add up to 1/PartsOfHistory of the history's capacity.
+    /// Even watchers whose keys have not changed get this update. A watcher that reconnects resumes from the last revision that it got, and
+    /// these updates keep that revision recent enough to be in the history.
     /// </summary>
     private const int PartsOfHistory = 8;
 
-    /// <summary>Watchers get the latest revision at least this often. The message also shows them that the node works.</summary>
+    /// <summary>Watchers get the latest revision at least this often. The message also shows them that the node is alive.</summary>
     private static readonly TimeSpan LongestSilence = TimeSpan.FromSeconds(10);
 
     /// <summary>
-    /// Changes of keys that a watcher does not watch make it get the latest revision at most this often. With 10,000 watchers, sending at
-    /// this rate takes a fifth of a processor's time.
+    /// When the history fills quickly, the actor still waits at least this long before it sends the latest revision to all watchers again.
+    /// Sending the revision to 10,000 watchers once a second takes a fifth of one CPU core.
     /// </summary>
     private static readonly TimeSpan ShortestPause = TimeSpan.FromSeconds(1);
 
@@ -35,7 +35,7 @@ public sealed class KeyWatchActor : ReceiveActor, IWithTimers
     private readonly KeyWatchers watchers = new();
     private readonly StoreStatistics statistics;
 
-    // The bytes that had been added to the history when all watchers last got the latest revision.
+    // The value of history.BytesAdded when the latest revision was last sent to all watchers.
     private long bytesWhenTold;
 
     public KeyWatchActor(long historyBytes, StoreStatistics statistics)
@@ -43,32 +43,47 @@ public sealed class KeyWatchActor : ReceiveActor, IWithTimers
         this.historyBytes = historyBytes;
         this.statistics = statistics;
         history = new KeyHistory(historyBytes);
-        Receive<HistoryBegins>(message =>
-        {
-            // This node does not know which changes the watchers have missed. So end their watches, and let them start again.
-            watchers.Complete();
-            history.Begin(message.Revision, message.Before);
-        });
-        Receive<KeysChanged>(message =>
-        {
-            history.Add(message.Changes, message.Revision);
-            Tell(message.Changes, message.Revision);
-            TellRevisionIfHistoryMoves();
-            ShowStatistics();
-        });
-        Receive<WatchKeys>(OnWatch);
-        Receive<UnwatchKeys>(message =>
-        {
-            watchers.Remove(message.Prefix, message.Watcher);
-            ShowStatistics();
-        });
-        Receive<SilenceIsLong>(_ => TellRevision());
-        Receive<PauseIsOver>(_ => TellRevisionIfHistoryMoves());
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
 
+    protected override void OnReceive(object received)
+    {
+        switch (received)
+        {
+            case HistoryBegins message: OnHistoryBegins(message); break;
+            case KeysChanged message: OnKeysChanged(message); break;
+            case WatchKeys message: OnWatch(message); break;
+            case UnwatchKeys message: OnUnwatch(message); break;
+            case SilenceIsLong: TellRevision(); break;
+            case PauseIsOver: TellRevisionIfHistoryMoves(); break;
+            default: Unhandled(received); break;
+        }
+    }
+
     protected override void PostStop() => watchers.Complete();
+
+    private void OnHistoryBegins(HistoryBegins message)
+    {
+        // The store has just started or loaded a snapshot, so this node does not know which changes the watchers have missed. End their
+        // watches, so that the watchers start new ones.
+        watchers.Complete();
+        history.Begin(message.Revision, message.Before);
+    }
+
+    private void OnKeysChanged(KeysChanged message)
+    {
+        history.Add(message.Changes, message.Revision);
+        Tell(message.Changes, message.Revision);
+        TellRevisionIfHistoryMoves();
+        ShowStatistics();
+    }
+
+    private void OnUnwatch(UnwatchKeys message)
+    {
+        watchers.Remove(message.Prefix, message.Watcher);
+        ShowStatistics();
+    }
 
     private void Tell(IReadOnlyList<KeyChange> changes, long revision)
     {
@@ -90,14 +105,17 @@ public sealed class KeyWatchActor : ReceiveActor, IWithTimers
     {
         if (watchers.Count >= MostWatchers)
         {
-            Sender.Tell(new KeysWatched(null, new KevaFailure(KevaError.Busy, $"{MostWatchers} clients watch this node already; watch another node.")));
+            Sender.Tell(new KeysWatched(
+                null, new KevaFailure(KevaError.Busy, $"{MostWatchers} clients watch this node already; watch another node.")));
             return;
         }
 
         if (history.Since(message.Since ?? history.Revision, message.Prefix) is not { } missed)
         {
             Sender.Tell(new KeysWatched(null, new KevaFailure(
-                KevaError.Compacted, $"This node keeps changes only since revision {history.From}; list the keys again, and watch from the revision of that list.")
+                KevaError.Compacted,
+                $"This node keeps changes only since revision {history.From}; "
+                + "list the keys again, and watch from the revision of that list.")
             {
                 Revision = history.From,
             }));
@@ -115,7 +133,9 @@ public sealed class KeyWatchActor : ReceiveActor, IWithTimers
 
     private void TellRevisionIfHistoryMoves()
     {
-        if (watchers.Count > 0 && history.BytesAdded - bytesWhenTold >= historyBytes / PartsOfHistory && !Timers.IsTimerActive(PauseIsOver.Instance))
+        if (watchers.Count > 0
+            && history.BytesAdded - bytesWhenTold >= historyBytes / PartsOfHistory
+            && !Timers.IsTimerActive(PauseIsOver.Instance))
         {
             TellRevision();
             Timers.StartSingleTimer(PauseIsOver.Instance, PauseIsOver.Instance, ShortestPause);

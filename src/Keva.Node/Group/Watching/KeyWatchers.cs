@@ -4,8 +4,8 @@ using Keva.Store;
 namespace Keva.Node.Watching;
 
 /// <summary>
-/// Knows who watches which keys. A change costs one lookup for each distinct length among the watched prefixes. Watchers that the change
-/// does not concern add no cost.
+/// Tracks which watchers watch which key prefixes. A change costs one lookup for each distinct length among the watched prefixes. The
+/// number of watchers of other keys does not affect that cost.
 /// </summary>
 internal sealed class KeyWatchers
 {
@@ -15,12 +15,13 @@ internal sealed class KeyWatchers
     public int Count { get; private set; }
 
     /// <summary>
-    /// Whether the change concerns watchers of this prefix. If the prefix is empty, this excludes the keys that the store uses itself.
+    /// Whether the change concerns watchers of this prefix. The empty prefix matches all keys except the store's internal ones.
     /// </summary>
     public static bool IsOf(ReadOnlySpan<byte> prefix, in KeyChange change) => IsOf(prefix, change.Record.Key.Span);
 
     /// <inheritdoc cref="IsOf(ReadOnlySpan{byte}, in KeyChange)"/>
-    public static bool IsOf(ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> key) => key.StartsWith(prefix) && (!prefix.IsEmpty || !SystemKeys.Contains(key));
+    public static bool IsOf(ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> key) =>
+        key.StartsWith(prefix) && (!prefix.IsEmpty || !SystemKeys.Contains(key));
 
     public void Add(ReadOnlyMemory<byte> prefix, ChannelWriter<KeyChanges> watcher)
     {
@@ -48,7 +49,9 @@ internal sealed class KeyWatchers
         }
     }
 
-    /// <summary>Reports the changes to all watchers that they concern. If a watcher does not read, its watch ends.</summary>
+    /// <summary>
+    /// Reports the changes to all watchers that they concern. If a watcher does not read its changes in time, its watch ends.
+    /// </summary>
     public void Tell(IReadOnlyList<KeyChange> changes, long revision)
     {
         if (Count == 0)
@@ -96,13 +99,17 @@ internal sealed class KeyWatchers
         ForgetEmpty([.. groups.Values]);
     }
 
-    /// <summary>Ends the watches of keys that have moved to another Raft group at this revision.</summary>
+    /// <summary>
+    /// Ends all watches that cover keys with the prefix <paramref name="moved"/>. These keys moved to another Raft group at
+    /// <paramref name="revision"/>.
+    /// </summary>
     public void CompleteBelow(ReadOnlyMemory<byte> moved, long revision)
     {
         var concerned = groups.Values.Where(group => MovedKeys.Overlap(group.Prefix, moved.Span)).ToList();
         foreach (var group in concerned)
         {
-            // The other group begins with this revision. So a watcher can resume its watch in that group.
+            // Send the watchers the revision of the move. The Raft group that now has the keys starts at that revision, so the watchers can
+            // resume there.
             Tell(group, new KeyChanges([], revision));
             foreach (var watcher in group.Watchers)
             {
@@ -134,9 +141,12 @@ internal sealed class KeyWatchers
 
     private void ForgetEmpty(List<Group> told)
     {
-        foreach (var group in told.Where(group => group.Watchers.Count == 0))
+        foreach (var group in told)
         {
-            Forget(group.Prefix);
+            if (group.Watchers.Count == 0)
+            {
+                Forget(group.Prefix);
+            }
         }
     }
 

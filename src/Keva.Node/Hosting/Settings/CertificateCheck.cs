@@ -26,7 +26,7 @@ internal static class CertificateCheck
             return null;
         }
 
-        // The message begins with the name of the setting that contains the file.
+        // The text of the problem begins with a setting's name and a colon. That setting holds the path of the faulty file.
         var setting = problem[..problem.IndexOf(':', StringComparison.Ordinal)];
         return new ConfigurationProblem(node.Effective.Values.First(value => value.Path == setting).Origin, problem);
     }
@@ -36,7 +36,9 @@ internal static class CertificateCheck
         try
         {
             using var store = new CertificateStore(settings.Security);
-            return FindProblem(store.Current, settings, clock.GetUtcNow().UtcDateTime) is { } problem ? $"security.certificate: {settings.Security.Certificate}: {problem}" : null;
+            return FindProblem(store.Current, settings, clock.GetUtcNow().UtcDateTime) is { } problem
+                ? $"security.certificate: {settings.Security.Certificate}: {problem}"
+                : null;
         }
         catch (IOException exception)
         {
@@ -48,10 +50,11 @@ internal static class CertificateCheck
     {
         if (now < certificate.Begins || now > certificate.Ends)
         {
-            return $"it is valid from {CertificateText.TimeOf(certificate.Begins)} to {CertificateText.TimeOf(certificate.Ends)}, and not now: other nodes and users refuse it";
+            return $"it is valid from {CertificateText.TimeOf(certificate.Begins)} to {CertificateText.TimeOf(certificate.Ends)}, "
+                + "and not now: other nodes and users refuse it";
         }
 
-        // The only node of a cluster shows its certificate only to users, and users do not check the node's name.
+        // In a single-node cluster, only clients see the certificate, and clients do not require it to contain the node's name.
         var isAlone = settings.InitialMembers.Length < 2 && settings.JoinAddresses.IsEmpty;
         return isAlone ? null : PeerTrust.WhyNot(certificate.Certificate, settings.Identity);
     }

@@ -17,7 +17,8 @@ namespace Keva.Node.Configuration;
 
 /// <summary>
 /// Reads the configuration in layers. Each layer takes precedence over those before it: the built-in reference.conf, <c>--hocon</c>,
-/// keva.toml, the environment, <c>--set</c>. Reads nothing but its argument, and the files that the argument names.
+/// keva.toml, the environment, <c>--set</c>. The loader's only inputs are the <see cref="StartOptions"/> that it is given and the files
+/// that those options name.
 /// </summary>
 public static class SettingsLoader
 {
@@ -52,7 +53,8 @@ public static class SettingsLoader
 
     private static SettingsLoadResult Load(StartOptions options, KevaTomlFile? file, List<ConfigurationProblem> problems)
     {
-        // If the file has problems, they are already reported. A file that was only partly read cannot show which node this is.
+        // Any problems with the file have already been reported. If there are any, do not look for this node in the file, because the file
+        // may have been read only in part.
         var placement = problems.Count > 0 ? null : NodePlacer.Place(options, file, problems);
         var binder = new SettingsBinder(
             [
@@ -67,7 +69,8 @@ public static class SettingsLoader
         binder.ReportUnknown();
         if (problems.Count == 0 && settings is not null)
         {
-            new SettingsRules(path => placement?.Values.FirstOrDefault(value => value.Path == path)?.Origin ?? binder.Take(path).Origin, problems)
+            new SettingsRules(
+                path => placement?.Values.FirstOrDefault(value => value.Path == path)?.Origin ?? binder.Take(path).Origin, problems)
                 .Check(settings);
         }
 
@@ -78,9 +81,14 @@ public static class SettingsLoader
             Limit(problems));
     }
 
-    private static ImmutableArray<ConfigurationProblem> Limit(List<ConfigurationProblem> problems) => problems.Count <= SettingsBinder.MaxProblems
-        ? [.. problems]
-        : [.. problems.Take(SettingsBinder.MaxProblems), new ConfigurationProblem(problems[SettingsBinder.MaxProblems].Origin, "there are more problems than these; correct the first hundred")];
+    private static ImmutableArray<ConfigurationProblem> Limit(List<ConfigurationProblem> problems) =>
+        problems.Count <= SettingsBinder.MaxProblems
+            ? [.. problems]
+            : [
+                .. problems.Take(SettingsBinder.MaxProblems),
+                new ConfigurationProblem(
+                    problems[SettingsBinder.MaxProblems].Origin, "there are more problems than these; correct the first hundred"),
+            ];
 
     /// <summary>Reads every section, so that each is checked. Returns null if it is not known which node this is.</summary>
     private static NodeSettings? Bind(SettingsBinder binder, NodePlacement? placement)

@@ -14,16 +14,18 @@ using Microsoft.AspNetCore.Http.Features;
 namespace Keva.Node.Gateway.Http;
 
 /// <summary>
-/// Handles TLS on the connections of users, before HTTP uses them. While the cluster changes to TLS, also accepts connections without TLS.
-/// Users need no certificate.
+/// Handles TLS on the connections of users, before HTTP uses them. While the cluster is migrating to TLS, also accepts connections without
+/// TLS. Users need no certificate.
 /// </summary>
 /// <param name="certificates">The node's own certificate.</param>
 /// <param name="refuse">Called with a connection that fails or is refused, and the reason.</param>
-/// <param name="nodeName">Returns the node's name. The name in a refusal shows the client that a Keva node has answered.</param>
+/// <param name="nodeName">
+/// Returns the node's name. A refusal includes the name, so that the client can tell that a Keva node has answered.
+/// </param>
 internal sealed class UserTls(CertificateStore certificates, Action<ConnectionContext, string> refuse, Func<string> nodeName)
 {
-    // The first byte may take as long as a connection may be idle between two requests, because browsers open some connections before they
-    // need them.
+    // Browsers open some connections before they need them. So the timeout for the first byte is as long as the idle timeout between two
+    // requests.
     private static readonly TimeSpan FirstByteTimeout = TimeSpan.FromMinutes(2);
     private static readonly TimeSpan HandshakeTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan FarewellTimeout = TimeSpan.FromSeconds(1);
@@ -33,7 +35,8 @@ internal sealed class UserTls(CertificateStore certificates, Action<ConnectionCo
 
     private async Task ServeAsync(ConnectionContext connection, ConnectionDelegate next)
     {
-        var stopping = connection.Features.Get<IConnectionLifetimeNotificationFeature>()?.ConnectionClosedRequested ?? CancellationToken.None;
+        var stopping = connection.Features.Get<IConnectionLifetimeNotificationFeature>()?.ConnectionClosedRequested
+            ?? CancellationToken.None;
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(connection.ConnectionClosed, stopping);
         deadline.CancelAfter(FirstByteTimeout);
         if (await PeekAsync(connection.Transport.Input, deadline.Token) is not { } first)
@@ -76,7 +79,8 @@ internal sealed class UserTls(CertificateStore certificates, Action<ConnectionCo
     private async Task ServeSecuredAsync(ConnectionContext connection, ConnectionDelegate next, CancellationTokenSource deadline)
     {
         var clear = connection.Transport;
-        await using var stream = new SslStream(new UserSocketStream(clear.Input, connection.Features.GetRequiredFeature<IConnectionSocketFeature>().Socket));
+        await using var stream = new SslStream(
+            new UserSocketStream(clear.Input, connection.Features.GetRequiredFeature<IConnectionSocketFeature>().Socket));
         if (await WhyNoTlsAsync(stream, deadline) is { } problem)
         {
             refuse(connection, problem);
@@ -130,7 +134,7 @@ internal sealed class UserTls(CertificateStore certificates, Action<ConnectionCo
         }
     }
 
-    // This tells the client that it has received everything.
+    // Shuts TLS down in an orderly way, which tells the client that it has received all data.
     private static async Task SayFarewellAsync(SslStream stream)
     {
         try
@@ -144,13 +148,15 @@ internal sealed class UserTls(CertificateStore certificates, Action<ConnectionCo
     }
 
     /// <summary>
-    /// Tells a client that does not use TLS what to do. The answer contains the node's name, which shows the client that a node has
+    /// Tells a client that connected without TLS to use HTTPS. The answer contains the node's name, which shows the client that a node has
     /// answered.
     /// </summary>
     private async Task RefuseClearAsync(IDuplexPipe transport)
     {
         const string Body = """{"error":"This node takes only HTTPS: use its address with https://.","code":"bad_request"}""";
-        var answer = $"HTTP/1.1 400 Bad Request\r\n{KevaHeaders.Node}: {nodeName()}\r\nContent-Type: application/json\r\nContent-Length: {Body.Length}\r\nConnection: close\r\n\r\n{Body}";
+        var answer =
+            $"HTTP/1.1 400 Bad Request\r\n{KevaHeaders.Node}: {nodeName()}\r\nContent-Type: application/json\r\n"
+            + $"Content-Length: {Body.Length}\r\nConnection: close\r\n\r\n{Body}";
         using var deadline = new CancellationTokenSource(FarewellTimeout);
         try
         {
@@ -167,7 +173,7 @@ internal sealed class UserTls(CertificateStore certificates, Action<ConnectionCo
         }
         catch (Exception exception) when (ConnectionErrors.Include(exception))
         {
-            // The client is refused in any case.
+            // Ignore the error: the client is refused anyway.
         }
     }
 
@@ -185,6 +191,7 @@ internal sealed class UserTls(CertificateStore certificates, Action<ConnectionCo
 
         public X509Certificate2? ClientCertificate { get => null; set => throw new NotSupportedException(); }
 
-        public Task<X509Certificate2?> GetClientCertificateAsync(CancellationToken cancellationToken) => Task.FromResult<X509Certificate2?>(null);
+        public Task<X509Certificate2?> GetClientCertificateAsync(CancellationToken cancellationToken) =>
+            Task.FromResult<X509Certificate2?>(null);
     }
 }

@@ -13,10 +13,11 @@ namespace Keva.Node.Remoting.Tcp;
 /// </summary>
 internal sealed class OutboundConnection : IPeerConnection
 {
-    // After an association has ended, Akka drops messages to its address for the time of akka.remote.retry-gate-closed-for.
+    // FirstPeerMessage is resent at this interval until Akka takes the connection. Resending is needed because, after an association has
+    // ended, Akka drops messages to that address for a while (akka.remote.retry-gate-closed-for).
     private static readonly TimeSpan Retry = TimeSpan.FromMilliseconds(20);
 
-    // More bytes than Akka's own messages ever occupy in the queue: its greeting, heartbeats, and the first messages.
+    // An upper bound for the bytes in the send queue that are not Raft's: Akka's handshake, its heartbeats, and each FirstPeerMessage.
     private const int BytesOfAkka = 2048;
 
     private readonly string address;
@@ -37,14 +38,14 @@ internal sealed class OutboundConnection : IPeerConnection
 
     /// <param name="address">The peer's address.</param>
     /// <param name="name">The purpose of the connection.</param>
-    /// <param name="lane">The lane from which Akka takes the connection.</param>
+    /// <param name="lane">The transport through which Akka.Remote takes the connection.</param>
     /// <param name="greeting">This node's greeting.</param>
     /// <param name="options">Limits and timeouts.</param>
     /// <param name="tls">Secures the connections; null for plain connections only.</param>
     /// <param name="traffic">Counts the messages that are dropped.</param>
     /// <param name="places">Remembers which node answers at which address.</param>
     /// <param name="findReceiver">Returns the actor that receives messages at another node.</param>
-    /// <param name="events">Hears when the connection opens and ends.</param>
+    /// <param name="events">Is notified when the connection opens and when it ends.</param>
     public OutboundConnection(
         string address,
         PeerLane name,
@@ -58,7 +59,8 @@ internal sealed class OutboundConnection : IPeerConnection
         IPeerConnectionEvents events)
     {
         (this.address, this.name, this.lane, this.greeting) = (address, name, lane, greeting);
-        (this.options, this.tls, this.traffic, this.places, this.findReceiver, this.events) = (options, tls, traffic, places, findReceiver, events);
+        (this.options, this.tls, this.traffic, this.places, this.findReceiver, this.events) =
+            (options, tls, traffic, places, findReceiver, events);
     }
 
     public bool TrySend(GroupId group, RaftMessage message)
@@ -77,13 +79,16 @@ internal sealed class OutboundConnection : IPeerConnection
         var length = encoded.Length;
         if (length > options.Settings.MaxFrameBytes)
         {
-            // The settings prevent a message of this size, unless a value was stored when the limits were higher.
-            Close($"{address} would refuse a message of {length} bytes: set transport.max-frame-bytes higher on all nodes; it is {options.Settings.MaxFrameBytes}");
+            // With valid settings, a message can be this large only if it contains a value that was stored while the size limits were
+            // higher.
+            Close(
+                $"{address} would refuse a message of {length} bytes: set transport.max-frame-bytes higher on all nodes; "
+                + $"it is {options.Settings.MaxFrameBytes}");
             return false;
         }
 
-        // Akka's mailboxes have no limit, so messages in them count as waiting, too. A message that is larger than the whole buffer may
-        // still go if no other message of this node is waiting.
+        // Akka's mailboxes are unbounded, so the messages in them also count towards the limit of the send buffer. If no other Raft message
+        // is waiting, a message is sent even if it is larger than the whole send buffer.
         var waiting = Interlocked.Add(ref bytesInAkka, length) + to.Association.UnsentBytes;
         if (waiting > options.Settings.SendBufferBytes && waiting - length > BytesOfAkka)
         {
@@ -137,8 +142,8 @@ internal sealed class OutboundConnection : IPeerConnection
     {
         var (end, remote) = await ConverseAsync(known: null);
 
-        // If Akka remembers a node from before that node's restart, it closes the connections to that node, even if they were opened after
-        // the restart. So try once more.
+        // If the peer has restarted and Akka still remembers the peer's previous actor system, Akka closes the connections to the peer. It
+        // closes even those that were opened after the restart. So try once more.
         return end.IsLetGo && !closing.IsCancellationRequested ? (await ConverseAsync(remote)).End.Reason : end.Reason;
     }
 

@@ -9,15 +9,16 @@ using Keva.Node.Remoting.Tcp;
 namespace Keva.Node.Security.Tls;
 
 /// <summary>
-/// TLS between nodes, below preface and greeting. Both sides show a certificate. If a certificate is not trusted, the TLS handshake still
-/// succeeds, and the node then refuses the connection in Keva's own protocol. This way both sides can log the reason, whereas a TLS alert
-/// would not contain it.
+/// TLS between nodes. The TLS handshake comes first, so Keva's own handshake (preface and greeting) is encrypted, too. Both sides present a
+/// certificate. If a certificate is not trusted, the TLS handshake still succeeds, and the node then refuses the connection in Keva's own
+/// protocol. This way both sides can log the reason. A TLS alert would not carry the reason.
 /// </summary>
 /// <param name="certificates">The node's own certificate, and the authorities that it trusts.</param>
 internal sealed class PeerTls(CertificateStore certificates)
 {
     private const SslProtocols Versions = SslProtocols.Tls12 | SslProtocols.Tls13;
-    private const string ClearRefused = "it does not use TLS, and this node accepts only TLS: give it certificates ([security] in its keva.toml)";
+    private const string ClearRefused =
+        "it does not use TLS, and this node accepts only TLS: give it certificates ([security] in its keva.toml)";
 
     public bool DialsSecured => certificates.Mode.DialsSecured();
 
@@ -41,8 +42,8 @@ internal sealed class PeerTls(CertificateStore certificates)
                 RemoteCertificateValidationCallback = judgement.Judge,
                 EnabledSslProtocols = Versions,
 
-                // A resumed session contains the peer's certificate, but not the intermediate certificates, so the chain could not be
-                // verified.
+                // Resumption is off because a resumed TLS session contains the peer's certificate, but not the intermediate certificates.
+                // Without them, the chain cannot be verified.
                 AllowTlsResume = false,
             },
             cancellation));
@@ -70,7 +71,11 @@ internal sealed class PeerTls(CertificateStore certificates)
         {
             var judgement = new Judgement();
             await authenticate(stream, judgement);
-            return new PeerChannel(socket, stream) { WhyRefused = judgement.Problem, Certificate = stream.RemoteCertificate as X509Certificate2 };
+            return new PeerChannel(socket, stream)
+            {
+                WhyRefused = judgement.Problem,
+                Certificate = stream.RemoteCertificate as X509Certificate2,
+            };
         }
         catch
         {

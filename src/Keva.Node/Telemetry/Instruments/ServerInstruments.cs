@@ -8,11 +8,15 @@ namespace Keva.Node.Telemetry.Instruments;
 /// <summary>The metrics <c>keva_server_…</c>: consensus, and the requests of clients.</summary>
 internal static class ServerInstruments
 {
-    private static readonly double[] ReadIndexBounds = [0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5];
+    private static readonly double[] ReadIndexBounds =
+        [0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5];
 
     // The errors with which the gateway can answer a write or a read.
     private static readonly KevaError[] WriteErrors =
-        [KevaError.Busy, KevaError.NoLeader, KevaError.NotLeader, KevaError.Stopping, KevaError.Joining, KevaError.OutcomeUnknown, KevaError.DiskFull];
+    [
+        KevaError.Busy, KevaError.NoLeader, KevaError.NotLeader, KevaError.Stopping,
+        KevaError.Joining, KevaError.OutcomeUnknown, KevaError.DiskFull,
+    ];
 
     private static readonly KevaError[] ReadErrors = [KevaError.Busy, KevaError.NoLeader, KevaError.Stopping, KevaError.Joining];
 
@@ -46,15 +50,18 @@ internal static class ServerInstruments
             () => views.Statistics?.LeaderChanges ?? 0,
             description: "How often the leader changed, as this node saw it.");
         meter.CreateObservableGauge("keva_server_members", () => Members(views.Current), description: "Members by role and status.");
-        meter.CreateObservableGauge("keva_server_akka_members", () => AkkaMembers(views.Current), description: "Members of Akka.Cluster by status.");
+        meter.CreateObservableGauge(
+            "keva_server_akka_members", () => AkkaMembers(views.Current), description: "Members of Akka.Cluster by status.");
         meter.CreateObservableGauge(
             "keva_server_failures_tolerated",
             () => views.Current.Health.Spare,
-            description: "How many more voters may fail before writes stop. Negative if writes have stopped. 0 also if this node does not know.");
+            description: "How many more voters may fail before writes stop. Negative if writes have stopped. "
+                + "0 also if this node does not know.");
     }
 
     private static IEnumerable<Measurement<long>> AkkaMembers(ClusterView view) => Enum.GetValues<ActorSystemStatus>()
-        .Select(status => Measure.Of(view.Members.LongCount(member => member.ActorSystem == status), "status", status.ToString().ToLowerInvariant()));
+        .Select(status =>
+            Measure.Of(view.Members.LongCount(member => member.ActorSystem == status), "status", status.ToString().ToLowerInvariant()));
 
     private static void AddProposals(Meter meter, ClusterViewHolder views, GatewayStatistics gateway)
     {
@@ -72,16 +79,23 @@ internal static class ServerInstruments
             description: "Writes that this node answered with an error.");
         meter.CreateObservableCounter(
             "keva_server_proposals_refused_total",
-            () => Enum.GetValues<ProposalRefusal>().Select(reason => Measure.Of(gateway.RefusedProposals(reason), "reason", NameOf(reason))),
+            () =>
+                Enum.GetValues<ProposalRefusal>().Select(reason => Measure.Of(gateway.RefusedProposals(reason), "reason", NameOf(reason))),
             description: "Writes that consensus refused. The node proposes most of them again.");
         meter.CreateObservableGauge(
-            "keva_server_proposals_pending", () => gateway.PendingWrites, description: "Writes of this node's clients that wait for their answer.");
+            "keva_server_proposals_pending",
+            () => gateway.PendingWrites,
+            description: "Writes of this node's clients that wait for their answer.");
         meter.CreateObservableGauge(
-            "keva_server_proposals_pending_bytes", () => gateway.QueuedBytes, "By", "Bytes of keys and values in writes that wait for their answer.");
+            "keva_server_proposals_pending_bytes",
+            () => gateway.QueuedBytes,
+            "By",
+            "Bytes of keys and values in writes that wait for their answer.");
     }
 
-    // After a restart, a node first knows an older state of the log. If the counter fell, Prometheus would treat the fall as a counter
-    // reset and count all entries again. So report nothing until the node is ready.
+    // After a restart, the commit index and the applied index are lower than before, until the node has caught up. If a counter that shows
+    // such an index decreased, Prometheus would treat the decrease as a counter reset and count all entries again. So report nothing until
+    // the node is ready.
     private static Func<IEnumerable<Measurement<long>>> OnceReady(ClusterViewHolder views, Func<ClusterView, long> index)
     {
         var wasReady = false;
@@ -96,13 +110,17 @@ internal static class ServerInstruments
     private static void AddReads(Meter meter, GatewayStatistics gateway)
     {
         meter.CreateObservableGauge(
-            "keva_server_reads_pending", () => gateway.PendingReads, description: "Reads of this node's clients that wait for their answer.");
+            "keva_server_reads_pending",
+            () => gateway.PendingReads,
+            description: "Reads of this node's clients that wait for their answer.");
         meter.CreateObservableCounter(
             "keva_server_reads_failed_total",
             () => ReadErrors.Select(error => Measure.Of(gateway.FailedReads(error), "reason", ErrorMap.Of(error).Code)),
             description: "Reads that this node answered with an error.");
         var waits = meter.Seconds(
-            "keva_server_read_index_duration_seconds", "How long reads wait until the leader has confirmed that it still leads.", ReadIndexBounds);
+            "keva_server_read_index_duration_seconds",
+            "How long reads wait until the leader has confirmed that it still leads.",
+            ReadIndexBounds);
         gateway.ReadIndexWaited = wait => waits.Record(wait.TotalSeconds);
     }
 
@@ -110,7 +128,8 @@ internal static class ServerInstruments
     {
         meter.CreateObservableGauge(
             "keva_server_log_entries", () => views.Statistics?.LogEntries ?? 0, description: "Log entries in memory.");
-        meter.CreateObservableGauge("keva_server_log_bytes", () => views.Statistics?.LogBytes ?? 0, "By", "Bytes of log entries in memory.");
+        meter.CreateObservableGauge(
+            "keva_server_log_bytes", () => views.Statistics?.LogBytes ?? 0, "By", "Bytes of log entries in memory.");
         meter.CreateObservableGauge(
             "keva_server_log_undurable_entries",
             () => views.Statistics is { } consensus ? consensus.LastIndex - consensus.DurableIndex : 0,

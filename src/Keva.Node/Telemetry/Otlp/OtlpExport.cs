@@ -17,7 +17,8 @@ internal sealed class OtlpExport : IAsyncDisposable
     // When a node stops, it sends its last metrics and traces, but does not wait long for the receiver.
     private const int PatienceMilliseconds = 2_000;
 
-    // The SDK uses this variable only if the program sets no sampler.
+    // The OpenTelemetry SDK reads this environment variable only if the program sets no sampler. So Keva sets a sampler only if the
+    // variable is empty.
     private const string SamplerVariable = "OTEL_TRACES_SAMPLER";
     private const string HeadersVariable = "OTEL_EXPORTER_OTLP_HEADERS";
 
@@ -49,7 +50,7 @@ internal sealed class OtlpExport : IAsyncDisposable
     public static OtlpExport? Start(TelemetrySetup setup, ILogger logger) =>
         setup.Export.OtlpEndpoint is { } endpoint ? new OtlpExport(setup, endpoint, logger) : null;
 
-    /// <summary>Sends log lines to the same address, too.</summary>
+    /// <summary>Sends log lines to the OTLP endpoint as well.</summary>
     public static void AddLogs(ILoggingBuilder builder, TelemetrySetup setup)
     {
         if (setup.Export.OtlpEndpoint is { } endpoint)
@@ -60,13 +61,18 @@ internal sealed class OtlpExport : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
+        // Each shutdown blocks its thread until the data is sent, and sending needs the thread pool. On a machine with two cores, two
+        // blocked pool threads would stall the pool.
         await Task.WhenAll(
-            Task.Run(() => metrics.Shutdown(PatienceMilliseconds)),
-            Task.Run(() => traces.Shutdown(PatienceMilliseconds)));
+            OnOwnThreadAsync(() => metrics.Shutdown(PatienceMilliseconds)),
+            OnOwnThreadAsync(() => traces.Shutdown(PatienceMilliseconds)));
         metrics.Dispose();
         traces.Dispose();
         problems.Dispose();
     }
+
+    private static Task OnOwnThreadAsync(Action blocking) =>
+        Task.Factory.StartNew(blocking, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
     // This is a separate method, so that a node that sends no telemetry does not load the SDK.
     [MethodImpl(MethodImplOptions.NoInlining)]
@@ -80,9 +86,15 @@ internal sealed class OtlpExport : IAsyncDisposable
     });
 
     private static void Describe(ResourceBuilder resource, TelemetrySetup setup) => resource
-        .AddService("keva", serviceNamespace: setup.Cluster, serviceVersion: NodeVersion.Text, autoGenerateServiceInstanceId: false, serviceInstanceId: setup.Node)
+        .AddService(
+            "keva",
+            serviceNamespace: setup.Cluster,
+            serviceVersion: NodeVersion.Text,
+            autoGenerateServiceInstanceId: false,
+            serviceInstanceId: setup.Node)
 
-        // Added again after the node's own values, so that the operator's values take precedence.
+        // Read the environment variables again after adding the node's own resource attributes, so that the operator's values take
+        // precedence.
         .AddEnvironmentVariableDetector();
 
     private static void SendTo(OtlpExporterOptions exporter, Uri endpoint, string path)

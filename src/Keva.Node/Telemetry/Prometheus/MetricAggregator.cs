@@ -8,9 +8,9 @@ namespace Keva.Node.Telemetry.Prometheus;
 /// nothing until then.
 /// </summary>
 /// <remarks>
-/// No existing metrics library fits. prometheus-net 8.2 gives the metrics other names and types, keeps series that no longer exist, and
-/// takes 13 times as long to record a value. OpenTelemetry's exporter is a beta version, renames two metrics of the runtime, takes 2.5
-/// times as long, and needs a web framework.
+/// No existing metrics library fits. prometheus-net 8.2 changes the names and types of the metrics, keeps series that no longer exist, and
+/// takes 13 times as long as this class to record a value. OpenTelemetry's exporter is a beta version, renames two metrics of the runtime,
+/// takes 2.5 times as long as this class, and needs a web framework.
 /// </remarks>
 internal sealed class MetricAggregator : IDisposable
 {
@@ -26,14 +26,16 @@ internal sealed class MetricAggregator : IDisposable
         {
             if (isWanted(instrument.Meter))
             {
-                var series = instruments.GetOrAdd(instrument, static (added, self) => new InstrumentSeries(added, () => Volatile.Read(ref self.collection)), this);
+                var series = instruments.GetOrAdd(
+                    instrument, static (added, self) => new InstrumentSeries(added, () => Volatile.Read(ref self.collection)), this);
                 source.EnableMeasurementEvents(instrument, series);
             }
         };
         listener.MeasurementsCompleted = (instrument, _) => instruments.TryRemove(instrument, out var _);
         listener.SetMeasurementEventCallback<double>(static (_, value, tags, series) => ((InstrumentSeries)series!).Record(value, tags));
         listener.SetMeasurementEventCallback<float>(static (_, value, tags, series) => ((InstrumentSeries)series!).Record(value, tags));
-        listener.SetMeasurementEventCallback<decimal>(static (_, value, tags, series) => ((InstrumentSeries)series!).Record((double)value, tags));
+        listener.SetMeasurementEventCallback<decimal>(static (_, value, tags, series) =>
+            ((InstrumentSeries)series!).Record((double)value, tags));
         listener.SetMeasurementEventCallback<long>(static (_, value, tags, series) => ((InstrumentSeries)series!).Record(value, tags));
         listener.SetMeasurementEventCallback<int>(static (_, value, tags, series) => ((InstrumentSeries)series!).Record(value, tags));
         listener.SetMeasurementEventCallback<short>(static (_, value, tags, series) => ((InstrumentSeries)series!).Record(value, tags));
@@ -71,14 +73,20 @@ internal sealed class MetricAggregator : IDisposable
     public void Dispose() => listener.Dispose();
 
     /// <summary>
-    /// Merges instruments of the same name, because a name may appear only once in the text. If they have different types, only those with
-    /// the type of the first one are kept.
+    /// Merges instruments of the same name, because a metric's name may be declared only once in Prometheus' text format. If the
+    /// instruments differ in type, only those with the same type as the first instrument are kept.
     /// </summary>
     private static MetricFamily Merge(IGrouping<string, InstrumentSeries> sameName)
     {
         var families = sameName.Select(series => series.Read()).ToArray();
         return families.Length == 1
             ? families[0]
-            : families[0] with { Samples = [.. families.Where(family => family.Type == families[0].Type).SelectMany(family => family.Samples).DistinctBy(sample => sample.Labels, StringComparer.Ordinal)] };
+            : families[0] with
+            {
+                Samples = [.. families
+                    .Where(family => family.Type == families[0].Type)
+                    .SelectMany(family => family.Samples)
+                    .DistinctBy(sample => sample.Labels, StringComparer.Ordinal)],
+            };
     }
 }

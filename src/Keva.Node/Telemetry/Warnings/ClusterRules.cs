@@ -32,8 +32,8 @@ internal sealed class MissingMemberRule : IWarningRule
             ? null
             : new Finding(
                 $"{string.Join(", ", missing)} {(missing.Count == 1 ? "does" : "do")} not answer; {signs.View.Health}.",
-                "Check that the process runs and does not hang, and that other nodes reach its keva_port. A node that comes back catches up by itself. "
-                + "If a node is lost for good, remove it with keva cluster down.");
+                "Check that the process runs and does not hang, and that other nodes reach its keva_port. "
+                + "A node that comes back catches up by itself. If a node is lost for good, remove it with keva cluster down.");
     }
 }
 
@@ -78,7 +78,8 @@ internal sealed class IsolationRule : IWarningRule
     public Finding? Judge(VitalSigns signs) => signs.Isolation is { } reason
         ? new Finding(
             $"Other machines cannot reach this node: {reason}.",
-            "Give this node an address that the other nodes can reach: an IP address in keva.toml (or --keva-address), or a name that /etc/hosts does not map to 127.0.0.1 or 127.0.1.1.")
+            "Give this node an address that the other nodes can reach: "
+            + "an IP address in keva.toml (or --keva-address), or a name that /etc/hosts does not map to 127.0.0.1 or 127.0.1.1.")
         : null;
 }
 
@@ -95,6 +96,7 @@ internal sealed class LeaderRule : IWarningRule
         persistence.Note(signs.View.Leader.IsNone && !signs.View.IsStopping, signs.Now) >= Patience
             ? new Finding(
                 $"This node knows no leader{(signs.View.NotReadyReason is { } reason ? $": {reason}" : "")}.",
-                "Writes and linearizable reads wait. If a majority is running, check whether the nodes reach each other on keva_port, and whether their disks answer.")
+                "Writes and linearizable reads wait. "
+                + "If a majority is running, check whether the nodes reach each other on keva_port, and whether their disks answer.")
             : null;
 }

@@ -8,13 +8,15 @@ namespace Keva.Node.Telemetry.Warnings;
 /// <param name="slow">The shortest duration that counts as slow.</param>
 internal sealed class SlowDiskRule(TimeSpan slow) : IWarningRule
 {
-    // The probe writes little, and nothing else uses the disk at that time. So the probe's median counts as slow at a quarter of the limit
-    // for a single transaction.
+    // When the node starts, it probes the disk with small writes. Nothing else uses the disk then, so these writes should be faster than
+    // the journal's transactions. So the disk counts as slow if the median probe write takes at least a quarter of the threshold for slow
+    // transactions.
     private const int ProbePart = 4;
 
     private static readonly TimeSpan ProbeCounts = TimeSpan.FromMinutes(1);
 
-    // A slow transaction shows up in only one check. Keep the warning for a while, so that people can notice it.
+    // This rule runs periodically, and only one run sees a given slow transaction. Keep the warning for a while, so that people can notice
+    // it.
     private static readonly TimeSpan Remembered = TimeSpan.FromSeconds(30);
 
     private const string Hint =
@@ -31,7 +33,8 @@ internal sealed class SlowDiskRule(TimeSpan slow) : IWarningRule
         firstLook ??= signs.Now;
         if (signs.Journal is { IsStalled: false, BusyFor: var hang } && hang >= slow)
         {
-            return new Finding(string.Create(CultureInfo.InvariantCulture, $"The journal's disk has not answered for {hang.TotalSeconds:0.0} s."), Hint);
+            return new Finding(
+                string.Create(CultureInfo.InvariantCulture, $"The journal's disk has not answered for {hang.TotalSeconds:0.0} s."), Hint);
         }
 
         if (signs.WorstSync >= slow)
@@ -42,12 +45,19 @@ internal sealed class SlowDiskRule(TimeSpan slow) : IWarningRule
         if (lastSlow is { } last && signs.Now - last.At < Remembered)
         {
             return new Finding(
-                string.Create(CultureInfo.InvariantCulture, $"A write to the journal took {last.Took.TotalMilliseconds:0} ms; {slow.TotalMilliseconds:0} ms is slow."), Hint);
+                string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"A write to the journal took {last.Took.TotalMilliseconds:0} ms; {slow.TotalMilliseconds:0} ms is slow."),
+                Hint);
         }
 
         return signs.ProbeMedian >= slow / ProbePart && signs.Now - firstLook < ProbeCounts
             ? new Finding(
-                string.Create(CultureInfo.InvariantCulture, $"When the node started, this disk needed {signs.ProbeMedian.TotalMilliseconds:0} ms to store 4 KiB; a good disk needs less than 5 ms."), Hint)
+                string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"When the node started, this disk needed {signs.ProbeMedian.TotalMilliseconds:0} ms to store 4 KiB; "
+                    + $"a good disk needs less than 5 ms."),
+                Hint)
             : null;
     }
 }
@@ -59,7 +69,8 @@ internal sealed class FullDiskRule : IWarningRule
 
     public Finding? Judge(VitalSigns signs) => signs.Journal is { IsStalled: true }
         ? new Finding(
-            "The journal takes no writes: its disk is full or read-only. This node still serves reads. The cluster takes writes as long as the disks of a majority do.",
+            "The journal takes no writes: its disk is full or read-only. This node still serves reads. "
+            + "The cluster takes writes as long as the disks of a majority do.",
             "Free space on the disk of the working directory, or mount it for writing. The node takes writes again by itself.")
         : null;
 }
@@ -77,14 +88,18 @@ internal sealed class LowDiskRule(long least) : IWarningRule
         if (signs.DiskSilence >= Patience)
         {
             return new Finding(
-                string.Create(CultureInfo.InvariantCulture, $"The file system of the working directory has not answered for {signs.DiskSilence.TotalSeconds:0} s."),
+                string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"The file system of the working directory has not answered for {signs.DiskSilence.TotalSeconds:0} s."),
                 "A network mount that is gone, or a device that fails, behaves like this: see the kernel's log (dmesg).");
         }
 
         return signs.Disk is { } disk && disk.FreeBytes < least
             ? new Finding(
-                $"{Rounded(disk.FreeBytes)} are free on the disk of the working directory; journal and checkpoint take {Rounded(disk.JournalBytes + disk.CheckpointBytes)}.",
-                "Free space, or enlarge the disk: once the disk is full, this node takes no writes. If checkpoints fail, the journal cannot shrink.")
+                $"{Rounded(disk.FreeBytes)} are free on the disk of the working directory; "
+                + $"journal and checkpoint take {Rounded(disk.JournalBytes + disk.CheckpointBytes)}.",
+                "Free space, or enlarge the disk: once the disk is full, this node takes no writes. "
+                + "If checkpoints fail, the journal cannot shrink.")
             : null;
     }
 
@@ -101,7 +116,8 @@ internal sealed class DamagedCheckpointRule : IWarningRule
     public Finding? Judge(VitalSigns signs) => signs.CheckpointDamage is { } damage
         ? new Finding(
             $"The checkpoint cannot be read: {damage}",
-            $"This node still serves, but it cannot help another node to catch up, and it would not start again. Stop it, and check its disk. Then {NodeReplacement.Advice}.")
+            "This node still serves, but it cannot help another node to catch up, and it would not start again. "
+            + $"Stop it, and check its disk. Then {NodeReplacement.Advice}.")
         : null;
 }
 

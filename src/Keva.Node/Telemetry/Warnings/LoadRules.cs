@@ -33,8 +33,8 @@ internal sealed class MailboxRule(int limit) : IWarningRule
             ? null
             : new Finding(
                 $"Messages arrive faster than this node handles them, at: {string.Join(", ", full)}.",
-                "This node is overloaded. Check its processor (a busy neighbour, a limit of its container), and spread clients over the nodes. "
-                + "If the messages wait for the journal or the store, check the disk.");
+                "This node is overloaded. Check its processor (a busy neighbour, a limit of its container), "
+                + "and spread clients over the nodes. If the messages wait for the journal or the store, check the disk.");
     }
 }
 
@@ -58,7 +58,7 @@ internal sealed class LaggingPeerRule(long limit) : IWarningRule
                 peers.Add(peer.Name, persistence = new Persistence());
             }
 
-            // For a peer that is down, MissingMemberRule gives a warning.
+            // Ignore peers that are down: MissingMemberRule already warns about them.
             if (persistence.Note(entries >= limit && peer.Status == Gateway.MemberStatus.Up, signs.Now) >= Patience)
             {
                 late.Add(string.Create(CultureInfo.InvariantCulture, $"{peer.Name} ({entries} entries)"));
@@ -69,7 +69,8 @@ internal sealed class LaggingPeerRule(long limit) : IWarningRule
             ? null
             : new Finding(
                 $"Far behind the leader's log: {string.Join(", ", late)}.",
-                "The disk or the network of such a node is too slow for the load, or the node is receiving a snapshot (keva_snapshot_receives_total). Until the node has caught up, it cannot stand in for another node that fails.");
+                "The disk or the network of such a node is too slow for the load, or the node is receiving a snapshot "
+                + "(keva_snapshot_receives_total). Until the node has caught up, it cannot stand in for another node that fails.");
     }
 }
 
@@ -84,7 +85,7 @@ internal sealed class ClockRule : IWarningRule
 
     public string Code => "clock_jumped";
 
-    /// <summary>How often the clock has jumped.</summary>
+    /// <summary>How many times the clock has jumped.</summary>
     public long Jumps { get; private set; }
 
     public Finding? Judge(VitalSigns signs)
@@ -96,12 +97,18 @@ internal sealed class ClockRule : IWarningRule
             last = (signs.Now, now - before);
         }
 
-        // A time service corrects a clock in small steps. Compare with the last value, so that these steps do not add up to a jump.
+        // A time service such as NTP corrects the clock in small steps. Each step changes the offset between the wall clock and monotonic
+        // time. Compare with the previous check's offset, not the first check's, so that the steps do not add up to a jump.
         offset = now;
         return last is { } jump && signs.Now - jump.At < Remembered
             ? new Finding(
-                string.Create(CultureInfo.InvariantCulture, $"The machine's clock jumped {(jump.By < TimeSpan.Zero ? "back" : "ahead")} by {jump.By.Duration().TotalSeconds:0.0} s."),
-                "Consensus does not use this clock, but times in logs and graphs are wrong, and keys expire by this clock if this node becomes the leader. Check whether the machine was suspended or migrated, and whether its time service works (chronyc tracking, timedatectl).")
+                string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"The machine's clock jumped {(jump.By < TimeSpan.Zero ? "back" : "ahead")} by "
+                    + $"{jump.By.Duration().TotalSeconds:0.0} s."),
+                "Consensus does not use this clock, but times in logs and graphs are wrong, "
+                + "and keys expire by this clock if this node becomes the leader. Check whether the machine was suspended or migrated, "
+                + "and whether its time service works (chronyc tracking, timedatectl).")
             : null;
     }
 }
@@ -109,7 +116,7 @@ internal sealed class ClockRule : IWarningRule
 /// <summary>Warns if the node's clock differs from the leader's time.</summary>
 internal sealed class ClockDifferenceRule : IWarningRule
 {
-    // A working time service keeps clocks much closer together than this.
+    // A time service such as NTP normally keeps clocks much closer together than this.
     private static readonly TimeSpan Tolerance = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
 
@@ -125,9 +132,11 @@ internal sealed class ClockDifferenceRule : IWarningRule
             : new Finding(
                 string.Create(
                     CultureInfo.InvariantCulture,
-                    $"This node's clock is {difference.Duration().TotalSeconds:0} s {(difference < TimeSpan.Zero ? "behind" : "ahead of")} the leader's time, by which keys expire."),
-                "Correct the clock (chronyc tracking, timedatectl) before this node leads: each new leader takes its time from its own clock, and keys "
-                + "would expire too early or too late. If the leader's time is wrong, correct the leader's clock, and then run keva cluster transfer.");
+                    $"This node's clock is {difference.Duration().TotalSeconds:0} s {(difference < TimeSpan.Zero ? "behind" : "ahead of")} "
+                    + $"the leader's time, by which keys expire."),
+                "Correct the clock (chronyc tracking, timedatectl) before this node leads: "
+                + "each new leader takes its time from its own clock, and keys would expire too early or too late. "
+                + "If the leader's time is wrong, correct the leader's clock, and then run keva cluster transfer.");
     }
 }
 
@@ -143,7 +152,7 @@ internal sealed class PauseRule : IWarningRule
 
     public string Code => "process_paused";
 
-    /// <summary>How often the process has paused.</summary>
+    /// <summary>How many times the process has paused.</summary>
     public long Pauses { get; private set; }
 
     public Finding? Judge(VitalSigns signs)
@@ -158,7 +167,8 @@ internal sealed class PauseRule : IWarningRule
         return last is { } seen && signs.Now - seen.At < Remembered
             ? new Finding(
                 string.Create(CultureInfo.InvariantCulture, $"This process stood still for {seen.For.TotalSeconds:0.0} s."),
-                "A leader that pauses this long loses its leadership. Look for a machine without free processor or memory (swapping), a container's limit, or a debugger; dotnet_gc_pause_time_seconds_total shows whether it was the garbage collector.")
+                "A leader that pauses this long loses its leadership. Look for a machine without free processor or memory (swapping), "
+                + "a container's limit, or a debugger; dotnet_gc_pause_time_seconds_total shows whether it was the garbage collector.")
             : null;
     }
 }

@@ -6,24 +6,27 @@ namespace Keva.Node.Telemetry.Warnings;
 /// <summary>The state of the node's TLS.</summary>
 /// <param name="OpenAt">An address at which other machines reach the node without TLS; null if there is none.</param>
 /// <param name="IsInTransition">
-/// Whether the cluster is changing to TLS: the node has a certificate, but still accepts connections without TLS.
+/// Whether the cluster is migrating to TLS: the node has a certificate, but still accepts connections without TLS.
 /// </param>
 /// <param name="Certificate">The first and the last moment at which the certificate is valid (UTC); null without a certificate.</param>
 /// <param name="CertificateProblem">
-/// Why the present files of the certificate cannot be used; null if they are valid and the node uses them.
+/// Why the certificate files that are on the disk now cannot be used; null if they are valid and the node uses them.
 /// </param>
-internal sealed record SecuritySigns(string? OpenAt, bool IsInTransition, (DateTime Begins, DateTime Ends)? Certificate, string? CertificateProblem);
+internal sealed record SecuritySigns(
+    string? OpenAt, bool IsInTransition, (DateTime Begins, DateTime Ends)? Certificate, string? CertificateProblem);
 
 /// <summary>
-/// Knows the warnings about the security of a cluster. Operators choose how to protect a cluster, so it can be healthy in spite of such a
-/// warning.
+/// Says which warnings are about missing TLS or missing tokens. Operators choose how to protect a cluster, so a cluster counts as healthy
+/// even with such a warning.
 /// </summary>
 internal static class LockWarnings
 {
     public static bool Contain(string code) => code is OpenNodeRule.OpenNode or AnonymousRightsRule.AnonymousRights;
 }
 
-/// <summary>Warns while requests without a token have rights. Operators grant such rights while they introduce tokens.</summary>
+/// <summary>
+/// Warns while requests without a token have rights. Operators grant such rights temporarily, while they roll out tokens to clients.
+/// </summary>
 internal sealed class AnonymousRightsRule : IWarningRule
 {
     public const string AnonymousRights = "anonymous_rights";
@@ -53,7 +56,8 @@ internal sealed class AnonymousRightsRule : IWarningRule
         }
 
         var clients = anonymous.Clients.Take(MostShown).Select(
-            client => string.Create(CultureInfo.InvariantCulture, $"{client.Address} ({client.Requests} so far, the last at {TextOf(client.Last)})"));
+            client => string.Create(
+                CultureInfo.InvariantCulture, $"{client.Address} ({client.Requests} so far, the last at {TextOf(client.Last)})"));
         var others = anonymous.Clients.Count - MostShown;
         var rest = others > 0 ? string.Create(CultureInfo.InvariantCulture, $" and {others} other addresses") : "";
         return $"Such requests came to this node from {string.Join(", ", clients)}{rest}";
@@ -73,10 +77,13 @@ internal sealed class OpenNodeRule : IWarningRule
     {
         { OpenAt: { } address, IsInTransition: true } => new Finding(
             $"This node still accepts connections without TLS at {address}.",
-            "keva cluster status says when all nodes are ready for the next step to TLS. In the last step, remove security.transition from the settings."),
+            "keva cluster status says when all nodes are ready for the next step to TLS. "
+            + "In the last step, remove security.transition from the settings."),
         { OpenAt: { } address } => new Finding(
-            $"This node is open at {address}: without TLS, anybody who reaches it can read and change all data, and anybody on the network can read the traffic.",
-            "keva cert create makes certificates, and a running cluster can change to TLS without downtime. Until then, let only nodes and trusted clients reach its ports."),
+            $"This node is open at {address}: "
+            + "without TLS, anybody who reaches it can read and change all data, and anybody on the network can read the traffic.",
+            "keva cert create makes certificates, and a running cluster can change to TLS without downtime. "
+            + "Until then, let only nodes and trusted clients reach its ports."),
         _ => null,
     };
 }
@@ -86,7 +93,7 @@ internal sealed class CertificateEndRule : IWarningRule
 {
     private static readonly TimeSpan Early = TimeSpan.FromDays(30);
 
-    // Some certificates are valid for a day only and renewed every day. So warn only in the last third of a certificate's lifetime.
+    // Some certificates are valid for only one day, and are renewed daily. So warn only in the last third of a certificate's lifetime.
     private const int PartOfItsTime = 3;
 
     public string Code => "certificate_ends";
@@ -103,7 +110,10 @@ internal sealed class CertificateEndRule : IWarningRule
         return left > (early < Early ? early : Early)
             ? null
             : new Finding(
-                string.Create(CultureInfo.InvariantCulture, $"The certificate of this node {(left > TimeSpan.Zero ? "is valid until" : "was valid until")} {ends:yyyy-MM-dd HH:mm} UTC{(left > TimeSpan.Zero ? "" : ": other nodes and users refuse it")}."),
+                string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"The certificate of this node {(left > TimeSpan.Zero ? "is valid until" : "was valid until")} "
+                    + $"{ends:yyyy-MM-dd HH:mm} UTC{(left > TimeSpan.Zero ? "" : ": other nodes and users refuse it")}."),
                 "Renew it: keva cert create DIRECTORY does so, and the node takes the new files without a restart.");
     }
 }

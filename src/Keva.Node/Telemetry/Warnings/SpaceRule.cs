@@ -10,7 +10,7 @@ internal sealed class SpaceRule : IWarningRule
 {
     private const int LeastThatTolerates = 3;
 
-    // How long the problem must last before the warning. This is longer than a move of a replica or an election takes.
+    // How long the problem must last before the warning. Moving a replica or electing a leader takes less time than this.
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
 
     private Dictionary<string, Persistence> spaces = new(StringComparer.Ordinal);
@@ -19,7 +19,8 @@ internal sealed class SpaceRule : IWarningRule
 
     public Finding? Judge(VitalSigns signs)
     {
-        // Forget the replicas that the node no longer has. A later space with the same prefix gets the full patience.
+        // Forget the replicas that the node no longer has. If a later space has the same prefix, its delay before a warning must start from
+        // zero.
         spaces = signs.Spaces.ToDictionary(
             space => space.Prefix, space => spaces.GetValueOrDefault(space.Prefix) ?? new Persistence(), StringComparer.Ordinal);
         var atRisk = new List<string>();
@@ -37,6 +38,8 @@ internal sealed class SpaceRule : IWarningRule
             ? null
             : new Finding(
                 $"{(atRisk.Count == 1 ? "A space lacks" : "Spaces lack")} running members. {string.Join("; ", atRisk)}.",
-                "Start the missing nodes again. If a majority of a space is left, other nodes take the replicas of a member that has been silent for ten minutes. If it is lost for good, first back up a node that is left. Then delete the space with keva space delete --force, create it again, and restore its keys.");
+                "Start the missing nodes again. If a majority of a space is left, other nodes take the replicas of a member "
+                + "that has been silent for ten minutes. If it is lost for good, first back up a node that is left. "
+                + "Then delete the space with keva space delete --force, create it again, and restore its keys.");
     }
 }

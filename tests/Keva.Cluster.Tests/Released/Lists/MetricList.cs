@@ -10,7 +10,12 @@ internal static class MetricList
     /// Metrics that appear only after the first measurement: a checkpoint pass, a ping, a disk check, or a check for warnings.
     /// </summary>
     private static readonly string[] Late =
-        ["keva_disk_checkpoint_duration_seconds", "keva_network_peer_round_trip_time_seconds", "keva_disk_free_bytes", "keva_warning_active has"];
+    [
+        "keva_disk_checkpoint_duration_seconds",
+        "keva_network_peer_round_trip_time_seconds",
+        "keva_disk_free_bytes",
+        "keva_warning_active has",
+    ];
 
     /// <summary>
     /// The runtime metrics that exist from the start. Other runtime metrics appear only after a garbage collection or an exception.
@@ -30,7 +35,8 @@ internal static class MetricList
                 {
                     foreach (var node in nodes)
                     {
-                        lines.UnionWith(PrometheusParser.Parse((await node.SendAsync(HttpMethod.Get, "/metrics")).Text).Values.SelectMany(LinesOf));
+                        lines.UnionWith(
+                            PrometheusParser.Parse((await node.SendAsync(HttpMethod.Get, "/metrics")).Text).Values.SelectMany(LinesOf));
                     }
 
                     return Late.All(name => lines.Any(line => line.StartsWith(name, StringComparison.Ordinal)));
@@ -47,7 +53,8 @@ internal static class MetricList
 
     private static IEnumerable<string> LinesOf(ParsedMetric metric)
     {
-        if (!metric.Name.StartsWith("keva_", StringComparison.Ordinal) && !OfRuntime.Any(prefix => metric.Name.StartsWith(prefix, StringComparison.Ordinal)))
+        if (!metric.Name.StartsWith("keva_", StringComparison.Ordinal)
+            && !OfRuntime.Any(prefix => metric.Name.StartsWith(prefix, StringComparison.Ordinal)))
         {
             yield break;
         }

@@ -7,20 +7,23 @@ using Keva.Tests.Fuzzing.Engine;
 
 namespace Keva.Tests.Fuzzing.Grammars;
 
-/// <summary>Generates JSON commands in many forms. Parses them by the rules of docs/HTTP.md, with an independent JSON reader.</summary>
+/// <summary>
+/// Generates JSON commands in many forms. Parses them by the rules of docs/HTTP.md, with an independent JSON reader. The verbs come from
+/// <see cref="CommandForm"/>; another test compares that table with the OpenAPI description.
+/// </summary>
 internal static class CommandJson
 {
     private static readonly string[] Names = ["cmd", "key", "val", "val64", "ttl"];
-    private static readonly string[] Verbs = ["get", "set", "delete", "del", "touch", "list"];
+    private static readonly string[] Verbs = [.. CommandForm.Names, "del"];
     private static readonly string[] Times = ["30s", "500ms", "2 h", "0s", "30", "-1s", "100000d", "soon"];
     private static readonly string[] Pieces = ["k", "", "ключ", "🗝", "\0", "\"", "\\", "/", "\u2028", "a b", "%2F", "\r\n\t", "=", "/wD+"];
 
     public static IReadOnlyList<byte[]> Tokens { get; } = [.. new[]
     {
-        "{", "}", "[", "]", "\"", ":", ",", "\\", "\\u", "\\ud83d", "\\udd11", "\\u0000", "null", "true", "-1e999", "\"cmd\"", "\"key\"", "\"val\"",
-        "\"val64\"", "\"ttl\"", "\"touch\"", "\"list\"", "\"30s\"",
-        "\"set\"", "\"get\"", "\"delete\"", "\"del\"", "\"k\":", "//", "/*", "🗝", "==",
-    }.Select(Encoding.UTF8.GetBytes)];
+        "{", "}", "[", "]", "\"", ":", ",", "\\", "\\u", "\\ud83d", "\\udd11", "\\u0000", "null",
+        "true", "-1e999", "\"cmd\"", "\"key\"", "\"val\"",
+        "\"val64\"", "\"ttl\"", "\"30s\"", "\"k\":", "//", "/*", "🗝", "==",
+    }.Concat(Verbs.Select(verb => $"\"{verb}\"")).Select(Encoding.UTF8.GetBytes)];
 
     public static IEnumerable<byte[]> Corpus() => new[]
     {
@@ -37,16 +40,17 @@ internal static class CommandJson
     {
         var properties = new List<string>();
         var verb = random.Pick(Verbs);
+        var form = CommandForm.Find(verb)!;
         properties.Add(Property("cmd", random.OneIn(10) ? Text(random) : verb, random));
         properties.Add(Property("key", Text(random), random));
-        if (verb == "set" || random.OneIn(8))
+        if (form.TakesValue || random.OneIn(8))
         {
             properties.Add(random.OneIn(2)
                 ? Property("val", Text(random), random)
                 : Property("val64", Convert.ToBase64String(Encoding.UTF8.GetBytes(Text(random))), random));
         }
 
-        if (verb == "touch" || random.OneIn(8))
+        if (form.NeedsTimeToLive || random.OneIn(8))
         {
             properties.Add(Property("ttl", random.Pick(Times), random));
         }
@@ -142,28 +146,23 @@ internal static class CommandJson
         var binary = texts.TryGetValue("val64", out var base64) ? base64.GetBytesFromBase64() : null;
         var verb = texts.TryGetValue("cmd", out var cmd) ? cmd.GetString() : null;
         var key = Bytes("key");
-        var takesValue = verb == "set";
+        var form = Verbs.Contains(verb, StringComparer.Ordinal) ? CommandForm.Find(verb!) : null;
         var values = (value is null ? 0 : 1) + (binary is null ? 0 : 1);
-        if (verb is null || !Verbs.Contains(verb, StringComparer.Ordinal) || key is null || (key.Length == 0 && verb != "list") || key.Length > maxKeyBytes
-            || values != (takesValue ? 1 : 0) || (value ?? binary)?.Length > maxValueBytes)
+        if (form is null || key is null || (key.Length == 0 && verb != "list") || key.Length > maxKeyBytes
+            || values != (form.TakesValue ? 1 : 0) || (value ?? binary)?.Length > maxValueBytes)
         {
             return null;
         }
 
         var timeToLive = 0L;
-        if (texts.TryGetValue("ttl", out var time) ? !takesValue && verb != "touch" || !TryReadTime(time.GetString()!, out timeToLive) : verb == "touch")
+        if (texts.TryGetValue("ttl", out var time)
+            ? !form.TakesTimeToLive || !TryReadTime(time.GetString()!, out timeToLive)
+            : form.NeedsTimeToLive)
         {
             return null;
         }
 
-        var command = verb switch
-        {
-            "get" => CommandVerb.Get,
-            "set" => CommandVerb.Set,
-            "touch" => CommandVerb.Touch,
-            "list" => CommandVerb.List,
-            _ => CommandVerb.Delete,
-        };
+        var command = Enum.Parse<CommandVerb>(verb == "del" ? "delete" : verb!, ignoreCase: true);
         return new JsonCommand(command, key, value ?? binary) { TimeToLive = timeToLive };
     }
 

@@ -8,18 +8,23 @@ namespace Keva.Tests.Fuzzing.Grammars;
 /// <summary>Random TOML documents as values, and their one canonical text.</summary>
 internal static class TomlTree
 {
-    private static readonly string[] Names = ["a", "b", "c", "a b", "a.b", "", "ключ", "🗝", "\"", "'", "\n", "true", "1", "1.5", "x-y_z", "-", "\u007f", "\\"];
+    private static readonly string[] Names =
+        ["a", "b", "c", "a b", "a.b", "", "ключ", "🗝", "\"", "'", "\n", "true", "1", "1.5", "x-y_z", "-", "\u007f", "\\"];
 
     private static readonly string[] Pieces =
     [
-        "a", "word", " ", "\t", "\n", "\r", "\r\n", "\"", "\"\"", "\"\"\"", "'", "''", "'''", "\\", "\\n", "\0", "\u001f", "\u007f", "é", "🗝", "#",
+        "a", "word", " ", "\t", "\n", "\r", "\r\n", "\"", "\"\"", "\"\"\"", "'", "''", "'''", "\\",
+        "\\n", "\0", "\u001f", "\u007f", "é", "🗝", "#",
         "=", "[", "]", "\ufeff", "\u2028",
     ];
 
     private static readonly long[] Integers = [0, 1, -1, 7, 10, 255, 1_000_000, int.MinValue, long.MaxValue, long.MinValue];
 
     private static readonly double[] Floats =
-        [0, -0.0, 1, -1.5, 0.1, 1e20, 1e-7, 123_456_789.125, double.MaxValue, double.Epsilon, double.PositiveInfinity, double.NegativeInfinity, double.NaN];
+    [
+        0, -0.0, 1, -1.5, 0.1, 1e20, 1e-7, 123_456_789.125, double.MaxValue, double.Epsilon,
+        double.PositiveInfinity, double.NegativeInfinity, double.NaN,
+    ];
 
     public static TomlTable Random(FuzzRandom random) => Table(random, depth: 0);
 
@@ -87,7 +92,8 @@ internal static class TomlTree
         return array;
     }
 
-    private static string Text(FuzzRandom random) => string.Concat(Enumerable.Range(0, random.Few(12) - 1).Select(_ => random.Pick(Pieces)));
+    private static string Text(FuzzRandom random) =>
+        string.Concat(Enumerable.Range(0, random.Few(12) - 1).Select(_ => random.Pick(Pieces)));
 
     // Any bit pattern, but only one NaN: TOML cannot tell NaNs apart.
     private static double AnyFloat(FuzzRandom random)
@@ -105,5 +111,9 @@ internal static class TomlTree
     }
 
     private static TomlTime Time(FuzzRandom random) =>
-        new(random.Below(24), random.Below(60), random.Below(61), random.OneIn(2) ? 0 : random.Pick([1, 100_000_000, 123_456_789, 999_999_999]));
+        new(
+            random.Below(24),
+            random.Below(60),
+            random.Below(61),
+            random.OneIn(2) ? 0 : random.Pick([1, 100_000_000, 123_456_789, 999_999_999]));
 }

@@ -32,14 +32,19 @@ internal static class AddressTargets
             Tokens = AddressTokens,
             Tries = 15_000,
         },
-        new FuzzTarget("duration", ReadDuration, () => Texts("500ms", "1.5 s", "0", " 10 minutes ", "-1d", "106751991167 days", ".5h", "9223372036854775807ns"))
+        new FuzzTarget(
+            "duration",
+            ReadDuration,
+            () => Texts("500ms", "1.5 s", "0", " 10 minutes ", "-1d", "106751991167 days", ".5h", "9223372036854775807ns"))
         {
             Covers = ["DurationFormat.TryParse", "UnitText.TrySplit"],
-            Generate = random => Encoding.UTF8.GetBytes(Number(random) + Space(random) + random.Pick(random.Pick(Durations).Names.Split(' '))),
+            Generate = random =>
+                Encoding.UTF8.GetBytes(Number(random) + Space(random) + random.Pick(random.Pick(Durations).Names.Split(' '))),
             Tokens = NumberTokens,
             Tries = 10_000,
         },
-        new FuzzTarget("byte size", ReadByteSize, () => Texts("64KiB", "1.5 MB", "0", "7EiB", "9223372036854775807B", "0.5k", "1 yottabyte", "8E"))
+        new FuzzTarget(
+            "byte size", ReadByteSize, () => Texts("64KiB", "1.5 MB", "0", "7EiB", "9223372036854775807B", "0.5k", "1 yottabyte", "8E"))
         {
             Covers = ["ByteSizeFormat.TryParse"],
             Generate = random => Encoding.UTF8.GetBytes(Number(random) + Space(random) + random.Pick(SizeUnits.Keys.ToArray())),
@@ -55,12 +60,17 @@ internal static class AddressTargets
         .. Texts(":", "[", "]", "::1", "%", "%eth0", "0", "65535", "65536", ".", "-", "_", "127.0.0.1", "0x7f", "/", "\0", "٣", "🗝"),
     ];
 
-    private static readonly byte[][] NumberTokens = [.. Texts(".", "-", "+", "e", ",", "0", "9", " ", "\u00a0", "\ufeff", "\0", "٣", "KiB", "ms", "s", "B")];
+    private static readonly byte[][] NumberTokens =
+    [
+        .. Texts(".", "-", "+", "e", ",", "0", "9", " ", "\u00a0", "\ufeff", "\0", "٣", "KiB", "ms", "s", "B"),
+    ];
 
     private static IEnumerable<byte[]> Texts(params string[] texts) => texts.Select(Encoding.UTF8.GetBytes);
 
     private static IEnumerable<byte[]> AddressCorpus() =>
-        Texts("localhost:3700", "127.0.0.1:1", "[::1]:65535", "[fe80::1%2]:80", "host-1.example.com:3700", "[::ffff:1.2.3.4]:5", "0.0.0.0:1", "a_b:1", "host");
+        Texts(
+            "localhost:3700", "127.0.0.1:1", "[::1]:65535", "[fe80::1%2]:80",
+            "host-1.example.com:3700", "[::ffff:1.2.3.4]:5", "0.0.0.0:1", "a_b:1", "host");
 
     private static FuzzOutcome ReadHostAndPort(byte[] input, FuzzMeter meter)
     {
@@ -78,9 +88,13 @@ internal static class AddressTargets
             return FuzzOutcome.Refused(problem!);
         }
 
-        FuzzCheck.That(HostAndPort.TryParse(address.ToString(), out var again, out _) && again == address, $"'{address}' reads back as it was written");
+        FuzzCheck.That(
+            HostAndPort.TryParse(address.ToString(), out var again, out _) && again == address,
+            $"'{address}' reads back as it was written");
         FuzzCheck.That(address.Host.All(c => c is > ' ' and < '\x7f'), "a host is made of visible characters");
-        FuzzCheck.That(text.EndsWith(address.Port.ToString(CultureInfo.InvariantCulture), StringComparison.Ordinal), "a port is written with digits only");
+        FuzzCheck.That(
+            text.EndsWith(address.Port.ToString(CultureInfo.InvariantCulture), StringComparison.Ordinal),
+            "a port is written with digits only");
         FuzzCheck.That(PeerAddress.TryParse(address.ToString(), out var host, out var port), "what can be configured can be dialled");
         FuzzCheck.That(host == address.Host && port == address.Port, "what is configured is what is dialled");
         FuzzCheck.That(address.SocketName.Length > 0, "an address has a socket");
@@ -166,7 +180,9 @@ internal static class AddressTargets
         }
 
         FuzzCheck.That(isSize && size == bytes, $"exact arithmetic says {bytes} bytes, not {size}");
-        FuzzCheck.That(ByteSizeFormat.TryParse(ByteSizeFormat.Render(size), out var again, out _) && again == size, "a size reads back as it was written");
+        FuzzCheck.That(
+            ByteSizeFormat.TryParse(ByteSizeFormat.Render(size), out var again, out _) && again == size,
+            "a size reads back as it was written");
         return FuzzOutcome.AcceptedAs(hasUnit ? "unit" : "");
     }
 
@@ -198,14 +214,24 @@ internal static class AddressTargets
 
     private static BigInteger? NanosecondsIn(string unit) => unit.Length == 0
         ? 1_000_000
-        : Durations.Where(row => row.Names.Split(' ').Contains(unit, StringComparer.Ordinal)).Select(row => (BigInteger?)row.Nanoseconds).FirstOrDefault();
+        : Durations.Where(row => row.Names.Split(' ').Contains(unit, StringComparer.Ordinal))
+            .Select(row => (BigInteger?)row.Nanoseconds)
+            .FirstOrDefault();
 
     private static SortedDictionary<string, BigInteger> Sizes()
     {
-        var sizes = new SortedDictionary<string, BigInteger>(StringComparer.Ordinal) { [""] = 1, ["B"] = 1, ["b"] = 1, ["byte"] = 1, ["bytes"] = 1 };
+        var sizes = new SortedDictionary<string, BigInteger>(StringComparer.Ordinal)
+        {
+            [""] = 1,
+            ["B"] = 1,
+            ["b"] = 1,
+            ["byte"] = 1,
+            ["bytes"] = 1,
+        };
         string[] prefixes =
         [
-            "kilo kibi k K", "mega mebi m M", "giga gibi g G", "tera tebi t T", "peta pebi p P", "exa exbi e E", "zetta zebi z Z", "yotta yobi y Y",
+            "kilo kibi k K", "mega mebi m M", "giga gibi g G", "tera tebi t T", "peta pebi p P",
+            "exa exbi e E", "zetta zebi z Z", "yotta yobi y Y",
         ];
         for (var i = 0; i < prefixes.Length; i++)
         {
@@ -213,7 +239,8 @@ internal static class AddressTargets
             var names = prefixes[i].Split(' ');
             foreach (var (name, size) in (ReadOnlySpan<(string, BigInteger)>)
             [
-                (names[0] + "byte", ten), (names[0] + "bytes", ten), (names[i == 0 ? 2 : 3] + "B", ten), (names[1] + "byte", two), (names[1] + "bytes", two),
+                (names[0] + "byte", ten), (names[0] + "bytes", ten), (names[i == 0 ? 2 : 3] + "B", ten),
+                (names[1] + "byte", two), (names[1] + "bytes", two),
                 (names[2], two), (names[3], two), (names[3] + "i", two), (names[3] + "iB", two),
             ])
             {
@@ -226,7 +253,8 @@ internal static class AddressTargets
 
     private static string Number(FuzzRandom random)
     {
-        var digits = string.Concat(Enumerable.Range(0, random.Between(1, 24)).Select(_ => random.OneIn(3) ? '0' : (char)('0' + random.Below(10))));
+        var digits = string.Concat(
+            Enumerable.Range(0, random.Between(1, 24)).Select(_ => random.OneIn(3) ? '0' : (char)('0' + random.Below(10))));
         var number = random.OneIn(2) ? digits : digits.Insert(random.Below(digits.Length), ".");
         return random.Pick(["", "", "", "-", "+"]) + number;
     }

@@ -16,7 +16,8 @@ internal static class CertificateTargets
             Covers = ["PemFile.Read", "PemText.ReadBlocks", "PemText.ReadCertificates"],
             Tokens = [.. new[]
             {
-                "-----BEGIN CERTIFICATE-----\n", "-----END CERTIFICATE-----\n", "-----BEGIN PRIVATE KEY-----\n", "-----END PRIVATE KEY-----\n", "-----BEGIN ENCRYPTED PRIVATE KEY-----\n",
+                "-----BEGIN CERTIFICATE-----\n", "-----END CERTIFICATE-----\n", "-----BEGIN PRIVATE KEY-----\n",
+                "-----END PRIVATE KEY-----\n", "-----BEGIN ENCRYPTED PRIVATE KEY-----\n",
                 "-----", "BEGIN ", "END ", "\r\n", "\n", "=", "MII", "\0",
             }.Select(Encoding.UTF8.GetBytes)],
 
@@ -30,8 +31,14 @@ internal static class CertificateTargets
     {
         using var folder = new CertificateFolder();
         folder.Issue("host1");
-        var all = string.Concat(new[] { "host1.pem", "host1-key.pem", "ca.pem" }.Select(name => File.ReadAllText(Path.Combine(folder.Path, name))));
-        return [Encoding.UTF8.GetBytes(all), [.. Encoding.Unicode.Preamble, .. Encoding.Unicode.GetBytes(all)], Encoding.UTF8.GetBytes(all.ReplaceLineEndings("\r\n"))];
+        var all = string.Concat(
+            new[] { "host1.pem", "host1-key.pem", "ca.pem" }.Select(name => File.ReadAllText(Path.Combine(folder.Path, name))));
+        return
+        [
+            Encoding.UTF8.GetBytes(all),
+            [.. Encoding.Unicode.Preamble, .. Encoding.Unicode.GetBytes(all)],
+            Encoding.UTF8.GetBytes(all.ReplaceLineEndings("\r\n")),
+        ];
     }
 
     private static FuzzOutcome Read(byte[] input, FuzzMeter meter)
@@ -53,8 +60,11 @@ internal static class CertificateTargets
         catch (TlsFileException refusal)
         {
             // The message must not quote any line of the input: the line may be part of the private key.
-            var lines = Encoding.UTF8.GetString(input).Split('\n', StringSplitOptions.TrimEntries).Where(line => line.Length > 30 && !line.StartsWith('-'));
-            FuzzCheck.That(!lines.Any(line => refusal.Message.Contains(line, StringComparison.Ordinal)), "a refusal quotes nothing of the file");
+            var lines = Encoding.UTF8.GetString(input)
+                .Split('\n', StringSplitOptions.TrimEntries)
+                .Where(line => line.Length > 30 && !line.StartsWith('-'));
+            FuzzCheck.That(
+                !lines.Any(line => refusal.Message.Contains(line, StringComparison.Ordinal)), "a refusal quotes nothing of the file");
             return FuzzOutcome.Refused(refusal.Message.Replace(path, "", StringComparison.Ordinal));
         }
     }

@@ -16,7 +16,11 @@ internal static class HoconTargets
 
     private const int DeepestWrittenAgain = 60;
 
-    private static readonly SortedDictionary<string, string> Environment = new(StringComparer.Ordinal) { ["HOME"] = "/root", ["EMPTY"] = "" };
+    private static readonly SortedDictionary<string, string> Environment = new(StringComparer.Ordinal)
+    {
+        ["HOME"] = "/root",
+        ["EMPTY"] = "",
+    };
 
     public static IEnumerable<FuzzTarget> All() =>
     [
@@ -30,7 +34,8 @@ internal static class HoconTargets
             ],
             Tokens = [.. new[]
             {
-                "{", "}", "[", "]", "=", ":", ",", "+=", "${a}", "${?a}", "${a.b}", "${?HOME}", "${", "$", "\"", "\"\"\"", "\"\"", "\\u", "\\ud83d",
+                "{", "}", "[", "]", "=", ":", ",", "+=", "${a}", "${?a}", "${a.b}", "${?HOME}",
+                "${", "$", "\"", "\"\"\"", "\"\"", "\\u", "\\ud83d",
                 "\\", "#", "//", "\n", "\r\n", " ", "\u00a0", ".", "a", "a.b", "a=",
                 "a {", "b=${a}\n", "a=${a}x\n", "a=${a}[1]\n", "a+=1\n", "include", "include \"b\"\n", "include required(file(\"c\"))",
                 "include url(\"x\")", "\n#### b\n", "\n#### c\n", "true", "null", "1e5", "1E+", "-", "/",
@@ -49,7 +54,12 @@ internal static class HoconTargets
     ];
 
     /// <summary>Expanded substitutions have their own limit of four million characters, independent of the text's length.</summary>
-    private static readonly FuzzLimits WithSubstitutions = new() { FixedBytes = 512 << 20, BytesPerByte = 1024, FixedTime = TimeSpan.FromSeconds(3) };
+    private static readonly FuzzLimits WithSubstitutions = new()
+    {
+        FixedBytes = 512 << 20,
+        BytesPerByte = 1024,
+        FixedTime = TimeSpan.FromSeconds(3),
+    };
 
     private static IEnumerable<byte[]> Corpus() => ValidHoconDocuments.All.Concat(InvalidHoconDocuments.All)
         .Select(row => row.Document)
@@ -71,7 +81,8 @@ internal static class HoconTargets
         }
         catch (ConfigurationSyntaxException refusal)
         {
-            FuzzCheck.That(refusal.Position.Line >= 1 && refusal.Position.Line <= input.Length + 1, "a refusal names a line of the document");
+            FuzzCheck.That(
+                refusal.Position.Line >= 1 && refusal.Position.Line <= input.Length + 1, "a refusal names a line of the document");
             CommandJson.CheckReadable(refusal.Message);
             FuzzCheck.That(!refusal.Message.Any(char.IsControl), "a message is one line");
             FuzzCheck.That(HoconTree.CanonicalOfJson(input) is null, $"JSON is HOCON ({refusal.Message})");
@@ -115,7 +126,8 @@ internal static class HoconTargets
         }
 
         var written = HoconNotation.WriteWithSubstitutions(root, random);
-        FuzzCheck.Same(HoconTree.Canonical(root), HoconTree.Canonical(Parse(written)), $"{Encoding.UTF8.GetString(written)}\nmeans what it says");
+        FuzzCheck.Same(
+            HoconTree.Canonical(root), HoconTree.Canonical(Parse(written)), $"{Encoding.UTF8.GetString(written)}\nmeans what it says");
         return FuzzOutcome.Accepted;
     }
 
@@ -127,7 +139,8 @@ internal static class HoconTargets
         }
         catch (ConfigurationSyntaxException refusal)
         {
-            throw new FuzzCheckException($"a document in another notation is refused: {refusal.Message}\n{Encoding.UTF8.GetString(written)}");
+            throw new FuzzCheckException(
+                $"a document in another notation is refused: {refusal.Message}\n{Encoding.UTF8.GetString(written)}");
         }
     }
 

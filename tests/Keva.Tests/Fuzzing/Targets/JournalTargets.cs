@@ -15,7 +15,8 @@ internal static class JournalTargets
 {
     public static IEnumerable<FuzzTarget> All() =>
     [
-        new FuzzTarget("journal vote", ReadVote, () => [VotePayload.Encode(new NodeId(3)).ToArray(), VotePayload.Encode(NodeId.None).ToArray()])
+        new FuzzTarget(
+            "journal vote", ReadVote, () => [VotePayload.Encode(new NodeId(3)).ToArray(), VotePayload.Encode(NodeId.None).ToArray()])
         {
             Covers = ["VotePayload.TryDecode"],
         },
@@ -25,7 +26,11 @@ internal static class JournalTargets
         },
         new FuzzTarget("journal rows", ReadRows, () => Enumerable.Range(1, 20).Select(i => RandomRows(new FuzzRandom((ulong)i))))
         {
-            Covers = ["GroupReplay.Apply", "GroupTail.Apply", "GroupLedger.Replay", "GroupLedger.FinishReplay", "JournalLedger.Replay", "JournalLedger.FinishReplay"],
+            Covers =
+            [
+                "GroupReplay.Apply", "GroupTail.Apply", "GroupLedger.Replay",
+                "GroupLedger.FinishReplay", "JournalLedger.Replay", "JournalLedger.FinishReplay",
+            ],
             Generate = RandomRows,
             Tries = 10_000,
         },
@@ -76,7 +81,8 @@ internal static class JournalTargets
         return FuzzOutcome.Accepted;
     }
 
-    private static byte[] RandomRows(FuzzRandom random) => JournalRowGrammar.Write(JournalRowGrammar.History(random, random.Between(1, 12)));
+    private static byte[] RandomRows(FuzzRandom random) =>
+        JournalRowGrammar.Write(JournalRowGrammar.History(random, random.Between(1, 12)));
 
     /// <summary>Rows with valid checksums, whose content may be invalid.</summary>
     private static FuzzOutcome ReadRows(byte[] input, FuzzMeter meter)
@@ -169,7 +175,8 @@ internal static class JournalTargets
             }
 
             ledger.FinishReplay(acknowledged);
-            return Samples.Describe(LogRows.Read(ledger, Samples.Group)) + " | " + Samples.Describe(LogRows.Read(ledger, Samples.OtherGroup));
+            return Samples.Describe(LogRows.Read(ledger, Samples.Group)) + " | "
+                + Samples.Describe(LogRows.Read(ledger, Samples.OtherGroup));
         }
         catch (JournalCorruptException)
         {
@@ -182,11 +189,14 @@ internal static class JournalTargets
         var previous = log.Start;
         FuzzCheck.That(previous.Index.Value >= 0 && previous.Term.Value >= 0, "a log starts behind an entry");
         FuzzCheck.That((previous.Index.Value == 0) == (previous.Term.Value == 0), "only before the log there is no term");
-        FuzzCheck.That(previous.Index.Value == 0 || log.StartConfiguration is not null, "a log that does not start at the beginning has a configuration");
+        FuzzCheck.That(
+            previous.Index.Value == 0 || log.StartConfiguration is not null,
+            "a log that does not start at the beginning has a configuration");
         FuzzCheck.That(log.HardState.Term.Value >= 0, "a term is not negative");
         foreach (var entry in log.Entries)
         {
-            FuzzCheck.That(entry.Index.Value == previous.Index.Value + 1 && entry.Term >= previous.Term, $"entry {entry.Id} follows {previous}");
+            FuzzCheck.That(
+                entry.Index.Value == previous.Index.Value + 1 && entry.Term >= previous.Term, $"entry {entry.Id} follows {previous}");
             previous = entry.Id;
         }
 

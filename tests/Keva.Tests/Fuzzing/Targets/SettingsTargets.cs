@@ -38,12 +38,17 @@ internal static class SettingsTargets
     private static IEnumerable<string> Corpus() =>
     [
         $"{Start}toml\n{File.ReadAllText(Repository.PathOf("keva.toml"))}\n{Start}node\nhost1\n",
-        $"{Start}toml\n[[node]]\nidentity='a'\naddress='h'\nkeva_port=1\nuser_port='2'\nwait_time=0.8\n[http]\nrequest_timeout='9s'\n[cluster]\nname='x'\n",
-        $"{Start}toml\n[[node]]\nidentity='a'\naddress='h'\nkeva_port=1\nuser_port='2'\n[[node]]\nidentity='b'\naddress='::1'\nkeva_port=1\nuser_port='2'\n",
-        $"{Start}toml\n[[node]]\nidentity='a'\naddress='h'\nkeva_port=1\nuser_port='2'\n[security]\ncertificate='{{identity}}.pem'\nkey='k'\nca='/ca'\ntransition='send'\ngossip_key=''\n",
-        $"{Start}hocon\nraft {{ election-timeout = 1s, heartbeat-interval = ${{?HOME}} }}\nhttp = null\nstore.max-key-bytes = 1KiB\ninclude \"toml\"\n",
+        $"{Start}toml\n[[node]]\nidentity='a'\naddress='h'\nkeva_port=1\nuser_port='2'\nwait_time=0.8\n[http]\n"
+        + "request_timeout='9s'\n[cluster]\nname='x'\n",
+        $"{Start}toml\n[[node]]\nidentity='a'\naddress='h'\nkeva_port=1\nuser_port='2'\n[[node]]\nidentity='b'\naddress='::1'\n"
+        + "keva_port=1\nuser_port='2'\n",
+        $"{Start}toml\n[[node]]\nidentity='a'\naddress='h'\nkeva_port=1\nuser_port='2'\n[security]\ncertificate='{{identity}}.pem'\n"
+        + "key='k'\nca='/ca'\ntransition='send'\ngossip_key=''\n",
+        $"{Start}hocon\nraft {{ election-timeout = 1s, heartbeat-interval = ${{?HOME}} }}\nhttp = null\n"
+        + "store.max-key-bytes = 1KiB\ninclude \"toml\"\n",
         $"{Start}hocon\ncluster.name = ${{NAME}}\n{Start}env\nNAME=green\nKEVA__RAFT__ELECTION_TIMEOUT=2s\nkeva__raft__tick_interval=5ms\n",
-        $"{Start}set\nraft.election-timeout=800ms\nhttp.max-connections = 7\ntransport.max-frame-bytes=16MiB\n{Start}env\nKEVA__HTTP__FORWARD_WRITES=off\n",
+        $"{Start}set\nraft.election-timeout=800ms\nhttp.max-connections = 7\ntransport.max-frame-bytes=16MiB\n{Start}env\n"
+        + "KEVA__HTTP__FORWARD_WRITES=off\n",
         $"{Start}options\n127.0.0.1:3700\n[::1]:3800\na:1,b:2\n{Start}node\nnew\n{Start}set\nactors.throughput=10\n",
         $"{Start}set\nraft.clock-drift=0.1\nnope=1\n=1\nraft=1\nraft.election-timeout.x=1\n",
     ];
@@ -51,7 +56,8 @@ internal static class SettingsTargets
     private static IEnumerable<string> Tokens() =>
         SettingsLoader.Load(new StartOptions()).Effective.Values.Select(value => value.Path + "=" + value.Value + "\n").Concat(
         [
-            Start, "toml\n", "hocon\n", "set\n", "env\n", "options\n", "node\n", "[[node]]\n", "identity=", "address=", "keva_port=", "user_port=",
+            Start, "toml\n", "hocon\n", "set\n", "env\n", "options\n", "node\n", "[[node]]\n",
+            "identity=", "address=", "keva_port=", "user_port=",
             "wait_time=", "[http]\n", "KEVA__", "__", "_", ".", "=", "'", "\"", "\n",
             "1s", "0", "-1", "1e9", "9223372036854775807", "99999999999999999999", "NaN", "1.5", "on", "null", "[]", "{}", "${x}",
             "include \"hocon\"\n", "\0", "🗝",
@@ -111,7 +117,8 @@ internal static class SettingsTargets
     private static bool IsSetting(EffectiveValue value) =>
         !value.Path.StartsWith("node.", StringComparison.Ordinal) && !value.Path.StartsWith("members.", StringComparison.Ordinal);
 
-    private static string Text(SettingsLoadResult result) => string.Join('\n', result.Effective.Values.Select(value => $"{value.Path}={value.Value}"));
+    private static string Text(SettingsLoadResult result) =>
+        string.Join('\n', result.Effective.Values.Select(value => $"{value.Path}={value.Value}"));
 
     private static SortedDictionary<string, string> Parts(byte[] input)
     {

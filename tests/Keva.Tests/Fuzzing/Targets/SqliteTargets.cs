@@ -32,7 +32,8 @@ internal static class SqliteTargets
     private static readonly (string Table, string Name)[] Columns =
     [
         ("block", "id"), ("block", "first_key"), ("block", "crc"), ("block", "records"),
-        ("checkpoint", "applied_index"), ("checkpoint", "applied_term"), ("checkpoint", "revision"), ("checkpoint", "state_hash"), ("checkpoint", "configuration"),
+        ("checkpoint", "applied_index"), ("checkpoint", "applied_term"), ("checkpoint", "revision"),
+        ("checkpoint", "state_hash"), ("checkpoint", "configuration"),
         ("checkpoint", "record_count"), ("checkpoint", "record_checksum"), ("checkpoint", "crc"),
     ];
 
@@ -47,22 +48,27 @@ internal static class SqliteTargets
         },
         new FuzzTarget("checkpoint columns", ReadColumns, ColumnCorpus)
         {
-            Covers = ["CheckpointFile.ReadMetadata", "CheckpointFile.Read", "CheckpointReader.Record", "CheckpointLoading.Records", "StateMachineLoader.Add"],
+            Covers =
+            [
+                "CheckpointFile.ReadMetadata", "CheckpointFile.Read", "CheckpointReader.Record",
+                "CheckpointLoading.Records", "StateMachineLoader.Add",
+            ],
             Generate = random => random.Bytes(1 + random.Few(5) * OperationBytes),
             Limits = FileLimits,
             Tries = 200,
         },
     ];
 
-    private static FuzzTarget JournalFileOf(string file) => new($"file {file}", (input, meter) => ReadJournal(file, input, meter), () => [Image.Value[file]])
-    {
-        Covers = ["JournalFile.Open", "JournalFile.Replay"],
-        Limits = FileLimits,
+    private static FuzzTarget JournalFileOf(string file) =>
+        new($"file {file}", (input, meter) => ReadJournal(file, input, meter), () => [Image.Value[file]])
+        {
+            Covers = ["JournalFile.Open", "JournalFile.Replay"],
+            Limits = FileLimits,
 
-        // The tail file is only a witness against lost rows. Damage to it weakens that check, but causes no refusal.
-        RefusesNothing = file == JournalImage.Tail,
-        Tries = 250,
-    };
+            // The tail file is only a witness against lost rows. Damage to it weakens that check, but causes no refusal.
+            RefusesNothing = file == JournalImage.Tail,
+            Tries = 250,
+        };
 
     private static FuzzOutcome ReadJournal(string file, byte[] input, FuzzMeter meter)
     {
@@ -154,7 +160,9 @@ internal static class SqliteTargets
             _ => $"{name} + 1",
         };
         var where = table == "block"
-            ? string.Create(CultureInfo.InvariantCulture, $" WHERE first_key = (SELECT first_key FROM block ORDER BY first_key LIMIT 1 OFFSET {operation[1] % 8})")
+            ? string.Create(
+                CultureInfo.InvariantCulture,
+                $" WHERE first_key = (SELECT first_key FROM block ORDER BY first_key LIMIT 1 OFFSET {operation[1] % 8})")
             : "";
         return operation[1] == 255 ? $"DELETE FROM {table}{where}" : $"UPDATE {table} SET {name} = {value}{where}";
     }
@@ -186,7 +194,9 @@ internal static class SqliteTargets
                 var records = new List<CheckpointRecord>();
                 CheckpointBlock.TryDecode(firstKey, bytes, records);
                 totals.Add(records.Count, checksum);
-                statements.Add(string.Create(CultureInfo.InvariantCulture, $"UPDATE block SET crc = {checksum} WHERE first_key = x'{Convert.ToHexString(firstKey)}'"));
+                statements.Add(string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"UPDATE block SET crc = {checksum} WHERE first_key = x'{Convert.ToHexString(firstKey)}'"));
             }
         }
 
@@ -197,7 +207,8 @@ internal static class SqliteTargets
                 && ClusterConfigurationCodec.TryDecode(select.Blob(4), out var configuration))
             {
                 var hash = System.Buffers.Binary.BinaryPrimitives.ReadUInt128LittleEndian(select.Blob(3));
-                var metadata = new CheckpointMetadata(Samples.Id(select.Integer(0), select.Integer(1)), select.Integer(2), hash, configuration);
+                var metadata = new CheckpointMetadata(
+                    Samples.Id(select.Integer(0), select.Integer(1)), select.Integer(2), hash, configuration);
                 var crc = CheckpointChecksum.Of(metadata, totals);
                 statements.Add(string.Create(
                     CultureInfo.InvariantCulture,

@@ -26,7 +26,11 @@ internal static class StoreTargets
     [
         new FuzzTarget("store command", ReadCommand, CommandCorpus)
         {
-            Covers = ["CommandCodec.TryReadEnvelope", "CommandCodec.TryReadSet", "CommandCodec.TryReadDelete", "CommandCodec.TryReadTransaction", "CommandCodec.TryReadEndDue", "TransactionCodec.TryRead", "CommandCodec.IsWellFormed"],
+            Covers =
+            [
+                "CommandCodec.TryReadEnvelope", "CommandCodec.TryReadSet", "CommandCodec.TryReadDelete", "CommandCodec.TryReadTransaction",
+                "CommandCodec.TryReadEndDue", "TransactionCodec.TryRead", "CommandCodec.IsWellFormed",
+            ],
             Tries = 20_000,
         },
         new FuzzTarget("snapshot header", ReadHeader, () => [SampleHeader, SnapshotChunkCodec.EncodeHeader(default)])
@@ -81,10 +85,18 @@ internal static class StoreTargets
         CommandCodec.Encode(new ProposalOrigin(5, 2), new SetCommand("k"u8.ToArray(), default)),
         CommandCodec.Encode(new ProposalOrigin(ulong.MaxValue, ulong.MaxValue), new DeleteCommand("key"u8.ToArray())),
         new Transaction(
-            [Condition.RevisionIs("a"u8.ToArray(), 0), Condition.Exists("b"u8.ToArray()), Condition.ValueIs("c"u8.ToArray(), "v"u8.ToArray())],
+            [
+                Condition.RevisionIs("a"u8.ToArray(), 0),
+                Condition.Exists("b"u8.ToArray()),
+                Condition.ValueIs("c"u8.ToArray(), "v"u8.ToArray()),
+            ],
             [TransactionStep.Set("a"u8.ToArray(), "v"u8.ToArray()), TransactionStep.Delete("a"u8.ToArray())],
             [TransactionStep.Get("a"u8.ToArray()), TransactionStep.Set("b"u8.ToArray(), default)]).Encode(new ProposalOrigin(5, 3)),
-        (Transaction.Of(TransactionStep.Set("a"u8.ToArray(), "v"u8.ToArray()) with { TimeToLive = 1_000, Session = 1 }) with { IdempotencyKey = "i"u8.ToArray(), Time = 5 })
+        (Transaction.Of(TransactionStep.Set("a"u8.ToArray(), "v"u8.ToArray()) with { TimeToLive = 1_000, Session = 1 }) with
+        {
+            IdempotencyKey = "i"u8.ToArray(),
+            Time = 5,
+        })
             .Encode(new ProposalOrigin(5, 4)),
         Transaction.Of(TransactionStep.CreateSpace("a/"u8.ToArray(), "c"u8.ToArray())).Encode(new ProposalOrigin(5, 5)),
         new EndDueCommand(5).Encode(default),

@@ -10,7 +10,7 @@ internal sealed class AnswerCheck(OpenApiDocument document)
     private static readonly string[] OwnHeaders =
         ["Keva-Node", "Keva-Leader", "Keva-Revision", "Keva-Consistency", "Keva-Age", "ETag", "Retry-After", "Location", "Cache-Control"];
 
-    private readonly SchemaCheck _schemas = new(document);
+    private readonly SchemaCheck schemas = new(document);
 
     /// <summary>Fails unless the status, the headers, the type and the body are as they are described.</summary>
     public void Check(OpenApiOperation operation, int status, IReadOnlyDictionary<string, string> headers, string body)
@@ -20,7 +20,9 @@ internal sealed class AnswerCheck(OpenApiDocument document)
             operation.Element.GetProperty("responses").TryGetProperty(status.ToString(CultureInfo.InvariantCulture), out var reference),
             $"{what} is not described: {body}");
         var response = document.Resolve(reference);
-        var described = response.GetProperty("headers").EnumerateObject().ToDictionary(header => header.Name, header => document.Resolve(header.Value), StringComparer.OrdinalIgnoreCase);
+        var described = response.GetProperty("headers")
+            .EnumerateObject()
+            .ToDictionary(header => header.Name, header => document.Resolve(header.Value), StringComparer.OrdinalIgnoreCase);
         foreach (var header in OwnHeaders.Where(headers.ContainsKey))
         {
             Assert.True(described.ContainsKey(header), $"{what} has the header {header}, which is not described");
@@ -45,7 +47,7 @@ internal sealed class AnswerCheck(OpenApiDocument document)
         foreach (var text in DocumentsIn(mediaType, body))
         {
             using var json = JsonDocument.Parse(text);
-            var difference = _schemas.Difference(json.RootElement, described.GetProperty("schema"));
+            var difference = schemas.Difference(json.RootElement, described.GetProperty("schema"));
             Assert.True(difference is null, $"{what}: {difference} in {text}");
         }
     }
@@ -55,7 +57,8 @@ internal sealed class AnswerCheck(OpenApiDocument document)
     {
         "application/json" => [body],
         "application/x-ndjson" => body.Split('\n', StringSplitOptions.RemoveEmptyEntries),
-        "text/event-stream" => body.Split('\n').Where(line => line.StartsWith("data: ", StringComparison.Ordinal)).Select(line => line["data: ".Length..]),
+        "text/event-stream" =>
+            body.Split('\n').Where(line => line.StartsWith("data: ", StringComparison.Ordinal)).Select(line => line["data: ".Length..]),
         _ => [],
     };
 }

@@ -12,15 +12,16 @@ public sealed class NodeAlone : IAsyncLifetime
 {
     public const string Name = "alone";
 
-    private readonly DirectoryInfo _directory = System.IO.Directory.CreateTempSubdirectory("keva-alone-");
+    private readonly DirectoryInfo directory = System.IO.Directory.CreateTempSubdirectory("keva-alone-");
 
-    private IHost _host = null!;
+    private IHost host = null!;
 
-    internal string Directory => _directory.FullName;
+    internal string Directory => directory.FullName;
 
     internal KevaNode Node { get; private set; } = null!;
 
-    internal HttpClient Client { get; } = new(new SocketsHttpHandler { AllowAutoRedirect = false, UseProxy = false }) { Timeout = TimeSpan.FromSeconds(20) };
+    internal HttpClient Client { get; } =
+        new(new SocketsHttpHandler { AllowAutoRedirect = false, UseProxy = false }) { Timeout = TimeSpan.FromSeconds(20) };
 
     public async Task InitializeAsync()
     {
@@ -28,13 +29,13 @@ public sealed class NodeAlone : IAsyncLifetime
         builder.Services.AddKeva(new StartOptions
         {
             NodeIdentity = Name,
-            WorkingDirectory = _directory.FullName,
+            WorkingDirectory = directory.FullName,
             KevaAddress = $"127.0.0.1:{FreePorts.Next()}",
             UserAddress = $"127.0.0.1:{FreePorts.Next()}",
         });
-        _host = builder.Build();
-        await _host.StartAsync();
-        Node = _host.Services.GetRequiredService<KevaNode>();
+        host = builder.Build();
+        await host.StartAsync();
+        Node = host.Services.GetRequiredService<KevaNode>();
         Client.BaseAddress = Node.Addresses[0];
         using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(20));
         while (!Node.Store.View.IsReady)
@@ -47,8 +48,8 @@ public sealed class NodeAlone : IAsyncLifetime
     public async Task DisposeAsync()
     {
         Client.Dispose();
-        await _host.StopAsync();
-        _host.Dispose();
-        _directory.Delete(recursive: true);
+        await host.StopAsync();
+        host.Dispose();
+        directory.Delete(recursive: true);
     }
 }

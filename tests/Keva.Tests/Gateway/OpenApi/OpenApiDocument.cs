@@ -13,12 +13,12 @@ internal sealed class OpenApiDocument
 {
     private static readonly string[] Methods = ["get", "head", "put", "post", "delete", "options", "patch", "trace"];
 
-    private readonly JsonDocument _json;
+    private readonly JsonDocument json;
 
     private OpenApiDocument(string text)
     {
         Text = text;
-        _json = JsonDocument.Parse(text, new JsonDocumentOptions { AllowDuplicateProperties = false });
+        json = JsonDocument.Parse(text, new JsonDocumentOptions { AllowDuplicateProperties = false });
         Operations =
         [
             .. from path in Root.GetProperty("paths").EnumerateObject()
@@ -30,7 +30,7 @@ internal sealed class OpenApiDocument
 
     public string Text { get; }
 
-    public JsonElement Root => _json.RootElement;
+    public JsonElement Root => json.RootElement;
 
     public IReadOnlyList<OpenApiOperation> Operations { get; }
 

@@ -81,13 +81,40 @@ public sealed partial class OpenApiDocumentTests : IAsyncLifetime
 
         Assert.All(command.GetProperty("mapping").EnumerateObject(), choice => Assert.Contains(
             choice.Name,
-            document.Find(choice.Value.GetString()!).GetProperty("properties").GetProperty(name).GetProperty("enum").EnumerateArray().Select(value => value.GetString())));
+            document.Find(choice.Value.GetString()!)
+                .GetProperty("properties")
+                .GetProperty(name)
+                .GetProperty("enum")
+                .EnumerateArray()
+                .Select(value => value.GetString())));
+    }
+
+    [Fact]
+    public void The_commands_and_their_properties_are_those_of_the_table_of_commands()
+    {
+        var mapping = document.Schemas.GetProperty("Command").GetProperty("discriminator").GetProperty("mapping").EnumerateObject();
+
+        Assert.Equal(Enum.GetValues<CommandVerb>().Length, CommandForm.Names.Count());
+        Assert.Equivalent(CommandForm.Names.Append("del"), mapping.Select(choice => choice.Name), strict: true);
+        Assert.All(mapping, choice =>
+        {
+            var form = CommandForm.Find(choice.Name)!;
+            var schema = document.Find(choice.Value.GetString()!);
+            bool Takes(string name) => schema.GetProperty("properties").TryGetProperty(name, out _);
+            var needsTimeToLive = schema.GetProperty("required").EnumerateArray().Any(name => name.ValueEquals("ttl"));
+
+            Assert.Equal((form.TakesValue, form.TakesValue), (Takes("val"), Takes("val64")));
+            Assert.Equal((form.TakesTimeToLive, form.NeedsTimeToLive), (Takes("ttl"), needsTimeToLive));
+        });
     }
 
     [Fact]
     public void Every_operation_has_a_name_of_its_own_a_summary_and_a_tag_that_is_explained()
     {
-        var tags = document.Root.GetProperty("tags").EnumerateArray().Select(tag => tag.GetProperty("name").GetString()!).ToHashSet(StringComparer.Ordinal);
+        var tags = document.Root.GetProperty("tags")
+            .EnumerateArray()
+            .Select(tag => tag.GetProperty("name").GetString()!)
+            .ToHashSet(StringComparer.Ordinal);
         var names = document.Operations.Select(operation => operation.Element.GetProperty("operationId").GetString()!).ToList();
 
         Assert.Equal(names.Count, names.Distinct(StringComparer.OrdinalIgnoreCase).Count());
@@ -96,7 +123,11 @@ public sealed partial class OpenApiDocumentTests : IAsyncLifetime
             Assert.EndsWith(".", operation.Element.GetProperty("summary").GetString(), StringComparison.Ordinal);
             Assert.All(operation.Element.GetProperty("tags").EnumerateArray(), tag => Assert.Contains(tag.GetString()!, tags));
         });
-        Assert.Equal(tags, document.Operations.Select(operation => operation.Element.GetProperty("tags")[0].GetString()!).ToHashSet(StringComparer.Ordinal));
+        Assert.Equal(
+            tags,
+            document.Operations
+                .Select(operation => operation.Element.GetProperty("tags")[0].GetString()!)
+                .ToHashSet(StringComparer.Ordinal));
     }
 
     [Fact]
@@ -105,7 +136,9 @@ public sealed partial class OpenApiDocumentTests : IAsyncLifetime
         Assert.All(document.Operations, operation =>
         {
             var named = NameInBraces().Matches(operation.Path).Select(match => match.Groups["name"].Value);
-            var parameters = document.ParametersOf(operation).Where(parameter => parameter.GetProperty("in").GetString() == "path").ToList();
+            var parameters = document.ParametersOf(operation)
+                .Where(parameter => parameter.GetProperty("in").GetString() == "path")
+                .ToList();
 
             Assert.Equal(named, parameters.Select(parameter => parameter.GetProperty("name").GetString()!));
             Assert.All(parameters, parameter => Assert.True(parameter.GetProperty("required").GetBoolean()));
@@ -133,7 +166,9 @@ public sealed partial class OpenApiDocumentTests : IAsyncLifetime
     public void Every_example_of_a_body_is_as_its_schema_says()
     {
         var schemas = new SchemaCheck(document);
-        var described = document.Objects().Where(item => item.TryGetProperty("schema", out _) && item.TryGetProperty("examples", out _)).ToList();
+        var described = document.Objects()
+            .Where(item => item.TryGetProperty("schema", out _) && item.TryGetProperty("examples", out _))
+            .ToList();
 
         Assert.NotEmpty(described);
         Assert.All(described, item => Assert.All(
@@ -147,10 +182,15 @@ public sealed partial class OpenApiDocumentTests : IAsyncLifetime
         var rows = Enum.GetValues<KevaError>().Select(ErrorMap.Of).ToList();
         var schema = document.Schemas.GetProperty("ErrorCode");
         var table = RowOfCode().Matches(schema.GetProperty("description").GetString()!)
-            .Select(row => (row.Groups["code"].Value, int.Parse(row.Groups["status"].Value, CultureInfo.InvariantCulture), row.Groups["again"].Value.Contains("Retry-After", StringComparison.Ordinal)))
+            .Select(row =>
+                (row.Groups["code"].Value,
+                    int.Parse(row.Groups["status"].Value, CultureInfo.InvariantCulture),
+                    row.Groups["again"].Value.Contains("Retry-After", StringComparison.Ordinal)))
             .ToList();
 
-        Assert.Equal(rows.Select(row => row.Code).Order(StringComparer.Ordinal), schema.GetProperty("enum").EnumerateArray().Select(code => code.GetString()!).Order(StringComparer.Ordinal));
+        Assert.Equal(
+            rows.Select(row => row.Code).Order(StringComparer.Ordinal),
+            schema.GetProperty("enum").EnumerateArray().Select(code => code.GetString()!).Order(StringComparer.Ordinal));
         Assert.Equal(rows.Select(row => (row.Code, row.Status, row.RetryAfterSeconds is not null)).Order(), table.Order());
     }
 
@@ -161,14 +201,18 @@ public sealed partial class OpenApiDocumentTests : IAsyncLifetime
         var shown = (from operation in document.Operations
                      from answer in document.ResponsesOf(operation)
                      where answer.Status is >= 400 or 307
-                     from example in answer.Response.GetProperty("content").GetProperty("application/json").GetProperty("examples").EnumerateObject()
+                     from example in answer.Response.GetProperty("content")
+                         .GetProperty("application/json")
+                         .GetProperty("examples")
+                         .EnumerateObject()
                      select (answer.Status, answer.Response, example)).ToList();
 
         Assert.All(shown, item =>
         {
             Assert.Equal(item.example.Name, item.example.Value.GetProperty("value").GetProperty("code").GetString());
             var row = Assert.Single(rows, row => row.Code == item.example.Name && row.Status == item.Status);
-            Assert.True(row.RetryAfterSeconds is null || item.Response.GetProperty("headers").TryGetProperty("Retry-After", out _), row.Code);
+            Assert.True(
+                row.RetryAfterSeconds is null || item.Response.GetProperty("headers").TryGetProperty("Retry-After", out _), row.Code);
         });
 
         // The description has no 405 response: only methods that it omits return 405.
@@ -179,7 +223,12 @@ public sealed partial class OpenApiDocumentTests : IAsyncLifetime
     [Fact]
     public void The_events_of_the_cluster_are_those_that_there_are() => Assert.Equal(
         Enum.GetValues<ClusterEventKind>().Select(ClusterEventsEndpoint.NameOf),
-        document.Schemas.GetProperty("ClusterEvent").GetProperty("properties").GetProperty("event").GetProperty("enum").EnumerateArray().Select(name => name.GetString()!));
+        document.Schemas.GetProperty("ClusterEvent")
+            .GetProperty("properties")
+            .GetProperty("event")
+            .GetProperty("enum")
+            .EnumerateArray()
+            .Select(name => name.GetString()!));
 
     [GeneratedRegex(@"\{(?<name>\w+)\}", RegexOptions.None, MatchTimeoutMilliseconds)]
     private static partial Regex NameInBraces();

@@ -18,7 +18,8 @@ internal sealed record CopiedBlock(byte[] FirstKey, byte[] Bytes, int RecordCoun
 /// <summary>Helpers that create and compare the parts of a checkpoint.</summary>
 internal static class CheckpointSamples
 {
-    public static CheckpointChange Put(string key, string value, long revision = 1) => Put(Encoding.UTF8.GetBytes(key), Encoding.UTF8.GetBytes(value), revision);
+    public static CheckpointChange Put(string key, string value, long revision = 1) =>
+        Put(Encoding.UTF8.GetBytes(key), Encoding.UTF8.GetBytes(value), revision);
 
     public static CheckpointChange Put(byte[] key, byte[] value, long revision) =>
         new(key, new CheckpointRecord(key, value, revision / 2, revision, revision % 1000));
@@ -27,7 +28,8 @@ internal static class CheckpointSamples
 
     /// <summary>Every bit of a record in one line.</summary>
     public static string Describe(CheckpointRecord record) =>
-        $"{Convert.ToHexString(record.Key.Span)}={Convert.ToHexString(record.Value.Span)} {record.CreateRevision}/{record.ModRevision}/{record.Version}";
+        $"{Convert.ToHexString(record.Key.Span)}={Convert.ToHexString(record.Value.Span)} "
+        + $"{record.CreateRevision}/{record.ModRevision}/{record.Version}";
 
     /// <summary>Merges changes into one block, which may be empty, and returns all resulting blocks.</summary>
     public static List<CopiedBlock> Merge(CheckpointMerge merge, byte[] records, CheckpointChange[] changes, bool isEndOfKeys = false)

@@ -56,7 +56,12 @@ public sealed class GossipBeatTests
             {
                 ReapInterval = TimeSpan.FromHours(1),
                 ReconnectInterval = TimeSpan.FromHours(1),
-                Timing = options.Timing with { GossipInterval = Beat, ProbeInterval = TimeSpan.FromHours(1), PushPullInterval = TimeSpan.FromHours(1) },
+                Timing = options.Timing with
+                {
+                    GossipInterval = Beat,
+                    ProbeInterval = TimeSpan.FromHours(1),
+                    PushPullInterval = TimeSpan.FromHours(1),
+                },
             });
         }
 

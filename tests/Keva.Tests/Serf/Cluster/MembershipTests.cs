@@ -28,7 +28,8 @@ public sealed class MembershipTests(ITestOutputHelper output)
 
         var took = cluster.RunUntil(cluster.AllSeeAllAlive, TimeSpan.FromSeconds(5));
 
-        Say($"{count} nodes converged in {took.TotalMilliseconds} ms with {cluster.Datagrams} datagrams, the longest of {cluster.LongestDatagram} bytes");
+        var (datagrams, longest) = (cluster.Datagrams, cluster.LongestDatagram);
+        Say($"{count} nodes converged in {took.TotalMilliseconds} ms with {datagrams} datagrams, the longest of {longest} bytes");
         Assert.InRange(cluster.LongestDatagram, 0, 1_400 + 5);
         Assert.All(cluster.Nodes, node => Assert.All(node.Serf.Members, member => Assert.Equal(member.Name, $"n{member.Tags["index"]}")));
         Assert.All(cluster.Nodes.Skip(1), node => Assert.Equal(1, Assert.Single(node.ReportsOf<JoinFinished>()).Contacted));
@@ -68,7 +69,8 @@ public sealed class MembershipTests(ITestOutputHelper output)
 
         Assert.True(cluster.AllSee([leaver], MemberStatus.Left), cluster.ToString());
         Assert.InRange(took, TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(3));
-        Assert.All(cluster.Nodes, node => Assert.DoesNotContain(node.ReportsOf<MemberChanged>(), change => change.Kind == MemberEventKind.Failed));
+        Assert.All(
+            cluster.Nodes, node => Assert.DoesNotContain(node.ReportsOf<MemberChanged>(), change => change.Kind == MemberEventKind.Failed));
         Assert.True(leaver.Serf.IsStopped);
         Assert.Null(leaver.Serf.NextDue);
     }
@@ -102,7 +104,8 @@ public sealed class MembershipTests(ITestOutputHelper output)
 
         cluster.RunFor(Minute);
         Assert.True(cluster.AllSeeAllAlive(), cluster.ToString());
-        Assert.All(cluster.Nodes, node => Assert.DoesNotContain(node.ReportsOf<MemberChanged>(), change => change.Kind == MemberEventKind.Failed));
+        Assert.All(
+            cluster.Nodes, node => Assert.DoesNotContain(node.ReportsOf<MemberChanged>(), change => change.Kind == MemberEventKind.Failed));
     }
 
     [Fact]
@@ -130,7 +133,10 @@ public sealed class MembershipTests(ITestOutputHelper output)
         cluster.RunFor(TimeSpan.FromSeconds(5));
 
         cluster.Nodes[3].Side = cluster.Nodes[4].Side = 1;
-        cluster.RunUntil(() => cluster.Nodes.All(node => node.Serf.Members.Count(member => member.Status == MemberStatus.Failed) == (node.Side == 0 ? 2 : 3)), Minute);
+        cluster.RunUntil(
+            () => cluster.Nodes.All(node =>
+                node.Serf.Members.Count(member => member.Status == MemberStatus.Failed) == (node.Side == 0 ? 2 : 3)),
+            Minute);
         cluster.RunFor(5 * Minute);
         cluster.Nodes[3].Side = cluster.Nodes[4].Side = 0;
         var took = cluster.RunUntil(cluster.AllSeeAllAlive, 5 * Minute);
@@ -209,7 +215,8 @@ public sealed class MembershipTests(ITestOutputHelper output)
         Assert.False(cluster.Nodes[1].Do(node => node.ForceLeave(cluster.Now, "nobody")));
         cluster.RunUntil(() => cluster.AllSee([given], MemberStatus.Left), TimeSpan.FromSeconds(5));
 
-        cluster.RunUntil(() => cluster.Nodes.Where(node => node.IsUp).All(node => node.StatusOf("n4") == MemberStatus.None), TimeSpan.FromSeconds(5));
+        cluster.RunUntil(
+            () => cluster.Nodes.Where(node => node.IsUp).All(node => node.StatusOf("n4") == MemberStatus.None), TimeSpan.FromSeconds(5));
     }
 
     [Fact]
@@ -230,7 +237,8 @@ public sealed class MembershipTests(ITestOutputHelper output)
 
         cluster.Nodes[2].Do(node => node.SetTags(cluster.Now, Tags("http", 2)));
         var took = cluster.RunUntil(
-            () => cluster.Nodes.All(node => node.Serf.Members.Single(member => member.Name == "n2").Tags["http"] == "2"), TimeSpan.FromSeconds(5));
+            () => cluster.Nodes.All(node => node.Serf.Members.Single(member => member.Name == "n2").Tags["http"] == "2"),
+            TimeSpan.FromSeconds(5));
 
         Say($"new tags were seen by five after {took.TotalMilliseconds} ms");
         Assert.All(cluster.Nodes, node => Assert.Single(node.ReportsOf<MemberChanged>(), change => change.Kind == MemberEventKind.Updated));

@@ -27,10 +27,15 @@ public sealed class QueryFilterTests
     [Fact]
     public void All_filters_must_match()
     {
-        var parameters = new QueryParameters { Nodes = ["you", "me"], Tags = new Dictionary<string, string> { ["role"] = "web", ["dc"] = "west" } };
+        var parameters = new QueryParameters
+        {
+            Nodes = ["you", "me"],
+            Tags = new Dictionary<string, string> { ["role"] = "web", ["dc"] = "west" },
+        };
 
         Assert.False(QueryFilter.AllMatch(QueryFilter.Encode(parameters), "me", Tags));
-        Assert.True(QueryFilter.AllMatch(QueryFilter.Encode(parameters with { Tags = new Dictionary<string, string> { ["dc"] = "east" } }), "me", Tags));
+        Assert.True(QueryFilter.AllMatch(
+            QueryFilter.Encode(parameters with { Tags = new Dictionary<string, string> { ["dc"] = "east" } }), "me", Tags));
         Assert.True(QueryFilter.AllMatch(QueryFilter.Encode(QueryParameters.Default), "me", Tags));
     }
 

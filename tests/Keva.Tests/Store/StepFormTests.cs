@@ -1,0 +1,100 @@
+using Keva.Store;
+using Keva.Store.Commands;
+
+namespace Keva.Tests.Store;
+
+public sealed class StepFormTests
+{
+    private static readonly ProposalOrigin Origin = new(1, 1);
+    private static readonly byte[] Key = "k"u8.ToArray();
+
+    public static TheoryData<StepKind> Kinds => [.. Enum.GetValues<StepKind>()];
+
+    [Fact]
+    public void Each_step_has_one_row_at_the_place_of_its_number()
+    {
+        Assert.Equal(Enum.GetValues<StepKind>(), StepForm.All.Select(form => form.Kind));
+        Assert.Equal(Enumerable.Range(1, StepForm.All.Length), StepForm.All.Select(form => (int)form.Kind));
+    }
+
+    [Theory]
+    [InlineData(1, StepKind.Set, 2, StepTarget.Key, StepAnswer.Revision, false)]
+    [InlineData(2, StepKind.Delete, 2, StepTarget.Key, StepAnswer.DeletedValue, false)]
+    [InlineData(3, StepKind.Get, 2, StepTarget.Key, StepAnswer.Value, true)]
+    [InlineData(4, StepKind.DeletePrefix, 2, StepTarget.Prefix, StepAnswer.Revision, false)]
+    [InlineData(5, StepKind.Touch, 3, StepTarget.Key, StepAnswer.Revision, false)]
+    [InlineData(6, StepKind.Join, 3, StepTarget.Key, StepAnswer.Revision, false)]
+    [InlineData(7, StepKind.Leave, 3, StepTarget.Key, StepAnswer.Revision, false)]
+    [InlineData(8, StepKind.First, 3, StepTarget.Key, StepAnswer.Revision, true)]
+    [InlineData(9, StepKind.CreateSpace, 6, StepTarget.Space, StepAnswer.Revision, false)]
+    [InlineData(10, StepKind.DropSpace, 6, StepTarget.Space, StepAnswer.Revision, false)]
+    public void A_released_row_never_changes(int number, StepKind kind, int version, StepTarget target, StepAnswer answer, bool onlyReads)
+    {
+        var form = StepForm.Of((StepKind)number);
+
+        Assert.Equal((kind, version, target, answer, onlyReads), (form.Kind, form.Version, form.Target, form.Answer, form.OnlyReads));
+    }
+
+    [Fact]
+    public void A_new_step_does_not_join_a_released_version() =>
+        Assert.All(StepForm.All.Where(form => form.Kind > StepKind.DropSpace), form => Assert.True(form.Version > 6));
+
+    [Theory]
+    [InlineData(1, CommandKind.Set, 1, false)]
+    [InlineData(2, CommandKind.Delete, 1, false)]
+    [InlineData(3, CommandKind.Transaction, 2, false)]
+    [InlineData(4, CommandKind.TimedTransaction, 3, false)]
+    [InlineData(5, CommandKind.EndDue, 3, false)]
+    [InlineData(6, CommandKind.TokenTransaction, 4, false)]
+    [InlineData(7, CommandKind.RepeatableTransaction, 5, true)]
+    [InlineData(8, CommandKind.SpaceTransaction, 6, false)]
+    public void A_released_kind_of_command_never_changes(int number, CommandKind kind, int version, bool isKeptInBrief) =>
+        Assert.Equal((number, version, isKeptInBrief), ((int)kind, CommandVersions.Of(kind), kind.IsKeptInBrief()));
+
+    [Theory]
+    [MemberData(nameof(Kinds))]
+    public void A_step_needs_the_version_of_its_row_in_either_branch_and_has_an_effect(StepKind kind)
+    {
+        var step = new TransactionStep(kind, Key, "1"u8.ToArray());
+        var transaction = Transaction.Of(step);
+
+        Assert.Equal(step.Form.Version, CommandVersions.Of(transaction.Kind));
+        Assert.Equal(transaction.Kind, new Transaction([], [], [step]).Kind);
+        Assert.NotNull(new StoreReplica().Apply(transaction.Encode(Origin)).Transaction);
+    }
+
+    [Theory]
+    [MemberData(nameof(Kinds))]
+    public void A_step_is_read_only_in_the_kind_of_command_that_it_needs(StepKind kind)
+    {
+        var transaction = Transaction.Of(new TransactionStep(kind, Key, default));
+        var payload = transaction.Encode(Origin);
+
+        // A set or a delete accepts almost any body, so begin after those two.
+        for (var other = (int)CommandKind.Transaction; other <= byte.MaxValue; other++)
+        {
+            payload[17] = (byte)other;
+            Assert.Equal(other == (int)transaction.Kind, CommandCodec.IsWellFormed(payload));
+        }
+    }
+
+    [Fact]
+    public void A_step_without_a_row_is_refused()
+    {
+        var payload = Transaction.Of(TransactionStep.Touch(Key, 1)).Encode(Origin);
+        var kindAt = Array.LastIndexOf(payload, (byte)StepKind.Touch);
+
+        foreach (var unknown in (int[])[0, StepForm.All.Length + 1, byte.MaxValue])
+        {
+            payload[kindAt] = (byte)unknown;
+            Assert.False(CommandCodec.IsWellFormed(payload));
+        }
+    }
+
+    // A new row can raise this version. Users must learn of that, because they then cannot go back to an older release.
+    [Fact]
+    public void The_page_on_upgrades_names_the_automatic_version() => Assert.Contains(
+        $"command version is {CommandVersions.Automatic}",
+        File.ReadAllText(Repository.PathOf("docs", "UPGRADES.md")),
+        StringComparison.Ordinal);
+}

@@ -43,7 +43,8 @@ internal sealed partial class ReportWriter(IKevaClient keva, ILogger<ReportWrite
             // Write only if the key has not changed since the read. So a leader that was paused and lost the lock overwrites nothing.
             var last = await keva.GetAsync(LastReport, term);
             var number = last is null ? 1 : int.Parse(last.Text, CultureInfo.InvariantCulture) + 1;
-            if (await keva.TrySetAsync(LastReport, number.ToString(CultureInfo.InvariantCulture), last?.Revision ?? 0, cancellationToken: term) is not null)
+            if (await keva.TrySetAsync(
+                LastReport, number.ToString(CultureInfo.InvariantCulture), last?.Revision ?? 0, cancellationToken: term) is not null)
             {
                 LogReport(number);
             }

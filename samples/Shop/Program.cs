@@ -20,7 +20,10 @@ app.MapGet("/", (IConfiguration settings) => settings["Greeting"] ?? "Welcome.")
 // All instances share the cached price, so the slow price list is asked for it only once a minute.
 app.MapGet("/prices/{product}", async (string product, HybridCache cache, PriceList prices, CancellationToken cancellation) =>
     await cache.GetOrCreateAsync(
-        $"price/{product}", async token => await prices.FindAsync(product, token), new HybridCacheEntryOptions { Expiration = TimeSpan.FromMinutes(1) }, cancellationToken: cancellation));
+        $"price/{product}",
+        async token => await prices.FindAsync(product, token),
+        new HybridCacheEntryOptions { Expiration = TimeSpan.FromMinutes(1) },
+        cancellationToken: cancellation));
 
 // While any instance is importing, further import requests get 409.
 app.MapPost("/import", async (IDistributedLockProvider locks, PriceList prices, CancellationToken cancellation) =>

@@ -25,27 +25,33 @@ builder.Services.AddAkka("wallets", (akka, services) =>
             SeedNodes = [$"akka.tcp://wallets@127.0.0.1:{seed}"],
             SplitBrainResolver = new LeaseMajorityOption { LeaseImplementation = lease },
         })
-        .WithShardRegion<Wallet>("wallet", owner => Props.Create(() => new Wallet(owner, keva)), Wallet.Extractor, new ShardOptions { LeaseImplementation = lease });
+        .WithShardRegion<Wallet>(
+            "wallet",
+            owner => Props.Create(() => new Wallet(owner, keva)),
+            Wallet.Extractor,
+            new ShardOptions { LeaseImplementation = lease });
 });
 
 var app = builder.Build();
 
 // curl -X POST http://127.0.0.1:5001/wallets/ann/10
-app.MapPost("/wallets/{owner}/{amount:long}", async (string owner, long amount, IRequiredActor<Wallet> wallets, CancellationToken cancellation) =>
-{
-    try
+app.MapPost(
+    "/wallets/{owner}/{amount:long}",
+    async (string owner, long amount, IRequiredActor<Wallet> wallets, CancellationToken cancellation) =>
     {
-        return Results.Ok(await wallets.ActorRef.Ask<long>(new Move(owner, amount), TimeSpan.FromSeconds(10), cancellation));
-    }
-    catch (InvalidOperationException exception)
-    {
-        return Results.Problem(exception.Message, statusCode: StatusCodes.Status409Conflict);
-    }
-    catch (Exception exception) when (exception is AskTimeoutException or KevaException)
-    {
-        // The money may have been moved, or may still be moved. Check the balance before you retry.
-        return Results.Problem(exception.Message, statusCode: StatusCodes.Status504GatewayTimeout);
-    }
-});
+        try
+        {
+            return Results.Ok(await wallets.ActorRef.Ask<long>(new Move(owner, amount), TimeSpan.FromSeconds(10), cancellation));
+        }
+        catch (InvalidOperationException exception)
+        {
+            return Results.Problem(exception.Message, statusCode: StatusCodes.Status409Conflict);
+        }
+        catch (Exception exception) when (exception is AskTimeoutException or KevaException)
+        {
+            // The money may have been moved, or may still be moved. Check the balance before you retry.
+            return Results.Problem(exception.Message, statusCode: StatusCodes.Status504GatewayTimeout);
+        }
+    });
 
 app.Run();

@@ -26,7 +26,8 @@ internal sealed class Wallet : ReceiveActor
     }
 
     /// <summary>Messages of one owner go to one wallet.</summary>
-    public static IMessageExtractor Extractor => HashCodeMessageExtractor.Create(100, static message => (message as Move)?.Owner ?? "", static message => message);
+    public static IMessageExtractor Extractor =>
+        HashCodeMessageExtractor.Create(100, static message => (message as Move)?.Owner ?? "", static message => message);
 
     private async Task OnMoveAsync(Move move)
     {
@@ -44,7 +45,8 @@ internal sealed class Wallet : ReceiveActor
             }
 
             var next = balance + move.Amount;
-            revision = await keva.TrySetAsync(key, next.ToString(CultureInfo.InvariantCulture), revision) ?? throw new InvalidOperationException("Somebody else has written this wallet.");
+            revision = await keva.TrySetAsync(key, next.ToString(CultureInfo.InvariantCulture), revision)
+                ?? throw new InvalidOperationException("Somebody else has written this wallet.");
             balance = next;
             Sender.Tell(balance);
         }

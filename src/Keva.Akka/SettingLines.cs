@@ -3,7 +3,9 @@ using Akka.Hosting;
 
 namespace Keva;
 
-/// <summary>Lines of settings in HOCON. A setting without a value gets no line, so that a later configuration can set it.</summary>
+/// <summary>
+/// Builds HOCON text with one line for each setting. A setting without a value is left out, so that a fallback configuration can set it.
+/// </summary>
 internal sealed class SettingLines
 {
     private readonly StringBuilder lines = new();

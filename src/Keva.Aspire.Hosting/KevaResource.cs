@@ -1,19 +1,19 @@
 namespace Aspire.Hosting.ApplicationModel;
 
 /// <summary>
-/// A Keva cluster on this machine. This resource is its first node. The other nodes are resources of their own, and are children of this
-/// one.
+/// A Keva cluster on this machine. This resource also represents the cluster's first node. Each of the other nodes is a child resource.
 /// </summary>
 /// <param name="name">The name of the cluster in the app host.</param>
 /// <param name="command">The <c>keva</c> program.</param>
 /// <param name="directory">The directory for the data of all nodes.</param>
-public sealed class KevaResource(string name, string command, string directory) : ExecutableResource(name, command, directory), IResourceWithConnectionString
+public sealed class KevaResource(string name, string command, string directory)
+    : ExecutableResource(name, command, directory), IResourceWithConnectionString
 {
     internal const string EndpointName = "http";
 
     private readonly List<ExecutableResource> nodes = [];
 
-    /// <summary>The addresses of all nodes, separated by commas. <c>AddKevaClient</c> reads them in the applications.</summary>
+    /// <summary>The addresses of all nodes, separated by commas. Applications read them through <c>AddKevaClient</c>.</summary>
     public ReferenceExpression ConnectionStringExpression
     {
         get

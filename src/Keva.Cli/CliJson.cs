@@ -4,7 +4,7 @@ using System.Text.Json.Serialization.Metadata;
 
 namespace Keva.Cli;
 
-/// <summary>The program's JSON format: names in snake_case, and only necessary escapes.</summary>
+/// <summary>The program's JSON format. Property names are in snake_case, and characters are escaped only where JSON requires it.</summary>
 internal static class CliJson
 {
     public static readonly JsonSerializerOptions Options = new()
@@ -15,7 +15,7 @@ internal static class CliJson
         TypeInfoResolver = new DefaultJsonTypeInfoResolver(),
     };
 
-    /// <summary>Writes an object on a single line, for streams of objects.</summary>
+    /// <summary>Options that write each object on a single line. Commands use them to print a stream of objects.</summary>
     public static readonly JsonSerializerOptions LineOptions = new(Options) { WriteIndented = false };
 
     public static JsonTypeInfo<T> TypeOf<T>() => (JsonTypeInfo<T>)Options.GetTypeInfo(typeof(T));

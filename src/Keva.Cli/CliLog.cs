@@ -2,7 +2,9 @@ using Microsoft.Extensions.Logging;
 
 namespace Keva.Cli;
 
-/// <summary>The lines that the program adds to its node's log. Event ids are stable.</summary>
+/// <summary>
+/// The messages that the program adds to the log of the node that it runs. Their event ids do not change between releases.
+/// </summary>
 internal static partial class CliLog
 {
     [LoggerMessage(4000, LogLevel.Information, "Not ready yet: {Reason}")]
@@ -11,6 +13,9 @@ internal static partial class CliLog
     [LoggerMessage(4001, LogLevel.Information, "Ready after {Seconds:0.0} s: {Leader} leads, {Applied} entries are applied")]
     public static partial void Ready(ILogger logger, double seconds, string leader, long applied);
 
-    [LoggerMessage(4002, LogLevel.Information, "SIGHUP has no effect: a node reads its settings only when it starts, and has no log file to reopen. SIGTERM stops this node")]
+    [LoggerMessage(
+        4002,
+        LogLevel.Information,
+        "SIGHUP has no effect: a node reads its settings only when it starts, and has no log file to reopen. SIGTERM stops this node")]
     public static partial void HungUp(ILogger logger);
 }

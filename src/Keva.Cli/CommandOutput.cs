@@ -29,6 +29,6 @@ internal sealed class CommandOutput(OutputFormat format)
     /// <summary>Formats one object of a stream as a single line.</summary>
     public static string LineOf(object json) => JsonSerializer.Serialize(json, CliJson.LineOptions);
 
-    /// <summary>Prints the result of a command that changes something: what it did, and to which members.</summary>
+    /// <summary>Prints the result of a command that changes something: the action that it took, and the members affected.</summary>
     public void Done(string what, string sentence, params IEnumerable<string> members) => Show(new { result = what, members }, sentence);
 }

@@ -6,8 +6,8 @@ namespace Keva.Cli;
 internal static class CommandRunner
 {
     /// <summary>
-    /// Take each argument literally. The library would otherwise replace a word that begins with @ by the content of a file, and read
-    /// <c>-hh</c> as <c>-h</c> twice.
+    /// Take each argument literally. System.CommandLine would otherwise replace a word that begins with @ with the content of a file, and
+    /// read <c>-hh</c> as <c>-h</c> twice.
     /// </summary>
     public static ParserConfiguration Parsing { get; } = new() { ResponseFileTokenReplacer = null, EnablePosixBundling = false };
 
@@ -24,7 +24,8 @@ internal static class CommandRunner
         // Each command handles signals itself, because a node must shut down gracefully on the first signal.
         try
         {
-            return await parsed.InvokeAsync(new InvocationConfiguration { ProcessTerminationTimeout = null, EnableDefaultExceptionHandler = false }, cancellation);
+            return await parsed.InvokeAsync(
+                new InvocationConfiguration { ProcessTerminationTimeout = null, EnableDefaultExceptionHandler = false }, cancellation);
         }
         catch (InputException exception)
         {

@@ -7,8 +7,8 @@ using System.Text;
 namespace Keva.Cli;
 
 /// <summary>
-/// Formats the help of a command. The first sentence of a description is the command's summary in lists. After a line "Example:" come
-/// command lines that work as they are written.
+/// Formats the help of a command. Lists of commands show only the first sentence of each command's description. If a description has a line
+/// "Example:", the lines after it are commands that can be run exactly as written.
 /// </summary>
 internal static class HelpText
 {
@@ -60,13 +60,17 @@ internal static class HelpText
         .Concat(ParentsOf(command).SelectMany(parent => parent.Options).Where(option => option.Recursive))
         .Where(option => !option.Hidden);
 
-    /// <summary>The command with its parents, as the user types it, beginning with the program's name.</summary>
+    /// <summary>
+    /// Returns the command's full name as the user types it: the program's name, the parent commands, and the command itself.
+    /// </summary>
     public static string PathOf(Command command) => string.Join(
         ' ', ParentsOf(command).Reverse().Append(command).Select(part => part is RootCommand ? "keva" : part.Name));
 
     private static IEnumerable<Command> ParentsOf(Command command)
     {
-        for (var parent = command.Parents.OfType<Command>().FirstOrDefault(); parent is not null; parent = parent.Parents.OfType<Command>().FirstOrDefault())
+        for (var parent = command.Parents.OfType<Command>().FirstOrDefault();
+            parent is not null;
+            parent = parent.Parents.OfType<Command>().FirstOrDefault())
         {
             yield return parent;
         }
@@ -87,14 +91,16 @@ internal static class HelpText
             parts.Add(command.Action is null ? "<command>" : "[<command>]");
         }
 
-        parts.AddRange(command.Arguments.Select(argument => argument.Arity.MinimumNumberOfValues == 0 ? $"[<{argument.Name}>]" : $"<{argument.Name}>"));
+        parts.AddRange(command.Arguments.Select(argument =>
+            argument.Arity.MinimumNumberOfValues == 0 ? $"[<{argument.Name}>]" : $"<{argument.Name}>"));
         parts.Add("[options]");
         return "Usage: " + string.Join(' ', parts);
     }
 
     private static string LabelOf(Option option)
     {
-        // -help, -address and so on exist for users of the serf command. The help omits them to keep the lists of options short.
+        // Single-dash aliases such as -help and -address exist for people who are used to Serf's CLI. The help omits them to keep the lists
+        // of options short.
         var names = option.Name.StartsWith("--", StringComparison.Ordinal)
             ? option.Aliases.Where(alias => alias.Length == 2 && alias[0] == '-' && char.IsAsciiLetter(alias[1])).Append(option.Name)
             : [option.Name];

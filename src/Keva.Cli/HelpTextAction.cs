@@ -15,7 +15,9 @@ internal sealed class HelpTextAction : SynchronousCommandLineAction
     {
         if (StrayOption.MayBeWord(parseResult))
         {
-            Terminal.Error(UsageError.Describe(parseResult, "an option for help cannot stand beside other words, and nothing was done; to use it as a word, write it after --"));
+            Terminal.Error(UsageError.Describe(
+                parseResult,
+                "an option for help cannot stand beside other words, and nothing was done; to use it as a word, write it after --"));
             return ExitCode.Usage;
         }
 

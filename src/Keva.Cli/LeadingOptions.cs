@@ -3,8 +3,8 @@ using System.CommandLine;
 namespace Keva.Cli;
 
 /// <summary>
-/// Lets users write the options that select a node in front of the command, as in etcdctl and kubectl: <c>keva --address URL kv get a</c>.
-/// Moves such options behind the command, where the parser expects them.
+/// Some options select the node to connect to. Users may write these options before the command, as in etcdctl and kubectl: <c>keva
+/// --address URL kv get a</c>. This class moves these options so that they follow the command, because the parser expects them there.
 /// </summary>
 internal static class LeadingOptions
 {
@@ -12,7 +12,7 @@ internal static class LeadingOptions
 
     /// <param name="root">All commands.</param>
     /// <param name="words">A command line.</param>
-    /// <returns>The command line with these options behind the command.</returns>
+    /// <returns>The command line with these options placed after the command.</returns>
     public static IReadOnlyList<string> PutBehindCommand(Command root, IReadOnlyList<string> words)
     {
         var first = 0;

@@ -3,8 +3,8 @@ using System.CommandLine.Completions;
 namespace Keva.Cli;
 
 /// <summary>
-/// The names of members, for tab completion in <c>keva shell</c>. That command keeps the list up to date. For completion in other shells,
-/// such as bash, the list is empty, because that completion does not contact a node.
+/// The names of the cluster's members, for tab completion in <c>keva shell</c>. <c>keva shell</c> keeps the list up to date. In other
+/// shells, such as bash, completion does not contact a node, so the list is empty.
 /// </summary>
 internal static class MemberNames
 {

@@ -4,9 +4,9 @@ using Keva.Client.Requests;
 
 namespace Keva.Cli;
 
-/// <summary>A node's URL, and where the URL comes from. If no node answers, the error message names this source.</summary>
-/// <param name="Url">The URL at which users reach the node.</param>
-/// <param name="Source">The option, the variable or the default that contains the URL.</param>
+/// <summary>Holds a node's URL together with the source of that URL. If no node answers, the error message names the source.</summary>
+/// <param name="Url">The URL at which clients reach the node.</param>
+/// <param name="Source">Where the URL comes from: a command-line option, an environment variable or the default.</param>
 internal sealed record NodeAddress(Uri Url, string Source)
 {
     public const string Default = "http://127.0.0.1:3800";
@@ -23,7 +23,10 @@ internal sealed record NodeAddress(Uri Url, string Source)
         Recursive = recursive,
     };
 
-    /// <summary>The authorities whose certificates the program accepts from nodes; null for the authorities of this machine.</summary>
+    /// <summary>
+    /// The certificate authorities that the program trusts to issue the nodes' certificates; null for the authorities that this machine
+    /// trusts.
+    /// </summary>
     public TrustedAuthorities? Trusted { get; init; }
 
     /// <summary>
@@ -32,7 +35,9 @@ internal sealed record NodeAddress(Uri Url, string Source)
     /// </summary>
     public bool TakesAnyCertificate { get; init; }
 
-    /// <summary>Further nodes from the same source, to be used if this one does not answer.</summary>
+    /// <summary>
+    /// The other URLs that were listed in the same option or environment variable. They are used if this node does not answer.
+    /// </summary>
     public IReadOnlyList<Uri> Others { get; init; } = [];
 
     /// <summary>The token for the cluster; null for none.</summary>
@@ -47,12 +52,17 @@ internal sealed record NodeAddress(Uri Url, string Source)
     };
 
     /// <summary>What the user should check if a program other than Keva answers at the address.</summary>
-    public string AdviceOnStranger => Source is Default or SecuredDefault or Member ? $"to use another address, set {OptionName} or {Variable}" : $"is {Source} right?";
+    public string AdviceOnStranger =>
+        Source is Default or SecuredDefault or Member ? $"to use another address, set {OptionName} or {Variable}" : $"is {Source} right?";
 
-    /// <summary>Returns the address of a member that this node has reported; null if it is not a valid address.</summary>
+    /// <summary>
+    /// Builds the address of another member from the host and port that this node has reported for that member. Returns null if the host
+    /// and port do not form a valid address.
+    /// </summary>
     /// <param name="httpAddress">The member's host and port.</param>
     /// <param name="tls">
-    /// Whether the member accepts TLS, plain HTTP or both; null if this node does not know, or has an older release.
+    /// Whether the member accepts TLS, plain HTTP or both; null if this node does not know, or runs an older release that does not report
+    /// the TLS mode.
     /// </param>
     public NodeAddress? OfMember(string httpAddress, string? tls)
     {
@@ -62,15 +72,22 @@ internal sealed record NodeAddress(Uri Url, string Source)
             "required" => Uri.UriSchemeHttps,
             _ => Url.Scheme,
         };
-        return Uri.TryCreate($"{scheme}://{httpAddress}", UriKind.Absolute, out var url) ? new NodeAddress(url, Member) { Trusted = Trusted, Token = Token } : null;
+        return Uri.TryCreate($"{scheme}://{httpAddress}", UriKind.Absolute, out var url)
+            ? new NodeAddress(url, Member) { Trusted = Trusted, Token = Token }
+            : null;
     }
 
-    /// <param name="given">The value of the option.</param>
+    /// <param name="given">The value of the <c>--address</c> option.</param>
     /// <param name="ca">The value of the option from <see cref="TrustedAuthorities.CreateOption"/>.</param>
     /// <param name="tokenFile">The value of the option from <see cref="ClientToken.CreateOption"/>.</param>
     /// <param name="address">The address, if it is valid.</param>
-    /// <param name="problem">Otherwise the problem.</param>
-    public static bool TryFind(string? given, string? ca, string? tokenFile, [NotNullWhen(true)] out NodeAddress? address, [NotNullWhen(false)] out string? problem)
+    /// <param name="problem">What is wrong, if the address is not valid.</param>
+    public static bool TryFind(
+        string? given,
+        string? ca,
+        string? tokenFile,
+        [NotNullWhen(true)] out NodeAddress? address,
+        [NotNullWhen(false)] out string? problem)
     {
         string? token = null;
         if (!TrustedAuthorities.TryFind(ca, out var trusted, out problem) || !ClientToken.TryFind(tokenFile, out token, out problem))
@@ -79,10 +96,13 @@ internal sealed record NodeAddress(Uri Url, string Source)
             return false;
         }
 
-        // If the user has given an authority for the nodes' certificates, the nodes use TLS, so the default address is an https URL.
+        // If the user has specified a certificate authority for the nodes' certificates, the nodes use TLS, so the default address is an
+        // https URL.
         var standard = trusted is null ? Default : SecuredDefault;
         var variable = Environment.GetEnvironmentVariable(Variable);
-        var (text, source) = given is not null ? (given, OptionName) : !string.IsNullOrEmpty(variable) ? (variable, Variable) : (standard, standard);
+        var (text, source) = given is not null ? (given, OptionName)
+            : !string.IsNullOrEmpty(variable) ? (variable, Variable)
+            : (standard, standard);
 
         try
         {

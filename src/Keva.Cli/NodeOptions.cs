@@ -41,7 +41,8 @@ internal sealed class NodeOptions
     /// <param name="action">The action.</param>
     /// <param name="timeout">How long the node may take to answer; the default is 30 s.</param>
     /// <param name="token">A token to use instead of the one from the options.</param>
-    public async Task<int> RunAsync(ParseResult parsed, Func<NodeConnection, CommandOutput, Task<int>> action, TimeSpan? timeout = null, string? token = null)
+    public async Task<int> RunAsync(
+        ParseResult parsed, Func<NodeConnection, CommandOutput, Task<int>> action, TimeSpan? timeout = null, string? token = null)
     {
         if (!NodeAddress.TryFind(parsed.GetValue(address), parsed.GetValue(ca), parsed.GetValue(tokenFile), out var node, out var problem))
         {

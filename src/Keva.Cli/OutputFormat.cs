@@ -5,10 +5,10 @@ namespace Keva.Cli;
 /// <summary>The format in which results are printed.</summary>
 internal enum OutputFormat
 {
-    /// <summary>Columns for people, on a terminal.</summary>
+    /// <summary>A table, for display on a terminal.</summary>
     Table,
 
-    /// <summary>Lines for people and for scripts, in a pipe.</summary>
+    /// <summary>Plain lines that both people and scripts can read, for output to a pipe.</summary>
     Text,
 
     /// <summary>JSON, for programs.</summary>

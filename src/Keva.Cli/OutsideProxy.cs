@@ -22,5 +22,6 @@ internal sealed class OutsideProxy : IWebProxy
     private static bool IsThisMachine(Uri url) =>
         url.IsLoopback
         || url.IdnHost.TrimEnd('.').EndsWith(".localhost", StringComparison.OrdinalIgnoreCase) // RFC 6761, section 6.3
-        || (IPAddress.TryParse(url.IdnHost, out var address) && (IPAddress.IsLoopback(address) || address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any)));
+        || (IPAddress.TryParse(url.IdnHost, out var address)
+            && (IPAddress.IsLoopback(address) || address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any)));
 }

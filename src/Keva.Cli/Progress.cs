@@ -3,7 +3,8 @@ using Spectre.Console;
 namespace Keva.Cli;
 
 /// <summary>
-/// Shows on a terminal that a long action is still running. Uses the standard error, so that the standard output contains only results.
+/// Shows a progress indicator on the terminal while a slow action runs. Uses the standard error, so that the standard output contains only
+/// results.
 /// </summary>
 internal static class Progress
 {

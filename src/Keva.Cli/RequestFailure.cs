@@ -2,10 +2,10 @@ using Keva.Client;
 
 namespace Keva.Cli;
 
-/// <summary>Explains failed requests to the user and to the shell.</summary>
+/// <summary>Turns a failed request into a message for the user and an exit code.</summary>
 internal static class RequestFailure
 {
-    /// <summary>Returns the message of an error, with what the user should check.</summary>
+    /// <summary>Returns the message of an error, followed by advice on what to check.</summary>
     /// <param name="failure">The error.</param>
     /// <param name="node">The node that the user has named.</param>
     public static string Explain(KevaException failure, NodeAddress node)
@@ -18,7 +18,7 @@ internal static class RequestFailure
         };
     }
 
-    /// <summary>Returns the message of an error as a part of a sentence.</summary>
+    /// <summary>Returns the message of an error in a form that can be embedded in another sentence.</summary>
     public static string ReasonOf(KevaException failure)
     {
         var message = failure.Message.TrimEnd('.');

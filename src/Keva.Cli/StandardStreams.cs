@@ -7,16 +7,16 @@ namespace Keva.Cli;
 /// <summary>The output of a command could not be written to the standard output.</summary>
 internal sealed class OutputException(string reason) : Exception($"the standard output cannot be written: {reason}");
 
-/// <summary>The standard input cannot be used. The message is for the user, and the exit code for the shell.</summary>
+/// <summary>The standard input cannot be used. The program prints the message and exits with the given exit code.</summary>
 internal sealed class InputException(string message, int exitCode = ExitCode.Usage) : Exception(message)
 {
     public int ExitCode { get; } = exitCode;
 }
 
 /// <summary>
-/// The standard input, output and error as the process received them. The streams of .NET are not good enough: they do not notice when the
-/// reader has closed the pipe, they write files in the encoding of the user's terminal, and they end the process when a log cannot be
-/// written.
+/// Provides direct access to the standard input, output and error, because .NET's console streams have three problems. They do not notice
+/// when the reader has closed the pipe. They use the terminal's encoding even if the output is redirected to a file. And they end the
+/// process when a log line cannot be written.
 /// </summary>
 internal static class StandardStreams
 {
@@ -28,10 +28,10 @@ internal static class StandardStreams
 
     private static Stream? output;
 
-    /// <summary>The stream for results. It writes bytes unchanged.</summary>
+    /// <summary>The stream to which commands print their results. It writes bytes unchanged.</summary>
     public static Stream Output => output ??= Console.OpenStandardOutput();
 
-    /// <summary>Replaces the streams of .NET. Call this once, before anything is printed.</summary>
+    /// <summary>Replaces .NET's console streams. Call this once, before anything is printed.</summary>
     public static void TakeOver()
     {
         if (OperatingSystem.IsWindows())
@@ -46,7 +46,8 @@ internal static class StandardStreams
         }
 
         var errors = IsGiven(2) ? Console.OpenStandardError() : Stream.Null;
-        Console.SetError(new StreamWriter(new LogStream(errors), Console.IsErrorRedirected ? Utf8 : Console.OutputEncoding) { AutoFlush = true });
+        Console.SetError(
+            new StreamWriter(new LogStream(errors), Console.IsErrorRedirected ? Utf8 : Console.OutputEncoding) { AutoFlush = true });
     }
 
     /// <exception cref="InputException">The process was started without a standard input.</exception>
@@ -61,18 +62,19 @@ internal static class StandardStreams
             return null;
         }
 
-        // This stream notices when the reader has closed the pipe. For files it is not suitable: if other programs write to the same file,
-        // it would write to the wrong position.
+        // Unlike the console's stream, a FileStream notices when the reader has closed the pipe. But do not use it if the output is a file:
+        // if other programs write to the same file, a FileStream would write to the wrong position.
         var direct = new FileStream(new SafeFileHandle(1, ownsHandle: false), FileAccess.Write, bufferSize: 0);
         return direct.CanSeek ? Console.OpenStandardOutput() : direct;
     }
 
     /// <summary>
-    /// Whether the process was started with this descriptor. If not, .NET has opened a file of its own with this number, and marked it to
-    /// be closed in child processes. A descriptor from outside cannot have this mark, because it would have been closed when this process
-    /// started.
+    /// Whether this file descriptor was open when the process started. If it was not, .NET has since reused the number for a file of its
+    /// own, which has the close-on-exec flag. An inherited descriptor cannot have that flag, because the system would have closed the
+    /// descriptor when it started this program.
     /// </summary>
-    private static bool IsGiven(int descriptor) => fcntl(descriptor, GetDescriptorFlags) is >= 0 and var flags && (flags & CloseOnExec) == 0;
+    private static bool IsGiven(int descriptor) =>
+        fcntl(descriptor, GetDescriptorFlags) is >= 0 and var flags && (flags & CloseOnExec) == 0;
 
     [DllImport("libc")]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
@@ -102,7 +104,8 @@ internal static class StandardStreams
     }
 
     /// <summary>
-    /// Drops log lines that cannot be written. So a node continues when the disk with its log is full, and logs again when there is space.
+    /// Drops log lines that cannot be written. So a node keeps running when the disk with its log file is full, and resumes logging when
+    /// disk space is freed.
     /// </summary>
     private sealed class LogStream(Stream target) : WriteOnlyStream
     {

@@ -4,25 +4,31 @@ using System.Text;
 
 namespace Keva.Cli;
 
-/// <summary>Prints results to the standard output, and each error as one line to the standard error.</summary>
+/// <summary>Prints results to the standard output and errors to the standard error. Each error takes one line.</summary>
 internal static class Terminal
 {
     public static void Line(string text) => Console.Out.WriteLine(Console.IsOutputRedirected ? text : Harmless(text));
 
-    /// <summary>Makes text safe for a terminal. A terminal obeys control characters, and names and values may come from anybody.</summary>
-    internal static string Harmless(string text) => WithNumbers(text.ReplaceLineEndings("\n"), static c => char.IsControl(c) && c is not ('\n' or '\t'));
+    /// <summary>
+    /// Makes text safe for a terminal. Names and values may come from anybody, and may contain control characters that the terminal would
+    /// execute.
+    /// </summary>
+    internal static string Harmless(string text) =>
+        WithNumbers(text.ReplaceLineEndings("\n"), static c => char.IsControl(c) && c is not ('\n' or '\t'));
 
-    /// <summary>Makes text fit into one column of one line, on a terminal or elsewhere.</summary>
+    /// <summary>Escapes control characters such as tabs and newlines, so that the text stays on one line and within its column.</summary>
     public static string OneLine(string text) => text.Any(char.IsControl) ? WithNumbers(text, char.IsControl) : text;
 
-    /// <summary>Converts bytes to text. Bytes that are not UTF-8 are shown as numbers.</summary>
+    /// <summary>Converts bytes to text. Bytes that are not UTF-8 are shown as hexadecimal escapes.</summary>
     public static string TextOf(ReadOnlySpan<byte> bytes)
     {
         var text = new StringBuilder();
         while (!bytes.IsEmpty)
         {
             var isText = Rune.DecodeFromUtf8(bytes, out var rune, out var length) == OperationStatus.Done;
-            text.Append(isText ? rune.ToString() : string.Concat(bytes[..length].ToArray().Select(one => string.Create(CultureInfo.InvariantCulture, $"\\x{one:x2}"))));
+            text.Append(isText
+                ? rune.ToString()
+                : string.Concat(bytes[..length].ToArray().Select(one => string.Create(CultureInfo.InvariantCulture, $"\\x{one:x2}"))));
             bytes = bytes[length..];
         }
 

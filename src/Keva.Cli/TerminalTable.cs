@@ -3,8 +3,8 @@ using Spectre.Console;
 namespace Keva.Cli;
 
 /// <summary>
-/// The style of tables on a terminal. There are few colours, with the same meaning everywhere, and no information is given by colour alone.
-/// The colours are among the terminal's own sixteen colours, so that they can be read on light and dark backgrounds.
+/// The style of tables on a terminal. Tables use few colours, and each colour means the same in every table. No information is conveyed by
+/// colour alone. The colours come from the terminal's 16-colour palette, so that text is legible on both light and dark backgrounds.
 /// </summary>
 internal static class TerminalTable
 {
@@ -25,7 +25,7 @@ internal static class TerminalTable
         return table;
     }
 
-    /// <summary>A grid of labels and texts. A text may take more than one line.</summary>
+    /// <summary>Creates a grid in which each row has a label and its text. The text may span several lines.</summary>
     public static Grid Pairs()
     {
         var grid = new Grid { Expand = false };

@@ -3,7 +3,7 @@ using System.CommandLine.Parsing;
 
 namespace Keva.Cli;
 
-/// <summary>Explains why a command line cannot be parsed, and which help to read.</summary>
+/// <summary>Explains why a command line cannot be parsed, and points the user to the relevant help.</summary>
 internal static class UsageError
 {
     public static string Describe(ParseResult parsed, string problem) =>
@@ -15,7 +15,8 @@ internal static class UsageError
     private static string Problem(ParseResult parsed)
     {
         var command = parsed.CommandResult.Command;
-        var missing = command.Arguments.FirstOrDefault(argument => argument.Arity.MinimumNumberOfValues > 0 && parsed.GetResult(argument) is null or { Tokens.Count: 0 });
+        var missing = command.Arguments.FirstOrDefault(argument =>
+            argument.Arity.MinimumNumberOfValues > 0 && parsed.GetResult(argument) is null or { Tokens.Count: 0 });
         if (parsed.UnmatchedTokens is [{ } unknown, ..])
         {
             return $"there is no command or option '{unknown}'";

@@ -4,7 +4,7 @@ using Keva.Node.Hosting;
 
 namespace Keva.Cli;
 
-/// <summary>Prints the version of this program and of the nodes that it starts, with the commit.</summary>
+/// <summary>Prints the version and the Git commit of this program. The nodes that the program starts have the same version.</summary>
 internal sealed class VersionTextAction : SynchronousCommandLineAction
 {
     public override bool ClearsParseErrors => true;

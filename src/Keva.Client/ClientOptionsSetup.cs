@@ -8,11 +8,12 @@ using Microsoft.Extensions.Options;
 namespace Keva.Client;
 
 /// <summary>
-/// Reads the options of a client from the configuration of the application, and checks them when the application
-/// starts. The client without a name has the connection string <c>keva</c> and the section <c>Keva</c>. The client
-/// <c>orders</c> has the connection string <c>orders</c> and the section <c>Keva:orders</c>.
+/// Reads the options of a client from the configuration of the application, and checks them when the application starts. The unnamed client
+/// uses the connection string <c>keva</c> and the section <c>Keva</c>. A client named <c>orders</c> uses the connection string
+/// <c>orders</c> and the section <c>Keva:orders</c>.
 /// </summary>
-internal sealed class ClientOptionsSetup(IServiceProvider services) : IConfigureNamedOptions<KevaClientOptions>, IValidateOptions<KevaClientOptions>
+internal sealed class ClientOptionsSetup(IServiceProvider services)
+    : IConfigureNamedOptions<KevaClientOptions>, IValidateOptions<KevaClientOptions>
 {
     private const string Section = "Keva";
 
@@ -45,16 +46,18 @@ internal sealed class ClientOptionsSetup(IServiceProvider services) : IConfigure
         }
         catch (ArgumentException exception)
         {
-            return ValidateOptionsResult.Fail($"The Keva client{(string.IsNullOrEmpty(name) ? "" : $" '{name}'")} cannot be used: {exception.Message}");
+            return ValidateOptionsResult.Fail(
+                $"The Keva client{(string.IsNullOrEmpty(name) ? "" : $" '{name}'")} cannot be used: {exception.Message}");
         }
     }
 
     /// <summary>
-    /// Reads a time in the format of .NET. .NET reads a single number as days. Users would not expect that for a timeout, so a number alone
-    /// is refused.
+    /// Reads a duration in the format of <see cref="TimeSpan"/>, but refuses a bare number. .NET would read that number as days, which
+    /// users do not expect for a timeout.
     /// </summary>
     private static TimeSpan ReadTime(string name, string text) =>
         text.Contains(':', StringComparison.Ordinal) && TimeSpan.TryParse(text, CultureInfo.InvariantCulture, out var time)
             ? time
-            : throw new OptionsValidationException(name, typeof(KevaClientOptions), [$"'{text}' is not a time for {name}. Five seconds are 00:00:05."]);
+            : throw new OptionsValidationException(
+                name, typeof(KevaClientOptions), [$"'{text}' is not a time for {name}. Five seconds are 00:00:05."]);
 }

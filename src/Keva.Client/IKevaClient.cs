@@ -3,8 +3,9 @@ using System.Text;
 namespace Keva.Client;
 
 /// <summary>
-/// What an application does with a Keva cluster. <see cref="KevaClient"/> implements this interface, and tests can replace it. Later
-/// releases may add members. New members will have default implementations, so that existing implementations still compile.
+/// The operations that an application can perform on a Keva cluster. <see cref="KevaClient"/> implements this interface, and tests can use
+/// a fake implementation instead. Later releases may add members to the interface. New members will have default implementations, so that
+/// existing implementations still compile.
 /// </summary>
 public interface IKevaClient
 {
@@ -15,7 +16,8 @@ public interface IKevaClient
     Task<KevaEntry?> GetAsync(string key, CancellationToken cancellationToken = default);
 
     /// <inheritdoc cref="KevaClient.GetAsync(string, KevaConsistency, CancellationToken)"/>
-    Task<KevaEntry?> GetAsync(string key, KevaConsistency consistency, CancellationToken cancellationToken = default) => GetAsync(key, cancellationToken);
+    Task<KevaEntry?> GetAsync(string key, KevaConsistency consistency, CancellationToken cancellationToken = default) =>
+        GetAsync(key, cancellationToken);
 
     /// <inheritdoc cref="KevaClient.WaitForChangeAsync"/>
     Task<bool> WaitForChangeAsync(string key, long revision, TimeSpan wait, CancellationToken cancellationToken = default);
@@ -28,11 +30,13 @@ public interface IKevaClient
     Task<long> SetAsync(string key, ReadOnlyMemory<byte> value, TimeSpan? ttl = null, CancellationToken cancellationToken = default);
 
     /// <inheritdoc cref="KevaClient.TrySetAsync(string, string, long, TimeSpan?, CancellationToken)"/>
-    Task<long?> TrySetAsync(string key, string value, long ifRevision, TimeSpan? ttl = null, CancellationToken cancellationToken = default) =>
+    Task<long?> TrySetAsync(
+        string key, string value, long ifRevision, TimeSpan? ttl = null, CancellationToken cancellationToken = default) =>
         TrySetAsync(key, Encoding.UTF8.GetBytes(value), ifRevision, ttl, cancellationToken);
 
     /// <inheritdoc cref="KevaClient.TrySetAsync(string, ReadOnlyMemory{byte}, long, TimeSpan?, CancellationToken)"/>
-    Task<long?> TrySetAsync(string key, ReadOnlyMemory<byte> value, long ifRevision, TimeSpan? ttl = null, CancellationToken cancellationToken = default);
+    Task<long?> TrySetAsync(
+        string key, ReadOnlyMemory<byte> value, long ifRevision, TimeSpan? ttl = null, CancellationToken cancellationToken = default);
 
     /// <inheritdoc cref="KevaClient.TouchAsync"/>
     Task<bool> TouchAsync(string key, TimeSpan ttl, CancellationToken cancellationToken = default);

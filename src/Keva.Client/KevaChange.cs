@@ -23,15 +23,17 @@ public enum KevaChangeKind
 /// <param name="Revision">The revision of the change.</param>
 public sealed record KevaChange(KevaChangeKind Kind, string Key, ReadOnlyMemory<byte> Value, long Revision)
 {
-    /// <summary>The value as UTF-8.</summary>
+    /// <summary>The value, decoded as UTF-8.</summary>
     public string Text => Encoding.UTF8.GetString(Value.Span);
 
     /// <summary>
-    /// Whether this is the last change of its revision. Several keys can change at the same revision. To continue a
-    /// watch later, store only the revisions of changes for which this is true.
+    /// Whether this is the last change of its revision. Several keys can change at the same revision. If you store a revision to resume a
+    /// watch later, store it only when this property is true. Otherwise the resumed watch would miss the remaining changes of that
+    /// revision.
     /// </summary>
     public bool IsLastOfRevision { get; init; }
 
-    /// <summary>Returns everything but the value, which may be a secret. So a change can be logged.</summary>
-    public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"{Kind} {Key} at revision {Revision}, {Value.Length} bytes");
+    /// <summary>Returns a string that is safe to log: it leaves out the value, which may be a secret.</summary>
+    public override string ToString() =>
+        string.Create(CultureInfo.InvariantCulture, $"{Kind} {Key} at revision {Revision}, {Value.Length} bytes");
 }

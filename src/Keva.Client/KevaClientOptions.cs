@@ -5,7 +5,7 @@ namespace Keva.Client;
 /// <summary>Says where the nodes are, and how to connect to them.</summary>
 public sealed class KevaClientOptions
 {
-    /// <summary>The environment variable with the addresses of the nodes. It is used if the options contain none.</summary>
+    /// <summary>The environment variable with the addresses of the nodes. It is used if <see cref="Addresses"/> is not set.</summary>
     public const string AddressVariable = "KEVA_ADDRESS";
 
     /// <summary>The environment variable with the token.</summary>
@@ -14,15 +14,16 @@ public sealed class KevaClientOptions
     /// <summary>The environment variable with the path to the file of certificate authorities.</summary>
     public const string AuthorityVariable = "KEVA_CA";
 
-    /// <summary>The address that is used if neither the options nor the environment contain one: a node on this machine.</summary>
+    /// <summary>The address of a node on this machine. It is used if neither the options nor the environment contain an address.</summary>
     public const string DefaultAddress = "http://127.0.0.1:3800";
 
     private static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(15);
 
     /// <summary>
     /// The URLs of nodes, separated by commas: <c>http://a:3800,http://b:3800</c>. The client uses the first node until that node stops
-    /// answering, and then the other nodes. If none of them answers, it also tries the other members of the cluster, at the addresses that
-    /// those members announce for clients. Null means the value of <c>KEVA_ADDRESS</c>, or else a node on this machine.
+    /// answering, and then moves on to the next node. After the last of these nodes, the client tries the other members of the cluster, at
+    /// the addresses that those members advertise to clients. If this is null, the client uses <c>KEVA_ADDRESS</c>. If that variable is not
+    /// set either, the client uses a node on this machine.
     /// </summary>
     public string? Addresses { get; set; }
 
@@ -30,28 +31,30 @@ public sealed class KevaClientOptions
     public string? Token { get; set; }
 
     /// <summary>
-    /// A PEM file with the authorities of the nodes' certificates. Null means the file in <c>KEVA_CA</c>, or else the
+    /// A PEM file with the certificate authorities that issue the nodes' certificates. Null means the file in <c>KEVA_CA</c>, or else the
     /// authorities that this machine trusts.
     /// </summary>
     public string? AuthorityFile { get; set; }
 
     /// <summary>
-    /// How long the client tries to get an answer, from one node after the other, before a request fails. The time that
-    /// a call waits for a lock or for changes does not count.
+    /// How long the client keeps trying before a request fails. The limit covers all attempts on all nodes. Time spent waiting for a lock
+    /// or for changes does not count against the limit.
     /// </summary>
     public TimeSpan Timeout { get; set; } = DefaultTimeout;
 
     /// <summary>
-    /// Creates the logger of the client. The client logs when it loses or finds a node, and when it loses a session or a lock. Null means
-    /// no log. With dependency injection, the default is the application's logger factory.
+    /// Creates the logger of the client. The client logs when the node that it is using stops answering, when it finds a node that answers,
+    /// and when it loses a session or a lock. Null means no log. With dependency injection, the default is the application's logger
+    /// factory.
     /// </summary>
     public ILoggerFactory? LoggerFactory { get; set; }
 
     /// <summary>
-    /// Sends the requests instead of the client's own connections. A test can use it to simulate nodes. The client does
-    /// not dispose of it.
+    /// If this is set, the client sends its requests through this handler and not through its own connections. A test can use the handler
+    /// to simulate nodes. The client does not dispose of the handler.
     /// </summary>
     public HttpMessageHandler? Handler { get; set; }
 
-    internal void Reset() => (Addresses, Token, AuthorityFile, Timeout, LoggerFactory, Handler) = (null, null, null, DefaultTimeout, null, null);
+    internal void Reset() =>
+        (Addresses, Token, AuthorityFile, Timeout, LoggerFactory, Handler) = (null, null, null, DefaultTimeout, null, null);
 }

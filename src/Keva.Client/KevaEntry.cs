@@ -9,9 +9,9 @@ namespace Keva.Client;
 /// <param name="Revision">The revision of the key's last change.</param>
 public sealed record KevaEntry(string Key, ReadOnlyMemory<byte> Value, long Revision)
 {
-    /// <summary>The value as UTF-8.</summary>
+    /// <summary>The value, decoded as UTF-8.</summary>
     public string Text => Encoding.UTF8.GetString(Value.Span);
 
-    /// <summary>Returns everything but the value, which may be a secret. So an entry can be logged.</summary>
+    /// <summary>Returns a string that is safe to log: it leaves out the value, which may be a secret.</summary>
     public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"{Key} at revision {Revision}, {Value.Length} bytes");
 }

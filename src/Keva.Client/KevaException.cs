@@ -1,8 +1,8 @@
 namespace Keva.Client;
 
 /// <summary>
-/// The cluster refused a request, or no node answered in time. A condition that does not hold, a key that does not
-/// exist and a lock that is taken are results and not exceptions.
+/// The cluster refused a request, or no node answered in time. A failed condition, a missing key or a lock that is already taken does not
+/// cause this exception.
 /// </summary>
 public sealed class KevaException : Exception
 {
@@ -12,22 +12,24 @@ public sealed class KevaException : Exception
     /// </summary>
     public const string NoAnswer = "no_answer";
 
-    /// <summary>Creates an exception. Only the client and the tests of applications need this constructor.</summary>
+    /// <summary>Creates an exception. Applications need this constructor only in their tests.</summary>
     /// <param name="code">The name of the error: <see cref="Code"/>.</param>
-    /// <param name="message">A sentence for people.</param>
+    /// <param name="message">A description of the error for people to read.</param>
     /// <param name="inner">The exception that caused this one; null if none did.</param>
     public KevaException(string code, string message, Exception? inner = null)
         : base(message, inner) => Code = code;
 
     /// <summary>
-    /// The name of the error, such as <c>forbidden</c>, or <see cref="NoAnswer"/>. Keva's HTTP documentation lists all
-    /// names. Use the code for decisions, and the message for people.
+    /// The name of the error, such as <c>forbidden</c>, or <see cref="NoAnswer"/>. Keva's HTTP documentation lists all names. Programs
+    /// should test this code. The message is meant for people to read.
     /// </summary>
     public string Code { get; }
 
     /// <summary>The HTTP status of the answer; 0 if there was no answer.</summary>
     public int Status { get; init; }
 
-    /// <summary>Whether the same request may succeed later. The client has already retried the request until it timed out.</summary>
+    /// <summary>
+    /// Whether the same request may succeed later. If so, the client has already retried the request until the timeout was reached.
+    /// </summary>
     public bool IsTransient => Code is NoAnswer or "change_under_way" || Status is 421 or 429 or 500 or 503 or 504 or 507;
 }

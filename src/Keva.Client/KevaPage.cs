@@ -3,7 +3,7 @@ namespace Keva.Client;
 /// <summary>Says which keys to list.</summary>
 public sealed record KevaRange
 {
-    /// <summary>The beginning of the keys; empty for all keys.</summary>
+    /// <summary>The key prefix; empty for all keys.</summary>
     public string Prefix { get; init; } = "";
 
     /// <summary>
@@ -12,12 +12,12 @@ public sealed record KevaRange
     /// </summary>
     public string? After { get; init; }
 
-    /// <summary>The most keys on a page, 1 to 1000.</summary>
+    /// <summary>The maximum number of keys on a page, from 1 to 1000.</summary>
     public int Limit { get; init; } = 1000;
 
     /// <summary>
-    /// Groups keys, like files in folders. If this text occurs in a key after the prefix, the key is cut off there. All keys with the same
-    /// beginning then appear as one entry of <see cref="KevaPage.Prefixes"/>.
+    /// Groups keys, like files in folders. If the part of a key that follows <see cref="Prefix"/> contains the delimiter, the key is
+    /// truncated at the delimiter. Keys that are equal after truncation appear as one entry of <see cref="KevaPage.Prefixes"/>.
     /// </summary>
     public string? Delimiter { get; init; }
 
@@ -27,7 +27,7 @@ public sealed record KevaRange
     public KevaConsistency Consistency { get; init; }
 }
 
-/// <summary>A page of keys, in the order of their bytes. It shows the store at one moment.</summary>
+/// <summary>A page of keys, sorted by their UTF-8 bytes. Each page is a consistent snapshot.</summary>
 /// <param name="Keys">The keys.</param>
 /// <param name="Prefixes">The groups of keys, if <see cref="KevaRange.Delimiter"/> was set.</param>
 /// <param name="Next">The value of <see cref="KevaRange.After"/> for the next page; null on the last page.</param>

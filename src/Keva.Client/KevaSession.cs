@@ -5,17 +5,22 @@ using Keva.Client.Requests;
 namespace Keva.Client;
 
 /// <summary>
-/// A session. This object renews it as long as its process runs. When the session ends, its locks are released, and all
-/// keys that were set with it disappear. So a process that has stopped leaves nothing behind.
+/// A session in the cluster. This object renews the session until the object is disposed of or the process ends. When the session ends, its
+/// locks are released, and all keys that were set through the session are deleted. So a process that has stopped leaves none of these locks
+/// and keys behind.
 /// </summary>
 public sealed class KevaSession : IKevaSession
 {
     internal static readonly TimeSpan DefaultTimeToLive = TimeSpan.FromSeconds(15);
 
-    /// <summary>How many renewals fit into the time to live, so that the session survives a failed renewal.</summary>
+    /// <summary>
+    /// By default, the session is renewed this many times within one time-to-live period, so that it survives a failed renewal.
+    /// </summary>
     private const int RenewalsInLifetime = 5;
 
-    /// <summary>How long disposing waits until the cluster has ended the session. After that, the session expires by itself.</summary>
+    /// <summary>
+    /// How long disposing waits for the cluster to end the session. If the cluster does not answer in time, the session is left to expire.
+    /// </summary>
     private static readonly TimeSpan EndPatience = TimeSpan.FromSeconds(2);
 
     private readonly Requester requester;
@@ -47,34 +52,37 @@ public sealed class KevaSession : IKevaSession
     public string Id { get; }
 
     /// <summary>
-    /// Cancelled when the session may have ended. That is the case if no renewal has succeeded for its whole time to live, counted from
-    /// when the last successful one was sent. A session that was lost never becomes valid again.
+    /// A token that is cancelled as soon as the session may have ended. The session may have ended if its last successful renewal was sent
+    /// longer ago than its time to live. A session that was lost never becomes valid again.
     /// </summary>
     public CancellationToken LostToken { get; }
 
     /// <summary>
-    /// How long the session is guaranteed to live, even if no further renewal succeeds; zero once it may have ended. After the process or
-    /// the machine was suspended, this value is correct at once, while <see cref="LostToken"/> may be late.
+    /// How long the session is guaranteed to live, even if no further renewal succeeds; zero once it may have ended. When the process or
+    /// the machine resumes after a suspension, this value is correct immediately, whereas <see cref="LostToken"/> may be cancelled late.
     /// </summary>
     public TimeSpan TimeLeft => LostToken.IsCancellationRequested ? TimeSpan.Zero : LeftSince(Interlocked.Read(ref renewed));
 
     /// <summary>Sets a key that disappears when the session ends.</summary>
     /// <returns>The revision of the change.</returns>
-    public Task<long> SetAsync(string key, string value, CancellationToken cancellationToken = default) => SetAsync(key, KevaText.BytesOf(value), cancellationToken);
+    public Task<long> SetAsync(string key, string value, CancellationToken cancellationToken = default) =>
+        SetAsync(key, KevaText.BytesOf(value), cancellationToken);
 
     /// <inheritdoc cref="SetAsync(string, string, CancellationToken)"/>
-    public Task<long> SetAsync(string key, ReadOnlyMemory<byte> value, CancellationToken cancellationToken = default) => keys.SetAsync(key, value, null, cancellationToken);
+    public Task<long> SetAsync(string key, ReadOnlyMemory<byte> value, CancellationToken cancellationToken = default) =>
+        keys.SetAsync(key, value, null, cancellationToken);
 
     /// <summary>
-    /// Sets a key that disappears when the session ends, but only if the key has this revision; 0 means that it must
-    /// not exist.
+    /// Sets a key that disappears when the session ends, but only if the key's revision is <paramref name="ifRevision"/>. A revision of 0
+    /// means that the key must not exist.
     /// </summary>
-    /// <returns>The revision of the change; null if the key has another revision.</returns>
+    /// <returns>The revision of the change; null if the key has a different revision.</returns>
     public Task<long?> TrySetAsync(string key, string value, long ifRevision, CancellationToken cancellationToken = default) =>
         TrySetAsync(key, KevaText.BytesOf(value), ifRevision, cancellationToken);
 
     /// <inheritdoc cref="TrySetAsync(string, string, long, CancellationToken)"/>
-    public Task<long?> TrySetAsync(string key, ReadOnlyMemory<byte> value, long ifRevision, CancellationToken cancellationToken = default) =>
+    public Task<long?> TrySetAsync(
+        string key, ReadOnlyMemory<byte> value, long ifRevision, CancellationToken cancellationToken = default) =>
         keys.TrySetAsync(key, value, ifRevision, null, cancellationToken);
 
     /// <summary>Ends the session. Its keys and locks disappear.</summary>
@@ -97,19 +105,23 @@ public sealed class KevaSession : IKevaSession
             return;
         }
 
-        // A renewal that is under way needs the thread pool to end, so do not wait for it.
+        // Do not wait for a renewal that is in progress: it needs a thread-pool thread to finish, and all pool threads may be blocked.
         _ = StopRenewingAsync();
         EndAsync(requester.OnCallingThread).GetAwaiter().GetResult();
     }
 
-    internal static async Task<KevaSession> OpenAsync(Requester requester, TimeSpan timeToLive, TimeSpan? renewal, CancellationToken cancellation)
+    internal static async Task<KevaSession> OpenAsync(
+        Requester requester, TimeSpan timeToLive, TimeSpan? renewal, CancellationToken cancellation)
     {
         var body = KevaJson.Write(new NewSessionMessage(KevaText.Of(timeToLive)), KevaJson.Default.NewSessionMessage);
 
-        // If the answer to this request gets lost, the session that the request has opened expires by itself.
+        // If the answer to this request gets lost, the cluster may have opened a session that nobody renews. That session expires by
+        // itself.
         var time = SuspendAwareClock.InPlaceOf(requester.Clock);
         var asked = time.GetTimestamp();
-        var answer = await requester.AskAsync(new NodeRequest("session.begin", HttpMethod.Post, "/v1/sessions") { Body = body, IsJson = true }, cancellation).ConfigureAwait(false);
+        var answer = await requester
+            .AskAsync(new NodeRequest("session.begin", HttpMethod.Post, "/v1/sessions") { Body = body, IsJson = true }, cancellation)
+            .ConfigureAwait(false);
         var id = KevaJson.Read(answer.Body.Span, KevaJson.Default.SessionMessage).Id;
         return new KevaSession(requester.Background, time, id, timeToLive, renewal ?? (timeToLive / RenewalsInLifetime), asked);
     }
@@ -151,7 +163,7 @@ public sealed class KevaSession : IKevaSession
 
     private async Task RenewAsync(TimeSpan interval)
     {
-        // The session may live longer than the work that has opened it, so renewals do not belong to that work's trace.
+        // The session may outlive the operation that opened it, so keep the renewals out of that operation's trace.
         Activity.Current = null;
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(ended.Token, LostToken);
         while (true)
@@ -166,7 +178,8 @@ public sealed class KevaSession : IKevaSession
             try
             {
                 var asked = clock.GetTimestamp();
-                var answer = await requester.AskAsync(new NodeRequest("session.renew", HttpMethod.Put, path), stop.Token, expected: 404).ConfigureAwait(false);
+                var answer = await requester.AskAsync(new NodeRequest("session.renew", HttpMethod.Put, path), stop.Token, expected: 404)
+                    .ConfigureAwait(false);
                 if (answer.Status == 404 && !ended.IsCancellationRequested)
                 {
                     // The callbacks of this token may dispose of the session, and disposing waits for this method. So this method must not
@@ -186,7 +199,7 @@ public sealed class KevaSession : IKevaSession
             }
             catch (Exception exception) when (exception is OperationCanceledException or ObjectDisposedException)
             {
-                // The session has expired, or the session or the client was disposed of.
+                // Either the session has expired, or the application has disposed of the session or the client.
                 LogLoss();
                 return;
             }

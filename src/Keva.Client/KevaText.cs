@@ -17,7 +17,7 @@ internal static class KevaText
         return Strict.GetBytes(text);
     }
 
-    /// <summary>Escapes a key or a name as a part of a URL.</summary>
+    /// <summary>Escapes a key or a name for use in a URL.</summary>
     /// <exception cref="ArgumentException">The text cannot be a key.</exception>
     public static string Escape(string key)
     {
@@ -37,7 +37,7 @@ internal static class KevaText
         _ = Strict.GetByteCount(key);
     }
 
-    /// <summary>Escapes the beginning or another part of a key. It may be empty.</summary>
+    /// <summary>Escapes a part of a key, such as a prefix. Unlike a whole key, the part may be empty.</summary>
     /// <exception cref="ArgumentException">The text contains a lone surrogate.</exception>
     public static string EscapePart(string text)
     {

@@ -4,15 +4,15 @@ using Keva.Client.Json;
 namespace Keva.Client;
 
 /// <summary>
-/// Several commands that run at once and have the same revision. If a condition does not hold, other commands run
-/// instead.
+/// Several commands that run atomically, and whose changes get the same revision. If all conditions hold, the commands in
+/// <see cref="Then"/> run; otherwise those in <see cref="Else"/> run.
 /// </summary>
 public sealed record KevaTransaction
 {
     /// <summary>The conditions, up to 128. If there are none, the commands in <see cref="Then"/> run.</summary>
     public IReadOnlyList<KevaCondition> If { get; init; } = [];
 
-    /// <summary>The commands that run if all conditions hold, up to 128. Each one sees the effects of those before it.</summary>
+    /// <summary>The commands that run if all conditions hold, up to 128. Each command sees the effects of the earlier commands.</summary>
     public IReadOnlyList<KevaCommand> Then { get; init; } = [];
 
     /// <summary>The commands that run if a condition does not hold.</summary>
@@ -30,10 +30,12 @@ public sealed record KevaTransaction
         return new KevaTransactionResult(
             message.Succeeded,
             message.Revision,
-            [.. message.Results.Select((result, i) => result.Code is null ? new KevaEntry(commands[i].Message.Key, result.Value, result.Revision) : null)]);
+            [.. message.Results.Select((result, i) =>
+                result.Code is null ? new KevaEntry(commands[i].Message.Key, result.Value, result.Revision) : null)]);
     }
 
-    internal TransactionMessage ToMessage() => new(If.Select(condition => condition.Message), Then.Select(command => command.Message), Else.Select(command => command.Message));
+    internal TransactionMessage ToMessage() =>
+        new(If.Select(condition => condition.Message), Then.Select(command => command.Message), Else.Select(command => command.Message));
 }
 
 /// <summary>A condition on a key.</summary>
@@ -43,7 +45,7 @@ public sealed class KevaCondition
 
     internal ConditionMessage Message { get; }
 
-    /// <summary>The key was last changed at this revision. 0 means that the key does not exist.</summary>
+    /// <summary>Requires that the key was last changed at this revision. A revision of 0 requires that the key does not exist.</summary>
     public static KevaCondition RevisionIs(string key, long revision) => new(new ConditionMessage(key) { Revision = revision });
 
     public static KevaCondition Exists(string key) => new(new ConditionMessage(key) { Exists = true });
@@ -71,7 +73,7 @@ public sealed class KevaCommand
     public static KevaCommand Set(string key, ReadOnlyMemory<byte> value, TimeSpan? ttl = null) =>
         new(ValueText.In(new CommandMessage("set", key) { Ttl = ttl is { } time ? KevaText.Of(time) : null }, value));
 
-    /// <summary>Gives the key a new time to live. The value and the revision stay.</summary>
+    /// <summary>Gives the key a new time to live. The value and the revision do not change.</summary>
     public static KevaCommand Touch(string key, TimeSpan ttl) => new(new CommandMessage("touch", key) { Ttl = KevaText.Of(ttl) });
 
     public static KevaCommand Delete(string key) => new(new CommandMessage("delete", key));
@@ -81,12 +83,14 @@ public sealed class KevaCommand
 /// <param name="Succeeded">Whether all conditions held.</param>
 /// <param name="Revision">The revision of the store after the transaction.</param>
 /// <param name="Results">
-/// One entry for each command that ran. It contains the key and its revision, or the revision at which the key was deleted. It contains the
-/// value only if the command has read it. An entry is null if its key did not exist.
+/// One entry for each command that ran. An entry contains the key and its revision. For a delete, that is the revision at which the key was
+/// deleted. An entry contains the value only if the command has read the value. An entry is null if its key did not exist.
 /// </param>
 public sealed record KevaTransactionResult(bool Succeeded, long Revision, IReadOnlyList<KevaEntry?> Results);
 
-/// <summary>Puts a value into a message: as text if it is UTF-8, because that is shorter and readable.</summary>
+/// <summary>
+/// Puts a value into a JSON message. A value that is valid UTF-8 is written as text, which is shorter and more readable than base64.
+/// </summary>
 file static class ValueText
 {
     public static T In<T>(T message, ReadOnlyMemory<byte> value)

@@ -3,10 +3,10 @@ using System.Runtime.InteropServices;
 namespace Keva.Client;
 
 /// <summary>
-/// A clock whose timestamps also count the time during which the machine was suspended. With it, a client finds out
-/// whether its session has expired: the cluster's clocks went on during the suspension. On Linux and macOS, the
-/// timestamps of <see cref="TimeProvider.System"/> leave that time out. The timers of this clock are those of the
-/// system, so they fire late after a suspension.
+/// A clock whose timestamps also count the time during which the machine was suspended. A client needs that time to find out whether its
+/// session has expired, because the cluster's clocks kept running during the suspension. On Linux and macOS, the timestamps of
+/// <see cref="TimeProvider.System"/> leave that time out. This clock uses the ordinary system timers, so its timers still fire late after a
+/// suspension.
 /// </summary>
 internal sealed class SuspendAwareClock : TimeProvider
 {
@@ -14,8 +14,8 @@ internal sealed class SuspendAwareClock : TimeProvider
     private const int MacMonotonic = 6;
     private const long NanosecondsPerSecond = 1_000_000_000;
 
-    // In a 32-bit process, clock_gettime fills a different structure, so such a process uses the system's clock. So does Windows, whose
-    // clock already counts the suspended time.
+    // In a 32-bit process, clock_gettime fills a different structure, so such a process uses the system's clock. On Windows, the system's
+    // clock is used, too, because it already counts the suspended time.
     private static readonly TimeProvider Instance =
         !Environment.Is64BitProcess ? System
         : OperatingSystem.IsLinux() ? new SuspendAwareClock(LinuxBootTime)
@@ -28,7 +28,10 @@ internal sealed class SuspendAwareClock : TimeProvider
 
     public override long TimestampFrequency => NanosecondsPerSecond;
 
-    /// <summary>Returns this clock in place of the system's clock. Returns any other clock, such as a test's, unchanged.</summary>
+    /// <summary>
+    /// If <paramref name="clock"/> is the system clock, returns the suspend-aware clock instead. Any other clock, such as a fake clock in a
+    /// test, is returned unchanged.
+    /// </summary>
     public static TimeProvider InPlaceOf(TimeProvider clock) => ReferenceEquals(clock, System) ? Instance : clock;
 
     public override long GetTimestamp()

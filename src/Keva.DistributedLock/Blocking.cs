@@ -1,7 +1,7 @@
 namespace Keva;
 
 /// <summary>
-/// Waits for work in methods that are synchronous. The work uses a client that does everything on the calling thread.
+/// Lets synchronous methods wait for asynchronous work. That work uses a client that does everything on the calling thread.
 /// </summary>
 internal static class Blocking
 {
@@ -10,8 +10,9 @@ internal static class Blocking
     public static void Wait(Func<Task> work) => Begin(work).GetAwaiter().GetResult();
 
     /// <summary>
-    /// If the caller has a synchronization context, the work runs on the thread pool. Such a context may have a single thread, and code of
-    /// the application that continues on that thread would deadlock.
+    /// If the caller has a synchronization context, the work runs on the thread pool. The reason is that such a context may have only one
+    /// thread, which the caller blocks. If the work ran in that context and awaited application code that must continue on the blocked
+    /// thread, the work would deadlock.
     /// </summary>
     private static T Begin<T>(Func<T> work)
         where T : Task =>

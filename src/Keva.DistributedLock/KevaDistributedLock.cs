@@ -4,8 +4,8 @@ using Medallion.Threading;
 namespace Keva.DistributedLock;
 
 /// <summary>
-/// A lock of a Keva cluster. It is not reentrant: as long as there is a handle, another attempt to acquire the lock
-/// waits, even in the same process.
+/// A distributed lock in a Keva cluster. It is not reentrant: while a handle holds the lock, another attempt to acquire the lock waits,
+/// even in the same process.
 /// </summary>
 public sealed class KevaDistributedLock : IDistributedLock
 {
@@ -43,16 +43,19 @@ public sealed class KevaDistributedLock : IDistributedLock
     }
 
     /// <inheritdoc cref="IDistributedLock.TryAcquireAsync"/>
-    public ValueTask<KevaDistributedLockHandle?> TryAcquireAsync(TimeSpan timeout = default, CancellationToken cancellationToken = default) =>
+    public ValueTask<KevaDistributedLockHandle?> TryAcquireAsync(
+        TimeSpan timeout = default, CancellationToken cancellationToken = default) =>
         new(TakeAsync(client, WaitOf(timeout), cancellationToken));
 
     /// <inheritdoc cref="IDistributedLock.AcquireAsync"/>
     public ValueTask<KevaDistributedLockHandle> AcquireAsync(TimeSpan? timeout = null, CancellationToken cancellationToken = default) =>
         new(TakeForCertainAsync(client, WaitOf(timeout ?? Timeout.InfiniteTimeSpan), cancellationToken));
 
-    IDistributedSynchronizationHandle? IDistributedLock.TryAcquire(TimeSpan timeout, CancellationToken cancellationToken) => TryAcquire(timeout, cancellationToken);
+    IDistributedSynchronizationHandle? IDistributedLock.TryAcquire(TimeSpan timeout, CancellationToken cancellationToken) =>
+        TryAcquire(timeout, cancellationToken);
 
-    IDistributedSynchronizationHandle IDistributedLock.Acquire(TimeSpan? timeout, CancellationToken cancellationToken) => Acquire(timeout, cancellationToken);
+    IDistributedSynchronizationHandle IDistributedLock.Acquire(TimeSpan? timeout, CancellationToken cancellationToken) =>
+        Acquire(timeout, cancellationToken);
 
     ValueTask<IDistributedSynchronizationHandle?> IDistributedLock.TryAcquireAsync(TimeSpan timeout, CancellationToken cancellationToken) =>
         AsAsync<IDistributedSynchronizationHandle?, KevaDistributedLockHandle?>(TryAcquireAsync(timeout, cancellationToken));
@@ -64,7 +67,7 @@ public sealed class KevaDistributedLock : IDistributedLock
         where T : TWide =>
         await result.ConfigureAwait(false);
 
-    /// <summary>Checks a timeout by the rules of DistributedLock. Returns null if there is no limit.</summary>
+    /// <summary>Validates a timeout by the rules of the DistributedLock library. Returns null for an infinite timeout.</summary>
     private static TimeSpan? WaitOf(TimeSpan timeout)
     {
         if (timeout == Timeout.InfiniteTimeSpan)
@@ -84,7 +87,8 @@ public sealed class KevaDistributedLock : IDistributedLock
         return taken is null ? null : new KevaDistributedLockHandle(taken);
     }
 
-    private async Task<KevaDistributedLockHandle> TakeForCertainAsync(KevaClient asking, TimeSpan? wait, CancellationToken cancellationToken) =>
+    private async Task<KevaDistributedLockHandle> TakeForCertainAsync(
+        KevaClient asking, TimeSpan? wait, CancellationToken cancellationToken) =>
         await TakeAsync(asking, wait, cancellationToken).ConfigureAwait(false)
         ?? throw new TimeoutException($"The lock '{Name}' was taken during the whole wait.");
 }

@@ -3,7 +3,7 @@ using Medallion.Threading;
 
 namespace Keva.DistributedLock;
 
-/// <summary>Holds the lock until it is disposed of.</summary>
+/// <summary>A handle to an acquired lock. Disposing of the handle releases the lock.</summary>
 public sealed class KevaDistributedLockHandle : IDistributedSynchronizationHandle
 {
     private readonly KevaLock held;
@@ -13,8 +13,8 @@ public sealed class KevaDistributedLockHandle : IDistributedSynchronizationHandl
 
 #pragma warning disable MA0055 // The finalizer releases a lock in the cluster, not memory.
     /// <summary>
-    /// Releases the lock if the application has lost the handle, as other locks of DistributedLock do. Otherwise, the
-    /// process would hold the lock until it ends.
+    /// Releases the lock if the application drops the handle without disposing of it. Otherwise, the process would hold the lock until it
+    /// exits. Other locks of the DistributedLock library behave in the same way.
     /// </summary>
     ~KevaDistributedLockHandle() => _ = held.DisposeAsync().AsTask();
 #pragma warning restore MA0055
@@ -22,7 +22,9 @@ public sealed class KevaDistributedLockHandle : IDistributedSynchronizationHandl
     /// <inheritdoc cref="KevaLock.Fence"/>
     public long Fence => held.Fence;
 
-    /// <summary>Cancelled when another process may have the lock. Releasing the lock does not cancel it.</summary>
+    /// <summary>
+    /// A token that is cancelled as soon as the lock may have passed to another process. Releasing the lock does not cancel the token.
+    /// </summary>
     /// <exception cref="ObjectDisposedException">The lock was released.</exception>
     public CancellationToken HandleLostToken
     {

@@ -4,7 +4,10 @@ using System.Text;
 
 namespace Keva;
 
-/// <summary>Turns any text into a name that Keva accepts. Different texts get different names, and most texts do not change.</summary>
+/// <summary>
+/// Turns any string into a name that Keva accepts for a lock or as part of a key. Different strings get different names. Most strings are
+/// used unchanged, and the rest are hashed.
+/// </summary>
 internal static class SafeName
 {
     private const string Hashed = "sha256:";
@@ -13,11 +16,12 @@ internal static class SafeName
 
     /// <param name="text">Any text.</param>
     /// <param name="mostBytes">The maximum length of the name, in bytes of UTF-8.</param>
-    public static string Of(string text, int mostBytes) => IsTaken(text, mostBytes) ? text : Hashed + Convert.ToHexStringLower(SHA256.HashData(BytesOf(text)));
+    public static string Of(string text, int mostBytes) =>
+        IsTaken(text, mostBytes) ? text : Hashed + Convert.ToHexStringLower(SHA256.HashData(BytesOf(text)));
 
     private static bool IsTaken(string text, int mostBytes)
     {
-        // A text that looks like a hash is hashed, too, because it could be the hash of another text.
+        // A text that looks like a hashed name is hashed, too. Otherwise it could collide with the hashed name of another text.
         if (text.Length == 0 || text.Contains('\0', StringComparison.Ordinal) || text.StartsWith(Hashed, StringComparison.Ordinal))
         {
             return false;
@@ -34,8 +38,8 @@ internal static class SafeName
     }
 
     /// <summary>
-    /// Returns the text's characters as bytes. This also works for invalid Unicode: an encoding would replace all lone
-    /// surrogates by the same character.
+    /// Returns the text's characters as bytes. It does not use a text encoding, because an encoding would replace all lone surrogates with
+    /// the same character.
     /// </summary>
     private static byte[] BytesOf(string text)
     {

@@ -13,8 +13,8 @@ namespace Microsoft.Extensions.DependencyInjection;
 public static class KevaCacheServices
 {
     /// <summary>
-    /// Adds an <see cref="IDistributedCache"/> that stores its entries in Keva. It uses the <see cref="KevaClient"/> of
-    /// the application. HybridCache and ASP.NET's sessions find it without further settings.
+    /// Adds an <see cref="IDistributedCache"/> that stores its entries in Keva. It uses the <see cref="KevaClient"/> of the application.
+    /// HybridCache and ASP.NET's session state use this cache without further configuration.
     /// </summary>
     public static IServiceCollection AddKevaCache(this IServiceCollection services) => services.AddKevaCache(static _ => { });
 
@@ -35,8 +35,11 @@ public static class KevaCacheServices
         services.TryAddSingleton(static provider =>
         {
             var options = provider.GetRequiredService<IOptions<KevaCacheOptions>>().Value;
-            var client = options.ClientName is { } name ? provider.GetRequiredKeyedService<KevaClient>(name) : provider.GetRequiredService<KevaClient>();
-            return new KevaCache(client, options, provider.GetService<TimeProvider>() ?? TimeProvider.System, provider.GetService<ILogger<KevaCache>>());
+            var client = options.ClientName is { } name
+                ? provider.GetRequiredKeyedService<KevaClient>(name)
+                : provider.GetRequiredService<KevaClient>();
+            return new KevaCache(
+                client, options, provider.GetService<TimeProvider>() ?? TimeProvider.System, provider.GetService<ILogger<KevaCache>>());
         });
         return services.AddSingleton<IDistributedCache>(static provider => provider.GetRequiredService<KevaCache>());
     }

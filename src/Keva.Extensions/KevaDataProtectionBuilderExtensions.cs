@@ -9,20 +9,22 @@ namespace Microsoft.AspNetCore.DataProtection;
 public static class KevaDataProtectionBuilderExtensions
 {
     /// <summary>
-    /// Stores the keys in Keva, with the <see cref="KevaClient"/> of the application. All instances of the application can then read each
-    /// other's cookies and tokens. The keys are not encrypted, unless another call such as <c>ProtectKeysWithCertificate</c> encrypts them.
+    /// Stores the data protection keys in Keva, using the <see cref="KevaClient"/> of the application. All instances of the application can
+    /// then read each other's cookies and tokens. The keys are not encrypted, unless another call such as <c>ProtectKeysWithCertificate</c>
+    /// encrypts them.
     /// </summary>
     /// <param name="builder">The data protection of the application.</param>
-    /// <param name="prefix">The beginning of the keys in Keva.</param>
+    /// <param name="prefix">The prefix of the Keva keys under which the data is stored.</param>
     public static IDataProtectionBuilder PersistKeysToKeva(this IDataProtectionBuilder builder, string prefix = "data-protection/")
     {
-        builder.Services.AddOptions<KeyManagementOptions>().Configure<KevaClient>((options, client) => options.XmlRepository = new KevaXmlRepository(client, prefix));
+        builder.Services.AddOptions<KeyManagementOptions>()
+            .Configure<KevaClient>((options, client) => options.XmlRepository = new KevaXmlRepository(client, prefix));
         return builder;
     }
 
     /// <inheritdoc cref="PersistKeysToKeva(IDataProtectionBuilder, string)"/>
     /// <param name="builder">The data protection of the application.</param>
-    /// <param name="prefix">The beginning of the keys in Keva.</param>
+    /// <param name="prefix">The prefix of the Keva keys under which the data is stored.</param>
     /// <param name="clientName">The name of the client that <c>AddKeyedKevaClient</c> has added.</param>
     public static IDataProtectionBuilder PersistKeysToKeva(this IDataProtectionBuilder builder, string prefix, string clientName)
     {

@@ -16,8 +16,8 @@ public static class KevaHealthCheckExtensions
     /// <param name="builder">The health checks of the application.</param>
     /// <param name="name">The name of the check.</param>
     /// <param name="failureStatus">
-    /// What the check reports if no node can serve requests. The default is <see cref="HealthStatus.Unhealthy"/>. If the
-    /// application uses Keva only as a cache, <see cref="HealthStatus.Degraded"/> keeps its instances in service.
+    /// What the check reports if no node can serve requests. The default is <see cref="HealthStatus.Unhealthy"/>. If the application uses
+    /// Keva only as a cache, <see cref="HealthStatus.Degraded"/> keeps the application's instances in service.
     /// </param>
     /// <param name="tags">The tags of the check.</param>
     /// <param name="timeout">How long the check waits for a node. The default is 3 s, which is enough for an election.</param>

@@ -7,22 +7,23 @@ namespace Keva.Extensions;
 
 /// <summary>
 /// A circuit breaker. After one call has timed out, all further calls fail at once. Meanwhile, a background task probes the cluster until
-/// the cluster is available again. If the cluster has answered another call during the wait, there is no outage, and only the waiting call
-/// fails.
+/// the cluster is available again. A timeout does not open the breaker if the cluster answered another call while the failed call was
+/// waiting.
 /// </summary>
-/// <param name="calls">The kind of calls, for the log.</param>
-/// <param name="probe">Sends a request of the same kind to the cluster. It must change nothing.</param>
-/// <param name="clock">Measures the pauses between two such requests.</param>
+/// <param name="calls">A name for the calls that this breaker guards. It appears in log messages.</param>
+/// <param name="probe">Tests the cluster with a request of the kind that this breaker guards. The request must change nothing.</param>
+/// <param name="clock">Measures the pauses between two probes.</param>
 /// <param name="logger">Logs the beginning and the end of an outage; null for no log.</param>
 /// <param name="wider">
-/// Another breaker whose outage also blocks the calls of this one; null for none. If the cluster answers neither kind of call, both
-/// breakers open.
+/// A second breaker, or null for none. While that breaker is open, the calls of this breaker are blocked, too. If a call through this
+/// breaker finds the cluster unavailable, and no call through either breaker has succeeded while that call was waiting, both breakers open.
+/// A full disk opens only this breaker.
 /// </param>
 internal sealed partial class Outage(string calls, Func<Task> probe, TimeProvider clock, ILogger? logger = null, Outage? wider = null)
 {
     private const int DiskFull = 507;
 
-    // Most outages are elections, which are over soon.
+    // The first pause before a probe is short, because most outages are leader elections, which end quickly.
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(1);
 
@@ -37,8 +38,8 @@ internal sealed partial class Outage(string calls, Func<Task> probe, TimeProvide
     /// <summary>Calls the cluster, unless it is known that the cluster cannot serve the call.</summary>
     /// <param name="call">The call.</param>
     /// <param name="isLong">
-    /// Whether the call sends so much data that it can time out although the cluster is available. Its timeout alone does not prove an
-    /// outage. So while the call waits, the probe of the wider outage finds out whether the cluster answers.
+    /// Whether the call sends so much data that it can time out although the cluster is available. The timeout of such a call does not
+    /// prove an outage. So while the call waits, the probe of the <c>wider</c> breaker tests whether the cluster answers.
     /// </param>
     /// <exception cref="KevaException">This call has failed, or was not sent because an earlier call has failed.</exception>
     public async ValueTask<T> CallAsync<T>(Func<Task<T>> call, bool isLong = false)
@@ -79,7 +80,8 @@ internal sealed partial class Outage(string calls, Func<Task> probe, TimeProvide
     }
 
     /// <summary>
-    /// Whether the error shows that the cluster is unavailable. The error "busy" does not, because a busy cluster still serves other calls.
+    /// Whether the error shows that the cluster is unavailable. The error "busy" does not count, because a busy cluster still serves other
+    /// calls.
     /// </summary>
     private static bool ShowsOutage(KevaException exception) =>
         exception.Code == KevaException.NoAnswer || exception.Status is 503 or DiskFull;
@@ -108,7 +110,7 @@ internal sealed partial class Outage(string calls, Func<Task> probe, TimeProvide
 
     private async Task WaitForEndAsync()
     {
-        // The call that has failed ends now, so further requests do not belong to its trace.
+        // The probes outlive the failed call, so keep them out of that call's trace.
         Activity.Current = null;
         var isOver = false;
         for (var pause = FirstPause; !isOver; pause = pause * 2 < LongestPause ? pause * 2 : LongestPause)
@@ -121,8 +123,8 @@ internal sealed partial class Outage(string calls, Func<Task> probe, TimeProvide
             }
             catch (Exception exception)
             {
-                // Any other failure ends the outage, because waiting would not fix it. The next call fails in the same way, and its caller
-                // gets the exception.
+                // If the probe fails for a reason other than an unavailable cluster, close the breaker, because waiting would not fix that
+                // failure. The next call fails in the same way, and its caller gets the exception.
                 isOver = exception is not KevaException failure || !ShowsOutage(failure);
             }
         }

@@ -18,16 +18,16 @@ public interface IJournal : IDisposable
     void Replay(GroupId group);
 
     /// <summary>
-    /// Writes events: either all of them reach the disk or none. <see cref="IJournalEvents.Persisted"/> reports when
-    /// they are durable. The sequence numbers must have no gap. A gap is a bug of the caller, and the journal fails.
+    /// Writes events: either all of them reach the disk or none. <see cref="IJournalEvents.Persisted"/> reports when they are durable. The
+    /// sequence numbers must have no gap. A gap is a bug in the caller and makes the journal fail.
     /// </summary>
     void Write(EventWrite write);
 
     /// <summary>
-    /// Deletes the group's events up to and including this one, a few at a time between the writes.
-    /// <see cref="IJournalEvents.Deleted"/> reports when all of them are gone. If the journal is closed before that,
-    /// repeat the call after the next start. If this deletes all events of the group, the journal forgets the group:
-    /// replay it before the next write, which begins with sequence number 1.
+    /// Deletes the group's events up to and including <paramref name="through"/>, a few at a time between the writes.
+    /// <see cref="IJournalEvents.Deleted"/> reports when all of them are gone. If the journal is closed before that, repeat the call after
+    /// reopening the journal. If the call deletes all events of the group, the journal forgets the group. In that case, call
+    /// <see cref="Replay"/> before writing to the group again; the group's sequence numbers restart at 1.
     /// </summary>
     void Delete(GroupId group, long through);
 

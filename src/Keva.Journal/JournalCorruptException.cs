@@ -3,8 +3,8 @@ using Keva.Journal.Directories;
 namespace Keva.Journal;
 
 /// <summary>
-/// The journal is damaged: a row is torn, changed or missing, or the file is not a journal. The node must not vote with the rest of the
-/// journal, because the journal may have lost a vote or an acknowledged entry.
+/// The journal is damaged: a row is torn, changed or missing, or the file is not a journal. The node must not use the undamaged part of the
+/// journal to take part in Raft, because the journal may have lost a vote or an acknowledged entry.
 /// </summary>
 /// <param name="file">The damaged file.</param>
 /// <param name="row">The number of the damaged row, if it is known.</param>

@@ -1,13 +1,15 @@
 namespace Keva.Journal;
 
-/// <summary>How <see cref="SqliteJournal"/> trades latency for work. Only experiments need other values than the defaults.</summary>
+/// <summary>
+/// Tuning settings of <see cref="SqliteJournal"/>, which trade write latency against disk work. The defaults need to be changed only for
+/// experiments.
+/// </summary>
 public sealed record JournalOptions
 {
     public static readonly JournalOptions Default = new();
 
     /// <summary>
-    /// A transaction that has this many bytes of payload takes no further writes. The remaining writes go into the next
-    /// one.
+    /// Once a transaction has this many bytes of payload, no further writes are added to it. They go into the next transaction.
     /// </summary>
     public long MaxTransactionBytes { get; init; } = 8 << 20;
 
@@ -28,14 +30,14 @@ public sealed record JournalOptions
     public TimeSpan StallRetry { get; init; } = TimeSpan.FromMilliseconds(500);
 
     /// <summary>
-    /// How often the journal tests whether the disk accepts writes, even if there is nothing to write. The node must know this before the
-    /// cluster needs its vote.
+    /// How often the journal tests whether the disk accepts writes, even if there is nothing to write. A vote must be written to disk, so
+    /// the node should learn of a disk problem before the cluster needs its vote.
     /// </summary>
     public TimeSpan ProbeInterval { get; init; } = TimeSpan.FromSeconds(5);
 
     /// <summary>
-    /// The size of a file that only reserves disk space. If the disk is full, the journal deletes the file. The space
-    /// is enough for the writes under way, for votes, and for an orderly stop. Zero means no reserve.
+    /// The size of a file that only reserves disk space. If the disk is full, the journal deletes the file. The freed space is enough for
+    /// the writes in progress, for votes, and for a clean shutdown. Zero means no reserve.
     /// </summary>
     public long ReserveBytes { get; init; } = 16 << 20;
 

@@ -4,13 +4,13 @@ namespace Keva.Journal;
 /// <param name="Writes">How many writes the transaction contained; at least one.</param>
 /// <param name="Rows">How many rows it inserted.</param>
 /// <param name="PayloadBytes">Bytes of payload in these rows.</param>
-/// <param name="Duration">The time until the transaction was durable, including the synchronisation.</param>
-/// <param name="IsLast">Whether no other write was waiting when the transaction was durable.</param>
+/// <param name="Duration">The time until the transaction was durable, including the synchronisation to disk.</param>
+/// <param name="IsLast">True if no other write was waiting when the transaction became durable.</param>
 public readonly record struct JournalCommit(int Writes, int Rows, long PayloadBytes, TimeSpan Duration, bool IsLast);
 
 /// <summary>Counters since the journal was opened.</summary>
-/// <param name="QueueDepth">Writes that were handed over and are not durable yet.</param>
-/// <param name="Commits">Transactions that inserted rows. Each of them needed one synchronisation.</param>
+/// <param name="QueueDepth">Writes that were submitted but are not durable yet.</param>
+/// <param name="Commits">Transactions that inserted rows. Each of them needed one synchronisation to disk.</param>
 /// <param name="Writes">Durable writes.</param>
 /// <param name="Rows">Inserted rows.</param>
 /// <param name="PayloadBytes">Bytes of payload in the inserted rows.</param>
@@ -26,6 +26,6 @@ public readonly record struct JournalStatistics(
     TimeSpan LastCommitDuration,
     bool IsStalled)
 {
-    /// <summary>How long the disk operation under way has lasted so far. Zero if there is none.</summary>
+    /// <summary>How long the current disk operation has lasted so far. Zero if there is none.</summary>
     public TimeSpan BusyFor { get; init; }
 }

@@ -5,23 +5,24 @@ using Keva.Journal.Storage;
 namespace Keva.Journal;
 
 /// <summary>
-/// The checkpoint in a SQLite file. The store has a thread of its own for writing, loading and receiving. Each open
-/// snapshot has another one.
+/// The checkpoint in a SQLite file. The store has a thread of its own for writing, loading and receiving. Each open snapshot has its own
+/// thread, too.
 /// </summary>
 public sealed class SqliteCheckpointStore : ICheckpointStore
 {
-    // As many records as fit into an array of less than 85,000 bytes. The garbage collector puts larger arrays into its oldest generation,
-    // and frees them only in a full collection.
+    // Load delivers at most this many records at a time, so that their array stays below 85,000 bytes. The garbage collector puts larger
+    // arrays into its oldest generation, and frees them only in a full collection.
     private const int LoadChunk = 1024;
 
-    // Several chunks are in memory at the same time. Without this limit, large values could need twice the memory of the state itself.
+    // Limits the size of each chunk that Load delivers. Several chunks are in memory at the same time, so without this limit, loading large
+    // values could take twice as much memory as the state itself.
     private const int LoadChunkBytes = 1024 * 1024;
 
     private readonly string path;
     private readonly string incomingPath;
     private readonly WorkerThread worker = new("keva-checkpoint");
 
-    // The open snapshots. Each one closes on its own thread, so the lock protects the list.
+    // Protects the list of open snapshots. The lock is needed because each snapshot closes on its own thread.
     private readonly Lock gate = new();
     private readonly List<SqliteCheckpointSnapshot> snapshots = [];
 
@@ -37,8 +38,8 @@ public sealed class SqliteCheckpointStore : ICheckpointStore
     }
 
     /// <summary>
-    /// Opens the checkpoint, or creates an empty one if there is none. Deletes what an interrupted transfer of a
-    /// snapshot has left. Converts a file of format 1 first.
+    /// Opens the checkpoint, or creates an empty one if there is none. Deletes any files left over from an interrupted snapshot transfer.
+    /// If the file has the old format 1, converts it to the present format first.
     /// </summary>
     /// <exception cref="StorageException">The file cannot be opened, is damaged, is not a checkpoint, or has a newer format.</exception>
     public static SqliteCheckpointStore Open(string path)
@@ -49,8 +50,8 @@ public sealed class SqliteCheckpointStore : ICheckpointStore
     }
 
     /// <summary>
-    /// Like <see cref="Open"/>, but does not wait for the disk: the first <see cref="Load"/> opens the file, and reports if that is
-    /// impossible. Call no other method before that one.
+    /// Like <see cref="Open"/>, but does not wait for the disk: the first <see cref="Load"/> opens the file, and reports any failure to do
+    /// so. Call no other method before <see cref="Load"/>.
     /// </summary>
     public static SqliteCheckpointStore OpenWithLoad(string path) => new(path);
 
@@ -76,14 +77,15 @@ public sealed class SqliteCheckpointStore : ICheckpointStore
         }
     });
 
-    public void Write(Func<ReadOnlyMemory<CheckpointChange>> changes, CheckpointMetadata metadata, Action<StorageProblem?> completed) => Post(() =>
-    {
-        completed(Guarded(() => Writing(() => file!.Write(changes().Span, metadata))));
+    public void Write(Func<ReadOnlyMemory<CheckpointChange>> changes, CheckpointMetadata metadata, Action<StorageProblem?> completed) =>
+        Post(() =>
+        {
+            completed(Guarded(() => Writing(() => file!.Write(changes().Span, metadata))));
 
-        // Do this after reporting the result, because nobody waits for it. Do it before the next delta, so that the
-        // write-ahead log does not grow without end.
-        Guarded(() => Writing(() => file!.TryEmptyWal()));
-    });
+            // Empty the write-ahead log only after reporting the result of the write, so that the caller does not have to wait for the
+            // emptying. But empty it before the next write, so that the log does not grow indefinitely.
+            Guarded(() => Writing(() => file!.TryEmptyWal()));
+        });
 
     public void OpenSnapshot(int chunkBytes, Action<SnapshotOpening> completed) => Post(() =>
     {
@@ -104,7 +106,7 @@ public sealed class SqliteCheckpointStore : ICheckpointStore
     });
 
     /// <summary>
-    /// Finishes all requested work, closes the files and waits until they are closed. Results after this call are not reported.
+    /// Finishes all requested work, closes the files and waits until they are closed. After this call, no more results are reported.
     /// </summary>
     public void Dispose()
     {
@@ -146,7 +148,7 @@ public sealed class SqliteCheckpointStore : ICheckpointStore
         }
     }
 
-    /// <summary>An incoming checkpoint was abandoned: deletes its file.</summary>
+    /// <summary>Deletes the file of an incoming checkpoint that was abandoned.</summary>
     internal void Discard(SqliteIncomingCheckpoint given)
     {
         if (incoming == given)
@@ -156,7 +158,7 @@ public sealed class SqliteCheckpointStore : ICheckpointStore
         }
     }
 
-    /// <summary>Replaces the current checkpoint by a complete and durable file.</summary>
+    /// <summary>Replaces the current checkpoint with a complete and durable file.</summary>
     /// <exception cref="StorageException">
     /// The replacement failed. After a transient problem, the old checkpoint is still in place.
     /// </exception>
@@ -169,13 +171,14 @@ public sealed class SqliteCheckpointStore : ICheckpointStore
 
         EndSnapshots();
 
-        // SQLite finds a write-ahead log only by its name. The old log must be empty before the new file gets the name.
-        // Otherwise, after a crash in between, SQLite would apply the old log to the new file.
+        // SQLite finds a write-ahead log only by its name. The old log must be empty before the new file is renamed to replace the old one.
+        // Otherwise, after a crash right after the rename, SQLite would apply the old log to the new file.
         var isEmpty = false;
         Writing(() => isEmpty = file!.TryEmptyWal());
         if (!isEmpty)
         {
-            throw new StorageException(new StorageProblem(StorageProblemKind.InUse, $"{path}: the checkpoint is in use and cannot be replaced"));
+            throw new StorageException(
+                new StorageProblem(StorageProblemKind.InUse, $"{path}: the checkpoint is in use and cannot be replaced"));
         }
 
         file!.Dispose();
@@ -192,7 +195,8 @@ public sealed class SqliteCheckpointStore : ICheckpointStore
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            broken = new StorageProblem(StorageProblemKind.InputOutput, $"{path}: the received checkpoint could not be put in place. {e.Message}");
+            broken = new StorageProblem(
+                StorageProblemKind.InputOutput, $"{path}: the received checkpoint could not be put in place. {e.Message}");
             throw new StorageException(broken, e);
         }
     }
@@ -275,7 +279,8 @@ public sealed class SqliteCheckpointStore : ICheckpointStore
         var found = reader.Totals;
         if (found != (content?.Totals ?? default))
         {
-            throw CheckpointFile.Corrupt(path, $"it has {found.Count} records and should have {content?.Totals.Count ?? 0}, or some of them are older than others");
+            throw CheckpointFile.Corrupt(
+                path, $"it has {found.Count} records and should have {content?.Totals.Count ?? 0}, or some of them are older than others");
         }
 
         if (chunk.Count > 0)
@@ -309,7 +314,7 @@ public sealed class SqliteCheckpointStore : ICheckpointStore
     }
 
     /// <summary>
-    /// Runs a step that writes to the current file. After a lasting problem, the store writes nothing more: see
+    /// Runs a step that writes to the current file. After a problem that is not transient, the store writes nothing more: see
     /// <see cref="StorageProblemKind.InputOutput"/>.
     /// </summary>
     private void Writing(Action step)

@@ -8,8 +8,8 @@ using Keva.Raft;
 namespace Keva.Journal;
 
 /// <summary>
-/// The journal in a SQLite file, with a thread of its own. It commits in groups: all writes that arrive while the disk
-/// is busy, from all Raft groups, share the next transaction and its one synchronisation.
+/// The journal in a SQLite file, with a thread of its own. It uses group commit: all writes that arrive while the disk is busy, from all
+/// Raft groups, share the next transaction and a single sync to disk.
 /// </summary>
 public sealed class SqliteJournal : IJournal
 {
@@ -21,8 +21,8 @@ public sealed class SqliteJournal : IJournal
     private readonly Thread thread;
     private readonly string path;
 
-    // Signal after releasing the lock: the woken thread takes that lock first. Never disposed of, because another
-    // thread may be about to signal it.
+    // Wakes the journal's thread. Signal this event only after releasing the lock (gate), because the woken thread needs that lock at once.
+    // The event is never disposed of, because another thread may be about to signal it.
     private readonly AutoResetEvent wake = new(initialState: false);
 
     // Shared with the callers. The lock protects these fields.
@@ -58,7 +58,7 @@ public sealed class SqliteJournal : IJournal
     /// <param name="path">The main file. The journal's other files have the same name plus a suffix.</param>
     /// <param name="events">Receives the journal's reports, on the journal's thread.</param>
     /// <exception cref="StorageException">
-    /// The file cannot be opened, is in use, or has a newer format. If it is damaged or not a journal, this is a
+    /// The file cannot be opened, is in use, or has a newer format. If the file is damaged or is not a journal, the exception is a
     /// <see cref="JournalCorruptException"/>.
     /// </exception>
     public static SqliteJournal Open(string path, IJournalEvents events, JournalOptions? options = null)
@@ -107,8 +107,8 @@ public sealed class SqliteJournal : IJournal
     public void Delete(GroupId group, long through) => Hand(new Request(Write: null, through, group));
 
     /// <summary>
-    /// Writes everything that was handed over, closes the file, and waits until the thread has ended. If the disk is
-    /// full, the waiting writes are dropped. They were never reported as durable.
+    /// Completes all submitted writes, closes the file, and waits until the thread has ended. If the disk is full, the waiting writes are
+    /// dropped. They were never reported as durable.
     /// </summary>
     public void Dispose()
     {
@@ -180,7 +180,8 @@ public sealed class SqliteJournal : IJournal
 
     private void Fail(StorageProblem problem, Exception cause)
     {
-        // Closing must not write, either: after a failed synchronisation, nobody knows what the files contain.
+        // Forbid all writes, even those that closing the file would cause. After a failed sync to disk, the content of the files is
+        // unknown.
         storage.Abandon();
         lock (gate)
         {
@@ -192,8 +193,8 @@ public sealed class SqliteJournal : IJournal
     }
 
     /// <summary>
-    /// Waits for requests and takes all of them. If the disk is full, returns without a request once it is time to try
-    /// again. Returns false if the journal is closing and all requests were taken.
+    /// Waits for requests and takes all of them. If the disk is full, stops waiting when it is time to retry, even if no request has
+    /// arrived. Returns false if the journal is closing and all requests were taken.
     /// </summary>
     private bool TakeIncoming()
     {
@@ -227,7 +228,7 @@ public sealed class SqliteJournal : IJournal
 
             if (!idle)
             {
-                // Under load, the next request arrives at once, and housekeeping would only delay it.
+                // Wait briefly before starting housekeeping. Under load, the next request arrives at once, and housekeeping would delay it.
                 idle = !wake.WaitOne(options.IdleAfter);
                 continue;
             }
@@ -302,7 +303,9 @@ public sealed class SqliteJournal : IJournal
         return true;
     }
 
-    /// <summary>Whether the disk takes a write that needs more space. If it does not, the journal is stalled from now on.</summary>
+    /// <summary>
+    /// Tests whether the disk accepts a write that needs more space. If the disk does not, the journal enters the stalled state.
+    /// </summary>
     private bool TryProbe()
     {
         lastProbe = Stopwatch.GetTimestamp();
@@ -356,7 +359,8 @@ public sealed class SqliteJournal : IJournal
             bytes += write.PayloadBytes;
         }
 
-        // Delete more rows than this transaction adds, so that the deletion catches up under any load.
+        // The transaction also deletes rows that are no longer needed. It tries to delete more rows than it adds, so that obsolete rows do
+        // not pile up under any load.
         var started = Stopwatch.GetTimestamp();
         var deletion = stalled ? null : ledger.NextDeletion(Math.Max(64, 4 * rows), FirstUnstored);
         var deletedUpTo = storage.Commit(batch, deletion);

@@ -1,6 +1,6 @@
 namespace Keva.Journal;
 
-/// <summary>The kind of a problem with a file. It decides what the node and the operator can do.</summary>
+/// <summary>The kind of a problem with a file. The kind determines how the node and the operator can react.</summary>
 public enum StorageProblemKind
 {
     /// <summary>There is no disk space, or a quota is used up. Writes succeed again once there is space.</summary>
@@ -22,10 +22,10 @@ public enum StorageProblemKind
     /// </summary>
     InputOutput,
 
-    /// <summary>The process got no more memory, or may not open more files. This says nothing about the disk.</summary>
+    /// <summary>The process has run out of memory or of file descriptors. This says nothing about the disk.</summary>
     OutOfResources,
 
-    /// <summary>The file is damaged, cut off, or not a file of Keva.</summary>
+    /// <summary>The file is damaged, truncated, or not one of Keva's files.</summary>
     Corrupt,
 
     /// <summary>The file was written by a newer version of this program.</summary>
@@ -38,13 +38,13 @@ public enum StorageProblemKind
     Defect,
 }
 
-/// <summary>A problem with a file: its kind, and a sentence for the operator that names the file and what to do.</summary>
+/// <summary>Describes a problem with a file. The message is for the operator: it names the file and says what to do.</summary>
 public sealed record StorageProblem(StorageProblemKind Kind, string Message)
 {
     /// <summary>Whether the same operation can succeed later, once the disk has space or the file system is writable again.</summary>
     public bool IsTransient => Kind is StorageProblemKind.DiskFull or StorageProblemKind.ReadOnly or StorageProblemKind.Unavailable;
 
-    /// <summary>Whether the data on the disk cannot be read any more, even by repeated attempts.</summary>
+    /// <summary>Whether the data on the disk is unreadable, so that retrying does not help.</summary>
     public bool IsDamage => Kind is StorageProblemKind.Corrupt or StorageProblemKind.InputOutput;
 
     public override string ToString() => Message;

@@ -3,24 +3,23 @@ using System.Runtime.InteropServices;
 namespace Keva.Linearizability;
 
 /// <summary>
-/// Searches for an order of the blocks of one key. In this order, each block must find the key in the state that it
-/// needs. If block A was completed before block B was invoked, A must come before B. The search goes
-/// depth first, like that of Wing and Gong (1993, "Testing and verifying concurrent objects"). It never searches the
-/// same configuration twice, like that of Lowe (2017, "Testing for linearizability"). A configuration consists of the
-/// placed blocks and the state of the key.
+/// Searches for an order of the blocks of one key. In this order, each block must find the key in the state that it needs. If block A was
+/// completed before block B was invoked, A must come before B. The search is depth-first, as in Wing and Gong (1993, "Testing and verifying
+/// concurrent objects"). As in Lowe (2017, "Testing for linearizability"), the search never visits the same configuration twice. A
+/// configuration consists of the blocks that the search has already placed in the order, and the state of the key after them.
 /// <para>
 /// From each configuration, the search tries only some of the possible next blocks. These are enough: if any valid order exists, there is
 /// also a valid order that begins with one of these blocks.
 /// </para>
 /// <list type="bullet">
-/// <item>If a block needs the present state and does not change it, the search places it at once. In every valid order, such a block can be
-/// moved to the front.</item>
-/// <item>Of two blocks with the same effect, only the one that ends first is tried, unless the other one has a stricter condition on the
-/// present state. In an order that begins with the other one, the two can change places.</item>
-/// <item>A write of unknown outcome is tried only directly before a block that needs it. If the next block does not
-/// need it, the same order works without the write. By the rule above, it is also tried only if no other block has the
-/// same effect, because the write needs no state and never ends. Of several such writes with the same effect, the one
-/// that was invoked first is used.</item>
+/// <item>If a block requires exactly the current state and leaves that state unchanged, the search places the block at once. In every valid
+/// order, such a block can be moved to the front.</item>
+/// <item>If blocks A and B have the same effect and A ends first, only A is tried, unless B has a stricter condition on the current state.
+/// In any valid order that begins with B, A and B can be swapped.</item>
+/// <item>A write of unknown outcome is tried only directly before a block that needs the state that this write produces. If the next block
+/// does not need that state, the same order works without the write. Such a write has no condition and no completion time, so no block ends
+/// later than the write. By the previous rule, the write is therefore not tried if another possible next block has the same effect. Of
+/// several such writes with the same effect, the one that was invoked first is used.</item>
 /// </list>
 /// </summary>
 internal sealed class BlockSearch(KeyBlocks blocks)
@@ -110,13 +109,15 @@ internal sealed class BlockSearch(KeyBlocks blocks)
         var requiredEnd = choices.Count;
         for (var group = 0; group < used.Length; group++)
         {
-            if (IsAvailable(group) && !HasSameEffect(CollectionsMarshal.AsSpan(choices)[frame.FirstChoice..requiredEnd], AfterOptional(group)))
+            if (IsAvailable(group)
+                && !HasSameEffect(CollectionsMarshal.AsSpan(choices)[frame.FirstChoice..requiredEnd], AfterOptional(group)))
             {
                 AddChoicesAfterOptional(frame, group);
             }
         }
 
-        // The last choice is tried first. Blocks that need no write of unknown outcome come first, and among them those that end first.
+        // The search takes choices from the end of the list, so sort the best choice last. Some choices assume that a write with an
+        // unknown outcome has taken effect. Prefer the choices without this assumption, and among those the one that ends first.
         CollectionsMarshal.AsSpan(choices)[frame.FirstChoice..].Sort((one, other) =>
             one.Group != other.Group ? other.Group.CompareTo(one.Group) : EndOf(other).CompareTo(EndOf(one)));
     }
@@ -169,7 +170,10 @@ internal sealed class BlockSearch(KeyBlocks blocks)
         choices.Add(choice);
     }
 
-    /// <summary>Whether in every order that begins with <paramref name="other"/>, the two choices can change places.</summary>
+    /// <summary>
+    /// Whether the two choices can be swapped in every order that begins with <paramref name="other"/>. If so, the search need not try
+    /// <paramref name="other"/>.
+    /// </summary>
     private bool IsAtLeastAsGood(Choice choice, Choice other)
     {
         var (block, otherBlock) = (blocks.Required[choice.Number], blocks.Required[other.Number]);
@@ -241,13 +245,19 @@ internal sealed class BlockSearch(KeyBlocks blocks)
     private Block BlockOf(Placement placement) =>
         placement.Group == NoOptional ? blocks.Required[placement.Number] : blocks.Optional[placement.Group][placement.Number];
 
-    /// <param name="Group">The group of an optional block; <see cref="NoOptional"/> for a required one.</param>
+    /// <param name="Group">
+    /// For an optional block, the index of its group in <see cref="KeyBlocks.Optional"/>; <see cref="NoOptional"/> for a required block.
+    /// </param>
     private readonly record struct Placement(int Group, int Number, int StateBefore);
 
-    /// <param name="Group">The group of the optional block that comes directly before; <see cref="NoOptional"/> if there is none.</param>
+    /// <param name="Group">
+    /// The group of the optional block that is placed directly before the chosen block; <see cref="NoOptional"/> if there is none.
+    /// </param>
     private readonly record struct Choice(int Group, int Number);
 
     /// <param name="PlacementCount">How many blocks were placed before the choice.</param>
-    /// <param name="FirstChoice">The first untried choice. The others follow, up to the first one of the next frame.</param>
+    /// <param name="FirstChoice">
+    /// The index of this frame's first untried choice in the list of choices. The frame's choices end where those of the next frame begin.
+    /// </param>
     private readonly record struct Frame(int PlacementCount, int FirstChoice);
 }

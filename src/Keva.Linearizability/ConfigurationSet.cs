@@ -1,27 +1,29 @@
 namespace Keva.Linearizability;
 
 /// <summary>
-/// The configurations that the search has already looked at, so that it searches none of them twice (Lowe, 2017). They
-/// are compared exactly and not only by a hash. Otherwise, a collision could make a correct history look like a
-/// violation.
+/// The configurations that the search has already looked at, so that it searches none of them twice (Lowe, 2017). A configuration consists
+/// of the blocks that are already ordered and the state of the key. Configurations are compared exactly and not only by a hash. Otherwise,
+/// a collision could make a correct history look like a violation.
 /// <para>
-/// Each configuration also says how many optional writes of each group were used. If one configuration has used fewer of them than another
-/// and is otherwise equal, it can reach everything that the other one can. So the set also counts a configuration as known if it contains
-/// an otherwise equal one that has used fewer optional writes.
+/// Writes of unknown outcome are optional, and are grouped by their effect. Each configuration also says how many writes of each group it
+/// has used. Suppose that configuration A has used fewer optional writes than B, and is otherwise equal to B. Then the search can reach
+/// everything from A that it can reach from B. So if the set contains A, B counts as already searched, too.
 /// </para>
 /// </summary>
 internal sealed class ConfigurationSet
 {
     private const int InitialSlots = 1024;
 
-    // Each entry consists of the number of words in its configuration, these words, and the numbers of used optional writes.
+    // Each entry has three parts: the length of its configuration in 64-bit words, the configuration itself, and the count of used optional
+    // writes for each group.
     private ulong[] entries = new ulong[16 * InitialSlots];
     private int entriesEnd;
     private int[] slots = new int[InitialSlots];
     private int count;
 
     /// <summary>
-    /// Adds a configuration. Returns false if the set already contains this one or an otherwise equal one with fewer used optional writes.
+    /// Adds a configuration. Returns false if the set already contains this configuration, or a configuration that differs only in having
+    /// used fewer optional writes.
     /// </summary>
     public bool Add(ReadOnlySpan<ulong> configuration, ReadOnlySpan<int> used)
     {
@@ -45,7 +47,7 @@ internal sealed class ConfigurationSet
 
     private int FirstSlotOf(ReadOnlySpan<ulong> configuration)
     {
-        // Multiply and fold in each word. The constant is the one of Fibonacci hashing (Knuth, TAOCP 3, 6.4).
+        // Mix each word into the hash. The multiplier is the constant from Fibonacci hashing (Knuth, TAOCP 3, 6.4).
         var hash = (ulong)configuration.Length;
         foreach (var word in configuration)
         {
@@ -57,8 +59,8 @@ internal sealed class ConfigurationSet
     }
 
     /// <summary>
-    /// Returns the configuration of an entry. The name of an entry is its position plus one, because 0 means a free
-    /// slot.
+    /// Returns a stored configuration of the search. <paramref name="name"/> is the value in a slot of the hash table: the offset of the
+    /// configuration in <see cref="entries"/>, plus one. One is added because the value 0 marks a free slot.
     /// </summary>
     private ReadOnlySpan<ulong> ConfigurationAt(int name) => entries.AsSpan(name, (int)entries[name - 1]);
 

@@ -1,19 +1,19 @@
 namespace Keva.Linearizability;
 
 /// <summary>
-/// The operations on one key, arranged in blocks. If each write has a value of its own, a read shows which write it saw.
-/// Then each write and the reads that saw it form one block, so the checker has few orders left to try.
+/// The operations on one key, arranged in blocks. If each write has a unique value, a read shows which write it saw. Then each write and
+/// the reads that saw it form one block, so the checker has few orders left to try.
 /// </summary>
 /// <param name="Required">The blocks that took effect, ordered by <see cref="Block.Start"/>.</param>
 /// <param name="Optional">
-/// Writes of unknown outcome whose value no answer shows. They are grouped by their effect, and each group is ordered
-/// by <see cref="Block.Start"/>.
+/// The writes that may or may not have taken effect: their outcome is unknown, and no answer contains the value that they wrote. They are
+/// grouped by their effect, and each group is ordered by <see cref="Block.Start"/>.
 /// </param>
 internal sealed record KeyBlocks(IReadOnlyList<Block> Required, IReadOnlyList<IReadOnlyList<Block>> Optional)
 {
     /// <summary>
-    /// Returns null if an answer is impossible in every order: its value was written by no set, or only by a later set, or had already been
-    /// replaced or deleted.
+    /// Returns null if an answer is impossible in every order. That is the case if no set wrote the value in the answer, if only a later
+    /// set wrote it, or if the value had already been replaced or deleted.
     /// </summary>
     public static KeyBlocks? TryBuild(IEnumerable<Operation> operations)
     {
@@ -42,7 +42,12 @@ internal sealed record KeyBlocks(IReadOnlyList<Block> Required, IReadOnlyList<IR
         var ordered = blocks.OrderBy(block => block.Start).ThenBy(block => block.End).ToArray();
         return new KeyBlocks(
             ordered.Where(block => block.End != long.MaxValue).ToArray(),
-            ordered.Where(block => block.End == long.MaxValue).GroupBy(block => block.After).OrderBy(group => group.Key).Select(group => group.ToArray()).ToArray());
+            ordered
+                .Where(block => block.End == long.MaxValue)
+                .GroupBy(block => block.After)
+                .OrderBy(group => group.Key)
+                .Select(group => group.ToArray())
+                .ToArray());
     }
 
     private static bool TellsValue(Operation operation) =>
@@ -68,8 +73,8 @@ internal sealed record KeyBlocks(IReadOnlyList<Block> Required, IReadOnlyList<IR
     }
 
     /// <summary>
-    /// Adds a block with the set, its readers, and the delete that removed the value, if there was one. The readers are
-    /// ordered by their invocation, which is always a correct order.
+    /// Adds a block that contains the set operation, the reads that saw its value, and the delete that removed the value, if there was one.
+    /// The reads are ordered by invocation time, which is always a correct order.
     /// </summary>
     private static bool TryAddWhole(Operation set, Operation[] observers, List<Block> blocks)
     {

@@ -5,12 +5,17 @@ namespace Keva.Linearizability;
 internal sealed record KeySearch(Verdict Verdict, long Steps, IReadOnlyList<Operation> Order)
 {
     /// <summary>
-    /// First searches only the sets and the reads of their values. If no order explains this subset, no order explains the whole history.
-    /// The full search takes longer, because any write can decide whether the key had a value at all.
+    /// Searches for a valid order in two passes. The first pass covers only the set operations and the reads that returned a value. If no
+    /// order explains this subset, no order explains the whole history. The second pass covers all operations. It takes longer, because it
+    /// must also explain answers that say only whether the key existed, and any write can explain such an answer.
     /// </summary>
     public static KeySearch Of(IReadOnlyCollection<Operation> operations, long stepLimit)
     {
-        var valuesOnly = Search(operations.Where(operation => operation.Kind != OperationKind.Delete && operation.Value is not null).Select(operation => operation with { Existed = null }), stepLimit);
+        var valuesOnly = Search(
+            operations
+                .Where(operation => operation.Kind != OperationKind.Delete && operation.Value is not null)
+                .Select(operation => operation with { Existed = null }),
+            stepLimit);
         return valuesOnly.Verdict == Verdict.Violation ? valuesOnly : Search(operations, stepLimit);
     }
 

@@ -1,19 +1,20 @@
 namespace Keva.Linearizability;
 
 /// <summary>
-/// Decides whether a history is linearizable (Herlihy and Wing, 1990). This is true if every operation can be assigned
-/// a moment between its invocation and its completion, so that a map gives the same answers if it executes the
-/// operations one by one at these moments. At the beginning, no key has a value.
+/// Decides whether a history is linearizable (Herlihy and Wing, 1990). In a linearizable history, every operation can be assigned a moment
+/// between its invocation and its completion. If a plain dictionary executes the operations one by one at these moments, it must give the
+/// same answers as the history. At the beginning, no key has a value.
 /// <para>
-/// A history is linearizable if the history of each single key is (their theorem of locality). So each key is searched
-/// alone. The result depends only on the history.
+/// A history is linearizable if the history of each single key is linearizable (Herlihy and Wing's locality theorem). So each key is
+/// checked separately. The check is deterministic: its result depends only on the history.
 /// </para>
 /// </summary>
 public static class LinearizabilityChecker
 {
     /// <summary>
-    /// Far more steps than are necessary if each set has a value of its own. At worst, this many steps take some seconds and some hundred
-    /// megabytes. If many sets write the same value at the same time, the limit may be too low.
+    /// The default limit on the number of search steps for each key. If each set operation writes a unique value, the search needs far
+    /// fewer steps than this. At worst, this many steps take a few seconds and a few hundred megabytes. If many sets write the same value
+    /// at the same time, the limit may be too low.
     /// </summary>
     public const long DefaultStepLimit = 2_000_000;
 
@@ -23,7 +24,9 @@ public static class LinearizabilityChecker
     {
         var steps = 0L;
         string? undecidedKey = null;
-        foreach (var ofKey in history.Select(RequireWellFormed).GroupBy(operation => operation.Key, StringComparer.Ordinal).OrderBy(group => group.Key, StringComparer.Ordinal))
+        foreach (var ofKey in history.Select(RequireWellFormed)
+            .GroupBy(operation => operation.Key, StringComparer.Ordinal)
+            .OrderBy(group => group.Key, StringComparer.Ordinal))
         {
             var operations = ofKey.ToArray();
             var search = KeySearch.Of(operations, stepLimit);
@@ -39,7 +42,7 @@ public static class LinearizabilityChecker
         return new CheckResult(undecidedKey is null ? Verdict.Ok : Verdict.Undecided, steps, UndecidedKey: undecidedKey);
     }
 
-    /// <summary>Returns the same verdict as <see cref="Check"/>, but without the search for the operations that explain a violation.</summary>
+    /// <summary>Returns the same verdict as <see cref="Check"/>, but does not search for the operations that explain a violation.</summary>
     public static Verdict Judge(IEnumerable<Operation> history, long stepLimit = DefaultStepLimit)
     {
         var verdict = Verdict.Ok;
@@ -61,7 +64,9 @@ public static class LinearizabilityChecker
     }
 
     private static Operation RequireWellFormed(Operation operation) =>
-        WhatIsMalformed(operation) is { } malformed ? throw new ArgumentException($"{malformed}: {operation}", nameof(operation)) : operation;
+        WhatIsMalformed(operation) is { } malformed
+            ? throw new ArgumentException($"{malformed}: {operation}", nameof(operation))
+            : operation;
 
     private static string? WhatIsMalformed(Operation operation) => operation switch
     {

@@ -8,18 +8,17 @@ public enum OperationKind
 }
 
 /// <summary>
-/// A request of one client about one key, and its answer. The moments come from any counter that all clients share and
-/// that never goes back. An operation comes before another one only if it was completed strictly before the other one
-/// was invoked.
+/// One client's request on one key, together with the answer to that request. The times of invocation and completion can come from any
+/// counter that all clients share and that never decreases. An operation comes before another one only if it was completed strictly before
+/// the other one was invoked.
 /// <para>
-/// A history contains only operations that may have taken effect. Leave out an operation that certainly failed. If the
-/// outcome is unknown, <see cref="Completed"/> is null: the operation may take effect at any time after its invocation,
-/// or never.
+/// A history contains only operations that may have taken effect. Leave out any operation that is known to have failed. If the outcome is
+/// unknown, <see cref="Completed"/> is null: the operation may take effect at any time after its invocation, or never.
 /// </para>
 /// </summary>
 public sealed record Operation
 {
-    /// <summary>The number of the client. It only appears in texts and does not influence the result.</summary>
+    /// <summary>The number of the client. It appears only in reports and does not influence the result.</summary>
     public required int Client { get; init; }
 
     public required string Key { get; init; }
@@ -27,9 +26,9 @@ public sealed record Operation
     public required OperationKind Kind { get; init; }
 
     /// <summary>
-    /// A number that stands for the value. For a set, it is the written value. It should be unique, so that a read
-    /// shows which set it saw. For a read, it is the returned value; null if the key did not exist. For a delete, it is
-    /// the removed value; null if that is unknown or the key did not exist.
+    /// A number that stands for the value. For a set, it is the written value. Each set should write a unique value, so that a read shows
+    /// which set it saw. For a read, it is the returned value; null if the key did not exist. For a delete, it is the removed value; null
+    /// if that is unknown or the key did not exist.
     /// </summary>
     public long? Value { get; init; }
 
@@ -42,22 +41,20 @@ public sealed record Operation
     public long? Completed { get; init; }
 
     /// <summary>
-    /// The revision of the whole store in the answer; null if unknown. For a write, this is the revision that it made.
-    /// For a read, or for a delete of a missing key, it is the revision that the operation saw. Only
-    /// <see cref="RevisionCheck"/> uses it.
+    /// The store-wide revision that the answer reported; null if unknown. For a write, this is the revision that the write created. For a
+    /// read, or for a delete of a missing key, it is the revision that the operation saw. Only <see cref="RevisionCheck"/> uses it.
     /// </summary>
     public long? StoreRevision { get; init; }
 
     /// <summary>
-    /// For a conditional write: the revision that the key's last change had to have; 0 if the key must not exist; null
-    /// if there was no condition. If the condition did not hold, record the operation as a read of what the answer
-    /// said. Only <see cref="RevisionCheck"/> uses this value.
+    /// For a conditional write: the revision that the write expected the key to have. The value is 0 if the write expected the key not to
+    /// exist, and null if the write had no condition. If the condition did not hold, record the operation as a read that returned the state
+    /// reported in the answer. Only <see cref="RevisionCheck"/> uses this value.
     /// </summary>
     public long? ExpectedRevision { get; init; }
 
     /// <summary>
-    /// For a read: the revision of the write whose value it returned; null if unknown. Only <see cref="RevisionCheck"/>
-    /// uses it.
+    /// For a read: the revision at which the returned value was written; null if unknown. Only <see cref="RevisionCheck"/> uses it.
     /// </summary>
     public long? ModRevision { get; init; }
 

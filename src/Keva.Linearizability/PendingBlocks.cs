@@ -1,9 +1,9 @@
 namespace Keva.Linearizability;
 
 /// <summary>
-/// The required blocks that have no place in the order yet. They form two doubly linked lists, one ordered by their
-/// start and one by their end. Removing a block and restoring it takes constant time, if blocks are restored in the
-/// reverse order ("dancing links").
+/// The blocks that the search must still add to its linearization. A <see cref="Block"/> is a group of operations that take effect
+/// together. The pending blocks form two doubly linked lists, one ordered by their start and one by their end. Removing a block and
+/// restoring it takes constant time, if blocks are restored in the reverse order ("dancing links").
 /// </summary>
 internal sealed class PendingBlocks
 {
@@ -25,7 +25,9 @@ internal sealed class PendingBlocks
 
     public bool IsEmpty => PlacedCount == blocks.Count;
 
-    /// <summary>The earliest end. Blocks that start later must come after the block that ends there.</summary>
+    /// <summary>
+    /// The earliest end time of any pending block. A block that starts after this time must come after the block with this end time.
+    /// </summary>
     public long EarliestEnd => blocks[byEnd.First].End;
 
     public void Take(int number)
@@ -45,8 +47,7 @@ internal sealed class PendingBlocks
     }
 
     /// <summary>
-    /// Copies the blocks that may come next, because no other pending block must come before them. They are ordered by
-    /// their start.
+    /// Copies the blocks that may come next, ordered by their start. A block may come next if no other pending block has to precede it.
     /// </summary>
     public void CopyCandidatesTo(List<int> candidates)
     {
@@ -58,8 +59,8 @@ internal sealed class PendingBlocks
             candidates.Add(number);
         }
 
-        // The block with the earliest end may start after that end. It is still a candidate: such a block only means that the key is known
-        // to have contained the value for some time.
+        // A block's Start is its latest invocation and its End is its earliest completion, so Start can be later than End. The loop above
+        // misses such a block even if it has the earliest End. The block is still a candidate, unless another block ends before its Start.
         if (blocks[earliest].Start > limit)
         {
             var other = byEnd.After(earliest);
@@ -89,7 +90,7 @@ internal sealed class PendingBlocks
         }
     }
 
-    /// <summary>The numbers from 0 on in some order, and a sentinel whose number is one higher than the last.</summary>
+    /// <summary>A doubly linked list of the block numbers 0 to n - 1 in a given order. The number n is the sentinel.</summary>
     private sealed class LinkedOrder
     {
         private readonly int[] next;

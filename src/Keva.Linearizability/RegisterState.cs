@@ -1,8 +1,8 @@
 namespace Keva.Linearizability;
 
 /// <summary>
-/// The state of a key, as far as later answers depend on it. Numbers up to <see cref="Present"/> have a fixed meaning.
-/// Each higher number stands for a value that several sets wrote and that an answer contains.
+/// Encodes the state of a key as a number. The number captures only what later answers depend on. Numbers up to <see cref="Present"/> have
+/// a fixed meaning. Each higher number stands for a value that was written by several set operations and appears in at least one answer.
 /// </summary>
 internal static class RegisterState
 {
@@ -11,7 +11,10 @@ internal static class RegisterState
 
     public const int Absent = 0;
 
-    /// <summary>As a state: a value that no later answer contains. As a condition: any value.</summary>
+    /// <summary>
+    /// As a state, this means that the key has a value that no later answer contains. As a condition, it means that the key must exist,
+    /// with any value.
+    /// </summary>
     public const int Present = 1;
 
     public const int FirstShared = 2;

@@ -1,13 +1,13 @@
 namespace Keva.Linearizability;
 
 /// <summary>
-/// An operation with its place in the order of all writes. The place comes from its own answer or from that of another
-/// operation.
+/// An operation whose revision is known. The revision determines the operation's position in the order of all writes. The revision comes
+/// from the operation's own answer, or from the answer of a read that returned the operation's value.
 /// </summary>
-/// <param name="Revision">The revision that the operation made or saw.</param>
+/// <param name="Revision">The revision that the operation created or saw.</param>
 internal sealed record PlacedOperation(Operation Operation, long Revision, bool MadeRevision)
 {
-    /// <summary>An operation that saw a revision comes after the write that made it, and before the next write.</summary>
+    /// <summary>An operation that saw a revision comes after the write that created that revision, and before the next write.</summary>
     public long Position => (2 * Revision) + (MadeRevision ? 0 : 1);
 }
 
@@ -37,17 +37,20 @@ internal sealed class RevisionOrder
             }
         }
 
-        foreach (var read in operations.Where(operation => operation is { Kind: OperationKind.Read, IsOutcomeKnown: true, Value: not null, ModRevision: not null }))
+        foreach (var read in operations.Where(operation =>
+            operation is { Kind: OperationKind.Read, IsOutcomeKnown: true, Value: not null, ModRevision: not null }))
         {
             PlaceWhatItSaw(read, unplaced, placed);
         }
 
         Placed = placed.OrderBy(operation => operation.Position).ToArray();
         Unplaced = unplaced;
-        writesOfKey = writes.Values.GroupBy(write => write.Operation.Key, StringComparer.Ordinal).ToDictionary(group => group.Key, group => group.ToArray(), StringComparer.Ordinal);
+        writesOfKey = writes.Values
+            .GroupBy(write => write.Operation.Key, StringComparer.Ordinal)
+            .ToDictionary(group => group.Key, group => group.ToArray(), StringComparer.Ordinal);
     }
 
-    /// <summary>The operations that have a place, in the order of their positions.</summary>
+    /// <summary>The operations whose revision is known, in the order of their positions.</summary>
     public IReadOnlyList<PlacedOperation> Placed { get; }
 
     /// <summary>Writes that may have taken effect at an unknown revision, in the order of their invocation.</summary>
@@ -83,7 +86,8 @@ internal sealed class RevisionOrder
             return;
         }
 
-        var index = unplaced.FindIndex(write => write.Kind == OperationKind.Set && write.Value == read.Value && string.Equals(write.Key, read.Key, StringComparison.Ordinal));
+        var index = unplaced.FindIndex(write =>
+            write.Kind == OperationKind.Set && write.Value == read.Value && string.Equals(write.Key, read.Key, StringComparison.Ordinal));
         if (index >= 0)
         {
             placed.Add(new PlacedOperation(unplaced[index], revision, MadeRevision: true));
@@ -92,7 +96,7 @@ internal sealed class RevisionOrder
         }
     }
 
-    /// <summary>Returns whether the operation made a new revision; null if the answer does not say.</summary>
+    /// <summary>Returns whether the operation created a new revision; null if the answer does not say.</summary>
     private static bool? MadeRevision(Operation operation) => operation.Kind switch
     {
         OperationKind.Read => false,

@@ -1,7 +1,8 @@
 namespace Keva.Raft;
 
 /// <summary>
-/// Identifies the Raft group that a message or a record belongs to. Each space has a group of its own; group 0 has all other keys.
+/// Identifies the Raft group that a message or a record belongs to. Each space (a separately replicated set of keys) has a group of its
+/// own. Group 0 stores all keys that are not in a space.
 /// </summary>
 public readonly record struct GroupId(uint Value) : IComparable<GroupId>
 {

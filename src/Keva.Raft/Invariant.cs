@@ -4,8 +4,8 @@ using System.Runtime.CompilerServices;
 namespace Keva.Raft;
 
 /// <summary>
-/// Checks that are on in every build. A check that fails means that this program has a bug. The exception must stop the
-/// node and must not be handled, because a node that continues could lose acknowledged data.
+/// Assertions that are enabled in every build. A check that fails means that this program has a bug. The exception must stop the node and
+/// must not be handled, because a node that continues could lose acknowledged data.
 /// </summary>
 public static class Invariant
 {

@@ -1,8 +1,8 @@
 namespace Keva.Raft;
 
 /// <summary>
-/// Identifies a node: a random number that was chosen when its working directory was created, and that is stored there.
-/// It never changes, although the node's name and addresses may. Zero means "no node".
+/// Identifies a node: a random number that was chosen when the node's working directory was created, and that is stored in that directory.
+/// The id never changes, although the node's name and addresses may. Zero means "no node".
 /// </summary>
 public readonly record struct NodeId(ulong Value) : IComparable<NodeId>
 {
@@ -19,8 +19,9 @@ public readonly record struct NodeId(ulong Value) : IComparable<NodeId>
     {
         var value = 0UL;
         var ok = text is { Length: 16 }
-            && text.All(char.IsAsciiHexDigit) // the base library also accepts '\0' behind a number
-            && ulong.TryParse(text, System.Globalization.NumberStyles.AllowHexSpecifier, System.Globalization.CultureInfo.InvariantCulture, out value);
+            && text.All(char.IsAsciiHexDigit) // ulong.TryParse alone would accept a trailing '\0'
+            && ulong.TryParse(
+                text, System.Globalization.NumberStyles.AllowHexSpecifier, System.Globalization.CultureInfo.InvariantCulture, out value);
         id = new NodeId(value);
         return ok;
     }

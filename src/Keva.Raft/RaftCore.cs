@@ -8,9 +8,9 @@ using Keva.Raft.Roles;
 namespace Keva.Raft;
 
 /// <summary>
-/// One server of one Raft group. It has no clock, disk or network, and depends only on its inputs: <see cref="Tick"/>,
-/// <see cref="Step"/> and the others. After them, the caller must do what <see cref="TakeReady"/> returns.
-/// <see cref="Driver.RaftDriver"/> does that in the right order.
+/// One server of one Raft group. It has no clock, disk or network, and depends only on its inputs, which are calls of methods such as
+/// <see cref="Tick"/> and <see cref="Step"/>. After passing inputs, the caller must call <see cref="TakeReady"/> and carry out the outputs
+/// that it returns. <see cref="Driver.RaftDriver"/> does that in the right order.
 /// </summary>
 public sealed class RaftCore : IRoleChanges
 {
@@ -21,7 +21,9 @@ public sealed class RaftCore : IRoleChanges
     /// <param name="self">The id of this server.</param>
     /// <param name="hardState">The recovered term and vote.</param>
     /// <param name="log">The recovered log.</param>
-    /// <param name="configuration">The configuration at the start of the recovered log. The log itself contains the later ones.</param>
+    /// <param name="configuration">
+    /// The configuration at the start of the recovered log. Later configurations are entries in that log.
+    /// </param>
     /// <param name="random">Chooses election timeouts.</param>
     public RaftCore(RaftOptions options, NodeId self, HardState hardState, RaftLog log, ClusterConfiguration configuration, Random random)
     {
@@ -43,24 +45,25 @@ public sealed class RaftCore : IRoleChanges
 
     public RaftLog Log => state.Log;
 
-    /// <summary>The latest configuration in the log. It is in force, whether or not it is committed (§4.1).</summary>
+    /// <summary>The latest configuration in the log. It is in effect, whether or not it is committed (§4.1).</summary>
     public ClusterConfiguration Configuration => state.Configuration;
 
-    /// <summary>Whether this configuration is an entry of the log. The first configuration of a cluster is not.</summary>
+    /// <summary>Whether <see cref="Configuration"/> is an entry of the log. The first configuration of a cluster is not.</summary>
     public bool IsConfigurationInLog => state.IsConfigurationInLog;
 
-    /// <summary>Whether this configuration is committed.</summary>
+    /// <summary>Whether <see cref="Configuration"/> is committed.</summary>
     public bool IsConfigurationCommitted => state.IsConfigurationCommitted;
 
     /// <summary>
-    /// Whether no other server can lead, because this server is the only voter. The configuration must be committed for this to be certain.
-    /// Otherwise the other servers may not have this configuration, and their leader may still hold a lease.
+    /// Whether no other server can lead, because this server is the only voter. This is false until the configuration is committed. Before
+    /// that, other servers may still use the previous configuration, and may have a leader that still holds a lease.
     /// </summary>
-    public bool IsAlone => state is { IsConfigurationCommitted: true, Configuration: { IsJoint: false, Voters: [var only] } } && only == Self;
+    public bool IsAlone =>
+        state is { IsConfigurationCommitted: true, Configuration: { IsJoint: false, Voters: [var only] } } && only == Self;
 
     /// <summary>
-    /// The entry that contains the latest configuration. If the configuration was in force at the start of the log,
-    /// this is the start.
+    /// The entry that contains the latest configuration. If the configuration is not in the log, because its entry was trimmed or never
+    /// existed, this is the start of the log.
     /// </summary>
     public EntryId ConfigurationEntry
     {
@@ -75,17 +78,18 @@ public sealed class RaftCore : IRoleChanges
     /// <summary>The highest index that the state machine has reported as applied.</summary>
     public LogIndex ReportedApplied => state.ReportedApplied;
 
-    /// <summary>The latest hash that the state machine has reported.</summary>
+    /// <summary>The latest state hash that the state machine has reported.</summary>
     public StateHashMark LatestStateHash => state.StateHashes.Latest;
 
     /// <summary>
-    /// The highest commit index that a leader, including this server, has announced since this server started; zero if
-    /// none has. A server that has applied up to this index has caught up with everything that was committed at that
-    /// time.
+    /// The highest commit index that a leader, including this server, has announced since this server started; zero if none has. A server
+    /// that has applied up to this index has caught up with everything that was committed when the index was announced.
     /// </summary>
     public LogIndex LeaderCommitIndex => state.LeaderCommitIndex;
 
-    /// <summary>How many messages were dropped because they were late, or because they mean nothing to the present role.</summary>
+    /// <summary>
+    /// How many messages were dropped because they were late, or because they do not apply to this server's current role.
+    /// </summary>
     public long IgnoredMessages => state.IgnoredMessages;
 
     Role IRoleChanges.Current => role;
@@ -94,16 +98,26 @@ public sealed class RaftCore : IRoleChanges
     public IEnumerable<FollowerStatus> Followers =>
         role is LeaderRole leader
             ? leader.Peers.Select(peer => new FollowerStatus(
-                peer.Key, peer.Value.State, peer.Value.MatchIndex, peer.Value.NextIndex, peer.Value.AppliedIndex, peer.Value.StateHash, peer.Value.CanPersist, peer.Value.IsActive))
+                peer.Key,
+                peer.Value.State,
+                peer.Value.MatchIndex,
+                peer.Value.NextIndex,
+                peer.Value.AppliedIndex,
+                peer.Value.StateHash,
+                peer.Value.CanPersist,
+                peer.Value.IsActive))
             : [];
 
-    /// <summary>Sets the time of the inputs that follow. It never goes back. Only leases depend on it.</summary>
+    /// <summary>
+    /// Sets the current time, which applies to all following inputs. A time that is earlier than the previous one is ignored. Only leases
+    /// depend on the time.
+    /// </summary>
     public void SetNow(TimeSpan now) => state.Now = now > state.Now ? now : state.Now;
 
     /// <summary>
-    /// In how many ticks the core has something to do, if no other input arrives before; 1 means the next tick. The caller need not wake up
-    /// for the ticks before that one. But before the caller passes any other input, it must call <see cref="Tick"/> once for each tick that
-    /// it has skipped.
+    /// The number of ticks until the core has something to do, assuming that no other input arrives first; 1 means the next tick. The
+    /// caller need not wake up for the earlier ticks. But before the caller passes any other input, it must call <see cref="Tick"/> once
+    /// for each tick that it has skipped.
     /// </summary>
     public int TicksUntilDue => role.TicksUntilDue;
 
@@ -113,7 +127,9 @@ public sealed class RaftCore : IRoleChanges
         role.Tick();
     }
 
-    /// <summary>Starts an election at once, without waiting for the election timeout. Meant for a cluster that was just formed.</summary>
+    /// <summary>
+    /// Starts an election at once, without waiting for the election timeout. Use this in a cluster that has just been formed.
+    /// </summary>
     public void Campaign()
     {
         if (role is FollowerRole && state.Leader.IsNone && state.MayStand)
@@ -122,12 +138,14 @@ public sealed class RaftCore : IRoleChanges
         }
     }
 
-    /// <summary>Handles a message from another server. Compares the terms first (§3.3), then passes the message to the role.</summary>
+    /// <summary>
+    /// Handles a message from another server. Compares the terms first (§3.3), then passes the message to this server's current role.
+    /// </summary>
     public void Step(NodeId from, RaftMessage message)
     {
         if (message is VoteRequest { LeadershipTransfer: false } && message.Term >= state.Term && role.HearsFromLeader)
         {
-            // §4.2.3: a server that was away must not depose a working leader.
+            // §4.2.3: a server that was disconnected must not depose a working leader.
             state.Ignore("this server hears from a leader");
             return;
         }
@@ -162,15 +180,15 @@ public sealed class RaftCore : IRoleChanges
     }
 
     /// <summary>
-    /// Clients of <paramref name="follower"/> wait for the last proposals, so tell that follower as soon as they are
-    /// committed.
+    /// Records that clients of <paramref name="follower"/> are waiting for the proposals that were just appended. The leader will tell that
+    /// follower as soon as the proposals are committed.
     /// </summary>
     public void TellOfCommit(NodeId follower) => (role as LeaderRole)?.TellOfCommit(follower, state.Log.LastIndex);
 
     /// <summary>
     /// Asks for a read index (§6.4). The answer is a <see cref="ConfirmedRead"/> with the same id. If the answer does not arrive within
-    /// <see cref="RaftOptions.ReadTimeoutTicks"/>, it never will. The id must not be negative, and this process must not have used it
-    /// before. With <paramref name="lease"/>, a leader may trust its clock (§6.4.1).
+    /// <see cref="RaftOptions.ReadTimeoutTicks"/>, it never will. The id must not be negative, and this process must not have used the id
+    /// before. With <paramref name="lease"/>, a leader that holds a lease may confirm the read without a round of heartbeats (§6.4.1).
     /// </summary>
     public void RequestRead(long readId, bool lease)
     {
@@ -186,8 +204,8 @@ public sealed class RaftCore : IRoleChanges
     }
 
     /// <summary>
-    /// The journal has made its writes up to <paramref name="sequence"/> durable. The hard state on disk is now
-    /// <paramref name="durable"/>.
+    /// The journal has made its writes up to <paramref name="sequence"/> durable. The parameter <paramref name="durable"/> is the hard
+    /// state that is now on disk.
     /// </summary>
     public void OnPersisted(long sequence, HardState durable)
     {
@@ -196,13 +214,13 @@ public sealed class RaftCore : IRoleChanges
         role.OnPersisted();
     }
 
-    /// <summary>Says whether the disk accepts writes. If the disk does not, a leader tries to hand over its leadership.</summary>
+    /// <summary>Tells the core whether the disk accepts writes. If the disk does not, a leader tries to hand over its leadership.</summary>
     public void SetCanPersist(bool canPersist) => state.CanPersist = canPersist;
 
-    /// <summary>Whether this server stops soon.</summary>
+    /// <summary>Whether this server is about to shut down.</summary>
     public bool IsStopping => state.IsStopping;
 
-    /// <summary>This server stops soon, so it no longer stands for election.</summary>
+    /// <summary>Tells the core that this server is about to shut down. From now on, the server does not stand for election.</summary>
     public void BeginStop() => state.IsStopping = true;
 
     /// <summary>The state machine has applied the log up to <paramref name="index"/>.</summary>
@@ -216,15 +234,15 @@ public sealed class RaftCore : IRoleChanges
     public void OnPeerUnreachable(NodeId peer) => role.OnPeerUnreachable(peer);
 
     /// <summary>
-    /// Hands leadership to <paramref name="target"/>, or to the most advanced follower (§3.10). Returns false if that
-    /// is not possible.
+    /// Hands leadership to <paramref name="target"/>, or, if that is null, to the follower with the most entries (§3.10). Returns false if
+    /// that is not possible.
     /// </summary>
     public bool TransferLeadership(NodeId? target) => role is LeaderRole leader && leader.BeginTransfer(target);
 
     /// <summary>
-    /// Begins a change of the configuration, if this server leads and no other change is under way. The change is
-    /// complete when <see cref="Configuration"/> is the wanted one and <see cref="IsConfigurationCommitted"/> is true.
-    /// A leader that is not in the new configuration then stops leading.
+    /// Begins a change of the configuration, if this server leads and no other change is in progress. The change is complete when
+    /// <see cref="Configuration"/> is the requested configuration and <see cref="IsConfigurationCommitted"/> is true. A leader that is not
+    /// in the new configuration then stops leading.
     /// </summary>
     public ConfigurationRefusal ChangeConfiguration(ConfigurationChange change, out string problem)
     {
@@ -233,8 +251,8 @@ public sealed class RaftCore : IRoleChanges
     }
 
     /// <summary>
-    /// Removes the log up to <paramref name="index"/>, because a checkpoint contains it. Returns the configuration that
-    /// was in force there.
+    /// Removes the log up to <paramref name="index"/>, because a checkpoint covers those entries. Returns the configuration that was in
+    /// effect at that index.
     /// </summary>
     public ClusterConfiguration TrimTo(LogIndex index)
     {
@@ -246,7 +264,10 @@ public sealed class RaftCore : IRoleChanges
     /// <summary>Until <see cref="FinishSnapshotInstall"/>, this server appends no entries and starts no election.</summary>
     public void BeginSnapshotInstall() => state.IsInstallingSnapshot = true;
 
-    /// <summary>The snapshot is installed, and the log begins behind it. Null means that the installation has failed.</summary>
+    /// <summary>
+    /// Called when the installation of a snapshot has ended. If it succeeded, the log now begins after the snapshot. If it failed,
+    /// <paramref name="installed"/> is null.
+    /// </summary>
     public void FinishSnapshotInstall(LogReset? installed)
     {
         Invariant.Check(state.IsInstallingSnapshot, "an installation ends only after it has begun");
@@ -262,7 +283,9 @@ public sealed class RaftCore : IRoleChanges
     /// <summary>The follower has installed the snapshot that this leader sent.</summary>
     public void OnSnapshotSent(NodeId peer, LogIndex lastIndex) => (role as LeaderRole)?.OnSnapshotSent(peer, lastIndex);
 
-    /// <summary>This leader has stopped sending a snapshot. It tries again to replicate its log to the follower.</summary>
+    /// <summary>
+    /// Called when this leader has abandoned the transfer of a snapshot. The leader then tries again to replicate its log to the follower.
+    /// </summary>
     public void OnSnapshotFailed(NodeId peer) => (role as LeaderRole)?.OnSnapshotFailed(peer);
 
     /// <summary>Returns the outputs since the last call.</summary>
@@ -322,7 +345,7 @@ public sealed class RaftCore : IRoleChanges
         {
             case PreVoteRequest:
             case PreVoteResponse { Granted: true }:
-                // These messages name a term that no server has entered yet.
+                // The term in these messages is only proposed by a pre-candidate, so this server must not adopt that term.
                 Dispatch(from, message);
                 return false;
             case AppendEntriesRequest or HeartbeatRequest or InstallSnapshotRequest or CommitNotice:
@@ -345,8 +368,12 @@ public sealed class RaftCore : IRoleChanges
                 state.Send(from, new VoteResponse(state.Term, Granted: false));
                 break;
             case AppendEntriesRequest or HeartbeatRequest or InstallSnapshotRequest:
-                // Any answer will do, because the term in the answer tells the sender that it is no longer the leader (§3.3).
-                state.Send(from, new HeartbeatResponse(state.Term, 0, state.ReportedApplied, state.StateHashes.Latest, state.CanPersist, LeaseTime: TimeSpan.Zero));
+                // The type of the answer does not matter. The newer term in the answer tells the sender that it is no longer the leader
+                // (§3.3).
+                state.Send(
+                    from,
+                    new HeartbeatResponse(
+                        state.Term, 0, state.ReportedApplied, state.StateHashes.Latest, state.CanPersist, LeaseTime: TimeSpan.Zero));
                 break;
             case ReadIndexRequest read:
                 state.Send(from, new ReadIndexResponse(state.Term, read.ReadId, LogIndex.Zero, Confirmed: false));

@@ -40,8 +40,11 @@ internal sealed class RaftState
         ReportedApplied = log.AppliedIndex;
         LocalReads = new LocalReads(options.ReadTimeoutTicks);
 
-        // If this server ran before, it may have supported a leader's lease just before it stopped (§6.4.1).
-        TicksSinceLeaderContact = hardState.Term > Term.Zero ? Math.Min(0, options.ElectionTicks - options.FormerElectionTicks) : options.ElectionTicks;
+        // If this server ran before, a leader's lease may still rely on a heartbeat that the server answered just before it stopped
+        // (§6.4.1). So the server acts as if it had just heard from a leader.
+        TicksSinceLeaderContact = hardState.Term > Term.Zero
+            ? Math.Min(0, options.ElectionTicks - options.FormerElectionTicks)
+            : options.ElectionTicks;
     }
 
     public RaftOptions Options { get; }
@@ -72,8 +75,8 @@ internal sealed class RaftState
     public NodeId Leader { get; set; }
 
     /// <summary>
-    /// The ticks since the last message from a leader of any term. A new term does not change this count. After a restart, the server
-    /// counts as if it had just heard from a leader, because that leader may still rely on this server for a lease. If the lease may last
+    /// The ticks since the last message from a leader of any term. A new term does not change this count. After a restart, the count starts
+    /// as if the server had just heard from a leader, because a leader may still rely on this server for a lease. If the lease may last
     /// longer than an election timeout, the count begins below zero.
     /// </summary>
     public int TicksSinceLeaderContact { get; private set; }
@@ -84,7 +87,7 @@ internal sealed class RaftState
     /// <summary>Whether the disk accepts writes. If it does not, this server neither stands for election nor accepts proposals.</summary>
     public bool CanPersist { get; set; } = true;
 
-    /// <summary>Whether this server stops soon. It then leaves elections to the others.</summary>
+    /// <summary>Whether this server is about to shut down. If so, it does not stand for election.</summary>
     public bool IsStopping { get; set; }
 
     /// <summary>
@@ -103,7 +106,9 @@ internal sealed class RaftState
     /// </summary>
     public LogIndex LeaderCommitIndex { get; private set; } = LogIndex.Zero;
 
-    /// <summary>How many messages were dropped because they were late, or because they mean nothing to the present role.</summary>
+    /// <summary>
+    /// How many messages were dropped because they were late, or because they do not apply to this server's current role.
+    /// </summary>
     public long IgnoredMessages { get; private set; }
 
     /// <summary>The monotonic time of the latest input. Only leases need it.</summary>
@@ -132,8 +137,9 @@ internal sealed class RaftState
     }
 
     /// <summary>
-    /// The leader of this term has announced its commit index. The index counts only after the leader has committed an entry of its own
-    /// term. Before that, the leader may not know itself how far the log is committed (§6.4, step 1).
+    /// The leader of this term has announced its commit index. Until the leader has committed an entry of its own term, even the leader may
+    /// not know how far the log is committed (§6.4, step 1). So this server records the index in only two cases: its log has an entry of
+    /// this term at that index, or its log ends before that index.
     /// </summary>
     public void HearOfCommit(LogIndex index)
     {
@@ -143,7 +149,9 @@ internal sealed class RaftState
         }
     }
 
-    /// <summary>Drops a message. The reason only documents the call and is not logged, because late messages are normal.</summary>
+    /// <summary>
+    /// Drops a message. The reason is only for readers of the calling code. It is not logged, because late messages are normal.
+    /// </summary>
     public void Ignore(string reason)
     {
         _ = reason;
@@ -151,15 +159,17 @@ internal sealed class RaftState
     }
 
     /// <summary>
-    /// Whether this server may stand for election: it is a voter, and its disk accepts writes. A server that is being
-    /// removed may be the only one whose log is complete enough to win. So it may stand until its removal is committed,
-    /// but without a vote of its own (§4.2.2).
+    /// Whether this server may stand for election: it is a voter, and its disk accepts writes. A server that is being removed may be the
+    /// only one whose log is complete enough to win. So it may stand until its removal is committed, but it does not count its own vote
+    /// (§4.2.2).
     /// </summary>
-    public bool MayStand => CanPersist && !IsStopping && (Configuration.IsVoter(Self) || (!IsConfigurationCommitted && Configurations.BeforeLatest.IsVoter(Self)));
+    public bool MayStand =>
+        CanPersist
+        && !IsStopping
+        && (Configuration.IsVoter(Self) || (!IsConfigurationCommitted && Configurations.BeforeLatest.IsVoter(Self)));
 
     /// <summary>
-    /// Appends entries to the log. A configuration among them is in force at once. Returns whether the configuration
-    /// has changed.
+    /// Appends entries to the log. A configuration among them takes effect at once. Returns whether the configuration has changed.
     /// </summary>
     public bool Append(EntryBatch batch)
     {
@@ -171,14 +181,15 @@ internal sealed class RaftState
 
     public void Tick()
     {
-        // Stop counting at the election timeout, because nobody needs a higher number.
+        // Stop counting at the election timeout, because all that matters is whether the timeout was reached.
         TicksSinceLeaderContact = Math.Min(TicksSinceLeaderContact + 1, Options.ElectionTicks);
         LocalReads.Tick();
     }
 
     /// <summary>
-    /// Returns the number with which this server asks the leader for a read index. The numbers differ after every restart. Otherwise, an
-    /// answer to a request from before the restart could confirm a later read, although the read index in that answer may be too low.
+    /// Returns the id that this server puts into its request for a read index. After each restart, the server uses a different range of
+    /// ids. Otherwise, an answer to a request from before the restart could confirm a later read, although the read index in that answer
+    /// may be too low.
     /// </summary>
     public long ToWireReadId(long readId) => (firstWireReadId + readId) & long.MaxValue;
 

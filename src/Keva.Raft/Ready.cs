@@ -3,20 +3,20 @@ using Keva.Raft.Messages;
 
 namespace Keva.Raft;
 
-/// <summary>What must be on this server's disk before a message may leave.</summary>
+/// <summary>What must be on this server's disk before a message may be sent.</summary>
 public enum Durability
 {
     /// <summary>
-    /// The present term and vote (figure 3.1: persistent state is updated before responding). This also applies to a
-    /// leader's entries: the leader sends them while its own disk still writes them (§10.2.1).
+    /// The current term and vote must be on disk (figure 3.1: persistent state is updated before responding). Even a leader's AppendEntries
+    /// message needs no more than that, because the leader may send entries while it is still writing them to its own disk (§10.2.1).
     /// </summary>
     HardState,
 
-    /// <summary>Also the present log, because the message promises that entries are stored.</summary>
+    /// <summary>The current term, vote and log must be on disk, because the message promises that entries are stored.</summary>
     Log,
 }
 
-/// <summary>A message that may leave once <paramref name="After"/> is on disk.</summary>
+/// <summary>A message that may be sent once <paramref name="After"/> is on disk.</summary>
 public readonly record struct OutgoingMessage(NodeId To, RaftMessage Message, Durability After);
 
 /// <summary>A read that any server may answer once it has applied the log up to <paramref name="ReadIndex"/>.</summary>
@@ -26,9 +26,9 @@ public readonly record struct ConfirmedRead(long ReadId, LogIndex ReadIndex);
 public readonly record struct IncomingSnapshotChunk(NodeId From, InstallSnapshotRequest Request);
 
 /// <summary>
-/// What the driver must do for the core. First, it numbers <see cref="HardState"/> and the log's unwritten entries as
-/// writes to the journal. Each of <see cref="Messages"/> may leave when its <see cref="Durability"/> holds for these
-/// writes. The driver may apply <see cref="Committed"/> at once.
+/// What the driver must do for the core. First, the driver turns <see cref="HardState"/> and the log's unwritten entries into numbered
+/// writes to the journal. Each of the <see cref="Messages"/> has a <see cref="Durability"/>, which says what must be on disk before the
+/// driver may send the message. The driver may apply <see cref="Committed"/> at once.
 /// </summary>
 public sealed class Ready
 {

@@ -29,7 +29,10 @@ internal sealed class StateHashHistory
         Latest = mark;
     }
 
-    /// <summary>Returns false if this server has a different hash at the same index. Returns true if it has none there.</summary>
+    /// <summary>
+    /// Returns false if this server has a different hash at the same index. Returns true if the hashes are equal, or if this server has no
+    /// hash for that index.
+    /// </summary>
     public bool AgreesWith(StateHashMark other)
     {
         foreach (var mark in marks)

@@ -1,8 +1,8 @@
 namespace Keva.Raft;
 
 /// <summary>
-/// A period of time with at most one leader. Terms are numbered consecutively (§3.3 of the Raft dissertation, which all
-/// comments cite in this form). Zero is the term before the first election.
+/// A period of time with at most one leader. Terms are numbered consecutively (§3.3). In all comments, § refers to a section of Ongaro's
+/// Raft dissertation. Zero is the term before the first election.
 /// </summary>
 public readonly record struct Term(long Value) : IComparable<Term>
 {

@@ -1,8 +1,8 @@
 namespace Keva.Serf;
 
 /// <summary>
-/// How often nodes send gossip, and how long they wait for each other. All nodes of a cluster should use the same
-/// profile. The numbers are those of Serf's profiles with the same names (memberlist 0.2.2, config.go).
+/// How often nodes send gossip, and how long they wait for each other. One set of these values is called a profile, and all nodes of a
+/// cluster should use the same profile. The numbers are those of Serf's profiles with the same names (memberlist 0.2.2, config.go).
 /// </summary>
 public sealed record GossipTiming
 {
@@ -32,19 +32,21 @@ public sealed record GossipTiming
         GossipToTheDeadTime = TimeSpan.FromSeconds(15),
     };
 
-    /// <summary>How long an exchange over a stream may take.</summary>
+    /// <summary>How long an exchange over a TCP stream may take.</summary>
     public TimeSpan StreamTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>How many other nodes are asked to ping a node that does not answer.</summary>
     public int IndirectChecks { get; init; } = 3;
 
-    /// <summary>Each broadcast is sent this many times, multiplied by the logarithm of the cluster's size.</summary>
+    /// <summary>Determines how many times each broadcast is sent: this value multiplied by the logarithm of the cluster's size.</summary>
     public int RetransmitMultiplier { get; init; } = 4;
 
-    /// <summary>A suspicion lasts at least this many probe intervals, multiplied by the logarithm of the cluster's size.</summary>
+    /// <summary>
+    /// The minimum suspicion timeout, in probe intervals, is this value multiplied by the logarithm of the cluster's size.
+    /// </summary>
     public int SuspicionMultiplier { get; init; } = 4;
 
-    /// <summary>The longest time of a suspicion, as a multiple of its shortest time.</summary>
+    /// <summary>The maximum suspicion timeout, as a multiple of the minimum suspicion timeout.</summary>
     public int SuspicionMaxTimeoutMultiplier { get; init; } = 6;
 
     /// <summary>How often a node exchanges its whole state with a random other node.</summary>
@@ -60,10 +62,14 @@ public sealed record GossipTiming
     public int GossipNodes { get; init; } = 3;
 
     /// <summary>
-    /// How long dead nodes still receive gossip. If such a node is alive, it learns in this way that it has to refute its death.
+    /// How long a node still receives gossip after it was declared dead. If the node is in fact alive, the gossip tells it that it was
+    /// declared dead, so that the node can refute the claim.
     /// </summary>
     public TimeSpan GossipToTheDeadTime { get; init; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>A node that doubts its own health probes more slowly, by at most this factor.</summary>
+    /// <summary>
+    /// A node that misses expected answers assumes that it is slow itself, and probes more slowly. This is the largest factor by which it
+    /// slows down.
+    /// </summary>
     public int AwarenessMaxMultiplier { get; init; } = 8;
 }

@@ -1,12 +1,14 @@
 namespace Keva.Serf;
 
 /// <summary>
-/// The keys that encrypt gossip. The first key is the primary one and encrypts. Every key can decrypt. A keyring never
-/// changes. Without keys, gossip is in plain text.
+/// The keys that encrypt gossip. The first key, called the primary key, is used for encryption. Any key may be used for decryption. A
+/// keyring is immutable. Without keys, gossip is in plain text.
 /// </summary>
 public sealed class Keyring
 {
-    /// <summary>The most keys in a keyring. To decrypt a message, a node may have to try every key.</summary>
+    /// <summary>
+    /// The maximum number of keys in a keyring. The number is limited because a node may have to try every key to decrypt a message.
+    /// </summary>
     public const int MostKeys = 64;
 
     private readonly byte[][] keys;
@@ -42,7 +44,9 @@ public sealed class Keyring
 
     public bool Contains(byte[] key) => IndexOf(key) >= 0;
 
-    /// <summary>Returns a keyring that also contains <paramref name="key"/>. The first key of a keyring becomes the primary one.</summary>
+    /// <summary>
+    /// Returns a keyring that also contains <paramref name="key"/>. If the keyring was empty, the key becomes the primary one.
+    /// </summary>
     /// <exception cref="ArgumentException">AES does not accept the length of the key, or the keyring is full.</exception>
     public Keyring Add(byte[] key)
     {

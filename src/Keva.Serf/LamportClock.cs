@@ -1,8 +1,8 @@
 namespace Keva.Serf;
 
 /// <summary>
-/// Orders the messages of different nodes without using their clocks (Lamport 1978). Starts at 1, so that 0 comes
-/// before everything.
+/// A logical clock that orders the messages of different nodes without using real time (Lamport 1978). The clock starts at 1, so that time
+/// 0 is earlier than every message.
 /// </summary>
 internal sealed class LamportClock
 {
@@ -26,8 +26,8 @@ internal sealed class LamportClock
     }
 
     /// <summary>
-    /// Moves this clock up to the clock of another node. A push/pull contains that clock itself, not the time of a
-    /// message.
+    /// Moves this clock up to the clock of another node. The value comes from a full state exchange (push/pull), and is a clock reading and
+    /// not the timestamp of a message. So this clock only needs to reach the value, not to pass it.
     /// </summary>
     public void WitnessClock(ulong other)
     {

@@ -2,10 +2,14 @@ using Keva.Serf.Swim;
 
 namespace Keva.Serf;
 
-/// <summary>The messages that the Serf layer still has to gossip. Intents are sent first, then queries, then events.</summary>
+/// <summary>
+/// The messages that the Serf layer still has to gossip. Intents to join or leave are sent first, then queries, then events.
+/// </summary>
 internal sealed class SerfBroadcasts(int retransmitMultiplier, Func<int> clusterSize)
 {
-    /// <summary>The limit for the length of each queue. Beyond it, the messages that were sent most often are dropped first.</summary>
+    /// <summary>
+    /// The maximum number of messages in each queue. If a queue grows longer, the messages that have been sent most often are dropped.
+    /// </summary>
     private const int MostQueued = 4_096;
 
     public BroadcastQueue Intents { get; } = new(retransmitMultiplier, clusterSize);

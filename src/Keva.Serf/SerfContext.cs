@@ -3,7 +3,8 @@ using Keva.Serf.Swim;
 namespace Keva.Serf;
 
 /// <summary>The objects that all parts of a node's Serf layer share.</summary>
-internal sealed class SerfContext(SerfOptions options, Random random, TimerQueue timers, Outbox outbox, KeyringHolder keys, SerfBroadcasts broadcasts)
+internal sealed class SerfContext(
+    SerfOptions options, Random random, TimerQueue timers, Outbox outbox, KeyringHolder keys, SerfBroadcasts broadcasts)
 {
     public SerfOptions Options { get; } = options;
 
@@ -17,6 +18,9 @@ internal sealed class SerfContext(SerfOptions options, Random random, TimerQueue
 
     public SerfBroadcasts Broadcasts { get; } = broadcasts;
 
-    /// <summary>The layer below. It needs the Serf layer as its listener, so it is created and set last.</summary>
+    /// <summary>
+    /// Memberlist, the failure detection and gossip layer below Serf. Its constructor needs the Serf layer as a listener, so this property
+    /// is set after the Serf layer has been created.
+    /// </summary>
     public Memberlist Memberlist { get; set; } = null!;
 }

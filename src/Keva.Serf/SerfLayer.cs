@@ -41,7 +41,7 @@ internal sealed class SerfLayer : IMemberlistListener
     /// <summary>Called when the cluster has decided that this node's name belongs to another node.</summary>
     public required Action NameLost { get; init; }
 
-    /// <summary>How many messages could not be read, or contained something that no node of a cluster sends.</summary>
+    /// <summary>How many messages could not be read, or contained something that a correctly working node never sends.</summary>
     public long Refused { get; private set; }
 
     public LamportTimes Clocks => new(Members.Clock.Time, Events.Clock.Time, queryClock.Time);
@@ -56,7 +56,8 @@ internal sealed class SerfLayer : IMemberlistListener
 
     public void OnUpdated(NodeRecord node) => Members.OnUpdated(node);
 
-    public void OnExpelled(NodeRecord node) => Members.ForgetAllBut(member => !string.Equals(member.Name, node.Name, StringComparison.Ordinal));
+    public void OnExpelled(NodeRecord node) =>
+        Members.ForgetAllBut(member => !string.Equals(member.Name, node.Name, StringComparison.Ordinal));
 
     public void OnConflict(NodeRecord known, Alive claim)
     {
@@ -121,7 +122,7 @@ internal sealed class SerfLayer : IMemberlistListener
         }
     }
 
-    /// <summary>Handles a message. If it is new, passes it on unchanged, byte for byte.</summary>
+    /// <summary>Handles a message. If the message is new, gossips it to other nodes unchanged, byte for byte.</summary>
     private void Handle(SerfMessage message, byte[] content)
     {
         switch (message)

@@ -8,10 +8,9 @@ using Keva.Serf.Wire;
 namespace Keva.Serf;
 
 /// <summary>
-/// A node that speaks Serf's protocol. It has no clock and no sockets, and depends only on its inputs. Every input
-/// comes with the present time, which must never go back. After each input, <see cref="Drain"/> returns what the caller
-/// has to do, and <see cref="NextDue"/> says when to call <see cref="OnTimer"/>. Only one thread at a time may use the
-/// node.
+/// A node that speaks Serf's protocol. It has no clock and no sockets, and depends only on its inputs. With every input, the caller passes
+/// the current time, which must never go backwards. After each input, <see cref="Drain"/> returns what the caller has to do, and
+/// <see cref="NextDue"/> says when to call <see cref="OnTimer"/>. Only one thread at a time may use the node.
 /// </summary>
 public sealed class SerfNode
 {
@@ -55,7 +54,7 @@ public sealed class SerfNode
     /// <summary>All members that the cluster remembers, including this node. They are sorted by name in ordinal order.</summary>
     public IReadOnlyList<Member> Members => [.. layer.Members.All.Select(member => member.ToMember())];
 
-    /// <summary>Grows whenever <see cref="Members"/> may have changed.</summary>
+    /// <summary>A counter that increases whenever <see cref="Members"/> may have changed.</summary>
     public long MembersRevision => layer.Members.Revision;
 
     /// <summary>Whether another member is alive.</summary>
@@ -65,7 +64,10 @@ public sealed class SerfNode
 
     public Keyring Keyring => keys.Current;
 
-    /// <summary>Zero if this node keeps up. Higher if it misses answers: it then gives other nodes more time.</summary>
+    /// <summary>
+    /// Lifeguard's local health score. Zero means healthy. The score rises if this node misses answers to its probes, and the node then
+    /// waits longer for answers.
+    /// </summary>
     public int HealthScore => memberlist.Awareness.Score;
 
     public LamportTimes Clocks => layer.Clocks;
@@ -76,10 +78,12 @@ public sealed class SerfNode
     /// <summary>How many probes of other nodes this node has begun since its start.</summary>
     public long Probes => memberlist.Probes.Begun;
 
-    /// <summary>How many probes failed: neither this node nor a helper got an answer.</summary>
+    /// <summary>How many probes failed: the target answered neither this node's ping nor the indirect pings through other nodes.</summary>
     public long FailedProbes => memberlist.Probes.Failed;
 
-    /// <summary>Whether the node has left the cluster or lost its name. It then ignores all inputs.</summary>
+    /// <summary>
+    /// Whether the node has left the cluster, or has lost a name conflict against another node. It then ignores all inputs.
+    /// </summary>
     public bool IsStopped { get; private set; }
 
     /// <summary>When to call <see cref="OnTimer"/> next; null for never.</summary>
@@ -90,7 +94,7 @@ public sealed class SerfNode
         var (timer, gossip) => timer < gossip ? timer : gossip,
     };
 
-    /// <summary>Returns what the caller has to do since the last call, in this order.</summary>
+    /// <summary>Returns the outputs since the last call. The caller must process them in order.</summary>
     public IReadOnlyList<SerfOutput> Drain() => outbox.Drain();
 
     public void Start(TimeSpan now)
@@ -119,7 +123,7 @@ public sealed class SerfNode
         }
     }
 
-    /// <summary>Another node has connected. Returns the number of the new stream.</summary>
+    /// <summary>Call this when another node has connected over TCP. Returns the number of the new stream.</summary>
     public long AcceptStream(TimeSpan now)
     {
         Advance(now);
@@ -134,7 +138,7 @@ public sealed class SerfNode
         }
     }
 
-    /// <summary>The other side has closed the stream, or the connection was never made.</summary>
+    /// <summary>Call this when the other side has closed the stream, or when the connection could not be established.</summary>
     public void OnStreamClosed(TimeSpan now, long stream)
     {
         if (Advance(now))
@@ -144,13 +148,13 @@ public sealed class SerfNode
     }
 
     /// <summary>
-    /// Joins the cluster of the nodes at these addresses. One answer is enough. The output <see cref="JoinFinished"/>
-    /// reports the result.
+    /// Joins the cluster of the nodes at these addresses. The join succeeds if at least one of the nodes answers. The output
+    /// <see cref="JoinFinished"/> reports the result.
     /// </summary>
     /// <param name="now">The time.</param>
-    /// <param name="addresses">The addresses where nodes may be.</param>
+    /// <param name="addresses">The addresses at which to look for members of the cluster.</param>
     /// <param name="ignoreOldEvents">Whether to ignore user events from before the join.</param>
-    /// <returns>The number of the join. If the node has stopped, no result will follow.</returns>
+    /// <returns>An id for this join, which <see cref="JoinFinished"/> repeats. If the node has stopped, no result will follow.</returns>
     public long Join(TimeSpan now, IReadOnlyCollection<IPEndPoint> addresses, bool ignoreOldEvents = true)
     {
         var join = ++lastJoin;
@@ -186,8 +190,8 @@ public sealed class SerfNode
     }
 
     /// <summary>
-    /// Leaves the cluster, so that the other members see this node as left and not as failed. The output
-    /// <see cref="LeaveFinished"/> reports the end.
+    /// Leaves the cluster, so that the other members see this node as left and not as failed. The output <see cref="LeaveFinished"/>
+    /// reports when the node has left.
     /// </summary>
     public void Leave(TimeSpan now)
     {
@@ -210,7 +214,7 @@ public sealed class SerfNode
         return true;
     }
 
-    /// <summary>By how many bytes the tags exceed the limit; 0 if they do not.</summary>
+    /// <summary>Returns the number of bytes by which the tags exceed their size limit; 0 if they fit.</summary>
     public static int ExcessOf(IReadOnlyDictionary<string, string> tags) => Math.Max(0, Encode(tags).Length - WireLimits.MetaBytes);
 
     /// <exception cref="ArgumentException">The tags take more than 512 bytes.</exception>
@@ -233,7 +237,7 @@ public sealed class SerfNode
         }
     }
 
-    /// <summary>Sends a query to all nodes or to some. All outputs with the answers contain the id that this method returns.</summary>
+    /// <summary>Sends a query to all nodes or to some. Every output about this query contains the id that this method returns.</summary>
     /// <exception cref="ArgumentException">The query takes more than 1,024 bytes, or the protocol reserves its name.</exception>
     public QueryId Query(TimeSpan now, string name, byte[] payload, QueryParameters? parameters = null)
     {
@@ -246,7 +250,7 @@ public sealed class SerfNode
         return layer.OwnQueries.Start(name, payload, parameters ?? QueryParameters.Default, new ApplicationQuery(outbox));
     }
 
-    /// <summary>Answers a query. Returns false if the time for answers is over.</summary>
+    /// <summary>Answers a query. Returns false if the query's deadline has passed.</summary>
     /// <exception cref="ArgumentException">The answer takes more than 1,024 bytes.</exception>
     public bool Respond(TimeSpan now, ReceivedQuery query, byte[] payload) => Advance(now) && layer.Respond(query, payload);
 
@@ -260,8 +264,8 @@ public sealed class SerfNode
     public QueryId RemoveKey(TimeSpan now, byte[] key) => StartKeyOperation(now, KeyQueries.Remove, key);
 
     /// <summary>
-    /// The caller has saved the keyring of <see cref="KeyringChanged"/>, or has failed to. The node that asked for the
-    /// change now gets an answer.
+    /// Call this after trying to save the keyring from a <see cref="KeyringChanged"/> output, whether or not saving succeeded. This method
+    /// answers the node that asked for the change.
     /// </summary>
     /// <param name="now">The time.</param>
     /// <param name="query">The query that changed the keyring.</param>
@@ -282,8 +286,8 @@ public sealed class SerfNode
         : layer.Coordinates.Estimate(from, to);
 
     /// <summary>
-    /// Probes the member next, before all others. Call this if there is a reason to think that the member has failed. The member gets the
-    /// usual time to answer and to refute a suspicion.
+    /// Makes this member the next target of a probe. Call this if there is a reason to think that the member has failed. The member gets
+    /// the usual time to answer and to refute a suspicion.
     /// </summary>
     public void ProbeSoon(TimeSpan now, string member)
     {
@@ -293,7 +297,7 @@ public sealed class SerfNode
         }
     }
 
-    /// <summary>Forgets all members that <see cref="SerfOptions.Admits"/> no longer admits.</summary>
+    /// <summary>Forgets all members for which <see cref="SerfOptions.Admits"/> now returns false.</summary>
     public void ExpelStrangers(TimeSpan now)
     {
         if (Advance(now) && options.Admits is { } admits)
@@ -319,7 +323,7 @@ public sealed class SerfNode
 
     private void OnJoined(long join, int contacted, List<JoinFailure> failures)
     {
-        // A node that is leaving must not announce a join: it would override the intent to leave.
+        // A node that is leaving must not announce a join, because the join would override the intent to leave.
         if (contacted > 0 && !layer.Members.IsLeaving)
         {
             layer.Members.AnnounceJoin();

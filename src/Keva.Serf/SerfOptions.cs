@@ -17,7 +17,7 @@ public sealed record SerfOptions
     public Keyring Keyring { get; init; } = Keyring.Empty;
 
     /// <summary>
-    /// Whether the node accepts plain text although it has keys. While a cluster gets its first keys, nodes with and
+    /// Whether the node accepts plain text although it has keys. While encryption is being switched on in a running cluster, nodes with and
     /// without keys must understand each other.
     /// </summary>
     public bool TakesPlain { get; init; }
@@ -27,21 +27,27 @@ public sealed record SerfOptions
 
     public GossipTiming Timing { get; init; } = GossipTiming.Lan;
 
-    /// <summary>Whether to compress sent messages. Received messages may always be compressed.</summary>
+    /// <summary>Whether to compress sent messages. The node always accepts compressed messages.</summary>
     public bool Compress { get; init; } = true;
 
     /// <summary>The largest size of a datagram.</summary>
     public int DatagramBytes { get; init; } = 1_400;
 
     /// <summary>
-    /// How long after a node's failure a node at another address may take over the name. Zero means never, as with Serf agents.
+    /// How long a node must have been dead before a node at another address may take over its name. Zero means that the name can never be
+    /// taken over, as with HashiCorp's Serf agents.
     /// </summary>
     public TimeSpan DeadNodeReclaimTime { get; init; }
 
-    /// <summary>How long a leaving node waits until each of its two farewell messages has been sent.</summary>
+    /// <summary>
+    /// A leaving node gossips two messages: its intent to leave, and then that it is dead. This is the longest time that the node waits for
+    /// each of the two messages to be sent.
+    /// </summary>
     public TimeSpan BroadcastTimeout { get; init; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>How long a node still answers after its farewell, so that the farewell can spread.</summary>
+    /// <summary>
+    /// How long a node keeps answering pings after it has announced that it is leaving, so that the announcement can spread.
+    /// </summary>
     public TimeSpan LeavePropagateDelay { get; init; } = TimeSpan.FromSeconds(1);
 
     public TimeSpan ReapInterval { get; init; } = TimeSpan.FromSeconds(15);
@@ -54,15 +60,19 @@ public sealed record SerfOptions
     /// <summary>How long the cluster remembers a member that left.</summary>
     public TimeSpan TombstoneTimeout { get; init; } = TimeSpan.FromHours(24);
 
-    /// <summary>How long the node remembers an intent to join or leave of a node that it does not know yet.</summary>
+    /// <summary>How long this node remembers an intent to join or leave that is about a node which it does not know yet.</summary>
     public TimeSpan RecentIntentTimeout { get; init; } = TimeSpan.FromMinutes(5);
 
-    /// <summary>A query is open for this many gossip intervals, multiplied by the logarithm of the cluster's size.</summary>
+    /// <summary>
+    /// Determines how long a query accepts answers. The timeout, in gossip intervals, is this value multiplied by the logarithm of the
+    /// cluster's size.
+    /// </summary>
     public int QueryTimeoutMultiplier { get; init; } = 16;
 
     /// <summary>
-    /// Says whether a node with this name and these tags may be in this cluster; null if every node may. This node ignores a refused node
-    /// and does not pass on its messages. If the function's results change, call <see cref="SerfNode.ExpelStrangers"/>.
+    /// A function that takes a node's name and tags, and returns whether that node may be in this cluster. If the function is null, every
+    /// node is admitted. This node ignores a refused node and does not pass on its messages. If the function's results change, call
+    /// <see cref="SerfNode.ExpelStrangers"/>.
     /// </summary>
     public Func<string, IReadOnlyDictionary<string, string>, bool>? Admits { get; init; }
 

@@ -2,24 +2,29 @@ using System.Net;
 
 namespace Keva.Serf;
 
-/// <summary>Something that the caller has to do, or that it may want to know. Process outputs in their order.</summary>
+/// <summary>
+/// An output of a <see cref="SerfNode"/>: an action that the node's caller must perform, or information that the caller may want. Process
+/// outputs in the order in which they are returned.
+/// </summary>
 public abstract record SerfOutput;
 
 public sealed record SendDatagram(IPEndPoint To, byte[] Bytes) : SerfOutput;
 
 /// <summary>
 /// Connect to the address and send the bytes. Pass what arrives to <see cref="SerfNode.OnStreamData"/>. Call
-/// <see cref="SerfNode.OnStreamClosed"/> when the stream ends or if there is no connection.
+/// <see cref="SerfNode.OnStreamClosed"/> when the stream ends or if the connection cannot be established.
 /// </summary>
 public sealed record OpenStream(long Stream, IPEndPoint To, byte[] Bytes) : SerfOutput;
 
 /// <summary>Send the bytes on a stream that another node has opened.</summary>
 public sealed record WriteStream(long Stream, byte[] Bytes) : SerfOutput;
 
-/// <summary>Close the stream after everything that was written to it has been sent. The node ignores all further input from it.</summary>
+/// <summary>
+/// Send everything that has been written to the stream, then close the stream. The node ignores all further input from the stream.
+/// </summary>
 public sealed record CloseStream(long Stream) : SerfOutput;
 
-/// <summary>A member has answered a ping after this time.</summary>
+/// <summary>A member has answered a ping. <paramref name="RoundTrip"/> is how long the answer took.</summary>
 public sealed record MemberPinged(string Name, TimeSpan RoundTrip) : SerfOutput;
 
 public enum MemberEventKind
@@ -41,7 +46,7 @@ public enum MemberEventKind
 
 public sealed record MemberChanged(MemberEventKind Kind, Member Member) : SerfOutput;
 
-/// <summary>A user event. Each event arrives once, whichever node sent it, including this one.</summary>
+/// <summary>A user event. Each event is delivered once. That includes the events that this node has sent itself.</summary>
 public sealed record UserEventReceived(ulong LamportTime, string Name, byte[] Payload, bool Coalesce) : SerfOutput;
 
 /// <summary>A query for the application. Answer it with <see cref="SerfNode.Respond"/>.</summary>
@@ -59,8 +64,11 @@ public sealed record QueryFinished(QueryId Query, int Acknowledgements, int Answ
 public sealed record JoinFinished(long Join, int Contacted, IReadOnlyList<JoinFailure> Failures) : SerfOutput;
 
 /// <param name="Address">The address that did not let this node join.</param>
-/// <param name="Reason">Why not.</param>
-/// <param name="StrangerTags">If a node there belongs to another cluster (<see cref="SerfOptions.Admits"/>): the tags of that node.</param>
+/// <param name="Reason">Why the join failed at this address.</param>
+/// <param name="StrangerTags">
+/// Set if the join failed because the other side's member list contains a node of another cluster (<see cref="SerfOptions.Admits"/>).
+/// Contains the tags of that node.
+/// </param>
 public sealed record JoinFailure(IPEndPoint Address, string Reason, IReadOnlyDictionary<string, string>? StrangerTags = null);
 
 /// <summary>The node has left the cluster. The caller may close its sockets.</summary>
@@ -78,5 +86,8 @@ public sealed record KeyOperationFinished(QueryId Query, KeyOperationResult Resu
 /// <summary>A node at another address claims the name of a member. The cluster keeps the address that it already knows.</summary>
 public sealed record NameConflict(string Name, IPEndPoint Known, IPEndPoint Claimant) : SerfOutput;
 
-/// <summary>Most members know this node's name at another address, so this node must stop. It sends nothing more.</summary>
+/// <summary>
+/// This node has lost the members' vote on its name, and another node with the same name answers at a different address. So this node must
+/// stop. It sends nothing more.
+/// </summary>
 public sealed record NameConflictLost(int Answers, int InFavour) : SerfOutput;

@@ -3,7 +3,7 @@ using Keva.Store.Commands;
 namespace Keva.Store;
 
 /// <summary>What a command did. Every replica gets the same result.</summary>
-/// <param name="Origin">Identifies the proposal, so that the node where a client waits for the result recognises it.</param>
+/// <param name="Origin">Identifies the proposal, so that the node that proposed the command can pass the result to its client.</param>
 /// <param name="Revision">The revision of the store after the command.</param>
 /// <param name="Existed">Whether the key had a value before.</param>
 /// <param name="Previous">For a delete, the value that it removed; otherwise empty.</param>
@@ -17,32 +17,34 @@ public readonly record struct ApplyResult(
     /// <summary>What a transaction did; null for any other command.</summary>
     public TransactionResult? Transaction { get; init; }
 
-    /// <summary>Whether the command did nothing, because its key belongs to a space, and so to another Raft group.</summary>
+    /// <summary>Whether the command did nothing, because its key is in a space (a key prefix with its own Raft group).</summary>
     public bool IsElsewhere { get; init; }
 
-    /// <summary>The time in the command, in milliseconds since 1970; 0 if the command has none.</summary>
+    /// <summary>
+    /// The timestamp that the leader wrote into the command, in milliseconds since 1970; 0 if the command has no timestamp.
+    /// </summary>
     public long Time { get; init; }
 }
 
 /// <summary>What a <see cref="Commands.Transaction"/> did.</summary>
 /// <param name="Succeeded">Whether all conditions held.</param>
 /// <param name="Steps">
-/// For each step that was done: the record that the step read, wrote or removed. None if there was no such key, and for
-/// the deletion of a prefix.
+/// One record for each step that ran: the record that the step read, wrote or removed. <see cref="KeyValueRecord.IsNone"/> is true if the
+/// key did not exist, or if the step deleted a prefix.
 /// </param>
 /// <param name="Deleted">How many keys the transaction removed.</param>
 public sealed record TransactionResult(bool Succeeded, IReadOnlyList<KeyValueRecord> Steps, int Deleted)
 {
-    /// <summary>Why the store refused the transaction and did nothing, whether or not its conditions held.</summary>
+    /// <summary>Why the store refused the transaction. A refused transaction has no effect, whether or not its conditions held.</summary>
     public TransactionRefusal Refusal { get; init; }
 
     /// <summary>
-    /// Whether a client sent the transaction again, and this result lacks the values that the first result had, because they were too large
-    /// to keep.
+    /// True if this is the result of a retried transaction, and the values of the original result are missing. That happens if the values
+    /// were too large for the store to keep for retries.
     /// </summary>
     public bool LacksValues { get; init; }
 
-    /// <summary>Whether the transaction changed something and so took a revision.</summary>
+    /// <summary>Whether the transaction changed something and so increased the store's revision.</summary>
     internal bool HasChanged { get; init; }
 }
 
@@ -55,19 +57,23 @@ public enum TransactionRefusal
     NoSession,
     TooManySessions,
 
-    /// <summary>The session has too many keys and places in queues (<see cref="StoreLimits.MostOfSession"/>).</summary>
+    /// <summary>
+    /// The session has reached the combined limit for its keys and its places in lock queues (<see cref="StoreLimits.MostOfSession"/>).
+    /// </summary>
     TooManyOfSession,
 
-    /// <summary>The store keeps too many answers for idempotency keys (<see cref="KeptAnswers.Most"/>).</summary>
+    /// <summary>
+    /// The store already keeps too many results of earlier transactions that had an idempotency key (<see cref="KeptAnswers.Most"/>).
+    /// </summary>
     TooManyAnswers,
 
     /// <summary>A different transaction has used the same idempotency key.</summary>
     AnswerOfAnother,
 
-    /// <summary>A key of the transaction belongs to a space.</summary>
+    /// <summary>A key of the transaction belongs to a space (a key prefix with its own Raft group).</summary>
     Elsewhere,
 
-    /// <summary>The new space would contain another space, or lie in one.</summary>
+    /// <summary>The new space would contain another space, or be contained in another space.</summary>
     SpaceOverlaps,
 
     /// <summary>Keys with the prefix of the new space already exist.</summary>

@@ -1,6 +1,8 @@
 namespace Keva.Store;
 
-/// <summary>What can be computed from the records of a state alone. It is updated with every record that is added or removed.</summary>
+/// <summary>
+/// Indexes, counters and other data that can be computed from the records alone. The data is updated whenever a record is added or removed.
+/// </summary>
 internal sealed class DerivedState
 {
     private StateHash hash;
@@ -15,10 +17,10 @@ internal sealed class DerivedState
 
     public int AnswerCount { get; private set; }
 
-    /// <summary>Bytes of all kept answers (<see cref="KeptAnswers"/>).</summary>
+    /// <summary>The total size in bytes of the answers that are kept for retries (<see cref="KeptAnswers"/>).</summary>
     public long AnswerBytes { get; private set; }
 
-    /// <summary>The parts of the key tree that have a Raft group of their own.</summary>
+    /// <summary>The spaces, which are key prefixes that have a Raft group of their own.</summary>
     public SpaceTable Spaces { get; private set; } = SpaceTable.Empty;
 
     /// <summary>Whether a client has ever asked to create a space (<see cref="SystemKeys.Spaces"/>).</summary>

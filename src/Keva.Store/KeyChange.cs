@@ -12,7 +12,7 @@ public enum KeyChangeKind
 /// <summary>A change of a key.</summary>
 /// <param name="Revision">The revision of the store after the change.</param>
 /// <param name="Record">
-/// The new record. If the key was removed, only its key: a reference to the removed record would keep the memory of the
-/// old value alive.
+/// The new record. If the key was removed, this record contains only the key. A reference to the removed record would prevent the old value
+/// from being garbage collected.
 /// </param>
 public readonly record struct KeyChange(KeyChangeKind Kind, long Revision, KeyValueRecord Record);

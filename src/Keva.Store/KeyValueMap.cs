@@ -3,7 +3,7 @@ using Keva.Store.Tree;
 namespace Keva.Store;
 
 /// <summary>
-/// A B+ tree of records, ordered by the bytes of their keys as unsigned numbers. Only one thread at a time may use the
+/// A B+ tree of records, ordered by key. Keys are compared byte by byte, and the bytes are unsigned. Only one thread at a time may use the
 /// map while it changes. Once nobody changes it any more, any number of threads may read it.
 /// </summary>
 public sealed class KeyValueMap
@@ -32,7 +32,7 @@ public sealed class KeyValueMap
 
     public int Count { get; private set; }
 
-    /// <summary>Bytes of all keys and values together.</summary>
+    /// <summary>The total size of all keys and values.</summary>
     public long ContentBytes { get; private set; }
 
     /// <summary>Grows with each change, so that an enumeration notices a change of the map.</summary>
@@ -54,7 +54,9 @@ public sealed class KeyValueMap
         return previous;
     }
 
-    /// <summary>Finds the place where the key is or would be. The place is valid until the next change of the map.</summary>
+    /// <summary>
+    /// Finds the slot where the key is, or where it would be inserted. The slot is valid until the next change of the map.
+    /// </summary>
     internal RecordSlot Locate(ReadOnlySpan<byte> key)
     {
         var leaf = LeafFor(key);
@@ -63,8 +65,7 @@ public sealed class KeyValueMap
     }
 
     /// <summary>
-    /// Puts the record into the place that <see cref="Locate"/> found. This needs a second search only if a leaf has to
-    /// be split.
+    /// Puts the record into the slot that <see cref="Locate"/> found. The tree is searched again only if a leaf has to be split.
     /// </summary>
     internal void Put(RecordSlot slot, KeyValueRecord record)
     {
@@ -166,8 +167,8 @@ public sealed class KeyValueMap
             return default;
         }
 
-        // Keys that arrive in ascending order only ever reach the right edge. A branch that is split in the middle
-        // there would stay half empty for ever.
+        // Keys that arrive in ascending order are all inserted at the right edge of the tree. If a branch at that edge were split in the
+        // middle, its left half would get no more keys and would stay half empty for ever.
         var middle = atEnd ? TreeNode.Capacity - 2 : TreeNode.Capacity / 2;
         var right = branch.Split(middle, out var separator);
         if (index <= middle)
@@ -186,7 +187,8 @@ public sealed class KeyValueMap
     {
         var position = leaf.Find(record.KeySpan, out _);
 
-        // As with branches: keys that arrive in ascending order leave full leaves behind.
+        // If the key is inserted at the right edge of the tree, split the leaf at its end and not in the middle. Then keys that arrive in
+        // ascending order fill each leaf completely.
         var atEnd = leaf.Next is null && position == leaf.Count;
         var middle = atEnd ? leaf.Count : TreeNode.Capacity / 2;
         var right = leaf.Split(middle);
@@ -229,6 +231,8 @@ public sealed class KeyValueMap
         return removed;
     }
 
-    /// <summary>The new right neighbour of a node that was split, for its parent to insert. Empty if the node was not split.</summary>
+    /// <summary>
+    /// The new right neighbour that results from splitting a node. The parent must insert it. Empty if the node was not split.
+    /// </summary>
     private readonly record struct Growth(KeyValueRecord Separator, TreeNode? Right);
 }

@@ -4,21 +4,20 @@ using System.Security.Cryptography;
 namespace Keva.Store;
 
 /// <summary>
-/// A key with its value and history. A record never changes: each change of a key makes a new record. So readers on any
-/// thread can use the memory of a value without copying it. <c>default</c> stands for "no record".
+/// A key with its value, revisions and version. A record never changes: each change of a key makes a new record. So readers on any thread
+/// can use the memory of a value without copying it. <c>default</c> stands for "no record".
 /// </summary>
 /// <remarks>
-/// A record is a range of bytes in an array, and this struct only points to the range. So no key needs an object of its
-/// own, which saves the garbage collector most of its work once there are millions of keys. The hash is computed over
-/// the same bytes, without a copy.
-/// Layout, little endian:
+/// A record is a range of bytes in an array, and this struct only points to the range. So no key needs an object of its own, which saves
+/// the garbage collector most of its work once there are millions of keys. The record's hash is computed directly from that range, without
+/// copying it. Layout, little endian:
 /// <code>
 /// released : byte | value length : int32 | content hash : 16 bytes | key length : int32
 /// | create : int64 | mod : int64 | version : int64 | key | value
 /// </code>
-/// The first byte belongs to <see cref="RecordMemory"/> and is not part of the record.
-/// The content hash is the first half of SHA-256 over all bytes behind it. It is stored because the state hash needs it
-/// again when the record is replaced or deleted: sixteen bytes per key save half of all hashing.
+/// The first byte belongs to <see cref="RecordMemory"/> and is not part of the record. The content hash is the first half of SHA-256 over
+/// all bytes that follow it. The content hash is stored because it must be subtracted from the state hash when the record is replaced or
+/// deleted. Storing it costs sixteen bytes per key, and halves the hashing work.
 /// </remarks>
 public readonly struct KeyValueRecord : IEquatable<KeyValueRecord>
 {
@@ -50,12 +49,12 @@ public readonly struct KeyValueRecord : IEquatable<KeyValueRecord>
 
     public ReadOnlyMemory<byte> Value => KeptValue[Lifetime.SizeOf(KeptVersion)..];
 
-    /// <summary>The value as it is stored: the record's <see cref="Lifetime"/>, if it has one, stands in front of the value.</summary>
+    /// <summary>The value as it is stored: the record's <see cref="Lifetime"/>, if it has one, precedes the value.</summary>
     public ReadOnlyMemory<byte> KeptValue => memory.AsMemory(start + KeyAt + KeyLength, ValueLength);
 
     /// <summary>
-    /// The revision of the store at which the key was created, at least 1. A key that was deleted and set again has the
-    /// later one.
+    /// The revision of the store at which the key was created, at least 1. If a key was deleted and set again, this is the revision at
+    /// which it was set again.
     /// </summary>
     public long CreateRevision => BinaryPrimitives.ReadInt64LittleEndian(memory.AsSpan(start + CreateRevisionAt));
 
@@ -66,8 +65,7 @@ public readonly struct KeyValueRecord : IEquatable<KeyValueRecord>
     public long Version => Lifetime.VersionOf(KeptVersion);
 
     /// <summary>
-    /// The version as it is stored: its highest byte says what stands in front of the value (see
-    /// <see cref="Lifetime"/>).
+    /// The version as it is stored: its highest byte says which parts of a lifetime precede the value (see <see cref="Lifetime"/>).
     /// </summary>
     public long KeptVersion => BinaryPrimitives.ReadInt64LittleEndian(memory.AsSpan(start + VersionAt));
 
@@ -77,25 +75,27 @@ public readonly struct KeyValueRecord : IEquatable<KeyValueRecord>
 
     internal ReadOnlySpan<byte> KeySpan => memory.AsSpan(start + KeyAt, KeyLength);
 
-    /// <summary>Bytes of key and value.</summary>
+    /// <summary>The size of the key plus the value, in bytes.</summary>
     internal int ContentSize => KeyLength + ValueLength;
 
-    /// <summary>Bytes of the whole record.</summary>
+    /// <summary>The size of the whole record, in bytes.</summary>
     internal int Size => KeyAt + ContentSize;
 
     /// <summary>The array that contains the record, alone or with others.</summary>
     internal byte[] Memory => memory!;
 
-    /// <summary>Whether the state no longer contains the record. Only for <see cref="RecordMemory"/>, which owns the memory.</summary>
+    /// <summary>
+    /// Whether the state no longer contains the record. Only <see cref="RecordMemory"/>, which owns the record's memory, may use this flag.
+    /// </summary>
     internal bool IsReleased => memory![start] != 0;
 
     /// <summary>The hash that this record adds to the hash of the state.</summary>
     internal UInt128 ContentHash => BinaryPrimitives.ReadUInt128LittleEndian(memory.AsSpan(start + HashAt));
 
-    /// <summary>Whether this is a key without a value and history: see <see cref="KeyOnly(ReadOnlySpan{byte})"/>.</summary>
+    /// <summary>Whether this is a key without a value, revisions or version: see <see cref="KeyOnly(ReadOnlySpan{byte})"/>.</summary>
     internal bool IsKeyOnly => KeptVersion == 0;
 
-    /// <summary>Whether the record has a <see cref="Lifetime"/> and so can end without being deleted.</summary>
+    /// <summary>Whether the record has a <see cref="Lifetime"/> and so may be removed automatically.</summary>
     internal bool IsLimited => KeptVersion != Version;
 
     private int KeyLength => BinaryPrimitives.ReadInt32LittleEndian(memory.AsSpan(start + KeyLengthAt));
@@ -116,7 +116,9 @@ public readonly struct KeyValueRecord : IEquatable<KeyValueRecord>
     /// <summary>How many bytes a record with this content takes.</summary>
     internal static int SizeOf(RecordView view) => checked(KeyAt + view.Key.Length + view.ValueLength);
 
-    /// <summary>Writes a record to this place. No other thread may have a reference to the place yet.</summary>
+    /// <summary>
+    /// Writes a record to the memory that this struct points to. No other thread may have a reference to that memory yet.
+    /// </summary>
     internal KeyValueRecord Write(RecordView view)
     {
         StoreInvariant.Check(view.IsWellFormed, "a record has a key, rising revisions and a version");
@@ -134,16 +136,16 @@ public readonly struct KeyValueRecord : IEquatable<KeyValueRecord>
         return this;
     }
 
-    /// <summary>The record at this place. It may be written later.</summary>
+    /// <summary>Points to the record at this offset in the array. The record's bytes need not have been written yet.</summary>
     internal static KeyValueRecord At(byte[] memory, int start) => new(memory, start);
 
     /// <summary>
-    /// A key alone, for trees that are ordered by keys but hold no values: separators in the tree of records, and
-    /// deletions among the changes. Its version is zero, which no real record has.
+    /// Creates a record that has only a key. Such records serve as separators in the B+ tree, and as markers of deleted keys in checkpoint
+    /// deltas. Their version is zero, which no real record has.
     /// </summary>
     internal static KeyValueRecord KeyOnly(ReadOnlySpan<byte> key) => KeyOnly([], key);
 
-    /// <summary>A key alone, joined from two parts.</summary>
+    /// <summary>Creates a record that has only a key, by concatenating the two parts.</summary>
     internal static KeyValueRecord KeyOnly(ReadOnlySpan<byte> beginning, ReadOnlySpan<byte> rest)
     {
         var record = new byte[KeyAt + beginning.Length + rest.Length];
@@ -156,7 +158,7 @@ public readonly struct KeyValueRecord : IEquatable<KeyValueRecord>
     /// <inheritdoc cref="IsReleased"/>
     internal void MarkReleased() => memory![start] = 1;
 
-    /// <summary>Copies the record to another place.</summary>
+    /// <summary>Copies the record into the target array at the given offset.</summary>
     internal KeyValueRecord CopyTo(byte[] target, int at)
     {
         Bytes.CopyTo(target.AsSpan(at));

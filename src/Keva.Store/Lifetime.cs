@@ -2,16 +2,19 @@ using System.Buffers.Binary;
 
 namespace Keva.Store;
 
-/// <summary>When a record ends without being deleted: at a time, together with a session, or both. <c>default</c> means never.</summary>
+/// <summary>
+/// Says when the store removes a record automatically: at an expiry time, when a session ends, or at whichever comes first. <c>default</c>
+/// means never.
+/// </summary>
 /// <param name="EndsAt">
-/// When the record expires, in milliseconds since 1970; 0 for never. The next <see cref="Commands.EndDueCommand"/>
-/// removes it.
+/// When the record expires, in milliseconds since 1970; 0 for never. After that time, the next <see cref="Commands.EndDueCommand"/> removes
+/// the record.
 /// </param>
 /// <param name="Session">The session that the record belongs to; 0 for none. When the session ends, the store removes the record.</param>
 /// <remarks>
 /// Wherever a record is stored or sent, the highest byte of its version says which parts of a lifetime the record has: 1 for a time, 2 for
-/// a session, 3 for both. The time takes 8 bytes in front of the value and the session 16. A record without a lifetime has the same bytes
-/// as before lifetimes existed, so no format had to change.
+/// a session, 3 for both. These parts are stored in front of the value. The time takes 8 bytes, and the session takes 16 bytes. A record
+/// without a lifetime has the same bytes as before lifetimes existed, so no format had to change.
 /// </remarks>
 public readonly record struct Lifetime(long EndsAt, UInt128 Session)
 {
@@ -29,10 +32,10 @@ public readonly record struct Lifetime(long EndsAt, UInt128 Session)
     /// <summary><see cref="EndsAt"/> as a date; null for never.</summary>
     public DateTimeOffset? EndDate => EndsAt == 0 ? null : DateTimeOffset.FromUnixTimeMilliseconds(EndsAt);
 
-    /// <summary>The version without the marks in its highest byte.</summary>
+    /// <summary>The version without the lifetime flags in its highest byte.</summary>
     internal static long VersionOf(long keptVersion) => keptVersion & (MarkOfEnd - 1);
 
-    /// <summary>How many bytes stand in front of the value; -1 if the marks in the version are invalid.</summary>
+    /// <summary>How many bytes of lifetime precede the value; -1 if the flags in the version are invalid.</summary>
     internal static int SizeOf(long keptVersion) => (keptVersion >> MarksShift) switch
     {
         0 => 0,
@@ -51,14 +54,14 @@ public readonly record struct Lifetime(long EndsAt, UInt128 Session)
             keptValue = keptValue[EndSize..];
         }
 
-        return new Lifetime(endsAt, (keptVersion & MarkOfSession) != 0 ? BinaryPrimitives.ReadUInt128LittleEndian(keptValue) : UInt128.Zero);
+        return new Lifetime(
+            endsAt, (keptVersion & MarkOfSession) != 0 ? BinaryPrimitives.ReadUInt128LittleEndian(keptValue) : UInt128.Zero);
     }
 
     /// <summary>
-    /// Writes the lifetime that stands in front of the value, and shortens <paramref name="front"/> to the bytes
-    /// written.
+    /// Writes the lifetime that precedes the value, and shortens <paramref name="front"/> to the bytes written.
     /// </summary>
-    /// <returns>The version with the marks in its highest byte.</returns>
+    /// <returns>The version with the lifetime flags in its highest byte.</returns>
     internal long Write(ref Span<byte> front, long version)
     {
         var size = 0;

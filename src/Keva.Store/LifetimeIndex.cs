@@ -67,8 +67,7 @@ internal sealed class LifetimeIndex
     }
 
     /// <summary>
-    /// The keys that have expired at this time, at most <paramref name="most"/> of them. The key that expired first
-    /// comes first.
+    /// Returns up to <paramref name="most"/> keys that have expired by the given time. The key that expired first comes first.
     /// </summary>
     public List<ReadOnlyMemory<byte>> DueAt(long time, int most)
     {

@@ -1,31 +1,30 @@
 namespace Keva.Store;
 
 /// <summary>
-/// The memory of a state's records. The records lie one behind the other in large arrays, the segments. A record never
-/// changes, so any thread may read it. The garbage collector keeps a segment as long as somebody refers to one of its
-/// records.
+/// The memory of a state's records. The records are stored back to back in large arrays called segments. A record never changes, so any
+/// thread may read it. The garbage collector keeps a segment as long as somebody refers to one of its records.
 /// </summary>
 /// <remarks>
-/// If each record were an object of its own, every write would store a reference to a young object in an old leaf of
-/// the tree. Each collection of the young generation would then have to scan all these leaves. With a million keys that
-/// took a third of the time of a write, in pauses of 70 ms.
-/// Arrays as large as a segment belong to the oldest generation from the start. In exchange, this class has to reclaim
-/// the memory of replaced records itself: it moves the remaining records out of the emptiest segment. This is the
-/// cleaner of a log-structured memory (Rumble, Kejriwal and Ousterhout, "Log-structured Memory for DRAM-based Storage",
-/// FAST 2014).
+/// If each record were an object of its own, every write would store a reference to a young object in an old leaf of the tree. Each
+/// collection of the young generation would then have to scan all these leaves. With a million keys, that scanning took a third of the time
+/// of a write, in pauses of 70 ms. Segments avoid that cost, because such large arrays belong to the oldest generation from the start. The
+/// drawback is that this class has to reclaim the memory of replaced records itself: it moves the remaining records out of the emptiest
+/// segment. This is the cleaner of a log-structured memory (Rumble, Kejriwal and Ousterhout, "Log-structured Memory for DRAM-based
+/// Storage", FAST 2014).
 /// </remarks>
 internal sealed class RecordMemory
 {
     /// <summary>
-    /// More than 85,000 bytes: the garbage collector puts an array of that size into the oldest generation at once and
-    /// does not move it.
+    /// This size exceeds 85,000 bytes. The garbage collector puts an array of that size into the oldest generation at once and does not
+    /// move it.
     /// </summary>
     public const int LargestSegment = 256 * 1024;
 
     private const int SmallestSegment = 4 * 1024;
     private const long LeastToCollect = 32 * 1024 * 1024;
 
-    // A larger record gets an array of its own. In a segment, it could leave too much room unused.
+    // A record above this size gets an array of its own. If such a record did not fit at the end of a segment, too much of the segment
+    // could stay unused.
     private const int LargestRecord = LargestSegment / 8;
 
     private readonly Dictionary<byte[], Segment> segments = new(ReferenceEqualityComparer.Instance);
@@ -34,19 +33,19 @@ internal sealed class RecordMemory
     private long usedBytes;
     private long forgottenBytes;
 
-    /// <summary>Bytes of all segments.</summary>
+    /// <summary>The total size of all segments, in bytes.</summary>
     public long Capacity => capacity;
 
     /// <summary>
-    /// Whether a segment should be cleaned: the unused room is more than half of what the records take, plus the size of two segments. The
-    /// two extra segments allow for the segment that is being filled.
+    /// Whether it is time to call <see cref="Clean"/>. That is so if the unused bytes in all segments exceed the sum of two sizes: half the
+    /// size of the live records, and the size of two segments. The two extra segments allow for the segment that is being filled.
     /// </summary>
     public bool IsSparse => current is not null && capacity - usedBytes > (usedBytes / 2) + (2 * current.Bytes.Length);
 
     /// <summary>Copies a record out of a buffer that belongs to the caller.</summary>
     public KeyValueRecord Add(RecordView view) => Reserve(view).Write(view);
 
-    /// <summary>Reserves a place for a record, which any thread may then write.</summary>
+    /// <summary>Reserves memory for a record. Any thread may then write the record into that memory.</summary>
     public KeyValueRecord Reserve(RecordView view)
     {
         var size = KeyValueRecord.SizeOf(view);
@@ -76,7 +75,7 @@ internal sealed class RecordMemory
         }
     }
 
-    /// <summary>Moves the records that are still in use out of the emptiest segment, to where new records go.</summary>
+    /// <summary>Moves the records that are still in use from the emptiest segment to the segment that is being filled.</summary>
     /// <param name="records">All records that are in use.</param>
     public void Clean(KeyValueMap records)
     {
@@ -146,8 +145,8 @@ internal sealed class RecordMemory
         segments.Remove(segment.Bytes);
         capacity -= segment.Bytes.Length;
 
-        // The garbage collector rarely looks at the oldest generation. Until it does, abandoned segments could take as
-        // much memory as the state. A collection in the background costs little, because there are few objects.
+        // Collections of the oldest generation are rare. Between two such collections, abandoned segments could pile up until they take as
+        // much memory as the live records. So trigger a background collection. It costs little, because there are few objects.
         forgottenBytes += segment.Bytes.Length;
         if (forgottenBytes > Math.Max(LeastToCollect, capacity / 8))
         {
@@ -163,7 +162,7 @@ internal sealed class RecordMemory
         /// <summary>Where the next record goes.</summary>
         public int End { get; set; }
 
-        /// <summary>Bytes of the records that the state still holds.</summary>
+        /// <summary>The total size of the records in this segment that are still in use.</summary>
         public int UsedBytes { get; set; }
 
         public int IdleBytes => Bytes.Length - UsedBytes;

@@ -4,8 +4,8 @@ using Keva.Store.Tree;
 namespace Keva.Store;
 
 /// <summary>
-/// The records of a state, what is computed from them, and which of them the checkpoint does not have yet. This class
-/// knows keys and records, but no commands.
+/// Holds the records of a state and the data derived from them, and tracks which records are not in the checkpoint yet. This class deals
+/// with keys and records, and knows nothing about commands.
 /// </summary>
 internal sealed class RecordTable(KeyValueMap records, RecordMemory memory, DerivedState derived, long appliedIndex)
 {
@@ -15,11 +15,11 @@ internal sealed class RecordTable(KeyValueMap records, RecordMemory memory, Deri
 
     public DirtyRecords Dirty { get; } = new(appliedIndex);
 
-    /// <summary>The list to which changes of keys are added; null if nobody wants them.</summary>
+    /// <summary>The list to which changes of keys are added; null if the changes need not be recorded.</summary>
     public List<KeyChange>? Changes { get; set; }
 
     /// <summary>Sets the value of the key.</summary>
-    /// <param name="revision">The revision that the change takes.</param>
+    /// <param name="revision">The revision of the change.</param>
     /// <param name="record">The new record.</param>
     /// <returns>Whether the key existed before.</returns>
     public bool Set(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, Lifetime lifetime, long revision, out KeyValueRecord record)
@@ -35,19 +35,23 @@ internal sealed class RecordTable(KeyValueMap records, RecordMemory memory, Deri
         return slot.Found;
     }
 
-    /// <summary>Changes the time at which a record expires. Its value and its revisions stay.</summary>
+    /// <summary>Changes the time at which a record expires. Its value and its revisions do not change.</summary>
     public void Prolong(KeyValueRecord old, long endsAt)
     {
         Span<byte> front = stackalloc byte[Lifetime.LargestSize];
         var keptVersion = (old.Lifetime with { EndsAt = endsAt }).Write(ref front, old.Version);
-        var record = memory.Add(new RecordView(old.KeySpan, old.Value.Span, old.CreateRevision, old.ModRevision, keptVersion) { Front = front });
+        var record = memory.Add(
+            new RecordView(old.KeySpan, old.Value.Span, old.CreateRevision, old.ModRevision, keptVersion) { Front = front });
 
-        // The caller may have found the old record before the memory was cleaned. The record then has moved, so it must be located again.
+        // The caller may have found the old record before RecordMemory compacted its segments. The record may have moved since, so locate
+        // it again.
         var slot = records.Locate(record.KeySpan);
         Replace(slot, slot.Record, record);
     }
 
-    /// <summary>Removes the key. If the key is a session, this also removes all records that belong to the session.</summary>
+    /// <summary>
+    /// Removes the key. If the key is that of a session's record, this also removes all records that belong to the session.
+    /// </summary>
     /// <returns>The removed record; none if there was no such key.</returns>
     public KeyValueRecord Remove(ReadOnlySpan<byte> key, KeyChangeKind kind, long revision)
     {

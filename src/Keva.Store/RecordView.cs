@@ -1,9 +1,9 @@
 namespace Keva.Store;
 
 /// <summary>
-/// A record in a buffer that belongs to somebody else, such as a row of a checkpoint or a part of a snapshot chunk. Use
-/// it at once: the state machine copies it into a <see cref="KeyValueRecord"/>. Value and version are as they are
-/// stored (see <see cref="Lifetime"/>).
+/// A record in a borrowed buffer, such as a row of a checkpoint or a part of a snapshot chunk. The view is only for immediate use: the
+/// state machine copies it into a <see cref="KeyValueRecord"/>. The value and the version are in their stored form, which includes the
+/// <see cref="Lifetime"/>.
 /// </summary>
 public readonly ref struct RecordView
 {
@@ -34,7 +34,7 @@ public readonly ref struct RecordView
     internal int ValueLength => checked(Front.Length + Value.Length);
 
     /// <summary>
-    /// Whether a state machine can have produced this record. Check this property for every record that comes from outside.
+    /// Whether a state machine could have produced this record. Check this property for every record that comes from outside.
     /// </summary>
     public bool IsWellFormed =>
         !Key.IsEmpty && CreateRevision >= 1 && ModRevision >= CreateRevision && Lifetime.VersionOf(Version) >= 1

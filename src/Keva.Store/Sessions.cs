@@ -2,13 +2,15 @@ using System.Buffers.Binary;
 
 namespace Keva.Store;
 
-/// <summary>Sessions of clients. A session is a record that expires, and the records that belong to the session end with it.</summary>
+/// <summary>
+/// Sessions of clients. A session is stored as a record that expires. When the session ends, all records that belong to it are removed.
+/// </summary>
 internal static class Sessions
 {
     /// <summary>
-    /// Call this before each command that has a time. In a new term, every session gets its whole time to live again.
-    /// The clock of the new leader may be ahead of the last leader's clock, and clients could not renew their sessions
-    /// while there was no leader.
+    /// Call this before each command that has a timestamp. At the first such command of a new term, this method restarts the time to live
+    /// of every session, for two reasons. The new leader's clock may be ahead of the previous leader's, and clients were unable to renew
+    /// their sessions while there was no leader.
     /// </summary>
     public static void BeginTerm(RecordTable table, long time, long term, long revision)
     {
@@ -36,7 +38,7 @@ internal static class Sessions
         NoteTerm(table, term, revision);
     }
 
-    /// <summary>Notes that all sessions have an expiry time from the clock of this term's leader.</summary>
+    /// <summary>Stores the term, to show that the expiry times of all sessions come from the clock of this term's leader.</summary>
     public static void NoteTerm(RecordTable table, long term, long revision)
     {
         Span<byte> value = stackalloc byte[sizeof(long)];
@@ -47,7 +49,8 @@ internal static class Sessions
     /// <summary>The time to live of a session, in milliseconds; 0 for any other record.</summary>
     public static long TimeToLiveOf(KeyValueRecord record) => SystemKeys.IsSession(record.KeySpan, out _) ? NumberIn(record) : 0;
 
-    private static long TermOf(RecordTable table) => table.Records.TryGet(SystemKeys.SessionTerm.Span, out var record) ? NumberIn(record) : 0;
+    private static long TermOf(RecordTable table) =>
+        table.Records.TryGet(SystemKeys.SessionTerm.Span, out var record) ? NumberIn(record) : 0;
 
     private static long NumberIn(KeyValueRecord record) =>
         record.Value.Length == sizeof(long) ? BinaryPrimitives.ReadInt64LittleEndian(record.Value.Span) : 0;

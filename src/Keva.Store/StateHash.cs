@@ -4,17 +4,18 @@ using System.Security.Cryptography;
 namespace Keva.Store;
 
 /// <summary>
-/// The hash of a whole state: the sum, modulo 2^128, of the content hashes of all records and of a hash of the
-/// revision. A sum does not depend on the order. So a change of one record costs one addition and one subtraction, and
-/// a scan of the same state in any order gives the same hash.
+/// The hash of a whole state. It adds up the content hashes of all records and a hash of the store's revision, modulo 2^128. A sum does not
+/// depend on the order in which the hashes are added. So a change of one record costs one addition and one subtraction, and a scan of the
+/// same state in any order gives the same hash.
 /// </summary>
 /// <remarks>
-/// The hash finds replicas that differ from each other, and damaged checkpoints. It does not stop an attacker who
-/// chooses keys and values so that two states get the same hash: sums of hashes are too weak for that.
+/// The hash detects damaged checkpoints, and replicas that differ from each other. It does not stop an attacker who chooses keys and values
+/// so that two states get the same hash: sums of hashes are too weak for that.
 /// </remarks>
 public struct StateHash
 {
-    // Keeps the hash input of the revision distinct from that of any record. A record's input is also longer.
+    // This prefix ensures that the bytes hashed for the revision differ from the bytes hashed for any record. The two inputs also differ in
+    // length: a record's input is always longer.
     private static ReadOnlySpan<byte> RevisionDomain => "keva-rev"u8;
 
     private UInt128 sum;

@@ -1,4 +1,7 @@
 namespace Keva.Store;
 
-/// <summary>The hash of the state after the entry at <paramref name="Index"/>. Replicas compare their marks.</summary>
+/// <summary>
+/// The hash of the state after the entry at <paramref name="Index"/>. Replicas compare these hashes to detect that their states have
+/// diverged.
+/// </summary>
 public readonly record struct StateMark(long Index, UInt128 Hash);

@@ -2,13 +2,16 @@ namespace Keva.Store;
 
 /// <summary>
 /// The hashes of the state at the last <see cref="Kept"/> indexes that are multiples of <see cref="Interval"/>.
-/// Replicas apply entries at different speeds, so they cannot compare their present states. But all of them leave a
-/// mark at the same indexes. Two replicas have a mark in common if their applied indexes are at most <see cref="Kept"/>
-/// - 1 intervals apart.
+/// Replicas apply entries at different speeds, so they cannot compare their present states. Instead, all replicas record their hash (a
+/// mark) at the same indexes. Two replicas have a mark in common if their applied indexes are at most (<see cref="Kept"/> - 1) intervals
+/// apart.
 /// </summary>
 internal sealed class StateMarks
 {
-    /// <summary>Entries between two marks. Every node of every version must use the same number, or the marks cannot be compared.</summary>
+    /// <summary>
+    /// The number of entries from one mark to the next. Every node of every release must use the same number, or the marks cannot be
+    /// compared.
+    /// </summary>
     public const int Interval = 1024;
 
     public const int Kept = 16;

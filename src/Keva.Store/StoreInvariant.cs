@@ -5,8 +5,8 @@ namespace Keva.Store;
 
 /// <summary>Checks that are on in every build and throw <see cref="StoreInvariantException"/>.</summary>
 /// <remarks>
-/// Keva.Raft has a similar class. The two projects do not refer to each other, and sharing a few lines is no reason to
-/// change that.
+/// Keva.Raft has a similar class. The two projects do not refer to each other, and a few duplicated lines do not justify adding a
+/// reference.
 /// </remarks>
 internal static class StoreInvariant
 {

@@ -6,12 +6,14 @@ namespace Keva.Store;
 /// </summary>
 public static class StoreLimits
 {
-    /// <summary>Limited because, after a change of leader, one step gives every session its whole time to live again.</summary>
+    /// <summary>
+    /// The maximum number of sessions. After a change of leader, the store renews all sessions at once, so their number must be limited.
+    /// </summary>
     public const int MostSessions = 10_000;
 
     /// <summary>
-    /// Keys and places in queues that belong to one session. Limited because one step removes all of them when the
-    /// session ends.
+    /// The combined limit for one session's keys and its places in lock queues. When the session ends, the store removes them all at once,
+    /// so their number must be limited.
     /// </summary>
     public const int MostOfSession = 10_000;
 }

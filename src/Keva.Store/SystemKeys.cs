@@ -3,20 +3,20 @@ using System.Buffers.Binary;
 namespace Keva.Store;
 
 /// <summary>
-/// Keys of the records that the store keeps for itself. They lie among the records of users, so checkpoints, snapshots
-/// and the state's hash contain them without further code. They begin with a byte that no UTF-8 text contains. So no
-/// key of a user is equal to one of them, and all keys of users come first.
+/// Keys of the records that the store keeps for itself. These records are in the same tree as users' records, so checkpoints, snapshots and
+/// the state's hash include them automatically. Their keys begin with a byte that no UTF-8 text contains. So they never collide with a
+/// user's key, and they sort after all users' keys.
 /// </summary>
 /// <remarks>
 /// <code>
 /// ff 's' | session : 16 bytes                                a session; the value is its time to live, int64, in milliseconds
-/// ff 'q' | name length : uint32 | name | revision : int64    a session's place in a queue; no value
-/// ff 'a' | idempotency key                                   the kept result of a transaction, in the form of <see cref="KeptAnswers"/>
+/// ff 'q' | name length : uint32 | name | revision : int64    a session's place in a lock queue; no value
+/// ff 'a' | idempotency key                                   the kept result of a transaction, as <see cref="KeptAnswers"/> describes
 /// ff 'h' | …                                                 only in checkpoints: a <see cref="Checkpoints.ChangeRecord"/>
 /// ff 'm' | node : uint64                                     a member that is about to leave, and gets no replicas of spaces; no value
-/// ff 'k' | name                                              a token, as the gateway writes it; without a name: tokens are required
-/// ff 'p' | prefix                                            a <see cref="Space"/>; without a prefix: the last number of a group, uint32
-/// ff 't'                                                     the last term, int64, in which all sessions got their whole time to live again
+/// ff 'k' | name                                              a token, as the gateway writes it; an empty name means tokens are required
+/// ff 'p' | prefix                                            a <see cref="Space"/>; with no prefix: the last group number used, uint32
+/// ff 't'                                                     the last term, int64, in which the store renewed all sessions
 /// </code>
 /// Numbers in keys are big endian, so that the order of the keys is the order of the numbers.
 /// </remarks>
@@ -59,7 +59,7 @@ public static class SystemKeys
         return key;
     }
 
-    /// <summary>The beginning of the keys of all places in this queue.</summary>
+    /// <summary>The key prefix of all places in this lock queue. Each session in the queue has a record for its place.</summary>
     public static byte[] Queue(ReadOnlySpan<byte> name)
     {
         var key = new byte[PrefixSize + sizeof(uint) + name.Length];
@@ -76,7 +76,7 @@ public static class SystemKeys
 
     public static byte[] Space(ReadOnlySpan<byte> prefix) => [.. Spaces.Span, .. prefix];
 
-    /// <summary>The key of the record that keeps replicas of spaces away from a member.</summary>
+    /// <summary>The key of the record that marks a member as about to leave. No replicas of spaces are placed on such a member.</summary>
     public static byte[] LeavingMember(ulong node)
     {
         var key = new byte[PrefixSize + sizeof(ulong)];
@@ -98,8 +98,8 @@ public static class SystemKeys
     internal static ReadOnlySpan<byte> PrefixOfSpace(ReadOnlySpan<byte> key) => key[PrefixSize..];
 
     /// <summary>
-    /// Whether the key is a place in a queue, or the beginning that all places in a queue share. Returns the name of
-    /// the queue.
+    /// Whether the key names a session's place in a lock queue, or is the prefix that all places in a queue share. If so, also returns the
+    /// name of the queue.
     /// </summary>
     public static bool IsQueue(ReadOnlySpan<byte> key, out ReadOnlySpan<byte> name)
     {
@@ -110,8 +110,8 @@ public static class SystemKeys
     }
 
     /// <summary>
-    /// Whether changes of this key are hidden from watches. That applies to the store's own records, except places in queues, tokens and
-    /// spaces. Changes of spaces are reported because a watch must end if its keys move to another Raft group.
+    /// Whether changes of this key are hidden from watches. The store's own records are hidden, except tokens, spaces, and places in lock
+    /// queues. Changes of spaces are reported because a watch must end if its keys move to another Raft group.
     /// </summary>
     internal static bool IsInternal(ReadOnlySpan<byte> key) => key is [Mark, not ((byte)'q' or (byte)'k' or (byte)'p'), ..];
 
@@ -126,7 +126,7 @@ public static class SystemKeys
         return isSession;
     }
 
-    /// <summary>The key of the place that a session got when it joined the queue at this revision.</summary>
+    /// <summary>The key of a session's place in a lock queue. The revision is the one at which the session joined the queue.</summary>
     internal static byte[] Place(ReadOnlySpan<byte> queue, long revision)
     {
         var key = new byte[queue.Length + sizeof(long)];

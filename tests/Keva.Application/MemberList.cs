@@ -10,7 +10,8 @@ public sealed class MemberList : ReceiveActor
 
     public MemberList()
     {
-        Receive<ClusterEvent.CurrentClusterState>(state => Console.WriteLine($"members {state.Members.Count(member => member.Status == MemberStatus.Up)}"));
+        Receive<ClusterEvent.CurrentClusterState>(state =>
+            Console.WriteLine($"members {state.Members.Count(member => member.Status == MemberStatus.Up)}"));
         Receive<ClusterEvent.IMemberEvent>(_ => cluster.SendCurrentClusterState(Self));
     }
 

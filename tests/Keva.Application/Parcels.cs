@@ -16,7 +16,9 @@ public sealed class Parcels : ReceiveActor, IWithTimers
 
     public Parcels()
     {
-        var size = int.TryParse(Environment.GetEnvironmentVariable("PARCEL_BYTES"), CultureInfo.InvariantCulture, out var bytes) ? bytes : 0;
+        var size = int.TryParse(Environment.GetEnvironmentVariable("PARCEL_BYTES"), CultureInfo.InvariantCulture, out var bytes)
+            ? bytes
+            : 0;
         var cluster = Cluster.Get(Context.System);
         Receive<byte[]>(_ => Console.WriteLine("parcel"));
         Receive<string>(_ =>

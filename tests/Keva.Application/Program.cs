@@ -15,13 +15,15 @@ new Thread(() =>
     }
 
     Environment.Exit(1);
-}) { IsBackground = true }.Start();
+})
+{ IsBackground = true }.Start();
 
 var given = args.Skip(1).Chunk(2).ToLookup(pair => pair[0], pair => pair[1], StringComparer.Ordinal);
 var builder = Host.CreateApplicationBuilder();
 if (Environment.GetEnvironmentVariable("KEVA_OUTSIDE") is not null)
 {
-    builder.Services.AddAkka("app", akka => KevaOutside.Configure(akka, given["--keva-address"].Single(), given["--join"].Single().Split(',')));
+    builder.Services.AddAkka(
+        "app", akka => KevaOutside.Configure(akka, given["--keva-address"].Single(), given["--join"].Single().Split(',')));
     await builder.Build().RunAsync();
     return;
 }

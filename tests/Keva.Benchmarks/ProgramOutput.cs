@@ -13,7 +13,8 @@ internal sealed record ProgramOutput(int ExitCode, string Output, string Errors)
         var result = await RunAsync(program, arguments, cancellation);
         return result.ExitCode == 0
             ? result.Output
-            : throw new BenchmarkException($"{program} failed with exit code {result.ExitCode}. Its output:\n{result.Output}{result.Errors}");
+            : throw new BenchmarkException(
+                $"{program} failed with exit code {result.ExitCode}. Its output:\n{result.Output}{result.Errors}");
     }
 
     /// <exception cref="BenchmarkException">The program cannot be started.</exception>

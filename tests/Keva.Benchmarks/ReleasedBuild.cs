@@ -25,7 +25,8 @@ internal static class ReleasedBuild
             "git", ["-C", root, "rev-parse", "--verify", "--quiet", "--end-of-options", commit + "^{commit}"], cancellation);
         if (found.ExitCode != 0)
         {
-            throw new BenchmarkException($"git knows no commit '{commit}' in {root}. If the commit is in another repository, fetch it first");
+            throw new BenchmarkException(
+                $"git knows no commit '{commit}' in {root}. If the commit is in another repository, fetch it first");
         }
 
         var hash = found.Output.Trim();
@@ -56,7 +57,8 @@ internal static class ReleasedBuild
         var root = await ProgramOutput.RunAsync("git", ["-C", directory, "rev-parse", "--show-toplevel"], cancellation);
         return root.ExitCode == 0
             ? root.Output.Trim()
-            : throw new BenchmarkException($"'{commit}' can only be taken from a git repository, but {directory} is not in one: {root.Errors.Trim()}");
+            : throw new BenchmarkException(
+                $"'{commit}' can only be taken from a git repository, but {directory} is not in one: {root.Errors.Trim()}");
     }
 
     /// <summary>
@@ -84,7 +86,8 @@ internal static class ReleasedBuild
             await ProgramOutput.OfAsync(
                 "dotnet",
                 [
-                    "publish", Path.Combine(sources, Project), "-c", "Release", "-p:AheadOfTime=true", "-o", program, "--nologo", "-v", "quiet", "--disable-build-servers",
+                    "publish", Path.Combine(sources, Project), "-c", "Release", "-p:AheadOfTime=true",
+                    "-o", program, "--nologo", "-v", "quiet", "--disable-build-servers",
                     "-p:TreatWarningsAsErrors=false", "-p:RunAnalyzers=false", "--artifacts-path", Path.Combine(sources, "built"),
                 ],
                 cancellation);

@@ -28,7 +28,9 @@ public sealed class BackupTargetTests(ITestOutputHelper output)
         foreach (var command in commands)
         {
             var result = await BashCommand.RunAsync(
-                command, directory.Path, new Dictionary<string, string>(StringComparer.Ordinal) { ["KEVA_ADDRESS"] = cluster.Nodes[0].Url });
+                command,
+                directory.Path,
+                new Dictionary<string, string>(StringComparer.Ordinal) { ["KEVA_ADDRESS"] = cluster.Nodes[0].Url });
 
             Assert.Equal("", result.Errors);
             Assert.StartsWith("whole: revision ", result.Output, StringComparison.Ordinal);
@@ -41,7 +43,8 @@ public sealed class BackupTargetTests(ITestOutputHelper output)
     [InlineData(BeginOfBackup, "-", 0)]
     [InlineData(BeginOfBackup + "half", "FILE", 0)]
     [InlineData(BeginOfBackup + "half", "-", 1)]
-    public async Task When_a_node_breaks_off_the_backup_begins_again_at_the_next_unless_a_pipe_has_a_part_of_it(string answer, string target, int exitCode)
+    public async Task When_a_node_breaks_off_the_backup_begins_again_at_the_next_unless_a_pipe_has_a_part_of_it(
+        string answer, string target, int exitCode)
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
         using var directory = new TemporaryDirectory();
@@ -50,12 +53,14 @@ public sealed class BackupTargetTests(ITestOutputHelper output)
         broken.Start();
         var breaking = BreakOffAsync(broken, answer);
 
-        var backup = await KevaProcess.RunAsync("backup", target == "-" ? target : file, "--address", $"http://{broken.LocalEndpoint},{cluster.Nodes[0].Url}");
+        var backup = await KevaProcess.RunAsync(
+            "backup", target == "-" ? target : file, "--address", $"http://{broken.LocalEndpoint},{cluster.Nodes[0].Url}");
 
         Assert.True(backup.ExitCode == exitCode, backup.Errors);
         if (exitCode == 0)
         {
-            var check = await KevaProcess.RunAsync(["backup", "check", "-"], target == "-" ? backup.OutputBytes : await File.ReadAllBytesAsync(file));
+            var check = await KevaProcess.RunAsync(
+                ["backup", "check", "-"], target == "-" ? backup.OutputBytes : await File.ReadAllBytesAsync(file));
             Assert.StartsWith("whole: ", check.Output, StringComparison.Ordinal);
         }
 
@@ -93,7 +98,8 @@ public sealed class BackupTargetTests(ITestOutputHelper output)
                 // To close a connection with unread bytes resets it, and the client may lose the answer.
             }
 
-            await client.GetStream().WriteAsync(Encoding.ASCII.GetBytes(isAlive ? "HTTP/1.1 200 OK\r\nKeva-Node: host9\r\nContent-Length: 0\r\n\r\n" : answer));
+            await client.GetStream()
+                .WriteAsync(Encoding.ASCII.GetBytes(isAlive ? "HTTP/1.1 200 OK\r\nKeva-Node: host9\r\nContent-Length: 0\r\n\r\n" : answer));
         }
         catch (IOException)
         {

@@ -41,7 +41,8 @@ public sealed class CatchUpTests(ITestOutputHelper output)
         output.WriteLine($"caught up {Stopwatch.GetElapsedTime(before).TotalSeconds:f1} s after it was started");
         await load.WaitForMoreAsync(100);
         await load.StopAsync();
-        output.WriteLine($"meanwhile {load.Acknowledged.Count} writes, the longest pause {load.LongestGapSince(before).TotalMilliseconds:f0} ms");
+        output.WriteLine(
+            $"meanwhile {load.Acknowledged.Count} writes, the longest pause {load.LongestGapSince(before).TotalMilliseconds:f0} ms");
 
         Assert.Contains("Sending a snapshot", string.Concat(others.Select(node => node.Log)), StringComparison.Ordinal);
         Assert.Equal(0, load.Failures);

@@ -89,8 +89,12 @@ public sealed class ClusterRecoverTests(ITestOutputHelper output)
         {
             var shown = await RecoverAsync(node);
             Assert.Equal(2, shown.ExitCode);
-            Assert.Equal("keva: nothing was changed; to recover the cluster from this node, give the same command with --yes", Assert.Single(shown.ErrorLines));
-            Assert.All(["host1", "host2", "host3", "last term", "last index", "are lost", "voter"], word => Assert.Contains(word, shown.Output, StringComparison.Ordinal));
+            Assert.Equal(
+                "keva: nothing was changed; to recover the cluster from this node, give the same command with --yes",
+                Assert.Single(shown.ErrorLines));
+            Assert.All(
+                ["host1", "host2", "host3", "last term", "last index", "are lost", "voter"],
+                word => Assert.Contains(word, shown.Output, StringComparison.Ordinal));
         }
 
         cluster.StartAll();

@@ -64,7 +64,8 @@ public sealed class FormingTests(ITestOutputHelper output)
 
         await using var watch = new MembershipWatch(
             clusters.Nodes,
-            (node, picture) => picture.Names.FirstOrDefault(name => name[0] != node.Name[0]) is { } stranger ? $"the stranger {stranger}" : null);
+            (node, picture) =>
+                picture.Names.FirstOrDefault(name => name[0] != node.Name[0]) is { } stranger ? $"the stranger {stranger}" : null);
         foreach (var node in clusters.Nodes)
         {
             await node.StopAsync();

@@ -24,18 +24,22 @@ public sealed class GossipCommandsBesideSerfTests(ITestOutputHelper output)
         await node.WaitUntilSeesAsync("agent-with-long-name alive", "b failed", "host1 alive", "host2 alive");
         await SameAsync([]);
         Assert.Equal((await agent.RunAsync("reachability")).Output, (await node.OperateAsync("reachability")).Output);
-        Assert.Equal(Lines((await agent.RunAsync("query", "-timeout=1s", "q")).Output), Lines((await node.OperateAsync("query", "-timeout=1s", "q")).Output));
+        Assert.Equal(
+            Lines((await agent.RunAsync("query", "-timeout=1s", "q")).Output),
+            Lines((await node.OperateAsync("query", "-timeout=1s", "q")).Output));
         Assert.Equal((await agent.RunAsync("event", "e", "p")).Output, (await node.OperateAsync("event", "e", "p")).Output);
 
         Task SameAsync(string[] arguments) => Eventually.BecomesTrueAsync(
-            async () => Lines((await agent.RunAsync("members", arguments)).Output).SequenceEqual(Lines((await node.OperateAsync(["members", .. arguments])).Output)),
+            async () => Lines((await agent.RunAsync("members", arguments)).Output)
+                .SequenceEqual(Lines((await node.OperateAsync(["members", .. arguments])).Output)),
             $"serf and keva say the same to members {string.Join(' ', arguments)}",
             pause: Eventually.BetweenPrograms);
 
         // Serf prints members and tags in random order, and does not pad its last line. Column padding leaves extra spaces before the next
         // column. Each extra space counts as a separate cell here, not as part of a tag.
         static IEnumerable<string> Lines(string text) => text.TrimEnd('\n').Split('\n')
-            .Select(line => string.Join(' ', line.TrimEnd().Split(' ').Select(cell => string.Join(',', cell.Split(',').Order(StringComparer.Ordinal)))))
+            .Select(line =>
+                string.Join(' ', line.TrimEnd().Split(' ').Select(cell => string.Join(',', cell.Split(',').Order(StringComparer.Ordinal)))))
             .Order(StringComparer.Ordinal);
     }
 }

@@ -42,7 +42,8 @@ public sealed class GossipTextTests
         + "\n"
         + "d/toMUi66wyOSfigHftxUkk21uUq9tLYHHadLvt5HXI=  [2/2]\n"
         + "l8VgTFa6Pgsv1n/+8eP+pU/IniFNjgHDMcZTO4zSpKE=  [1/2]",
-        new KeysText("list").Success(Result(2, [], ("l8VgTFa6Pgsv1n/+8eP+pU/IniFNjgHDMcZTO4zSpKE=", 1), ("d/toMUi66wyOSfigHftxUkk21uUq9tLYHHadLvt5HXI=", 2))));
+        new KeysText("list").Success(
+            Result(2, [], ("l8VgTFa6Pgsv1n/+8eP+pU/IniFNjgHDMcZTO4zSpKE=", 1), ("d/toMUi66wyOSfigHftxUkk21uUq9tLYHHadLvt5HXI=", 2))));
 
     [Fact]
     public void Nodes_that_refuse_a_key_are_named() => Assert.Equal(
@@ -50,7 +51,8 @@ public sealed class GossipTextTests
         + "failed:  bravo-long  Removing the primary key is not allowed\n"
         + "\n"
         + "Error removing key: 2/2 nodes reported failure",
-        new KeysText("remove").Failure(Result(2, [("bravo-long", "Removing the primary key is not allowed"), ("a", "Removing the primary key is not allowed")])));
+        new KeysText("remove").Failure(
+            Result(2, [("bravo-long", "Removing the primary key is not allowed"), ("a", "Removing the primary key is not allowed")])));
 
     [Fact]
     public void Nodes_that_do_not_answer_are_counted() =>
@@ -109,9 +111,15 @@ public sealed class GossipTextTests
             Assert.Empty(report.Acknowledge(name, isVerbose: false));
         }
 
-        Assert.Contains("Received more acks than live nodes! Acks from non-live nodes:\n\tc\n", report.Conclusion(times: null), StringComparison.Ordinal);
+        Assert.Contains(
+            "Received more acks than live nodes! Acks from non-live nodes:\n\tc\n",
+            report.Conclusion(times: null),
+            StringComparison.Ordinal);
         Assert.Equal(["Duplicate response from 'c'"], report.Acknowledge("c", isVerbose: false));
-        Assert.StartsWith("Duplicate responses means there is a misconfiguration. Verify that node names are unique.\n", report.Conclusion(times: null), StringComparison.Ordinal);
+        Assert.StartsWith(
+            "Duplicate responses means there is a misconfiguration. Verify that node names are unique.\n",
+            report.Conclusion(times: null),
+            StringComparison.Ordinal);
     }
 
     [Fact]
@@ -122,7 +130,8 @@ public sealed class GossipTextTests
     public void Information_is_in_sections_by_name() => Assert.Equal(
         "agent:\n\tname = a\nevent_handlers:\nserf:\n\tencrypted = true\n\tevent_time = 4\ntags:\n\trole = web",
         InfoCommand.TextOf(JsonSerializer.Deserialize<Dictionary<string, SortedDictionary<string, JsonElement>>>(
-            """{"tags":{"role":"web"},"serf":{"event_time":4,"encrypted":true},"agent":{"name":"a"},"event_handlers":{}}""", CliJson.Options)!));
+            """{"tags":{"role":"web"},"serf":{"event_time":4,"encrypted":true},"agent":{"name":"a"},"event_handlers":{}}""",
+            CliJson.Options)!));
 
     [Theory]
     [InlineData("15s", 15_000)]
@@ -142,5 +151,9 @@ public sealed class GossipTextTests
         name, $"127.0.0.1:{port}", port, tags.ToDictionary(tag => tag.Name, tag => tag.Value), status, new ProtocolModel(5, 2, 5));
 
     private static KeysModel Result(int answers, (string Node, string Reason)[] failures, params (string Key, int Count)[] keys) => new(
-        2, answers, failures.ToDictionary(failure => failure.Node, failure => failure.Reason), keys.ToDictionary(key => key.Key, key => key.Count), null);
+        2,
+        answers,
+        failures.ToDictionary(failure => failure.Node, failure => failure.Reason),
+        keys.ToDictionary(key => key.Key, key => key.Count),
+        null);
 }

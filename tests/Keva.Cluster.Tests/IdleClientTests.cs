@@ -84,7 +84,8 @@ public sealed class IdleClientTests(ITestOutputHelper output)
         var growth = MemoryOf(node) - before;
         output.WriteLine($"{answered} of {count} were answered; the node grew by {growth >> 20} MiB");
         Assert.True(growth < MostGrowthBytes, $"the node grew by {growth >> 20} MiB");
-        await Eventually.BecomesTrueAsync(async () => (await node.Client.SetAsync("after", "x")).IsSuccess, "the node serves others when the idle ones are gone");
+        await Eventually.BecomesTrueAsync(
+            async () => (await node.Client.SetAsync("after", "x")).IsSuccess, "the node serves others when the idle ones are gone");
         Assert.Single(node.Log.Split('\n'), line => line.Contains("there are too many connections of users", StringComparison.Ordinal));
         return answered;
     }

@@ -14,7 +14,10 @@ public sealed class LeaveTests(ITestOutputHelper output)
         Assert.True((await first.Client.SetAsync("kept", "by the last")).IsSuccess);
         var refused = await first.OperateAsync("cluster", "leave");
         Assert.Equal(1, refused.ExitCode);
-        Assert.Contains("Now: 3 of 3 voters serve, 2 are needed. Afterwards: 2 of 2 voters serve, 2 are needed.", Assert.Single(refused.ErrorLines), StringComparison.Ordinal);
+        Assert.Contains(
+            "Now: 3 of 3 voters serve, 2 are needed. Afterwards: 2 of 2 voters serve, 2 are needed.",
+            Assert.Single(refused.ErrorLines),
+            StringComparison.Ordinal);
 
         await LeaveAsync(first);
         var two = cluster.AllBut(first);

@@ -14,7 +14,8 @@ public sealed class ListingTests(ITestOutputHelper output)
     [Fact]
     public async Task Every_node_lists_every_write_that_was_acknowledged_and_the_program_goes_through_all_pages()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: ["http.leader-wait=3s", .. FaultScenario.CalmElections]);
+        await using var cluster = await ClusterUnderTest.StartAsync(
+            output, settings: ["http.leader-wait=3s", .. FaultScenario.CalmElections]);
         await BulkLoad.RunAsync([.. cluster.Nodes.Select(node => new Uri(node.Url).Port)], connections: 8, Count, "v"u8.ToArray());
         foreach (var writer in cluster.Nodes)
         {
@@ -22,7 +23,8 @@ public sealed class ListingTests(ITestOutputHelper output)
             foreach (var reader in cluster.Nodes)
             {
                 var page = await reader.Client.SendAsync(HttpMethod.Get, $"/v1/storage/keys?prefix=a/{writer.Name}");
-                Assert.Equal(written.Revision, Assert.Single(page.Json.GetProperty("keys").EnumerateArray()).GetProperty("revision").GetInt64());
+                Assert.Equal(
+                    written.Revision, Assert.Single(page.Json.GetProperty("keys").EnumerateArray()).GetProperty("revision").GetInt64());
             }
         }
 
@@ -38,7 +40,9 @@ public sealed class ListingTests(ITestOutputHelper output)
 
         using var json = JsonDocument.Parse((await ListAsync(node, "--values", "--format", "json")).Output);
         var keys = json.RootElement.GetProperty("keys").EnumerateArray().ToArray();
-        Assert.Equal((Count + 3, "tab\there", "dGFiCWhlcmU="), (keys.Length, keys[0].GetProperty("value").GetString(), keys[0].GetProperty("value64").GetString()));
+        Assert.Equal(
+            (Count + 3, "tab\there", "dGFiCWhlcmU="),
+            (keys.Length, keys[0].GetProperty("value").GetString(), keys[0].GetProperty("value64").GetString()));
         Assert.Equal("{\"keys\":[]}", (await ListAsync(node, "none/", "--format", "json")).Output.Trim());
 
         var deleted = await KevaProcess.RunAsync("kv", "delete", "--prefix", "bulk/", "--address", node.Url);
@@ -55,5 +59,6 @@ public sealed class ListingTests(ITestOutputHelper output)
     private static Task<ProgramResult> ListAsync(NodeUnderTest node, params string[] arguments) =>
         KevaProcess.RunAsync(["kv", "list", .. arguments, "--address", node.Url]);
 
-    private static string[] LinesOf(ProgramResult result) => result.Output.Split(Environment.NewLine, StringSplitOptions.RemoveEmptyEntries);
+    private static string[] LinesOf(ProgramResult result) =>
+        result.Output.Split(Environment.NewLine, StringSplitOptions.RemoveEmptyEntries);
 }

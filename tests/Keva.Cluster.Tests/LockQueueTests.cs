@@ -15,7 +15,9 @@ public sealed class LockQueueTests(ITestOutputHelper output)
         var sessions = new List<string>();
         for (var i = 0; i < 3; i++)
         {
-            sessions.Add((await staying.Client.SendAsync(HttpMethod.Post, "/v1/sessions", """{"ttl":"1h"}"""u8.ToArray())).Json.GetProperty("id").GetString()!);
+            sessions.Add((await staying.Client.SendAsync(HttpMethod.Post, "/v1/sessions", """{"ttl":"1h"}"""u8.ToArray())).Json
+                .GetProperty("id")
+                .GetString()!);
         }
 
         Assert.True((await AskAsync(staying, sessions[0])).IsSuccess);
@@ -31,8 +33,11 @@ public sealed class LockQueueTests(ITestOutputHelper output)
     }
 
     private static async Task<string> WatchersAsync(NodeUnderTest node) =>
-        (await node.Client.SendAsync(HttpMethod.Get, "/metrics")).Text.Split('\n').Single(line => line.StartsWith("keva_store_watchers", StringComparison.Ordinal));
+        (await node.Client.SendAsync(HttpMethod.Get, "/metrics")).Text
+            .Split('\n')
+            .Single(line => line.StartsWith("keva_store_watchers", StringComparison.Ordinal));
 
     private static Task<Answer> AskAsync(NodeUnderTest node, string session, string wait = "1ms") =>
-        node.Client.SendAsync(HttpMethod.Post, "/v1/locks/report", Encoding.UTF8.GetBytes($$"""{"session":"{{session}}","wait":"{{wait}}"}"""));
+        node.Client.SendAsync(
+            HttpMethod.Post, "/v1/locks/report", Encoding.UTF8.GetBytes($$"""{"session":"{{session}}","wait":"{{wait}}"}"""));
 }

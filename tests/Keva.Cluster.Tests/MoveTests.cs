@@ -47,7 +47,8 @@ public sealed class MoveTests(ITestOutputHelper output)
 
         // Check that the moved node votes: the majority now depends on it.
         await cluster.AllBut(moved)[0].KillAsync();
-        await Eventually.BecomesTrueAsync(async () => (await moved.Client.SetAsync("by two", "y")).IsSuccess, "the moved node and one other are a majority");
+        await Eventually.BecomesTrueAsync(
+            async () => (await moved.Client.SetAsync("by two", "y")).IsSuccess, "the moved node and one other are a majority");
         Assert.Equal("y", (await cluster.AllBut(moved)[1].Client.GetAsync("by two")).Text);
     }
 

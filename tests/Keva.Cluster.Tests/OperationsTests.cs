@@ -120,7 +120,9 @@ public sealed class OperationsTests(ITestOutputHelper output)
 
                 using var status = JsonDocument.Parse(shown.Output);
                 return status.RootElement.GetProperty("quorum").GetProperty("survives").GetInt32() >= 1
-                    && status.RootElement.GetProperty("members").EnumerateArray().All(member => member.GetProperty("ready").ValueKind == JsonValueKind.True)
+                    && status.RootElement.GetProperty("members")
+                        .EnumerateArray()
+                        .All(member => member.GetProperty("ready").ValueKind == JsonValueKind.True)
                     && status.RootElement.GetProperty("advice")[0].GetString()!.StartsWith("safe:", StringComparison.Ordinal);
             },
             $"{asked.Name} says that one node may stop",

@@ -22,7 +22,8 @@ public sealed class PartitionTests(ITestOutputHelper output)
         var moment = Stopwatch.GetTimestamp();
         await scenario.WaitForOtherLeaderAsync(leader, scenario.Cluster.AllBut(leader));
         await scenario.Clients.GapAfterAsync(moment);
-        await Eventually.BecomesTrueAsync(async () => (await leader.Client.ClusterAsync()).Leader is null, "the old leader has stepped down");
+        await Eventually.BecomesTrueAsync(
+            async () => (await leader.Client.ClusterAsync()).Leader is null, "the old leader has stepped down");
         scenario.Cluster.Network.Heal();
         await scenario.AssertNothingIsWrongAsync();
     }
@@ -35,7 +36,8 @@ public sealed class PartitionTests(ITestOutputHelper output)
         var follower = scenario.Cluster.AllBut(leader)[0];
         var term = (await leader.Client.ClusterAsync()).Term;
         scenario.Cluster.Network.Isolate(follower);
-        await Eventually.BecomesTrueAsync(async () => (await follower.Client.ClusterAsync()).Leader is null, "the follower misses its leader");
+        await Eventually.BecomesTrueAsync(
+            async () => (await follower.Client.ClusterAsync()).Leader is null, "the follower misses its leader");
         await scenario.Clients.WaitForMoreAsync(150);
         scenario.Cluster.Network.Heal();
         await scenario.AssertNothingIsWrongAsync();

@@ -26,7 +26,8 @@ public sealed class RefusedWriteTests(ITestOutputHelper output)
     [Fact]
     public async Task A_write_whose_majority_stands_still_has_an_unknown_outcome_and_is_there_or_not()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 2, settings: ["http.leader-wait=1s", "http.request-timeout=1s"]);
+        await using var cluster = await ClusterUnderTest.StartAsync(
+            output, size: 2, settings: ["http.leader-wait=1s", "http.request-timeout=1s"]);
         var leader = await cluster.LeaderAsync();
         var follower = cluster.AllBut(leader)[0];
         follower.Pause();
@@ -54,7 +55,8 @@ public sealed class RefusedWriteTests(ITestOutputHelper output)
         var leader = await cluster.LeaderAsync();
         var value = RandomNumberGenerator.GetBytes(60 * 1024);
         var answers = new ConcurrentBag<Answer>();
-        await Task.WhenAll(Enumerable.Range(0, 64).Select(async number => answers.Add(await leader.Client.SetAsync($"key {number}", value))));
+        await Task.WhenAll(
+            Enumerable.Range(0, 64).Select(async number => answers.Add(await leader.Client.SetAsync($"key {number}", value))));
 
         var refused = answers.Where(answer => !answer.IsSuccess).ToArray();
         Assert.NotEmpty(refused);

@@ -37,14 +37,24 @@ public sealed class SerfAgentTests(ITestOutputHelper output)
         }
 
         await cluster.Nodes[2].KillAsync();
-        await Eventually.BecomesTrueAsync(async () => (await StatusesAsync(agent)).EndsWith("host3=failed", StringComparison.Ordinal), "the agent sees the failure", FailureIsKnown);
+        await Eventually.BecomesTrueAsync(
+            async () => (await StatusesAsync(agent)).EndsWith("host3=failed", StringComparison.Ordinal),
+            "the agent sees the failure",
+            FailureIsKnown);
         await cluster.Nodes[0].WaitForLogAsync("Gossip: host3 at ", FailureIsKnown);
-        Assert.DoesNotContain("[ERR] memberlist", agent.Log.Replace("[ERR] memberlist: Failed fallback ping", "", StringComparison.Ordinal), StringComparison.Ordinal);
+        Assert.DoesNotContain(
+            "[ERR] memberlist",
+            agent.Log.Replace("[ERR] memberlist: Failed fallback ping", "", StringComparison.Ordinal),
+            StringComparison.Ordinal);
         Assert.All(cluster.Nodes, node => Assert.DoesNotContain(key ?? "no key", node.Log, StringComparison.Ordinal));
     }
 
     private static async Task<string> StatusesAsync(SerfAgentUnderTest agent) =>
-        string.Join(' ', (await MembersAsync(agent)).OrderBy(member => member.Key, StringComparer.Ordinal).Select(member => $"{member.Key}={member.Value.Status}"));
+        string.Join(
+            ' ',
+            (await MembersAsync(agent))
+                .OrderBy(member => member.Key, StringComparer.Ordinal)
+                .Select(member => $"{member.Key}={member.Value.Status}"));
 
     private static async Task<Dictionary<string, (string Status, Dictionary<string, string> Tags)>> MembersAsync(SerfAgentUnderTest agent)
     {

@@ -96,7 +96,8 @@ public sealed class ServingTests(ServingTests.Fixture fixture) : IClassFixture<S
     public async Task Curl_follows_a_follower_to_the_leader_and_sends_the_body_again()
     {
         var follower = Cluster.AllBut(await Cluster.LeaderAsync())[0];
-        var start = new ProcessStartInfo("curl", ["-sS", "-L", "-d", """{"cmd":"set","key":"curled","val":"with -L"}""", follower.Url + "/"])
+        var start = new ProcessStartInfo(
+            "curl", ["-sS", "-L", "-d", """{"cmd":"set","key":"curled","val":"with -L"}""", follower.Url + "/"])
         {
             RedirectStandardOutput = true,
             UseShellExecute = false,
@@ -121,7 +122,8 @@ public sealed class ServingTests(ServingTests.Fixture fixture) : IClassFixture<S
                 return pictures.All(picture => picture.Leader == leader.Name
                     && picture.Term == pictures[0].Term
                     && picture.Members.Count == 3
-                    && picture.Members.All(member => member.Status == "up" && member.Role == (member.Name == leader.Name ? "leader" : "voter")))
+                    && picture.Members.All(member =>
+                        member.Status == "up" && member.Role == (member.Name == leader.Name ? "leader" : "voter")))
                     && (await leader.Client.ClusterAsync()) is var own && own.Members.All(member => member.AppliedIndex == own.CommitIndex);
             },
             "three nodes up, one leader, everything applied everywhere");

@@ -120,6 +120,8 @@ public sealed class SpaceBackupTests(ITestOutputHelper output) : IDisposable
         cluster.StartAll();
         await cluster.WaitUntilReadyAsync();
         var keys = (await node.Client.SendAsync(HttpMethod.Get, "/v1/storage/keys")).Json.GetProperty("keys").EnumerateArray().ToArray();
-        return [.. keys.Where((key, i) => key.GetProperty("size").GetInt32() == LengthOf(i)).Select(key => key.GetProperty("key").GetString()!)];
+        return [.. keys
+            .Where((key, i) => key.GetProperty("size").GetInt32() == LengthOf(i))
+            .Select(key => key.GetProperty("key").GetString()!)];
     }
 }

@@ -41,12 +41,16 @@ public sealed class SpaceRecoverTests(ITestOutputHelper output) : IDisposable
 
         var looks = await Task.WhenAll(survivors.Select(async node => (Node: node, Look: await RecoverAsync(node, expected: 2))));
         var backups = await Task.WhenAll(survivors.Select(async node => (Node: node, File: await BackUpAsync(node))));
-        var survived = (await Task.WhenAll(backups.Select(backup => KeysAsync(backup.File)))).SelectMany(keys => keys).ToHashSet(StringComparer.Ordinal);
+        var survived = (await Task.WhenAll(backups.Select(backup => KeysAsync(backup.File))))
+            .SelectMany(keys => keys)
+            .ToHashSet(StringComparer.Ordinal);
 
         var first = looks.MaxBy(one => (one.Look.GetProperty("last_term").GetInt64(), one.Look.GetProperty("last_index").GetInt64())).Node;
         var own = (await RecoverAsync(first, expected: 0, "--yes")).GetProperty("spaces_backup").GetString();
         Assert.Equal(await KeysAsync(backups.Single(backup => backup.Node == first).File), await KeysAsync(own!));
-        var replicas = Directory.GetFiles(first.DataDirectory, "space-*.db").Select(path => (Path: path, Content: File.ReadAllBytes(path))).ToArray();
+        var replicas = Directory.GetFiles(first.DataDirectory, "space-*.db")
+            .Select(path => (Path: path, Content: File.ReadAllBytes(path)))
+            .ToArray();
         await StartAgainAsync(cluster, first);
         foreach (var space in Spaces)
         {
@@ -104,15 +108,16 @@ public sealed class SpaceRecoverTests(ITestOutputHelper output) : IDisposable
     /// <summary>The two nodes that together have a replica of every space. If possible, both have one of the same space.</summary>
     private static NodeUnderTest[] ChooseSurvivors(ClusterUnderTest cluster, Dictionary<string, string[]> members)
     {
-        var pairs = cluster.Nodes.SelectMany(one => cluster.Nodes.Where(other => string.CompareOrdinal(one.Name, other.Name) < 0).Select(other => new[] { one, other }));
+        var pairs = cluster.Nodes.SelectMany(one =>
+            cluster.Nodes.Where(other => string.CompareOrdinal(one.Name, other.Name) < 0).Select(other => new[] { one, other }));
         return pairs
             .Where(pair => members.Values.All(names => pair.Any(node => names.Contains(node.Name))))
             .MaxBy(pair => members.Values.Count(names => pair.All(node => names.Contains(node.Name))))!;
     }
 
     /// <summary>
-    /// Writes new keys everywhere, and kills all nodes in the middle of that. One of them has stood still before, so it lacks the last keys. Returns
-    /// the keys whose writes were acknowledged.
+    /// Writes new keys everywhere, and kills all nodes in the middle of that. One of them has stood still before, so it lacks the last
+    /// keys. Returns the keys whose writes were acknowledged.
     /// </summary>
     private static async Task<ConcurrentBag<string>> WriteUntilAllDieAsync(ClusterUnderTest cluster, NodeUnderTest late)
     {
@@ -129,7 +134,8 @@ public sealed class SpaceRecoverTests(ITestOutputHelper output) : IDisposable
 
     /// <summary>Waits until there are so many writes with each prefix.</summary>
     private static Task WaitForWritesAsync(ConcurrentBag<string> acknowledged, int count) => Eventually.BecomesTrueAsync(
-        () => Spaces.Append("k").All(prefix => acknowledged.Count(key => key.StartsWith(prefix, StringComparison.Ordinal)) >= count), $"each space has {count} keys");
+        () => Spaces.Append("k").All(prefix => acknowledged.Count(key => key.StartsWith(prefix, StringComparison.Ordinal)) >= count),
+        $"each space has {count} keys");
 
     private static int CountOfMost(ConcurrentBag<string> acknowledged) => acknowledged.CountBy(key => key[0]).Max(count => count.Value);
 
@@ -156,13 +162,15 @@ public sealed class SpaceRecoverTests(ITestOutputHelper output) : IDisposable
     private static async Task<string[]> CreateSpaceAsync(NodeUnderTest node, string prefix)
     {
         var created = await Eventually.ResultOfAsync(
-            async () => await node.Client.SendAsync(HttpMethod.Put, $"/v1/spaces/{prefix}") is { IsSuccess: true } answer ? answer : null, $"{prefix} is a space");
+            async () => await node.Client.SendAsync(HttpMethod.Put, $"/v1/spaces/{prefix}") is { IsSuccess: true } answer ? answer : null,
+            $"{prefix} is a space");
         return [.. created.Json.GetProperty("members").EnumerateArray().Select(name => name.GetString()!)];
     }
 
     private static async Task<JsonElement> RecoverAsync(NodeUnderTest node, int expected, params string[] more)
     {
-        var shown = await KevaProcess.RunAsync(["cluster", "recover", "--working-directory", node.DataDirectory, "--format", "json", .. more]);
+        var shown = await KevaProcess.RunAsync(
+            ["cluster", "recover", "--working-directory", node.DataDirectory, "--format", "json", .. more]);
         Assert.True(shown.ExitCode == expected, shown.Errors);
         using var document = JsonDocument.Parse(shown.Output);
         return document.RootElement.Clone();
@@ -174,7 +182,10 @@ public sealed class SpaceRecoverTests(ITestOutputHelper output) : IDisposable
         var space = look.GetProperty("spaces").EnumerateArray().Single(space => space.GetProperty("prefix").GetString() == prefix);
         return space.GetProperty("last_term").ValueKind == JsonValueKind.Null
             ? default
-            : (space.GetProperty("group").GetInt64(), space.GetProperty("last_term").GetInt64(), space.GetProperty("last_index").GetInt64());
+            : (
+                space.GetProperty("group").GetInt64(),
+                space.GetProperty("last_term").GetInt64(),
+                space.GetProperty("last_index").GetInt64());
     }
 
     /// <summary>Starts the recovered node, and two others with empty directories.</summary>

@@ -36,7 +36,8 @@ public sealed class SpaceRestoreTests(ITestOutputHelper output) : IDisposable
         Assert.Equal(["cache/a", "cache/bytes", "cache/ends", "cache/ключ", "other"], await KeysAsync(node));
         Assert.Equal("value of cache/ключ", (await node.Client.GetAsync("cache/ключ")).Text);
         Assert.Equal([0xff, 0, 1], (await node.Client.GetAsync("cache/bytes")).Body);
-        Assert.InRange(int.Parse((await node.Client.GetAsync("cache/ends")).Headers["Keva-Ttl"], CultureInfo.InvariantCulture), 3_300, 3_600);
+        Assert.InRange(
+            int.Parse((await node.Client.GetAsync("cache/ends")).Headers["Keva-Ttl"], CultureInfo.InvariantCulture), 3_300, 3_600);
     }
 
     [Fact]
@@ -85,7 +86,9 @@ public sealed class SpaceRestoreTests(ITestOutputHelper output) : IDisposable
 
         output.WriteLine($"{(await KeysAsync(node)).Length} keys of the first thousand were there when the restore was killed");
         Assert.StartsWith($"bulk/ has {count} keys", (await RestoreAsync(node, file, "bulk/")).Output, StringComparison.Ordinal);
-        Assert.Equal(count, (await node.Client.SendAsync(HttpMethod.Get, "/v1/spaces")).Json.GetProperty("spaces")[0].GetProperty("keys").GetInt32());
+        Assert.Equal(
+            count,
+            (await node.Client.SendAsync(HttpMethod.Get, "/v1/spaces")).Json.GetProperty("spaces")[0].GetProperty("keys").GetInt32());
     }
 
     private static async Task<ProgramResult> RestoreAsync(NodeUnderTest node, string file, string space)
@@ -112,7 +115,10 @@ public sealed class SpaceRestoreTests(ITestOutputHelper output) : IDisposable
         Assert.True((await node.Client.SendAsync(HttpMethod.Delete, $"/v1/storage/keys?prefix={prefix}")).IsSuccess);
 
     private static async Task<string[]> KeysAsync(NodeUnderTest node) =>
-        [.. (await node.Client.SendAsync(HttpMethod.Get, "/v1/storage/keys?limit=1000")).Json.GetProperty("keys").EnumerateArray().Select(key => key.GetProperty("key").GetString()!)];
+        [.. (await node.Client.SendAsync(HttpMethod.Get, "/v1/storage/keys?limit=1000")).Json
+            .GetProperty("keys")
+            .EnumerateArray()
+            .Select(key => key.GetProperty("key").GetString()!)];
 
     private async Task<string> BackUpAsync(NodeUnderTest node)
     {

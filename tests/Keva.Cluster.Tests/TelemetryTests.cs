@@ -62,9 +62,15 @@ public sealed class TelemetryTests(ITestOutputHelper output)
 
         await gone.KillAsync();
         await Eventually.BecomesTrueAsync(
-            async () => await WarningsOfAsync(other) is var text && text.Contains("\"member_down\"", StringComparison.Ordinal) && text.Contains("\"quorum_at_risk\"", StringComparison.Ordinal),
+            async () =>
+                await WarningsOfAsync(other) is var text
+                && text.Contains("\"member_down\"", StringComparison.Ordinal)
+                && text.Contains("\"quorum_at_risk\"", StringComparison.Ordinal),
             "the node that is gone is warned of");
-        var warning = (await other.Client.SendAsync(HttpMethod.Get, "/v1/warnings")).Json.GetProperty("warnings").EnumerateArray().First(one => one.GetProperty("code").GetString() == "member_down");
+        var warning = (await other.Client.SendAsync(HttpMethod.Get, "/v1/warnings")).Json
+            .GetProperty("warnings")
+            .EnumerateArray()
+            .First(one => one.GetProperty("code").GetString() == "member_down");
         Assert.Contains($"{gone.Name} at {gone.PeerAddress}", warning.GetProperty("text").GetString(), StringComparison.Ordinal);
         Assert.True(DateTimeOffset.UtcNow - warning.GetProperty("since").GetDateTimeOffset() < TimeSpan.FromMinutes(2));
         Assert.NotEmpty(warning.GetProperty("hint").GetString()!);
@@ -80,7 +86,8 @@ public sealed class TelemetryTests(ITestOutputHelper output)
     public async Task Metrics_traces_and_log_lines_are_sent_to_a_collector()
     {
         await using var collector = new OtlpReceiver();
-        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: [$"telemetry.otlp-endpoint={collector.Url}", "telemetry.trace-fraction=0"]);
+        await using var cluster = await ClusterUnderTest.StartAsync(
+            output, settings: [$"telemetry.otlp-endpoint={collector.Url}", "telemetry.trace-fraction=0"]);
         var leader = await cluster.LeaderAsync();
         var follower = cluster.AllBut(leader)[0];
         var traceOnLeader = await TracedWriteAsync(leader);
@@ -110,7 +117,8 @@ public sealed class TelemetryTests(ITestOutputHelper output)
     public async Task The_variables_of_OpenTelemetry_count_more_than_what_a_node_says_of_itself()
     {
         await using var collector = new OtlpReceiver { Key = "secret" };
-        await using var cluster = new ClusterUnderTest(output, size: 1, settings: [$"telemetry.otlp-endpoint={collector.Url}", "telemetry.trace-fraction=1"]);
+        await using var cluster = new ClusterUnderTest(
+            output, size: 1, settings: [$"telemetry.otlp-endpoint={collector.Url}", "telemetry.trace-fraction=1"]);
         var node = cluster.Nodes[0];
         node.Environment = new Dictionary<string, string>
         {
@@ -132,7 +140,8 @@ public sealed class TelemetryTests(ITestOutputHelper output)
     public async Task A_collector_that_is_not_there_is_said_and_does_no_harm()
     {
         var nobody = string.Create(CultureInfo.InvariantCulture, $"http://127.0.0.1:{FreePorts.Next()}");
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1, settings: [$"telemetry.otlp-endpoint={nobody}", "telemetry.trace-fraction=1"]);
+        await using var cluster = await ClusterUnderTest.StartAsync(
+            output, size: 1, settings: [$"telemetry.otlp-endpoint={nobody}", "telemetry.trace-fraction=1"]);
         var node = cluster.Nodes[0];
         Assert.Equal(HttpStatusCode.OK, (await node.Client.SetAsync("key", "value")).Status);
         await node.WaitForLogAsync($"Telemetry cannot be sent to {nobody}");
@@ -204,7 +213,11 @@ public sealed class TelemetryTests(ITestOutputHelper output)
         Assert.All(own["keva_network_peer_sent_bytes_total"].Samples, peer => Assert.True(peer.Value > 10_000, "entries were sent"));
         Assert.True(own["keva_disk_journal_fsync_duration_seconds"].Count() >= 1);
         await Eventually.BecomesTrueAsync(
-            async () => (await ScrapeAsync(leader)).GetValueOrDefault("keva_network_peer_round_trip_time_seconds")?.Samples.Select(sample => sample["peer"]).Distinct().Count() == 2,
+            async () => (await ScrapeAsync(leader))
+                .GetValueOrDefault("keva_network_peer_round_trip_time_seconds")?.Samples
+                .Select(sample => sample["peer"])
+                .Distinct()
+                .Count() == 2,
             "gossip has measured the way to both others");
     }
 
@@ -223,7 +236,8 @@ public sealed class TelemetryTests(ITestOutputHelper output)
         return trace;
     }
 
-    private static async Task<string> WarningsOfAsync(NodeUnderTest node) => (await node.Client.SendAsync(HttpMethod.Get, "/v1/warnings")).Text;
+    private static async Task<string> WarningsOfAsync(NodeUnderTest node) =>
+        (await node.Client.SendAsync(HttpMethod.Get, "/v1/warnings")).Text;
 
     private static async Task<IReadOnlyDictionary<string, ParsedMetric>> ScrapeAsync(NodeUnderTest node)
     {
@@ -232,8 +246,11 @@ public sealed class TelemetryTests(ITestOutputHelper output)
         return PrometheusParser.Parse(answer.Text);
     }
 
-    private static Dictionary<(string Method, string Route, string Code), long> RequestsOf(IReadOnlyDictionary<string, ParsedMetric> metrics) =>
+    private static Dictionary<(string Method, string Route, string Code), long> RequestsOf(
+        IReadOnlyDictionary<string, ParsedMetric> metrics) =>
         metrics.TryGetValue(Requests, out var metric)
-            ? metric.Samples.Where(sample => sample.Name == Requests + "_count").ToDictionary(sample => (sample["method"]!, sample["route"]!, sample["code"]!), sample => (long)sample.Value)
+            ? metric.Samples
+                .Where(sample => sample.Name == Requests + "_count")
+                .ToDictionary(sample => (sample["method"]!, sample["route"]!, sample["code"]!), sample => (long)sample.Value)
             : [];
 }

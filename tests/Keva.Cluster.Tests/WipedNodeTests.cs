@@ -28,7 +28,8 @@ public sealed class WipedNodeTests(ITestOutputHelper output)
             wiped.Wipe();
             wiped.Start();
             await Eventually.BecomesTrueAsync(
-                async () => (await cluster.AllBut(wiped)[0].Client.ClusterAsync()).Members.Any(member => member.Name == wiped.Name && member.Id != old),
+                async () => (await cluster.AllBut(wiped)[0].Client.ClusterAsync()).Members
+                    .Any(member => member.Name == wiped.Name && member.Id != old),
                 $"{wiped.Name} has a new entry");
             output.WriteLine($"{wiped.Name}: a voter again after {await cluster.Nodes.WaitForMembersAsync(cluster.Nodes, voters: 4)} more");
             await wiped.WaitUntilReadyAsync();
@@ -60,7 +61,8 @@ public sealed class WipedNodeTests(ITestOutputHelper output)
     [Fact]
     public async Task A_wiped_node_does_not_help_others_to_a_majority_that_they_do_not_have()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: ["http.leader-wait=500ms", "http.request-timeout=1s"]);
+        await using var cluster = await ClusterUnderTest.StartAsync(
+            output, settings: ["http.leader-wait=500ms", "http.request-timeout=1s"]);
         var (wiped, dead, last) = (cluster.Nodes[0], cluster.Nodes[1], cluster.Nodes[2]);
         await Eventually.BecomesTrueAsync(async () => (await last.Client.SetAsync("before", "x")).IsSuccess, "a write is in time");
         await Task.WhenAll(wiped.KillAsync(), dead.KillAsync());

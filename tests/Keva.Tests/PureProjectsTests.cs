@@ -20,7 +20,9 @@ public sealed class PureProjectsTests
         var references = anyOfItsTypes.Assembly.GetReferencedAssemblies();
 
         Assert.NotEmpty(references);
-        Assert.All(references, reference => Assert.True(IsOfBaseLibrary(reference), $"{anyOfItsTypes.Assembly.GetName().Name} references {reference.Name}"));
+        Assert.All(
+            references,
+            reference => Assert.True(IsOfBaseLibrary(reference), $"{anyOfItsTypes.Assembly.GetName().Name} references {reference.Name}"));
     }
 
     [Fact]

@@ -3,14 +3,15 @@ using Keva.Client;
 namespace Keva.Coordination;
 
 /// <summary>A lease that is held. It consists of a key and the session that the key belongs to.</summary>
-internal sealed class HeldLease(KevaClient client, KevaSession session, string key, long revision, TimeSpan timeToLive, TimeSpan heartbeat, TimeProvider clock)
+internal sealed class HeldLease(
+    KevaClient client, KevaSession session, string key, long revision, TimeSpan timeToLive, TimeSpan heartbeat, TimeProvider clock)
 {
     public const string TimeIsOver = "Keva has not answered its renewals for too long.";
     private const string IsTaken = "another process has written or deleted its key.";
 
     /// <summary>
-    /// The owner gives up the lease this long before another owner can acquire it. The margin gives the work that the lease protects time
-    /// to stop. It also allows the clocks of the owner and of Keva to differ in speed by a tenth.
+    /// A safety margin: the owner considers the lease lost this long before another owner can acquire it. The owner can use this time to
+    /// stop the work that the lease protects. The margin also allows the owner's clock to run up to 10% slower than Keva's clock.
     /// </summary>
     private readonly TimeSpan margin = timeToLive / 10;
 
@@ -20,7 +21,9 @@ internal sealed class HeldLease(KevaClient client, KevaSession session, string k
     /// <summary>Whether it is certain that no other owner has the lease.</summary>
     public bool IsCertain => session.TimeLeft > margin;
 
-    /// <summary>Whether the lease will stay certain for a while, even without another renewal.</summary>
+    /// <summary>
+    /// Whether more than half of the time to live is left, so that the owner keeps the lease for a while even without a renewal.
+    /// </summary>
     public bool IsFresh => session.TimeLeft > timeToLive / 2;
 
     public Action<Exception>? WhenLost { get; set; }
@@ -68,7 +71,8 @@ internal sealed class HeldLease(KevaClient client, KevaSession session, string k
     }
 
     /// <summary>
-    /// Releases the lease only after the safety margin, as if it expired by itself. The owner may still be stopping the protected work.
+    /// Waits for the safety margin and then releases the lease, as if the lease had expired. The delay is needed because the owner may
+    /// still be stopping the work that the lease protects.
     /// </summary>
     public async Task LetGoAsync()
     {
@@ -78,8 +82,8 @@ internal sealed class HeldLease(KevaClient client, KevaSession session, string k
     }
 
     /// <summary>
-    /// Waits for a heartbeat, then returns whether somebody else has changed the key. An operator can delete the key, and another owner
-    /// with the same name can take the key over. The session stays alive in both cases, so only the key reveals the loss.
+    /// Waits for one heartbeat interval, then returns whether somebody else has changed the lease's key. An operator can delete the key,
+    /// and another owner with the same name can take the key over. The session stays alive in both cases, so only the key reveals the loss.
     /// </summary>
     private async Task<bool> IsTakenAsync(TimeSpan limit)
     {

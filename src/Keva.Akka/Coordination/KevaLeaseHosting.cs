@@ -2,7 +2,7 @@ using Keva.Coordination;
 
 namespace Akka.Hosting;
 
-/// <summary>Adds leases in a Keva cluster to an actor system of Akka.Hosting.</summary>
+/// <summary>Adds Keva-based leases to an actor system that is configured with Akka.Hosting.</summary>
 public static class KevaLeaseHosting
 {
     /// <summary>

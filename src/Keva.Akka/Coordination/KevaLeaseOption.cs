@@ -5,8 +5,8 @@ using Akka.Hosting.Coordination;
 namespace Keva.Coordination;
 
 /// <summary>
-/// The settings for leases in a Keva cluster. Pass them to <c>WithKevaLease</c> or to any option
-/// <c>LeaseImplementation</c>. Null means the default.
+/// The settings for leases in a Keva cluster. Pass them to <c>WithKevaLease</c>, or assign them to any Akka.Hosting option named
+/// <c>LeaseImplementation</c>. If a property is null, its default value is used.
 /// </summary>
 public sealed class KevaLeaseOption : LeaseOptionBase
 {
@@ -19,18 +19,20 @@ public sealed class KevaLeaseOption : LeaseOptionBase
     /// <summary>The token, if the cluster requires one. The default is <c>KEVA_TOKEN</c>.</summary>
     public string? Token { get; set; }
 
-    /// <summary>A PEM file with the authorities of the nodes' certificates. The default is <c>KEVA_CA</c>.</summary>
+    /// <summary>A PEM file with the certificate authorities that issue the nodes' certificates. The default is <c>KEVA_CA</c>.</summary>
     public string? AuthorityFile { get; set; }
 
-    /// <summary>The key prefix of all leases. Different Akka clusters with the same name need different prefixes.</summary>
+    /// <summary>
+    /// The key prefix of all leases. If two Akka clusters have the same name and use the same Keva cluster, they need different prefixes.
+    /// </summary>
     public string? KeyPrefix { get; set; }
 
     /// <summary>How long a lease stays taken after its owner has stopped without releasing it. The default is 120 s.</summary>
     public TimeSpan? HeartbeatTimeout { get; set; }
 
     /// <summary>
-    /// How often the owner renews the lease. The default is a tenth of <see cref="HeartbeatTimeout"/>, but at least 5 s, and never more
-    /// than a fifth of that timeout.
+    /// How often the owner renews the lease. The default is a tenth of <see cref="HeartbeatTimeout"/>, but at least 5 s. If that timeout is
+    /// shorter than 25 s, the default is a fifth of the timeout.
     /// </summary>
     public TimeSpan? HeartbeatInterval { get; set; }
 
@@ -38,8 +40,9 @@ public sealed class KevaLeaseOption : LeaseOptionBase
     public TimeSpan? LeaseOperationTimeout { get; set; }
 
     /// <summary>
-    /// Akka's default heartbeat interval is at least 5 s, and Akka accepts only intervals below half of the timeout. So a short timeout
-    /// needs an interval of its own. Null if Akka's default is suitable.
+    /// Akka's default heartbeat interval is at least 5 s, and Akka accepts only intervals below half of the timeout. So with a short
+    /// heartbeat timeout, the interval must be shorter than Akka's default. This property returns that interval, or null if Akka's default
+    /// is suitable.
     /// </summary>
     private TimeSpan? ShortInterval => HeartbeatTimeout / LeastRenewals < AkkaShortestInterval ? HeartbeatTimeout / LeastRenewals : null;
 

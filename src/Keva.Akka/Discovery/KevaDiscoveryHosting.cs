@@ -2,10 +2,10 @@ using Keva.Discovery;
 
 namespace Akka.Hosting;
 
-/// <summary>Adds discovery through the gossip of a Keva cluster to an actor system of Akka.Hosting.</summary>
+/// <summary>Configures an actor system, through Akka.Hosting, to discover services through a Keva cluster's gossip protocol.</summary>
 public static class KevaDiscoveryHosting
 {
-    /// <summary>Adds the method <c>serf</c> to Akka.Discovery, and makes it the default method.</summary>
+    /// <summary>Adds the discovery method <c>serf</c> to Akka.Discovery, and makes it the default method.</summary>
     /// <param name="builder">The builder of the actor system.</param>
     /// <param name="address">
     /// The URLs of nodes, separated by commas: <c>http://a:3800,http://b:3800</c>. The default is <c>KEVA_ADDRESS</c>.

@@ -4,8 +4,8 @@ using Akka.Hosting;
 namespace Keva.Discovery;
 
 /// <summary>
-/// The settings for discovery through the gossip of a Keva cluster. Pass them to <c>WithKevaDiscovery</c> or to any
-/// method that accepts <see cref="IDiscoveryOptions"/>. Null means the default.
+/// The settings for service discovery through a Keva cluster's gossip protocol. Pass them to <c>WithKevaDiscovery</c> or to any method that
+/// accepts <see cref="IDiscoveryOptions"/>. If a property is null, its default value is used.
 /// </summary>
 public sealed class KevaDiscoveryOptions : IDiscoveryOptions
 {
@@ -16,8 +16,8 @@ public sealed class KevaDiscoveryOptions : IDiscoveryOptions
     public Type Class => typeof(SerfDiscovery);
 
     /// <summary>
-    /// Whether this is the default method. Cluster bootstrap and others use the default if their settings name no
-    /// method.
+    /// Whether this is the default discovery method. Cluster bootstrap and other users of Akka.Discovery use the default method if their
+    /// settings name no method.
     /// </summary>
     public bool IsDefaultPlugin { get; set; } = true;
 
@@ -27,7 +27,7 @@ public sealed class KevaDiscoveryOptions : IDiscoveryOptions
     /// <summary>The token, if the cluster requires one. The default is <c>KEVA_TOKEN</c>.</summary>
     public string? Token { get; set; }
 
-    /// <summary>A PEM file with the authorities of the nodes' certificates. The default is <c>KEVA_CA</c>.</summary>
+    /// <summary>A PEM file with the certificate authorities that issue the nodes' certificates. The default is <c>KEVA_CA</c>.</summary>
     public string? AuthorityFile { get; set; }
 
     /// <inheritdoc/>

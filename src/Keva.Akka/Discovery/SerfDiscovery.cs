@@ -6,8 +6,8 @@ using Keva.Client;
 namespace Keva.Discovery;
 
 /// <summary>
-/// The method <c>serf</c> of Akka.Discovery. It finds the members of a Keva cluster's gossip, as one Keva node sees them.
-/// <c>WithKevaDiscovery</c> adds its settings at <c>akka.discovery.serf</c>.
+/// The discovery method <c>serf</c> for Akka.Discovery. It asks one Keva node for the members that take part in the Keva cluster's gossip
+/// protocol. <c>WithKevaDiscovery</c> adds its settings at <c>akka.discovery.serf</c>.
 /// </summary>
 public sealed class SerfDiscovery : ServiceDiscovery
 {
@@ -24,8 +24,13 @@ public sealed class SerfDiscovery : ServiceDiscovery
     /// <summary>The configuration that <c>WithKevaDiscovery</c> adds.</summary>
     public static Config DefaultConfiguration() => ConfigurationFactory.FromResource<SerfDiscovery>("Keva.Discovery.reference.conf");
 
-    /// <summary>Returns the living members of the cluster with this name; none if there is no such cluster.</summary>
-    /// <param name="lookup">The name of a Keva cluster, and the tag that contains the port. The default tag is <c>http</c>.</param>
+    /// <summary>
+    /// Returns the live members of the Keva cluster that the lookup names. The result is empty if there is no such cluster.
+    /// </summary>
+    /// <param name="lookup">
+    /// The lookup's service name is the name of a Keva cluster. Its port name is the name of the gossip tag in which members publish their
+    /// port. The default tag is <c>http</c>.
+    /// </param>
     /// <param name="resolveTimeout">How long to wait for an answer from a node.</param>
     /// <exception cref="TimeoutException">No node answered in that time.</exception>
     public override async Task<Resolved> Lookup(Lookup lookup, TimeSpan resolveTimeout)

@@ -5,7 +5,7 @@ using Keva.Client.Operations;
 
 namespace Keva.Discovery;
 
-/// <summary>Selects the members of the gossip that belong to a service, and finds their addresses.</summary>
+/// <summary>Selects the gossip members that belong to a service, and finds their addresses.</summary>
 internal static class SerfTargets
 {
     private const string ClusterTag = "cluster";
@@ -16,12 +16,14 @@ internal static class SerfTargets
         where member.Status is "alive" && ClusterOf(member) == lookup.ServiceName
         select TargetOf(member, member.Tags.GetValueOrDefault(lookup.PortName ?? UsualPort, ""));
 
-    /// <summary>Returns the name of the cluster. The tag may also contain a slash and the cluster's id.</summary>
+    /// <summary>
+    /// Returns the cluster name in the member's <c>cluster</c> tag. In the tag, a slash and the cluster's id may follow the name.
+    /// </summary>
     private static string ClusterOf(KevaGossipMember member) => member.Tags.GetValueOrDefault(ClusterTag, "").Split('/')[0];
 
     /// <summary>
-    /// Returns the address of a member. If the member lacks the tag that contains the port, the port is missing and the caller uses its
-    /// default.
+    /// Returns the address of a member. If the member lacks the tag that contains the port, the result has no port, and the caller uses its
+    /// own default port.
     /// </summary>
     private static ServiceDiscovery.ResolvedTarget TargetOf(KevaGossipMember member, string place)
     {
@@ -31,6 +33,7 @@ internal static class SerfTargets
             ? At(place[..colon].Trim('[', ']'), port)
             : At(gossip.ToString(), null);
 
-        ServiceDiscovery.ResolvedTarget At(string host, int? port) => new(host, port, IPAddress.TryParse(host, out var address) ? address : gossip);
+        ServiceDiscovery.ResolvedTarget At(string host, int? port) =>
+            new(host, port, IPAddress.TryParse(host, out var address) ? address : gossip);
     }
 }

@@ -4,8 +4,8 @@ namespace Keva.Cli.Files;
 
 /// <summary>The properties of a file that Linux reports and .NET does not expose.</summary>
 /// <param name="IsRegular">Whether this is a regular file, and not a pipe, a device or a socket.</param>
-/// <param name="Owner">The number of the user.</param>
-/// <param name="Group">The number of the group.</param>
+/// <param name="Owner">The user id of the owner.</param>
+/// <param name="Group">The group id.</param>
 /// <param name="Mode">Who may read and write the file.</param>
 internal sealed record UnixFile(bool IsRegular, int Owner, int Group, UnixFileMode Mode)
 {
@@ -17,7 +17,8 @@ internal sealed record UnixFile(bool IsRegular, int Owner, int Group, UnixFileMo
     private const int ModeMask = 0x1ff;
 
     /// <summary>
-    /// Returns the facts about the file to which the path leads. Returns null if there is no such file, or if the system is not Linux.
+    /// Returns the properties of the file at this path, following symbolic links. Returns null if there is no such file, or if the system
+    /// is not Linux.
     /// </summary>
     public static UnixFile? Find(string path)
     {
@@ -27,13 +28,18 @@ internal sealed record UnixFile(bool IsRegular, int Owner, int Group, UnixFileMo
             return null;
         }
 
-        // The structure of statx(2) is the same on every kind of processor.
+        // The struct that statx(2) fills has the same layout on every processor architecture.
         var mode = MemoryMarshal.Read<ushort>(facts[28..]);
         return new UnixFile(
-            (mode & TypeMask) == RegularType, MemoryMarshal.Read<int>(facts[20..]), MemoryMarshal.Read<int>(facts[24..]), (UnixFileMode)(mode & ModeMask));
+            (mode & TypeMask) == RegularType,
+            MemoryMarshal.Read<int>(facts[20..]),
+            MemoryMarshal.Read<int>(facts[24..]),
+            (UnixFileMode)(mode & ModeMask));
     }
 
-    /// <summary>Returns the path without links and dots, as the system resolves it. Returns null if there is no such file.</summary>
+    /// <summary>
+    /// Returns the canonical path, with symbolic links, <c>.</c> and <c>..</c> resolved. Returns null if there is no such file.
+    /// </summary>
     public static string? RealPathOf(string path)
     {
         var real = realpath(path, 0);
@@ -47,7 +53,7 @@ internal sealed record UnixFile(bool IsRegular, int Owner, int Group, UnixFileMo
         }
     }
 
-    /// <summary>Changes the owner and the group of a file. Returns whether that has worked.</summary>
+    /// <summary>Changes the owner and the group of a file. Returns whether the change succeeded.</summary>
     /// <param name="path">The file.</param>
     /// <param name="owner">The user; -1 for no change.</param>
     /// <param name="group">The group.</param>

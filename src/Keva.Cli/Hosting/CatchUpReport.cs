@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Keva.Cli.Hosting;
 
-/// <summary>After a start, logs what the node is waiting for until it is ready. Joining a cluster may take minutes.</summary>
+/// <summary>While a newly started node is not ready yet, logs what the node is waiting for. Joining a cluster may take minutes.</summary>
 internal static class CatchUpReport
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
@@ -20,11 +20,16 @@ internal static class CatchUpReport
                 var view = store.View;
                 if (view.IsReady)
                 {
-                    CliLog.Ready(logger, time.GetElapsedTime(began).TotalSeconds, view.LeaderMember?.Name ?? view.Leader.ToString(), view.AppliedIndex);
+                    CliLog.Ready(
+                        logger,
+                        time.GetElapsedTime(began).TotalSeconds,
+                        view.LeaderMember?.Name ?? view.Leader.ToString(),
+                        view.AppliedIndex);
                     return;
                 }
 
-                // Until the node is part of a cluster, the node itself logs what it is waiting for.
+                // Log the reason only once the node is part of a cluster. Before that, the node logs its own messages about what it is
+                // waiting for.
                 if (view is { ClusterId: not null, NotReadyReason: { } reason } && reason != reported)
                 {
                     reported = reason;

@@ -5,12 +5,11 @@ using Keva.Journal.Directories;
 namespace Keva.Cli.Hosting;
 
 /// <summary>
-/// Several nodes on this machine, each in a process of its own, for trying things out. The cluster continues when one of its processes
-/// ends.
+/// Runs a local cluster for experiments, with each node in a separate process. The cluster keeps running when one of its processes ends.
 /// </summary>
 internal sealed class DevCluster : IDisposable
 {
-    /// <summary>A cluster needs this many nodes to continue when one of them is killed.</summary>
+    /// <summary>A cluster needs this many nodes to stay available when one of them is killed.</summary>
     private const int FewestToSurvive = 3;
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
@@ -22,24 +21,28 @@ internal sealed class DevCluster : IDisposable
     private readonly DevPlace place;
     private readonly DevNode[] nodes;
 
-    /// <summary>Contains each node whose process has ended, and null when the user presses Enter to start such nodes again.</summary>
+    /// <summary>
+    /// Receives a node whenever that node's process ends. Receives null when the user presses Enter to restart the nodes that have exited.
+    /// </summary>
     private readonly Channel<DevNode?> news = Channel.CreateUnbounded<DevNode?>();
 
     private DevCluster(DevPlace place, int count, int basePort)
     {
         this.place = place;
-        nodes = [.. Enumerable.Range(0, count).Select(i => $"host{i + 1}").Select((name, i) => new DevNode(name, basePort + i, basePort + 100 + i, Path.Combine(place.Directory, name)))];
+        nodes = [.. Enumerable.Range(0, count)
+            .Select(i => $"host{i + 1}")
+            .Select((name, i) => new DevNode(name, basePort + i, basePort + 100 + i, Path.Combine(place.Directory, name)))];
     }
 
     public IReadOnlyList<DevNode> Nodes => nodes;
 
-    /// <summary>Runs a cluster until it is stopped, or until the work is done.</summary>
+    /// <summary>Runs a cluster until it is stopped, or until <paramref name="work"/> returns.</summary>
     /// <param name="place">The directory and the ports.</param>
     /// <param name="count">How many nodes there are.</param>
-    /// <param name="basePort">The first node's port for other nodes.</param>
+    /// <param name="basePort">The port on which the first node listens for other nodes.</param>
     /// <param name="work">
-    /// The work to run against the cluster, which returns the exit code. It may continue for a while after Ctrl-C. Null leaves the cluster
-    /// running for the user.
+    /// A function to run against the cluster. The function returns the exit code, and may continue for a while after Ctrl-C. If this is
+    /// null, the cluster runs until the user stops it.
     /// </param>
     /// <param name="cancellation">Stops the cluster.</param>
     public static async Task<int> RunAsync(
@@ -70,7 +73,7 @@ internal sealed class DevCluster : IDisposable
 
     public void Dispose() => Array.ForEach(nodes, node => node.Dispose());
 
-    /// <summary>Starts a node whose process has ended.</summary>
+    /// <summary>Restarts a node whose process has ended.</summary>
     /// <exception cref="WorkingDirectoryException">The node's data cannot be used.</exception>
     public void StartAgain(DevNode node, CancellationToken stop)
     {
@@ -161,7 +164,7 @@ internal sealed class DevCluster : IDisposable
         }
     }
 
-    /// <summary>Returns the leader's name once all nodes know it; null if a node ended before that.</summary>
+    /// <summary>Returns the leader's name once all nodes know it; null if a node's process exits before that.</summary>
     private async Task<string?> WaitForLeaderAsync(CancellationToken stop)
     {
         var (lastWord, said) = (Stopwatch.GetTimestamp(), "");
@@ -180,7 +183,9 @@ internal sealed class DevCluster : IDisposable
                 return leader;
             }
 
-            var waiting = string.Join(", ", nodes.Zip(answers).Where(pair => pair.Second.Leader is null).Select(pair => $"{pair.First.Name} ({pair.Second.Reason})"));
+            var waiting = string.Join(
+                ", ",
+                nodes.Zip(answers).Where(pair => pair.Second.Leader is null).Select(pair => $"{pair.First.Name} ({pair.Second.Reason})"));
             if (waiting != said && Stopwatch.GetElapsedTime(lastWord) > Silence)
             {
                 Terminal.Line($"Waiting for {waiting}");
@@ -211,7 +216,8 @@ internal sealed class DevCluster : IDisposable
         if (nodes.Length >= FewestToSurvive)
         {
             var kill = OperatingSystem.IsWindows() ? "taskkill /f /pid" : "kill -9";
-            Terminal.Line($"Kill one:   {kill} {nodes.First(node => node.Name == leader).ProcessId}    ({leader}, which leads: another takes over)");
+            Terminal.Line(
+                $"Kill one:   {kill} {nodes.First(node => node.Name == leader).ProcessId}    ({leader}, which leads: another takes over)");
         }
 
         Terminal.Line("Ctrl-C stops all nodes and keeps their data.");

@@ -8,12 +8,12 @@ using Keva.Node.Gateway.Http;
 namespace Keva.Cli.Hosting;
 
 /// <summary>
-/// One node of a cluster on this machine, with its process. Closing the standard input of the process tells the node to stop. This also
-/// happens if the parent process dies, so no node outlives it.
+/// Represents one node of a local cluster, and controls the node's process. Closing the standard input of the process tells the node to
+/// stop. That input also closes if the parent process dies, so no node outlives its parent.
 /// </summary>
 /// <param name="name">The node's name.</param>
 /// <param name="peerPort">The port for other nodes.</param>
-/// <param name="userPort">The port for users.</param>
+/// <param name="userPort">The port for clients.</param>
 /// <param name="directory">The directory for the node's data.</param>
 internal sealed class DevNode(string name, int peerPort, int userPort, string directory) : IDisposable
 {
@@ -34,12 +34,15 @@ internal sealed class DevNode(string name, int peerPort, int userPort, string di
 
     public int ProcessId => process!.Id;
 
-    /// <summary>Whether the node ignores Ctrl-C. A terminal sends that signal to the child processes of a command, too.</summary>
+    /// <summary>
+    /// Whether the node ignores Ctrl-C. A terminal sends the resulting SIGINT not only to the running command, but also to its child
+    /// processes.
+    /// </summary>
     public bool IgnoresInterrupt { get; set; }
 
     public bool IsRunning => process is { HasExited: false };
 
-    /// <summary>How the process ended, for people to read.</summary>
+    /// <summary>A human-readable description of how the process ended.</summary>
     public string End => process!.ExitCode switch
     {
         0 => "normally: it was stopped, or has left the cluster",
@@ -51,7 +54,7 @@ internal sealed class DevNode(string name, int peerPort, int userPort, string di
         ? File.ReadLines(LogFile).LastOrDefault(line => line.StartsWith("keva: ", StringComparison.Ordinal))?["keva: ".Length..]
         : null;
 
-    /// <summary>Reads the data of an earlier start, if there is any.</summary>
+    /// <summary>Reads the data that the node stored in an earlier run, if there is any.</summary>
     /// <exception cref="WorkingDirectoryException">The data cannot be used, perhaps because the node is running.</exception>
     public void Inspect()
     {
@@ -59,7 +62,8 @@ internal sealed class DevNode(string name, int peerPort, int userPort, string di
         {
             using var data = WorkingDirectory.OpenExisting(directory);
 
-            // If the node has left its cluster, it rejoins only if it is told to join. A node that is still a member ignores that option.
+            // If the node has ever been in a cluster, start it with the option to join. A node that has left the cluster needs that option
+            // to rejoin, and a node that is still a member ignores the option.
             isToJoin = data.Identity.IsFormed;
         }
     }
@@ -88,9 +92,12 @@ internal sealed class DevNode(string name, int peerPort, int userPort, string di
             start.ArgumentList.Add(Environment.GetCommandLineArgs()[0]);
         }
 
-        string[] seeds = isToJoin ? [.. others.Select(other => string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{other.PeerPort}"))] : [];
+        string[] seeds = isToJoin
+            ? [.. others.Select(other => string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{other.PeerPort}"))]
+            : [];
         string[] join = seeds.Length > 0 ? ["--join", string.Join(',', seeds)] : [];
-        foreach (var argument in new[] { "start", "--config-file", configFile, "--node-identity", name, "--working-directory", directory }.Concat(join))
+        foreach (var argument in new[] { "start", "--config-file", configFile, "--node-identity", name, "--working-directory", directory }
+            .Concat(join))
         {
             start.ArgumentList.Add(argument);
         }
@@ -102,7 +109,7 @@ internal sealed class DevNode(string name, int peerPort, int userPort, string di
     /// <summary>Waits until the process has ended and its log is complete.</summary>
     public Task WaitForEndAsync(CancellationToken cancellation) => process!.WaitForExitAsync(cancellation);
 
-    /// <summary>Returns the leader that the node knows once the node is ready. Until then, returns what the node is waiting for.</summary>
+    /// <summary>If the node is ready, returns the leader that it knows. Otherwise, returns what the node is waiting for.</summary>
     public async Task<(string? Leader, string Reason)> AskAsync(CancellationToken cancellation)
     {
         using var connection = new NodeConnection(new NodeAddress(new Uri(Url), Url), Patience);
@@ -110,7 +117,9 @@ internal sealed class DevNode(string name, int peerPort, int userPort, string di
         {
             // This route needs no token, so it also works if the cluster requires tokens.
             using var response = await connection.OpenAsync(HttpMethod.Get, "/health/ready", cancellation);
-            return response.Headers.TryGetValues(KevaHeaders.Leader, out var leader) ? (Uri.UnescapeDataString(leader.First()), "") : (null, "nobody leads");
+            return response.Headers.TryGetValues(KevaHeaders.Leader, out var leader)
+                ? (Uri.UnescapeDataString(leader.First()), "")
+                : (null, "nobody leads");
         }
         catch (KevaException exception)
         {
@@ -118,7 +127,7 @@ internal sealed class DevNode(string name, int peerPort, int userPort, string di
         }
     }
 
-    /// <summary>Sends a signal of <see cref="ProcessSignal"/> to the process of the node, unless it has ended.</summary>
+    /// <summary>Sends one of the signals in <see cref="ProcessSignal"/> to the node's process, unless that process has ended.</summary>
     public void Send(int signal) => ProcessSignal.Send(process!, signal);
 
     public void BeginToStop() => process?.StandardInput.Close();
@@ -152,7 +161,7 @@ internal sealed class DevNode(string name, int peerPort, int userPort, string di
             }
             catch (IOException)
             {
-                // The disk may be full. The node continues, and so does this process.
+                // The disk may be full. A failure to write the log must stop neither the node nor this process.
             }
         };
         source.BeginErrorReadLine();

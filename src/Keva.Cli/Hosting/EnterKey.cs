@@ -2,7 +2,9 @@ using System.Runtime.InteropServices;
 
 namespace Keva.Cli.Hosting;
 
-/// <summary>Reports when the user presses Enter, or when another program writes to the standard input, until the input ends.</summary>
+/// <summary>
+/// Invokes a callback whenever the user presses Enter or another program writes to the standard input. Stops when the input ends.
+/// </summary>
 internal sealed class EnterKey
 {
     private const short Readable = 1; // POLLIN
@@ -50,8 +52,8 @@ internal sealed class EnterKey
     }
 
     /// <summary>
-    /// Waits a while for input. If this process is a job in the background, the input is for the shell, and reading it would stop this
-    /// process (SIGTTIN).
+    /// Waits a while for input, and returns whether there is input that this process may read. If this process is a background job, the
+    /// input is meant for the shell, and reading it would suspend this process (SIGTTIN).
     /// </summary>
     private static bool IsForUs()
     {

@@ -4,9 +4,9 @@ using System.Configuration.Internal;
 namespace Keva.Cli.Hosting;
 
 /// <summary>
-/// Tells .NET that the program has no XML settings. An actor system looks for such settings when it is created. The search alone would load
-/// the code that reads them. That code takes memory and open files until the process ends, and the process's limit of open files may be
-/// low.
+/// Tells .NET that the program has no XML settings. An actor system looks for such settings when it is created. Merely looking for them
+/// would load .NET's code for reading XML settings. That code uses memory and keeps files open until the process ends, and the process's
+/// limit of open files may be low.
 /// </summary>
 internal sealed class NoXmlSettings : IInternalConfigSystem
 {
@@ -15,11 +15,12 @@ internal sealed class NoXmlSettings : IInternalConfigSystem
 
     public bool SupportsUserConfig => false;
 
-    /// <summary>Applies to the whole process. Call this before anybody reads the configuration.</summary>
+    /// <summary>Turns off XML settings for the whole process. Call this before any code tries to read them.</summary>
     public static void Use()
     {
         var factory = typeof(ConfigurationManager).Assembly.GetType(FactoryType, throwOnError: true)!;
-        ((IInternalConfigSettingsFactory)Activator.CreateInstance(factory, nonPublic: true)!).SetConfigurationSystem(new NoXmlSettings(), initComplete: true);
+        ((IInternalConfigSettingsFactory)Activator.CreateInstance(factory, nonPublic: true)!)
+            .SetConfigurationSystem(new NoXmlSettings(), initComplete: true);
     }
 
     public object? GetSection(string configKey) => null;

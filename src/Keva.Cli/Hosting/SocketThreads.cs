@@ -7,9 +7,10 @@ internal static class SocketThreads
     private const string Variable = "DOTNET_SYSTEM_NET_SOCKETS_INLINE_COMPLETIONS";
 
     /// <summary>
-    /// Lets the thread that detects new data on a socket also handle it, instead of waking a thread of the pool. For a heartbeat, waking a
-    /// thread costs several times as much as handling the heartbeat. Call this only in a process that runs a node. A node never blocks
-    /// these threads, but a command that prompts its user would. If the user has set the variable, the user's value counts.
+    /// Lets the thread that detects new data on a socket also handle that data, instead of waking a thread-pool thread. For a heartbeat,
+    /// waking a thread costs several times as much as handling the heartbeat. Call this only in a process that runs a node. A node never
+    /// blocks the socket threads, but a CLI command that prompts its user would block them. If the user has set the environment variable,
+    /// the user's value takes precedence.
     /// </summary>
     public static void AnswerOnTheirOwn()
     {

@@ -3,12 +3,13 @@ using System.Runtime.InteropServices;
 namespace Keva.Cli.Hosting;
 
 /// <summary>
-/// Gives the memory that a node needs only during its start back to the system. An idle node would otherwise permanently hold about a tenth
-/// more memory.
+/// Part of a node's memory is needed only during startup. This class returns that memory to the operating system. An idle node would
+/// otherwise permanently hold about a tenth more memory.
 /// </summary>
 internal static class StartMemory
 {
-    // If the heap is larger than this, the node has loaded data, and a collection would delay requests by more than a few milliseconds.
+    // If the heap is larger than this, the node has loaded data, and a full garbage collection would delay requests by more than a few
+    // milliseconds. The collection is skipped then.
     private const long MostHeapBytes = 32 << 20;
 
     // By this time, a node has joined its cluster, and the JIT compiler has compiled the code that the node uses all the time.
@@ -35,12 +36,12 @@ internal static class StartMemory
         {
             try
             {
-                // The C library keeps memory that the JIT compiler has freed.
+                // The C library keeps memory that the JIT compiler has freed. Make the library return that memory to the system.
                 _ = TrimNativeHeap(0);
             }
             catch (Exception exception) when (exception is DllNotFoundException or EntryPointNotFoundException)
             {
-                // The system's C library is not glibc. Other C libraries keep less memory.
+                // The system's C library is not glibc. Other C libraries hold on to less freed memory.
             }
         }
     }

@@ -4,8 +4,8 @@ using System.Diagnostics.CodeAnalysis;
 namespace Keva.Cli;
 
 /// <summary>
-/// Finds the token that the program sends to nodes. The token is never an argument, because all users of a machine can read the arguments
-/// of its programs.
+/// Finds the token that the program sends to nodes. The token is never passed as a command-line argument, because all users of a machine
+/// can read the arguments of every process on that machine.
 /// </summary>
 internal static class ClientToken
 {
@@ -41,7 +41,7 @@ internal static class ClientToken
             return false;
         }
 
-        // Editors and shells often add a line end behind the token.
+        // Editors and shells often add a newline after the token.
         token = text.Trim();
         if (token.Length == 0 || token.Any(c => c is <= ' ' or > '~'))
         {
@@ -52,7 +52,10 @@ internal static class ClientToken
         return problem is null;
     }
 
-    /// <summary>Reads a file as text. A byte order mark tells the encoding, because PowerShell writes such marks.</summary>
+    /// <summary>
+    /// Reads a file as text. If the file begins with a byte order mark, as files written by PowerShell do, the mark determines the
+    /// encoding.
+    /// </summary>
     public static bool TryRead(string file, [NotNullWhen(true)] out string? text, [NotNullWhen(false)] out string? problem)
     {
         text = null;
@@ -68,7 +71,8 @@ internal static class ClientToken
             text = File.ReadAllText(file);
             return true;
         }
-        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException or ArgumentException or NotSupportedException)
+        catch (Exception exception)
+            when (exception is IOException or UnauthorizedAccessException or ArgumentException or NotSupportedException)
         {
             problem = exception.Message;
             return false;

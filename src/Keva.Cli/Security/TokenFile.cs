@@ -4,7 +4,7 @@ using Keva.Node.Security;
 namespace Keva.Cli;
 
 /// <summary>
-/// A new file for a token that is about to be made. The file is created before the token. So if the path cannot be written, the command
+/// A new file for a token that is about to be created. The file is created before the token. So if the path cannot be written, the command
 /// fails before it creates a token whose secret would be lost. If no token is written, the file is deleted.
 /// </summary>
 internal sealed class TokenFile(string path) : IDisposable

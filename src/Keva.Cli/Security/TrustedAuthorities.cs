@@ -5,7 +5,7 @@ using Keva.Node.Security.Tls;
 
 namespace Keva.Cli;
 
-/// <summary>The authorities whose certificates the program accepts from nodes.</summary>
+/// <summary>The certificate authorities that the program trusts to issue the nodes' certificates.</summary>
 /// <param name="File">The path of the file with the authorities.</param>
 /// <param name="Certificates">The certificates of the authorities.</param>
 internal sealed record TrustedAuthorities(string File, X509Certificate2Collection Certificates)
@@ -14,8 +14,8 @@ internal sealed record TrustedAuthorities(string File, X509Certificate2Collectio
     private const string OptionName = "--ca";
 
     /// <summary>
-    /// The variable that configures the authorities of a node. In a container, commands have the same environment variables as the node, so
-    /// they can use it, too.
+    /// The environment variable from which a node gets the path of its CA file. In a container, CLI commands have the same environment as
+    /// the node, so they can use this variable, too.
     /// </summary>
     private const string NodeVariable = "KEVA__SECURITY__CA";
 
@@ -28,11 +28,14 @@ internal sealed record TrustedAuthorities(string File, X509Certificate2Collectio
     };
 
     /// <summary>
-    /// Says where the authorities are, as a phrase that follows "which is not" in an error message. Null means the authorities of this
-    /// machine.
+    /// Returns a phrase that says where the program looks for trusted certificate authorities. The phrase completes the error message for a
+    /// certificate with an unknown issuer: "it was issued by ISSUER, which is not PHRASE". If <paramref name="trusted"/> is null, the
+    /// phrase refers to the authorities that this machine trusts.
     /// </summary>
     public static string PlaceOf(TrustedAuthorities? trusted) =>
-        trusted is null ? $"known to this machine; {OptionName} or {Variable} names the authority of your nodes (ca.pem)" : "in " + trusted.File;
+        trusted is null
+            ? $"known to this machine; {OptionName} or {Variable} names the authority of your nodes (ca.pem)"
+            : "in " + trusted.File;
 
     /// <summary>Finds the authorities. If the result is true and <paramref name="trusted"/> is null, the user has named no file.</summary>
     public static bool TryFind(string? given, out TrustedAuthorities? trusted, [NotNullWhen(false)] out string? problem)
@@ -60,6 +63,6 @@ internal sealed record TrustedAuthorities(string File, X509Certificate2Collectio
         }
     }
 
-    // Ignore the variable if no such file exists: the path may contain {identity}, or be relative to another directory.
+    // Ignore the variable if no such file exists: the path may contain the placeholder {identity}, or be relative to another directory.
     private static string? FileOfNode() => Environment.GetEnvironmentVariable(NodeVariable) is { } file && Path.Exists(file) ? file : null;
 }

@@ -6,7 +6,8 @@ using System.Text.Json.Serialization.Metadata;
 namespace Keva.Client.Json;
 
 /// <summary>Reads and writes the JSON messages between client and nodes, without reflection.</summary>
-[JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingDefault)]
+[JsonSourceGenerationOptions(
+    PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingDefault)]
 [JsonSerializable(typeof(RevisionMessage))]
 [JsonSerializable(typeof(DeletedMessage))]
 [JsonSerializable(typeof(KeyMessage))]
@@ -19,7 +20,7 @@ namespace Keva.Client.Json;
 [JsonSerializable(typeof(FenceMessage))]
 internal sealed partial class KevaJson : JsonSerializerContext
 {
-    // The bodies are not HTML, so text needs no HTML escapes.
+    // Request bodies are not HTML, so text needs no HTML escapes.
     private static readonly JsonWriterOptions AsItIs = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
     public static byte[] Write<T>(T message, JsonTypeInfo<T> type)

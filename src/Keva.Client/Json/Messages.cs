@@ -51,7 +51,8 @@ internal sealed record CommandMessage(string Cmd, string Key) : ValueMessage
     public string? Ttl { get; init; }
 }
 
-internal sealed record TransactionMessage(IEnumerable<ConditionMessage> If, IEnumerable<CommandMessage> Then, IEnumerable<CommandMessage> Else);
+internal sealed record TransactionMessage(
+    IEnumerable<ConditionMessage> If, IEnumerable<CommandMessage> Then, IEnumerable<CommandMessage> Else);
 
 internal sealed record ResultMessage : ValueMessage
 {

@@ -5,8 +5,8 @@ using Keva.Client.Watching;
 namespace Keva.Client.Operations;
 
 /// <summary>
-/// Reads the events of the cluster, and switches to the next node if one fails. Event ids grow with time on all nodes, so the next node can
-/// continue after the last id that was received.
+/// Reads the events of the cluster, and switches to the next node if the current node fails. All nodes derive event ids from their wall
+/// clocks, so the next node can continue after the last id that the previous node sent.
 /// </summary>
 internal sealed class EventReader(Requester requester, long? since) : IAsyncDisposable
 {
@@ -22,7 +22,7 @@ internal sealed class EventReader(Requester requester, long? since) : IAsyncDisp
                 var path = "/v1/cluster/events" + (known is { } last ? string.Create(CultureInfo.InvariantCulture, $"?since={last}") : "");
 
                 // Event ids are based on the time, so the current time can serve as the last known id. If the connection ends before its
-                // first event, the next connection continues from there and misses nothing.
+                // first event, the next connection continues from this time and misses nothing.
                 known ??= requester.Clock.GetUtcNow().ToUnixTimeMilliseconds();
                 await events.OpenAsync(new NodeRequest("cluster.watch", HttpMethod.Get, path), cancellation).ConfigureAwait(false);
             }

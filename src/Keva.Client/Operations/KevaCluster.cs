@@ -5,9 +5,10 @@ namespace Keva.Client.Operations;
 /// <summary>The cluster, as the answering node sees it.</summary>
 /// <param name="Name">The name of the cluster.</param>
 /// <param name="Node">The name of the answering node.</param>
-/// <param name="Term">The term of Raft. It grows with each election.</param>
-/// <param name="Members">The members. Some of them may not vote.</param>
-public sealed record KevaCluster([property: JsonPropertyName("cluster")] string Name, string Node, long Term, IReadOnlyList<KevaMember> Members)
+/// <param name="Term">The Raft term. It grows with each election.</param>
+/// <param name="Members">The members, including non-voting members.</param>
+public sealed record KevaCluster(
+    [property: JsonPropertyName("cluster")] string Name, string Node, long Term, IReadOnlyList<KevaMember> Members)
 {
     /// <summary>The unique id of the cluster; null if the node does not know it.</summary>
     public string? ClusterId { get; init; }
@@ -15,10 +16,10 @@ public sealed record KevaCluster([property: JsonPropertyName("cluster")] string 
     /// <summary>The name of the leader; null if the node does not know one.</summary>
     public string? Leader { get; init; }
 
-    /// <summary>The last entry of the log that is known to be on a majority of the disks.</summary>
+    /// <summary>The index of the last log entry that a majority of the voters is known to have on disk.</summary>
     public long CommitIndex { get; init; }
 
-    /// <summary>The last entry of the log that the node has applied.</summary>
+    /// <summary>The index of the last log entry that the node has applied.</summary>
     public long AppliedIndex { get; init; }
 
     /// <summary>Whether the node is ready to answer requests.</summary>
@@ -28,18 +29,18 @@ public sealed record KevaCluster([property: JsonPropertyName("cluster")] string 
     /// <summary>Why the node is not ready.</summary>
     public string? NotReadyReason { get; init; }
 
-    /// <summary>Members with an older release. Some new features do not work until these members are upgraded.</summary>
+    /// <summary>The members that run an older release. Some new features do not work until these members are upgraded.</summary>
     public IReadOnlyList<string> UpgradeWaitsFor { get; init; } = [];
 }
 
 /// <summary>A member of the cluster.</summary>
-/// <param name="Id">The unique id of the member. An earlier member with the same name had another id.</param>
+/// <param name="Id">The unique id of the member. If a new member reuses the name of a former member, it gets another id.</param>
 /// <param name="Name">The name of the member.</param>
 /// <param name="Role"><c>leader</c>, <c>voter</c> or <c>learner</c>.</param>
 /// <param name="Status"><c>up</c>, <c>failed</c>, <c>joining</c>, <c>leaving</c> or <c>left</c>.</param>
 public sealed record KevaMember(string Id, string Name, string Role, string Status)
 {
-    /// <summary>The address for the other members, <c>host:port</c>.</summary>
+    /// <summary>The address at which the other members reach this member, <c>host:port</c>.</summary>
     public string KevaAddress { get; init; } = "";
 
     /// <summary>The address for clients, <c>host:port</c>.</summary>
@@ -51,10 +52,12 @@ public sealed record KevaMember(string Id, string Name, string Role, string Stat
     /// </summary>
     public string? Tls { get; init; }
 
-    /// <summary>The last entry of the leader's log that the member has; null if the answering node does not know.</summary>
+    /// <summary>
+    /// The index of the last log entry that the leader has replicated to the member; null if the answering node does not know.
+    /// </summary>
     public long? MatchIndex { get; init; }
 
-    /// <summary>The last entry of the log that the member has applied; null if the answering node does not know.</summary>
+    /// <summary>The index of the last log entry that the member has applied; null if the answering node does not know.</summary>
     public long? AppliedIndex { get; init; }
 
     /// <summary>The member's release; null if the answering node does not know.</summary>

@@ -10,7 +10,9 @@ namespace Keva.Client.Operations;
 /// <param name="Sentence">A description for people.</param>
 public sealed record KevaClusterEvent([property: JsonPropertyName("event")] string Kind, string Sentence)
 {
-    /// <summary>The id of the event. It grows from event to event. To continue a watch later, store the id of the last event.</summary>
+    /// <summary>
+    /// The id of the event. Each event has a higher id than the previous event. To continue a watch later, store the id of the last event.
+    /// </summary>
     public long Id { get; init; }
 
     public DateTimeOffset Time { get; init; }

@@ -2,25 +2,25 @@ using System.Text.Json.Serialization;
 
 namespace Keva.Client.Operations;
 
-/// <summary>A space: a part of the key tree that has a Raft group of its own, on a few of the nodes.</summary>
-/// <param name="Prefix">The beginning of all keys in the space, such as <c>cache/</c>.</param>
+/// <summary>A space: a part of the key tree that has a Raft group of its own. The group runs on a subset of the nodes.</summary>
+/// <param name="Prefix">The prefix of all keys in the space, such as <c>cache/</c>.</param>
 /// <param name="Members">The names of the nodes that have a replica.</param>
 public sealed record KevaSpace(string Prefix, IReadOnlyList<string> Members)
 {
-    /// <summary>The nodes that will have a replica when the present move has ended; null if no replica is moving.</summary>
+    /// <summary>The nodes that will have a replica when the current move has finished; null if no replica is moving.</summary>
     public IReadOnlyList<string>? MovingTo { get; init; }
 
     /// <summary>Whether the space is being deleted.</summary>
     [JsonPropertyName("ending")]
     public bool IsEnding { get; init; }
 
-    /// <summary>The name of the leader; null if there is none, or if no member answers.</summary>
+    /// <summary>The name of the space's leader; null if there is no leader, or if no node with a replica answers.</summary>
     public string? Leader { get; init; }
 
     /// <summary>How many keys the space has; null if no member answers.</summary>
     public long? Keys { get; init; }
 
-    /// <summary>The size of all keys and values; null if no member answers.</summary>
+    /// <summary>The total size of the space's keys and values, in bytes; null if no member answers.</summary>
     public long? Bytes { get; init; }
 
     /// <summary>The health of the members, and how many failures the space survives.</summary>
@@ -30,7 +30,8 @@ public sealed record KevaSpace(string Prefix, IReadOnlyList<string> Members)
 /// <summary>The health of a space's members.</summary>
 /// <param name="HasQuorum">Whether the space accepts writes; null if the answering node does not know.</param>
 /// <param name="Survives">How many more failures the space survives.</param>
-/// <param name="MayStop">The members that can stop without an interruption of writes.</param>
+/// <param name="MayStop">The members that can be stopped, one at a time, without interrupting writes.</param>
 /// <param name="Sentence">A summary for people.</param>
-/// <param name="Problems">What is wrong with single members, for people.</param>
-public sealed record KevaSpaceHealth(bool? HasQuorum, int Survives, IReadOnlyList<string> MayStop, string Sentence, IReadOnlyList<string> Problems);
+/// <param name="Problems">The problems of individual members, as text for people to read.</param>
+public sealed record KevaSpaceHealth(
+    bool? HasQuorum, int Survives, IReadOnlyList<string> MayStop, string Sentence, IReadOnlyList<string> Problems);

@@ -4,7 +4,8 @@ using System.Text.Json.Serialization;
 namespace Keva.Client.Operations;
 
 /// <summary>Reads and writes the JSON messages of <see cref="KevaOperations"/>, without reflection.</summary>
-[JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingDefault)]
+[JsonSourceGenerationOptions(
+    PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingDefault)]
 [JsonSerializable(typeof(KevaCluster))]
 [JsonSerializable(typeof(KevaClusterEvent))]
 [JsonSerializable(typeof(AnonymousMessage))]

@@ -3,7 +3,8 @@ using System.Collections.Concurrent;
 namespace Keva.Client.Requests;
 
 /// <summary>
-/// Cancels attempts that take too long. There may be ten thousand requests per second, so timers that did not fire are reused.
+/// Provides the timers that cancel an attempt at a request when the attempt takes too long. There may be ten thousand requests per second,
+/// so timers that did not fire are reused.
 /// </summary>
 internal sealed class AttemptTimers
 {

@@ -3,22 +3,27 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace Keva.Client.Requests;
 
-/// <summary>The options, completed by the environment variables.</summary>
-internal sealed record ClientSettings(Uri[] Nodes, string? Token, X509Certificate2Collection? Authorities, TimeSpan Timeout, HttpMessageHandler? Handler)
+/// <summary>The client's options, with missing values taken from environment variables.</summary>
+internal sealed record ClientSettings(
+    Uri[] Nodes, string? Token, X509Certificate2Collection? Authorities, TimeSpan Timeout, HttpMessageHandler? Handler)
 {
-    // Nodes have the same limit.
+    // The size limit for the file of certificate authorities. Nodes have the same limit.
     private const int MostAuthorityBytes = 1024 * 1024;
 
     /// <summary>
-    /// After this time, a connection takes no new requests. One address may stand for several nodes, and a new connection may reach a node
-    /// that has started since. Requests and watches that are under way keep their connection.
+    /// The age at which a connection stops taking new requests. Connections are replaced because several nodes may be behind one address,
+    /// and only a new connection can reach a node that was added later. Running requests and watches keep their connection.
     /// </summary>
     private static readonly TimeSpan LongestConnection = TimeSpan.FromMinutes(3);
 
     public TimeSpan ConnectionLifetime { get; init; } = LongestConnection;
 
-    /// <summary>Where the authorities are, as a phrase that follows "which is not" in an error message.</summary>
-    public string AuthorityPlace { get; init; } = $"known to this machine; {KevaClientOptions.AuthorityVariable} names the authority of your nodes (ca.pem)";
+    /// <summary>
+    /// A phrase that says where the client looks for trusted certificate authorities. The phrase completes the error message for a
+    /// certificate with an unknown issuer: "it was issued by ISSUER, which is not PHRASE".
+    /// </summary>
+    public string AuthorityPlace { get; init; } =
+        $"known to this machine; {KevaClientOptions.AuthorityVariable} names the authority of your nodes (ca.pem)";
 
     /// <exception cref="ArgumentException">The options contain no address of a node, or an invalid value.</exception>
     public static ClientSettings Of(KevaClientOptions options)
@@ -36,8 +41,8 @@ internal sealed record ClientSettings(Uri[] Nodes, string? Token, X509Certificat
     }
 
     /// <summary>
-    /// Creates the client's own connections. They ignore the proxy of the environment, which is meant for other
-    /// networks.
+    /// Creates the HTTP handler for the client's own connections. The handler ignores any proxy that is set in the environment, because
+    /// such a proxy is meant for traffic to other networks.
     /// </summary>
     public SocketsHttpHandler CreateHandler() => new()
     {
@@ -60,9 +65,11 @@ internal sealed record ClientSettings(Uri[] Nodes, string? Token, X509Certificat
 
     private static string? ReadToken(string? text)
     {
-        // Editors and shells often leave a line end behind the token.
+        // Editors and shells often leave a newline after the token.
         var token = text?.Trim();
-        return token is null || (token.Length > 0 && token.All(c => c is > ' ' and <= '~')) ? token : throw new ArgumentException("A token must be a single word such as 'keva_…'.", nameof(text));
+        return token is null || (token.Length > 0 && token.All(c => c is > ' ' and <= '~'))
+            ? token
+            : throw new ArgumentException("A token must be a single word such as 'keva_…'.", nameof(text));
     }
 
     private static X509Certificate2Collection ReadAuthorities(string file)
@@ -72,11 +79,14 @@ internal sealed record ClientSettings(Uri[] Nodes, string? Token, X509Certificat
             using var stream = File.OpenRead(file);
             var content = new byte[MostAuthorityBytes];
             var length = stream.ReadAtLeast(content, content.Length, throwOnEndOfStream: false);
-            return length < content.Length ? PemText.ReadCertificates(content[..length]) : throw new FormatException("it is longer than 1 MiB");
+            return length < content.Length
+                ? PemText.ReadCertificates(content[..length])
+                : throw new FormatException("it is longer than 1 MiB");
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException or FormatException)
         {
-            throw new ArgumentException($"The authorities of the nodes' certificates cannot be read from {file}: {exception.Message}", nameof(file), exception);
+            throw new ArgumentException(
+                $"The authorities of the nodes' certificates cannot be read from {file}: {exception.Message}", nameof(file), exception);
         }
     }
 }

@@ -4,11 +4,11 @@ using System.Diagnostics;
 namespace Keva.Client.Requests;
 
 /// <summary>
-/// Lets calls of the same kind share requests. The first few calls are sent at once, each in a request of its own. Calls
-/// that arrive before these are answered wait, and share the next request.
+/// Lets calls of the same kind share requests. The first few calls are sent at once, each in a request of its own. While those requests are
+/// in flight, further calls wait in a queue. The queued calls then share the next request.
 /// </summary>
 /// <param name="take">Removes from the queue as many calls as the next request can contain.</param>
-/// <param name="send">Sends a request with these calls, and completes them. It never fails.</param>
+/// <param name="send">Sends a request with these calls, and completes them. This function never throws.</param>
 internal sealed class Gathering<T>(Func<ConcurrentQueue<T>, List<T>> take, Func<List<T>, Task> send)
 {
     private const int MostUnderWay = 4;
@@ -36,14 +36,15 @@ internal sealed class Gathering<T>(Func<ConcurrentQueue<T>, List<T>> take, Func<
         return false;
     }
 
-    /// <summary>A request has ended. Sends the waiting calls in the next request.</summary>
+    /// <summary>Call this when a request has ended. It sends the waiting calls in the next request.</summary>
     public void End() => _ = SendWaitingAsync();
 
     public void Add(T call)
     {
         waiting.Enqueue(call);
 
-        // The last running request may have ended before this call was in the queue.
+        // The last running request may have ended before this call was in the queue. Nothing would send the call then, so try to send it
+        // now.
         if (TryBegin())
         {
             End();
@@ -52,7 +53,7 @@ internal sealed class Gathering<T>(Func<ConcurrentQueue<T>, List<T>> take, Func<
 
     private async Task SendWaitingAsync()
     {
-        // The next requests do not belong to the trace of the last one.
+        // Keep the following requests out of the trace of the request that has just ended.
         Activity.Current = null;
         while (true)
         {
@@ -79,12 +80,15 @@ internal sealed class Gathering<T>(Func<ConcurrentQueue<T>, List<T>> take, Func<
 internal class WaitingCall<TResult>(string key, long began, CancellationToken cancellation)
     : TaskCompletionSource<TResult>(TaskCreationOptions.RunContinuationsAsynchronously)
 {
-    /// <summary>The most calls in one request: the most commands that a transaction may have.</summary>
+    /// <summary>
+    /// The maximum number of calls in one request. The calls become the commands of a transaction, and a transaction may have at most this
+    /// many.
+    /// </summary>
     public const int MostTogether = 128;
 
     /// <summary>
-    /// The calls in one request must have begun within this time, because all of them share the time limit of the first
-    /// one.
+    /// A call can join a request only if it began within this time after the request's first call. All calls in a request time out together
+    /// with the first call, so a much later call would lose too much of its timeout.
     /// </summary>
     private static readonly TimeSpan MostApart = TimeSpan.FromSeconds(1);
 
@@ -94,10 +98,10 @@ internal class WaitingCall<TResult>(string key, long began, CancellationToken ca
 
     public CancellationToken Cancellation { get; } = cancellation;
 
-    /// <summary>Whether this call can be in the same request as an earlier one.</summary>
+    /// <summary>Whether this call can be in the same request as an earlier call.</summary>
     public bool IsCloseTo(WaitingCall<TResult> earlier, TimeProvider clock) => clock.GetElapsedTime(earlier.Began, Began) < MostApart;
 
-    /// <summary>Completes the call with the outcome of this request.</summary>
+    /// <summary>Runs <paramref name="send"/>, and completes the call with that function's result or exception.</summary>
     public async Task CompleteAsync(Func<Task<TResult>> send)
     {
         try

@@ -8,36 +8,42 @@ internal sealed record NodeRequest(string Operation, HttpMethod Method, string P
 {
     public ReadOnlyMemory<byte>? Body { get; init; }
 
-    /// <summary>Whether the body is JSON. Otherwise it is the value of a key.</summary>
+    /// <summary>Whether the body is JSON. If not, the body is the raw value of a key.</summary>
     public bool IsJson { get; init; }
 
     /// <summary>The revision that the key must have; 0 if it must not exist; null for any.</summary>
     public long? IfRevision { get; init; }
 
-    /// <summary>The revision that the caller knows, for a read that waits until the key has a different revision.</summary>
+    /// <summary>
+    /// For a long-polling read: the revision that the caller already knows. The read waits until the key has a different revision.
+    /// </summary>
     public long? KnownRevision { get; init; }
 
     /// <summary>How long the request allows the node to wait before it answers.</summary>
     public TimeSpan Wait { get; init; }
 
-    /// <summary>Whether the session keeps its place in the queue for a lock after the wait.</summary>
+    /// <summary>For a lock request: whether the session stays in the lock's queue after the wait has timed out.</summary>
     public bool KeepsPlace { get; init; }
 
-    /// <summary>When the caller began to wait; null if the caller did not wait before the request was sent.</summary>
+    /// <summary>
+    /// The timestamp at which the application called the client. It is set only if the client delayed the call to batch it with others.
+    /// </summary>
     public long? Began { get; init; }
 
     /// <summary>Whether this is a write that must be applied only once.</summary>
     public bool IsNumbered { get; init; }
 
-    /// <summary>How many keys a shared request reads; 0 for any other request.</summary>
+    /// <summary>For a batch of reads, the number of keys in the batch; 0 for any other request.</summary>
     public int BatchSize { get; init; }
 
     /// <summary>
-    /// Called before the request is sent again, if it contains the writes of several callers. Returns the body without the writes that
-    /// were cancelled meanwhile; empty if none are left.
+    /// This function is set only if the request batches the writes of several callers. It is called before each retry, and returns the
+    /// request body without the writes that have been cancelled in the meantime. The body is empty if all writes were cancelled.
     /// </summary>
     public Func<ReadOnlyMemory<byte>>? WithoutCancelled { get; init; }
 
-    /// <summary>Makes a numbered write safe to send again. Set when the write is sent.</summary>
+    /// <summary>
+    /// The idempotency key that makes a write safe to retry. It is set when a write with <see cref="IsNumbered"/> is sent.
+    /// </summary>
     public WriteNumber? Number { get; init; }
 }

@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Keva.Client.Requests;
 
-/// <summary>The nodes. All requests go to one node until it fails, and then to the next.</summary>
+/// <summary>The nodes that the client knows. All requests go to one node until that node fails, and then to the next node.</summary>
 /// <param name="given">The nodes that the application has named.</param>
 internal sealed class NodeRing(IReadOnlyList<Uri> given)
 {
@@ -17,7 +17,7 @@ internal sealed class NodeRing(IReadOnlyList<Uri> given)
     /// <summary>The node that gets the next request.</summary>
     public Uri Current => Volatile.Read(ref place).Node;
 
-    /// <summary>A node has failed: switches to the next node, unless another request has already done that.</summary>
+    /// <summary>Switches from a failed node to the next node, unless another request has already done that.</summary>
     public void PassOver(Uri failed)
     {
         var now = Volatile.Read(ref place);
@@ -27,7 +27,9 @@ internal sealed class NodeRing(IReadOnlyList<Uri> given)
         }
     }
 
-    /// <summary>Adds other members of the cluster. The client uses them only if none of the named nodes answers.</summary>
+    /// <summary>
+    /// Adds other members of the cluster. In the ring, they come after the nodes that the application has configured.
+    /// </summary>
     public void Learn(IEnumerable<Uri> members)
     {
         Uri[] nodes = [.. given, .. members.Except(given)];
@@ -37,7 +39,7 @@ internal sealed class NodeRing(IReadOnlyList<Uri> given)
         {
             now = Volatile.Read(ref place);
 
-            // Running requests compare the node by reference, so keep the same object.
+            // Requests that are in flight compare nodes by reference, so keep the same Uri object for the current node.
             var at = Array.IndexOf(nodes, now.Node);
             next = at < 0 ? new Place([.. nodes, now.Node], nodes.Length) : new Place([.. nodes[..at], now.Node, .. nodes[(at + 1)..]], at);
         }

@@ -25,7 +25,8 @@ internal sealed record Refusal(int Status, string Code, string Message)
         try
         {
             using var json = JsonDocument.Parse(body);
-            return new Refusal(status, json.RootElement.GetProperty("code").GetString() ?? "", json.RootElement.GetProperty("error").GetString() ?? "");
+            return new Refusal(
+                status, json.RootElement.GetProperty("code").GetString() ?? "", json.RootElement.GetProperty("error").GetString() ?? "");
         }
         catch (Exception exception) when (exception is JsonException or KeyNotFoundException or InvalidOperationException)
         {

@@ -7,27 +7,28 @@ namespace Keva.Client.Requests;
 /// <summary>Sends a request to one node after the other, until one answers or the request times out.</summary>
 /// <param name="nodes">The nodes.</param>
 /// <param name="connections">Sends the requests.</param>
-/// <param name="numbers">Numbers the writes.</param>
+/// <param name="numbers">Creates the idempotency keys for writes.</param>
 /// <param name="timeout">The time in which a request must be answered.</param>
 /// <param name="clock">Measures the time.</param>
 /// <param name="members">Finds more nodes; null if only the given ones may be used.</param>
-internal sealed class Requester(NodeRing nodes, NodeConnections connections, WriteNumbers numbers, TimeSpan timeout, TimeProvider clock, MemberSearch? members = null)
+internal sealed class Requester(
+    NodeRing nodes, NodeConnections connections, WriteNumbers numbers, TimeSpan timeout, TimeProvider clock, MemberSearch? members = null)
 {
-    // An election takes about a second. A node that accepts a connection but does not answer may be dead, or busy with
-    // a long value. So each attempt gets more time than the one before.
+    // The time limit of the first attempt is long enough for an election, which takes about a second. A node that accepts a connection but
+    // does not answer may be dead, or only busy with a large value. In case the node is only busy, later attempts get longer time limits.
     private static readonly TimeSpan LongestFirstPatience = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan LongestPatience = TimeSpan.FromMinutes(1);
 
     /// <summary>
-    /// The log reports a silent node as lost only if the attempt has waited at least this long. Callers in a hurry, such as a cache, give
-    /// up sooner than a busy node may answer.
+    /// A node that does not answer is logged as unavailable only if the attempt has waited at least this long. The reason is that a caller
+    /// with a short timeout, such as a cache, may give up on a node that is only busy.
     /// </summary>
     private static readonly TimeSpan ShortestJudgement = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan LongestPause = TimeSpan.FromMilliseconds(500);
     private const int MostDoublings = 10;
 
-    /// <summary>The error for a write that reuses the number of an earlier write with a different body.</summary>
+    /// <summary>The error for a write that has the same idempotency key as an earlier write, but a different body.</summary>
     private const string NumberReused = "idempotency_key_reused";
 
     private static readonly Action<object?> Cancel = static timer => ((CancellationTokenSource)timer!).Cancel();
@@ -44,16 +45,19 @@ internal sealed class Requester(NodeRing nodes, NodeConnections connections, Wri
     public CancellationToken Ended => connections.Ended;
 
     /// <summary>
-    /// Whether to ask each node only once, with the whole timeout for each node. This suits people who wait for the answer: they learn at
-    /// once that an address is wrong.
+    /// Whether to ask each node only once, allowing each node the whole timeout. Interactive commands use this, so that the user learns at
+    /// once if an address is wrong.
     /// </summary>
     public bool AsksOnce { get; init; }
 
     /// <summary>
-    /// Does the work on the calling thread, for callers that cannot await. Its tasks are complete when a method returns.
+    /// A requester that does its work on the calling thread, for callers that cannot await. Its methods return tasks that are already
+    /// complete.
     /// </summary>
     public Requester OnCallingThread =>
-        IsOnCallingThread ? this : new(nodes, connections.Blocking, numbers, timeout, clock, members) { AsksOnce = AsksOnce, Background = this, Log = Log };
+        IsOnCallingThread
+            ? this
+            : new(nodes, connections.Blocking, numbers, timeout, clock, members) { AsksOnce = AsksOnce, Background = this, Log = Log };
 
     /// <summary>Whether this requester does its work on the calling thread.</summary>
     public bool IsOnCallingThread => background is not null;
@@ -61,7 +65,10 @@ internal sealed class Requester(NodeRing nodes, NodeConnections connections, Wri
     /// <summary>Logs lost sessions.</summary>
     public SessionLog Log { get; init; } = new(NullLogger.Instance);
 
-    /// <summary>The requester for work that goes on after a call. It never does its work on the calling thread.</summary>
+    /// <summary>
+    /// The requester for work that continues after a call has returned, such as the renewal of a session. It never does its work on the
+    /// calling thread.
+    /// </summary>
     public Requester Background
     {
         get => background ?? this;
@@ -70,19 +77,22 @@ internal sealed class Requester(NodeRing nodes, NodeConnections connections, Wri
 
     /// <summary>Returns a requester that uses only these nodes.</summary>
     public Requester For(IReadOnlyList<Uri> some) =>
-        background?.For(some).OnCallingThread ?? new(new NodeRing(some), connections, numbers, timeout, clock) { AsksOnce = AsksOnce, Log = Log };
+        background?.For(some).OnCallingThread
+        ?? new(new NodeRing(some), connections, numbers, timeout, clock) { AsksOnce = AsksOnce, Log = Log };
 
     /// <summary>Returns a requester that asks the same nodes, but has a different timeout.</summary>
     public Requester For(TimeSpan time) =>
         background?.For(time).OnCallingThread ?? new(nodes, connections, numbers, time, clock, members) { AsksOnce = AsksOnce, Log = Log };
 
-    /// <summary>Sends the next request to another node.</summary>
+    /// <summary>Switches to another node for the following requests.</summary>
     public void PassOver() => nodes.PassOver(nodes.Current);
 
     /// <summary>Sends a request and returns the whole answer.</summary>
     /// <param name="request">The request.</param>
     /// <param name="cancellation">Cancels the request.</param>
-    /// <param name="expected">A status above 400 that is a result for the caller and not an error; 0 for none.</param>
+    /// <param name="expected">
+    /// An HTTP error status, such as 404, that is returned to the caller instead of being thrown; 0 for none.
+    /// </param>
     /// <exception cref="KevaException">The request was refused, or not answered in time.</exception>
     public ValueTask<NodeAnswer> AskAsync(NodeRequest request, CancellationToken cancellation, int expected = 0) =>
         SendAsync(request, expected, static (_, response, cancellation) => NodeConnections.ReadAsync(response, cancellation), cancellation);
@@ -98,9 +108,10 @@ internal sealed class Requester(NodeRing nodes, NodeConnections connections, Wri
     /// <summary>Does the same as <see cref="OpenAsync"/>, and also returns the node that has answered.</summary>
     /// <exception cref="KevaException">The request was refused, or not answered in time.</exception>
     public ValueTask<(Uri Node, HttpResponseMessage Response)> OpenStreamAsync(NodeRequest request, CancellationToken cancellation) =>
-        Background.SendAsync(request, expected: 0, static (node, response, _) => new ValueTask<(Uri, HttpResponseMessage)>((node, response)), cancellation);
+        Background.SendAsync(
+            request, expected: 0, static (node, response, _) => new ValueTask<(Uri, HttpResponseMessage)>((node, response)), cancellation);
 
-    /// <summary>Finds a node that can serve requests, beginning with the current one, and returns it.</summary>
+    /// <summary>Returns a node that can serve requests. The current node is tried first.</summary>
     /// <exception cref="KevaException">No node can serve requests.</exception>
     public async ValueTask<Uri> FindNodeAsync(CancellationToken cancellation)
     {
@@ -116,11 +127,17 @@ internal sealed class Requester(NodeRing nodes, NodeConnections connections, Wri
     }
 
     private ValueTask<T> SendAsync<T>(
-        NodeRequest request, int expected, Func<Uri, HttpResponseMessage, CancellationToken, ValueTask<T>> read, CancellationToken cancellation) =>
+        NodeRequest request,
+        int expected,
+        Func<Uri, HttpResponseMessage, CancellationToken, ValueTask<T>> read,
+        CancellationToken cancellation) =>
         ClientTelemetry.IsWanted ? MeasureAsync(request, expected, read, cancellation) : RepeatAsync(request, expected, read, cancellation);
 
     private async ValueTask<T> MeasureAsync<T>(
-        NodeRequest request, int expected, Func<Uri, HttpResponseMessage, CancellationToken, ValueTask<T>> read, CancellationToken cancellation)
+        NodeRequest request,
+        int expected,
+        Func<Uri, HttpResponseMessage, CancellationToken, ValueTask<T>> read,
+        CancellationToken cancellation)
     {
         var began = clock.GetTimestamp();
         var span = ClientTelemetry.Start(request);
@@ -142,7 +159,10 @@ internal sealed class Requester(NodeRing nodes, NodeConnections connections, Wri
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     private async ValueTask<T> RepeatAsync<T>(
-        NodeRequest request, int expected, Func<Uri, HttpResponseMessage, CancellationToken, ValueTask<T>> read, CancellationToken cancellation)
+        NodeRequest request,
+        int expected,
+        Func<Uri, HttpResponseMessage, CancellationToken, ValueTask<T>> read,
+        CancellationToken cancellation)
     {
         request = request.IsNumbered ? request with { Number = numbers.Next() } : request;
         var whole = request.Body;
@@ -172,13 +192,17 @@ internal sealed class Requester(NodeRing nodes, NodeConnections connections, Wri
 
             if (trouble.Code == NumberReused)
             {
-                // The cluster has applied an earlier attempt, which contained writes that were cancelled later. Send the original body
-                // again: the cluster then returns the stored result of that attempt and writes nothing.
-                request = reason is not null && request.WithoutCancelled is not null ? request with { Body = whole, WithoutCancelled = null } : throw reason ?? trouble;
+                // This retry left out cancelled writes, but the cluster has already applied an earlier attempt that contained them. Send
+                // the original body again: the cluster then returns the stored result of that attempt and writes nothing.
+                request = reason is not null && request.WithoutCancelled is not null
+                    ? request with { Body = whole, WithoutCancelled = null }
+                    : throw reason ?? trouble;
                 continue;
             }
 
-            request = trouble.Code == "busy" && request.Number is { } refused ? request with { Number = numbers.MakeRoom(refused) } : request;
+            request = trouble.Code == "busy" && request.Number is { } refused
+                ? request with { Number = numbers.MakeRoom(refused) }
+                : request;
             reason = NodeFailure.MoreTelling(reason, trouble, request.IsNumbered);
             if (patience >= ShortestJudgement || trouble.InnerException is not OperationCanceledException)
             {
@@ -230,7 +254,7 @@ internal sealed class Requester(NodeRing nodes, NodeConnections connections, Wri
         var timer = timers.Begin(patience);
         var link = cancellation.UnsafeRegister(Cancel, timer);
 
-        // Only a request that waits on the node must be cancelled when the client is disposed of. Other requests end soon anyway.
+        // When the client is disposed of, only long-polling requests need to be cancelled. Other requests end soon anyway.
         var end = request.Wait > TimeSpan.Zero ? connections.Ended.UnsafeRegister(Cancel, timer) : default;
         try
         {
@@ -244,13 +268,15 @@ internal sealed class Requester(NodeRing nodes, NodeConnections connections, Wri
             var refusal = (await Refusal.ReadAsync(response, timer.Token).ConfigureAwait(false)).ToException();
             return refusal.IsTransient || (refusal.Code == NumberReused && request.BatchSize > 0) ? (default, refusal) : throw refusal;
         }
-        catch (Exception exception) when (exception is HttpRequestException or IOException || (exception is OperationCanceledException && !cancellation.IsCancellationRequested))
+        catch (Exception exception)
+            when (exception is HttpRequestException or IOException
+                || (exception is OperationCanceledException && !cancellation.IsCancellationRequested))
         {
             return (default, NodeFailure.Of(node, exception, patience));
         }
         catch (OperationCanceledException exception)
         {
-            // The caller has cancelled the request, and the exception must contain the caller's token.
+            // The caller has cancelled the request, and the exception must contain the caller's cancellation token.
             throw new OperationCanceledException(exception.Message, exception, cancellation);
         }
         finally

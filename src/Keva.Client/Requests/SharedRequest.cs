@@ -6,7 +6,9 @@ namespace Keva.Client.Requests;
 /// <summary>Sends several calls in one request. If the node refuses that request, sends each call separately.</summary>
 internal static class SharedRequest
 {
-    /// <summary>Completes each call: with a shared request, or if the node refuses that, with requests of their own.</summary>
+    /// <summary>
+    /// Sends the calls in one shared request, and completes them. If the node refuses that request, sends each call separately.
+    /// </summary>
     /// <param name="calls">The calls.</param>
     /// <param name="together">Sends all calls in one request, and returns the result of each one.</param>
     /// <param name="alone">Sends one call.</param>
@@ -28,8 +30,8 @@ internal static class SharedRequest
         }
         catch (KevaException exception) when (IsRefusal(exception))
         {
-            // Nothing was done. The node refuses the whole request if one call is invalid. Sending the calls one by one shows which call is
-            // invalid.
+            // None of the calls took effect. The node refuses the whole request if one call is invalid. Sending the calls one by one shows
+            // which call is invalid.
         }
         catch (Exception exception)
         {

@@ -1,8 +1,8 @@
 namespace Keva.Client.Requests;
 
 /// <summary>Makes a write safe to send again (<c>Idempotency-Key</c>).</summary>
-/// <param name="Key">The unique text of the write.</param>
+/// <param name="Key">The idempotency key, which is unique for each write.</param>
 /// <param name="Answered">
-/// Earlier writes whose results the cluster need not keep any more, in the form of the header; null for none.
+/// The idempotency keys of earlier writes whose results the cluster may drop, separated by commas; null for none.
 /// </param>
 internal sealed record WriteNumber(string Key, string? Answered);

@@ -4,14 +4,17 @@ using System.Globalization;
 namespace Keva.Client.Requests;
 
 /// <summary>
-/// Numbers the client's writes, so that the cluster applies each write only once, however often the client sends it. For that, the cluster
-/// keeps the results of writes, up to a limit. So from time to time, a write also says which earlier results have arrived and can be
-/// dropped. The client never reports the result of a write that it sent twice, because the second copy may still be on the way. The cluster
-/// keeps the result of such a write for the full ten minutes.
+/// Numbers the client's writes, so that the cluster applies each write only once, no matter how many times the client sends it. To
+/// recognise a repeated write, the cluster stores the results of writes for ten minutes, but it has room for only a limited number of
+/// results. So from time to time, the client lists the earlier writes whose answers it has received, and sends that list along with a new
+/// write. The cluster then drops the results of the listed writes. The client never lists a write that it sent twice, because one copy may
+/// still be in flight. The cluster keeps the result of such a write for the full ten minutes.
 /// </summary>
 internal sealed class WriteNumbers
 {
-    /// <summary>Dropping results costs the cluster an additional write, so the client reports this many at once.</summary>
+    /// <summary>
+    /// Dropping results costs the cluster an additional write, so the client collects this many answered writes before it reports them.
+    /// </summary>
     private const int AtOnce = 64;
 
     private readonly string client = Guid.NewGuid().ToString("N");
@@ -25,7 +28,9 @@ internal sealed class WriteNumbers
         return new WriteNumber(key, Volatile.Read(ref answeredCount) < AtOnce ? null : TakeAnswered());
     }
 
-    /// <summary>The write was sent only once, and its result has arrived.</summary>
+    /// <summary>
+    /// Notes that the cluster may drop the result of this write. Call this only if the write was sent once and its result has arrived.
+    /// </summary>
     public void Forget(WriteNumber write)
     {
         answered.Enqueue(write.Key);
@@ -33,8 +38,9 @@ internal sealed class WriteNumbers
     }
 
     /// <summary>
-    /// The cluster has no space for another result, perhaps because it keeps many results for this client. The write is sent again, and now
-    /// reports all results that have arrived.
+    /// Call this before a retry if the cluster had no room to store the result of the write. Many of the stored results may belong to this
+    /// client's answered writes. To free that room, the retry reports those writes immediately, even if fewer than <see cref="AtOnce"/>
+    /// have been collected.
     /// </summary>
     public WriteNumber MakeRoom(WriteNumber write) => write.Answered is null ? write with { Answered = TakeAnswered() } : write;
 

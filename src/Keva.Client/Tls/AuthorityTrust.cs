@@ -4,16 +4,18 @@ using System.Security.Cryptography.X509Certificates;
 namespace Keva;
 
 /// <summary>
-/// Accepts only certificates of given authorities. An intermediate authority is trusted even if its root is not, as in OpenSSL and Go; .NET
-/// itself trusts only roots. Nodes and clients share this code, so that a file of authorities means the same to both.
+/// Accepts only certificates that were issued by the configured certificate authorities. As in OpenSSL and Go, a configured authority may
+/// be an intermediate authority whose root is not trusted. .NET by itself trusts only roots. Nodes and clients share this code, so that
+/// both interpret a CA file in the same way.
 /// </summary>
 internal static class AuthorityTrust
 {
     /// <summary>
-    /// The problems of a chain that are ignored. A chain need not lead to a root. This class checks the validity periods itself, because
+    /// The chain errors that this class ignores. A chain need not lead to a root. This class checks the validity periods itself, because
     /// OpenSSL does not check the validity period of the last certificate if a chain has no root.
     /// </summary>
-    public const X509ChainStatusFlags Ignored = X509ChainStatusFlags.PartialChain | X509ChainStatusFlags.UntrustedRoot | X509ChainStatusFlags.NotTimeValid;
+    public const X509ChainStatusFlags Ignored =
+        X509ChainStatusFlags.PartialChain | X509ChainStatusFlags.UntrustedRoot | X509ChainStatusFlags.NotTimeValid;
 
     /// <summary>
     /// Returns the policy with which .NET builds chains to these authorities. Pass the errors that .NET then finds to
@@ -31,30 +33,36 @@ internal static class AuthorityTrust
         return policy;
     }
 
-    /// <summary>Removes the error about the chain if the chain leads to one of the authorities.</summary>
-    /// <param name="chain">A chain that .NET has built by <see cref="PolicyFor"/>.</param>
+    /// <summary>
+    /// Returns the errors without <see cref="SslPolicyErrors.RemoteCertificateChainErrors"/> if the chain leads to one of the configured
+    /// authorities. Otherwise, returns the errors unchanged.
+    /// </summary>
+    /// <param name="chain">A chain that .NET has built with the policy from <see cref="PolicyFor"/>.</param>
     /// <param name="errors">The errors that .NET has found.</param>
     public static SslPolicyErrors Correct(X509Chain? chain, SslPolicyErrors errors) =>
-        errors.HasFlag(SslPolicyErrors.RemoteCertificateChainErrors) && chain is not null && PathOf(chain).Count > 0 ? errors & ~SslPolicyErrors.RemoteCertificateChainErrors : errors;
+        errors.HasFlag(SslPolicyErrors.RemoteCertificateChainErrors) && chain is not null && PathOf(chain).Count > 0
+            ? errors & ~SslPolicyErrors.RemoteCertificateChainErrors
+            : errors;
 
     /// <summary>
-    /// The certificate and its issuers, up to the first one that is a trusted authority. Empty if no trusted authority has issued the
-    /// certificate, or if one of these certificates has a problem. Certificates above the authority do not matter.
+    /// Returns the leaf certificate and its issuers, up to and including the first trusted authority. The result is empty if the chain
+    /// contains no trusted authority, or if a certificate on that path is invalid. Certificates above the trusted authority are ignored.
     /// </summary>
-    /// <param name="chain">A chain that .NET has built by <see cref="PolicyFor"/>.</param>
+    /// <param name="chain">A chain that .NET has built with the policy from <see cref="PolicyFor"/>.</param>
     public static IReadOnlyList<X509ChainElement> PathOf(X509Chain chain)
     {
         var path = new List<X509ChainElement>();
         foreach (var element in chain.ChainElements)
         {
             path.Add(element);
-            if (!IsInTime(chain, element.Certificate) || element.ChainElementStatus.Any(status => (status.Status & ~Ignored) != X509ChainStatusFlags.NoError))
+            if (!IsInTime(chain, element.Certificate)
+                || element.ChainElementStatus.Any(status => (status.Status & ~Ignored) != X509ChainStatusFlags.NoError))
             {
                 return [];
             }
 
-            // If the certificate itself is in the file of authorities, that is enough only for a root. All other certificates need an
-            // issuer from the file.
+            // A root certificate is trusted if the file of authorities contains it. Any other certificate is trusted only if the file
+            // contains one of its issuers.
             if ((path.Count > 1 || IsRoot(element.Certificate)) && IsAmong(chain.ChainPolicy.CustomTrustStore, element.Certificate))
             {
                 return path;
@@ -64,7 +72,7 @@ internal static class AuthorityTrust
         return [];
     }
 
-    /// <summary>Whether the certificate is valid now, or the chain's policy ignores the time.</summary>
+    /// <summary>Returns true if the certificate is within its validity period, or if the chain's policy ignores validity periods.</summary>
     public static bool IsInTime(X509Chain chain, X509Certificate2 certificate)
     {
         var now = TimeProvider.System.GetUtcNow().UtcDateTime;
@@ -72,7 +80,8 @@ internal static class AuthorityTrust
             || (certificate.NotBefore.ToUniversalTime() <= now && now <= certificate.NotAfter.ToUniversalTime());
     }
 
-    private static bool IsRoot(X509Certificate2 certificate) => certificate.SubjectName.RawData.AsSpan().SequenceEqual(certificate.IssuerName.RawData);
+    private static bool IsRoot(X509Certificate2 certificate) =>
+        certificate.SubjectName.RawData.AsSpan().SequenceEqual(certificate.IssuerName.RawData);
 
     // Compare the bytes, because .NET can consider two certificates equal even if their keys differ.
     private static bool IsAmong(X509Certificate2Collection authorities, X509Certificate2 certificate) =>

@@ -17,7 +17,7 @@ internal sealed class ChangeReader(Requester requester, string prefix, long? sin
 
     /// <summary>Returns the next changes. All of them have the same revision.</summary>
     /// <exception cref="KevaException">
-    /// No node answers, or the cluster no longer has all changes since the known revision (<c>compacted</c>).
+    /// No node answers, or the cluster no longer has all changes after the last revision that this reader knows (<c>compacted</c>).
     /// </exception>
     public async ValueTask<IReadOnlyList<KevaChange>> ReadAsync(CancellationToken cancellation)
     {
@@ -53,13 +53,18 @@ internal sealed class ChangeReader(Requester requester, string prefix, long? sin
             "set" => KevaChangeKind.Set,
             "delete" => KevaChangeKind.Deleted,
             "expire" => KevaChangeKind.Expired,
-            _ => throw new KevaException(KevaException.NoAnswer, $"The node sent an event '{item.EventType}', which this client does not know. Use a newer version of the client."),
+            _ => throw new KevaException(
+                KevaException.NoAnswer,
+                $"The node sent an event '{item.EventType}', which this client does not know. Use a newer version of the client."),
         },
         item.Data.Key,
         item.Data.Value,
         item.Data.Revision);
 
-    /// <summary>The node says up to which revision it has sent all changes, even if there were none.</summary>
+    /// <summary>
+    /// Notes the revision up to which the node has sent all changes. The node reports that revision as an event id, even if no watched key
+    /// has changed.
+    /// </summary>
     private void Learn()
     {
         if (long.TryParse(events.LastId, NumberStyles.None, CultureInfo.InvariantCulture, out var told))
@@ -69,5 +74,6 @@ internal sealed class ChangeReader(Requester requester, string prefix, long? sin
     }
 
     private string PathFrom(long? revision) =>
-        "/v1/storage/watch?prefix=" + KevaText.EscapePart(prefix) + (revision is { } last ? string.Create(CultureInfo.InvariantCulture, $"&since={last}") : "");
+        "/v1/storage/watch?prefix=" + KevaText.EscapePart(prefix)
+        + (revision is { } last ? string.Create(CultureInfo.InvariantCulture, $"&since={last}") : "");
 }

@@ -30,7 +30,10 @@ internal sealed class NodeEvents<T>(Requester asker, JsonTypeInfo<T> type) : IAs
 
     public SseItem<T> Current => events!.Current;
 
-    /// <summary>The last id that the node has sent, with an event or alone. It remains after the end of the stream.</summary>
+    /// <summary>
+    /// The last event id that the node has sent. A node can also send an id without an event. This property keeps its value after the
+    /// stream has ended.
+    /// </summary>
     public string? LastId { get; private set; }
 
     public async ValueTask OpenAsync(NodeRequest request, CancellationToken cancellation)
@@ -39,14 +42,15 @@ internal sealed class NodeEvents<T>(Requester asker, JsonTypeInfo<T> type) : IAs
         var body = await response.Content.ReadAsStreamAsync(cancellation).ConfigureAwait(false);
         left = CancellationTokenSource.CreateLinkedTokenSource(requester.Ended);
 
-        // The parser sets an id as soon as it has read the line. But if the rest of the event does not arrive, the id must not count.
+        // The parser updates its last id as soon as it has read the line with the id. But the rest of the event may never arrive, so copy
+        // the id only when the event is complete.
         var stream = new PatientStream(body, LongestSilence, requester.Clock, () => LastId = parser!.LastEventId, left.Token);
         parser = SseParser.Create(stream, (_, data) => KevaJson.Read(data, type));
         events = parser.EnumerateAsync(cancellation).GetAsyncEnumerator(cancellation);
         _ = WatchOverAsync(node, stream, left);
     }
 
-    /// <summary>Waits for the next event. Returns false if the stream has ended; it is closed then.</summary>
+    /// <summary>Waits for the next event. If the stream has ended, closes the stream and returns false.</summary>
     public async ValueTask<bool> MoveNextAsync()
     {
         try
@@ -86,12 +90,12 @@ internal sealed class NodeEvents<T>(Requester asker, JsonTypeInfo<T> type) : IAs
     }
 
     /// <summary>
-    /// Ends a quiet stream if its node cannot serve requests and another node can. The connection alone does not show that: a node that
-    /// hangs keeps its connections open, and a node that is cut off from the cluster keeps sending keep-alives.
+    /// Ends a quiet stream if its node cannot serve requests and another node can. An open connection does not prove that the node can
+    /// serve requests: a node that hangs keeps its connections open, and a node that is cut off from the cluster keeps sending keep-alives.
     /// </summary>
     private async Task WatchOverAsync(Uri node, PatientStream stream, CancellationTokenSource end)
     {
-        // The watch may go on for longer than the work that has begun it.
+        // The watch may outlive the operation that started it, so keep these checks out of that operation's trace.
         Activity.Current = null;
         var isOver = end.Token;
         while (true)

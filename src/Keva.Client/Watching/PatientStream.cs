@@ -1,13 +1,16 @@
 namespace Keva.Client.Watching;
 
-/// <summary>Reads a stream whose sender sends something every few seconds. If the sender is silent for longer, the stream fails.</summary>
+/// <summary>
+/// Reads a stream whose sender sends something every few seconds. If the sender is silent for longer than
+/// <paramref name="longestSilence"/>, the read fails.
+/// </summary>
 /// <param name="inner">The stream.</param>
 /// <param name="longestSilence">How long the sender may be silent.</param>
 /// <param name="clock">Measures the silence.</param>
 /// <param name="onWhole">
-/// Called when the reader has processed everything so far and the last line was empty, as it is after a complete event.
+/// Called when the reader has processed all data so far, and that data ends with an empty line. An empty line ends a server-sent event.
 /// </param>
-/// <param name="left">When it is cancelled, the stream fails as if the sender had been silent for too long.</param>
+/// <param name="left">When this token is cancelled, the stream fails as if the sender had been silent for too long.</param>
 internal sealed class PatientStream(
     Stream inner, TimeSpan longestSilence, TimeProvider clock, Action? onWhole = null, CancellationToken left = default) : Stream
 {
@@ -53,7 +56,8 @@ internal sealed class PatientStream(
         }
     }
 
-    public override Task<int> ReadAsync(byte[] buffer, int offset, int count, CancellationToken cancellationToken) => ReadAsync(buffer.AsMemory(offset, count), cancellationToken).AsTask();
+    public override Task<int> ReadAsync(byte[] buffer, int offset, int count, CancellationToken cancellationToken) =>
+        ReadAsync(buffer.AsMemory(offset, count), cancellationToken).AsTask();
 
     public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
 

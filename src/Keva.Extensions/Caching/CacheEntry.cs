@@ -4,8 +4,9 @@ using System.Buffers.Binary;
 namespace Keva.Extensions.Caching;
 
 /// <summary>
-/// The stored form of a cache entry. The first byte says whether the entry has a sliding expiration. If it has, three time values of 8
-/// bytes each follow. The rest is the value. An entry without sliding expiration expires with its key.
+/// The stored form of a cache entry. The first byte says whether the entry has a sliding expiration. If so, three time values of 8 bytes
+/// each follow. The remaining bytes are the cached value. An entry without sliding expiration needs no time values, because the time to
+/// live of its Keva key is enough.
 /// </summary>
 internal readonly record struct CacheEntry(CacheLifetime Lifetime, ReadOnlyMemory<byte> Value)
 {
@@ -29,7 +30,7 @@ internal readonly record struct CacheEntry(CacheLifetime Lifetime, ReadOnlyMemor
         return bytes;
     }
 
-    /// <summary>Returns null if this version cannot read the entry. For the cache, that is a miss.</summary>
+    /// <summary>Returns null if this version of the library cannot read the entry. The cache treats that as a miss.</summary>
     public static CacheEntry? Read(ReadOnlyMemory<byte> stored)
     {
         var bytes = stored.Span;
@@ -45,7 +46,9 @@ internal readonly record struct CacheEntry(CacheLifetime Lifetime, ReadOnlyMemor
 
         var sliding = BinaryPrimitives.ReadInt64LittleEndian(bytes[1..]);
         return sliding > 0 && DateAt(bytes[9..]) is { } absolute && DateAt(bytes[17..]) is { } begun
-            ? new CacheEntry(new CacheLifetime(TimeSpan.FromTicks(sliding), absolute == DateTimeOffset.MinValue ? null : absolute, begun), stored[SlidingHeader..])
+            ? new CacheEntry(
+                new CacheLifetime(TimeSpan.FromTicks(sliding), absolute == DateTimeOffset.MinValue ? null : absolute, begun),
+                stored[SlidingHeader..])
             : null;
     }
 

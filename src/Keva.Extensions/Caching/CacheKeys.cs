@@ -3,7 +3,7 @@ using System.Text;
 namespace Keva.Extensions.Caching;
 
 /// <summary>
-/// Creates the keys of cache entries. An entry may have any string as its name, but not every string is a valid key of Keva.
+/// Creates the keys of cache entries. An entry may have any string as its name, but not every string is a valid Keva key.
 /// </summary>
 internal sealed class CacheKeys(string prefix)
 {

@@ -2,13 +2,14 @@ using Microsoft.Extensions.Caching.Distributed;
 
 namespace Keva.Extensions.Caching;
 
-/// <summary>When a cache entry expires, by the clocks of the applications.</summary>
+/// <summary>Says when a cache entry expires. The timestamps come from the clocks of the applications that use the cache.</summary>
 /// <param name="Sliding">The entry expires if nobody accesses it for this long; null for no such limit.</param>
 /// <param name="Absolute">When the entry expires in any case; null for never.</param>
 /// <param name="Begun">When the entry was written.</param>
 /// <remarks>
-/// Renewing an entry is a write to the cluster's log. So an access renews the entry only if an eighth of the sliding time has passed since
-/// the last renewal. The key lives an eighth longer than requested, so that no entry expires too early.
+/// Renewing an entry costs a write to the cluster's Raft log. So an access renews the entry only if at least an eighth of the sliding time
+/// has passed since the last renewal. To make up for the skipped renewals, the key's time to live is one eighth longer than the sliding
+/// time, so that no entry expires too early.
 /// </remarks>
 internal readonly record struct CacheLifetime(TimeSpan? Sliding, DateTimeOffset? Absolute, DateTimeOffset Begun)
 {
@@ -51,8 +52,8 @@ internal readonly record struct CacheLifetime(TimeSpan? Sliding, DateTimeOffset?
             return false;
         }
 
-        // If the key already lives until its absolute expiration, it cannot get more time. If the last renewal lies in the future, another
-        // clock set that time, so renew the entry.
+        // If the key already lives until its absolute expiration, a renewal cannot extend its life. If the time of the last renewal is in
+        // the future, it came from a clock that is ahead. That time cannot be trusted, so renew the entry.
         var livesToItsEnd = Absolute is { } end && end - renewed <= Unused(sliding);
         return !livesToItsEnd && (now < renewed || now - renewed >= sliding / Part);
     }

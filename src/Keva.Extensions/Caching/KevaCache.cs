@@ -5,7 +5,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Keva.Extensions.Caching;
 
-/// <summary>The distributed cache of .NET. Each entry is a key of Keva that expires.</summary>
+/// <summary>Implements .NET's distributed cache. Each entry is stored as a Keva key that expires.</summary>
 internal sealed class KevaCache : IBufferDistributedCache
 {
     /// <summary>Over a slow network, sending an entry that is longer than this may exceed the timeout of a call.</summary>
@@ -16,8 +16,8 @@ internal sealed class KevaCache : IBufferDistributedCache
     private readonly CacheKeys keys;
     private readonly Renewals renewals;
 
-    // Reads and writes have separate outages: if the disks are full, only writes fail. But a cluster that answers no reads accepts no
-    // writes either.
+    // Reads and writes have separate circuit breakers, because only writes fail if the disks are full. The breaker for reads also blocks
+    // writes, because a cluster that answers no reads accepts no writes either.
     private readonly Outage reads;
     private readonly Outage writes;
     private readonly KevaCache onCallingThread;
@@ -34,7 +34,7 @@ internal sealed class KevaCache : IBufferDistributedCache
         onCallingThread = new KevaCache(this);
     }
 
-    /// <summary>Does the same as another cache, but on the calling thread.</summary>
+    /// <summary>Creates a blocking copy of <paramref name="other"/>. The copy does its work on the calling thread.</summary>
     private KevaCache(KevaCache other)
     {
         client = other.client.OnCallingThread();
@@ -44,9 +44,11 @@ internal sealed class KevaCache : IBufferDistributedCache
 
     public byte[]? Get(string key) => Blocking.Wait(() => onCallingThread.GetAsync(key));
 
-    public async Task<byte[]?> GetAsync(string key, CancellationToken token = default) => (await ReadAsync(key, token).ConfigureAwait(false))?.ToArray();
+    public async Task<byte[]?> GetAsync(string key, CancellationToken token = default) =>
+        (await ReadAsync(key, token).ConfigureAwait(false))?.ToArray();
 
-    public bool TryGet(string key, IBufferWriter<byte> destination) => Blocking.Wait(() => onCallingThread.TryGetAsync(key, destination).AsTask());
+    public bool TryGet(string key, IBufferWriter<byte> destination) =>
+        Blocking.Wait(() => onCallingThread.TryGetAsync(key, destination).AsTask());
 
     public async ValueTask<bool> TryGetAsync(string key, IBufferWriter<byte> destination, CancellationToken token = default)
     {
@@ -60,7 +62,8 @@ internal sealed class KevaCache : IBufferDistributedCache
         return true;
     }
 
-    public void Set(string key, byte[] value, DistributedCacheEntryOptions options) => Blocking.Wait(() => onCallingThread.SetAsync(key, value, options));
+    public void Set(string key, byte[] value, DistributedCacheEntryOptions options) =>
+        Blocking.Wait(() => onCallingThread.SetAsync(key, value, options));
 
     public Task SetAsync(string key, byte[] value, DistributedCacheEntryOptions options, CancellationToken token = default)
     {
@@ -68,16 +71,20 @@ internal sealed class KevaCache : IBufferDistributedCache
         return SetAsync(key, new ReadOnlySequence<byte>(value), options, token).AsTask();
     }
 
-    public void Set(string key, ReadOnlySequence<byte> value, DistributedCacheEntryOptions options) => Blocking.Wait(() => onCallingThread.SetAsync(key, value, options).AsTask());
+    public void Set(string key, ReadOnlySequence<byte> value, DistributedCacheEntryOptions options) =>
+        Blocking.Wait(() => onCallingThread.SetAsync(key, value, options).AsTask());
 
-    public async ValueTask SetAsync(string key, ReadOnlySequence<byte> value, DistributedCacheEntryOptions options, CancellationToken token = default)
+    public async ValueTask SetAsync(
+        string key, ReadOnlySequence<byte> value, DistributedCacheEntryOptions options, CancellationToken token = default)
     {
         ArgumentNullException.ThrowIfNull(key);
         ArgumentNullException.ThrowIfNull(options);
         var now = clock.GetUtcNow();
         var lifetime = CacheLifetime.Of(options, now);
         var entry = CacheEntry.Write(lifetime, value);
-        await writes.CallAsync(() => client.SetAsync(keys.KeyOf(key), entry, lifetime.LeftAt(now), token), isLong: entry.Length > LongEntry).ConfigureAwait(false);
+        await writes
+            .CallAsync(() => client.SetAsync(keys.KeyOf(key), entry, lifetime.LeftAt(now), token), isLong: entry.Length > LongEntry)
+            .ConfigureAwait(false);
     }
 
     public void Refresh(string key) => Blocking.Wait(() => onCallingThread.RefreshAsync(key));
@@ -125,7 +132,7 @@ internal sealed class KevaCache : IBufferDistributedCache
         }
         catch (KevaException)
         {
-            // The caller has the value. If the entry could not be renewed, the caller need not know.
+            // The read itself has succeeded, so do not report the failed renewal to the caller.
         }
     }
 

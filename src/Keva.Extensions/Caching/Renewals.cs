@@ -3,8 +3,8 @@ using System.Collections.Concurrent;
 namespace Keva.Extensions.Caching;
 
 /// <summary>
-/// Remembers when this application last renewed each entry. A forgotten renewal costs only an additional write, so a simple limit on the
-/// size is enough.
+/// Remembers when this application last renewed each entry. When the limit on remembered renewals is reached, all of them are forgotten.
+/// That is acceptable, because a forgotten renewal costs only one additional write.
 /// </summary>
 internal sealed class Renewals
 {

@@ -3,8 +3,8 @@ using Microsoft.Extensions.Configuration;
 namespace Keva.Extensions.Configuration;
 
 /// <summary>
-/// Reads settings from the sources that were added before Keva's source. The addresses of the nodes are needed before the configuration is
-/// complete.
+/// Reads settings from the sources that were added before Keva's source. Keva's source needs settings such as the nodes' addresses before
+/// the application's configuration is fully built.
 /// </summary>
 internal static class EarlierSources
 {
@@ -41,7 +41,8 @@ internal static class EarlierSources
                 Fill(values, i => chained[keys[i]]);
                 break;
             case StreamConfigurationSource or KevaConfigurationSource:
-                // A stream can be read only once, by its own provider. And the addresses of Keva cannot be stored in Keva.
+                // Skip these sources. A stream can be read only once, and its own provider must do that. A Keva source cannot supply the
+                // addresses that are needed to reach Keva.
                 break;
             default:
                 var provider = source.Build(builder);

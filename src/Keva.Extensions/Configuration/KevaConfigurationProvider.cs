@@ -4,8 +4,9 @@ using Microsoft.Extensions.Configuration;
 
 namespace Keva.Extensions.Configuration;
 
-/// <summary>Provides the keys below a prefix as settings, and follows their changes.</summary>
-internal sealed class KevaConfigurationProvider(KevaConfigurationSource source, KevaClientOptions nodes, TimeProvider clock) : ConfigurationProvider, IDisposable
+/// <summary>Provides the keys that begin with a prefix as settings, and updates the settings when the keys change.</summary>
+internal sealed class KevaConfigurationProvider(KevaConfigurationSource source, KevaClientOptions nodes, TimeProvider clock)
+    : ConfigurationProvider, IDisposable
 {
     /// <summary>How long one request may take. After that, the request fails, and the watch tries again.</summary>
     private static readonly TimeSpan LongestRequest = TimeSpan.FromSeconds(3);
@@ -15,11 +16,13 @@ internal sealed class KevaConfigurationProvider(KevaConfigurationSource source, 
     private SettingsWatch? current;
     private Dictionary<string, string?>? told;
 
-    /// <summary>Reads the settings again, and then follows their changes.</summary>
+    /// <summary>Loads or reloads the settings, and then watches them for changes.</summary>
     /// <exception cref="InvalidOperationException">The settings cannot be read, and they are not optional.</exception>
     public override void Load()
     {
-        nodes.Timeout = source.LoadTimeout > TimeSpan.Zero && source.LoadTimeout / 4 < LongestRequest ? source.LoadTimeout / 4 : LongestRequest;
+        nodes.Timeout = source.LoadTimeout > TimeSpan.Zero && source.LoadTimeout / 4 < LongestRequest
+            ? source.LoadTimeout / 4
+            : LongestRequest;
         var watch = new SettingsWatch(new KevaClient(nodes), source.Prefix, Take, source.OnWarning, clock);
         SettingsWatch? former;
         bool hasSettings;
@@ -85,7 +88,8 @@ internal sealed class KevaConfigurationProvider(KevaConfigurationSource source, 
             }
 
             var former = told ?? [];
-            var isSame = settings.Count == former.Count && settings.All(setting => former.TryGetValue(setting.Key, out var value) && value == setting.Value);
+            var isSame = settings.Count == former.Count
+                && settings.All(setting => former.TryGetValue(setting.Key, out var value) && value == setting.Value);
             told = settings;
 
             // A reader sees either all old settings or all new ones. Use a copy, because the application may write to Data.
@@ -102,7 +106,8 @@ internal sealed class KevaConfigurationProvider(KevaConfigurationSource source, 
         }
         catch (Exception exception)
         {
-            source.OnWarning($"The settings below '{source.Prefix}' have changed, but a callback for this change has failed: {exception.Message}");
+            source.OnWarning(
+                $"The settings below '{source.Prefix}' have changed, but a callback for this change has failed: {exception.Message}");
         }
     }
 }

@@ -3,19 +3,20 @@ using Keva.Client;
 
 namespace Keva.Extensions.Configuration;
 
-/// <summary>The known keys below a prefix, and the settings that they contain.</summary>
+/// <summary>A local copy of the keys that begin with a prefix. This class converts these keys to settings.</summary>
 internal sealed class SettingKeys(string prefix)
 {
     private readonly Dictionary<string, (string Text, long Revision)> keys = new(StringComparer.Ordinal);
 
-    /// <summary>Removes all keys, before a new list is added.</summary>
+    /// <summary>Removes all keys from this copy. Call this before listing the keys again.</summary>
     public void Clear() => keys.Clear();
 
     public void Add(KevaKey key) => keys[key.Key] = (Encoding.UTF8.GetString(key.Value.Span), key.Revision);
 
     /// <summary>
-    /// Applies a change. A long list is read page by page, and the watch begins at the revision of the first page. So the list may already
-    /// contain the change.
+    /// Applies a change that the watch has reported, unless this copy already has the key at the same or a newer revision. That can happen
+    /// because the keys are first listed page by page, and the watch begins at the revision of the first page. A later page may already
+    /// include the change.
     /// </summary>
     public void Apply(KevaChange change)
     {
@@ -35,8 +36,8 @@ internal sealed class SettingKeys(string prefix)
     }
 
     /// <summary>
-    /// Returns the settings by name. Upper and lower case do not matter in names. If several keys have the same name, the key that sorts
-    /// last by its bytes wins.
+    /// Returns the settings by name. Names are case-insensitive. If several keys map to the same setting name, the key that comes last in
+    /// byte order wins.
     /// </summary>
     /// <param name="warn">Receives a warning for each key that is ignored.</param>
     public Dictionary<string, string?> ToSettings(Action<string> warn)

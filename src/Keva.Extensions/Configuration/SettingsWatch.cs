@@ -2,7 +2,9 @@ using Keva.Client;
 
 namespace Keva.Extensions.Configuration;
 
-/// <summary>Reads the settings, and reports them again after each change, until it is disposed of.</summary>
+/// <summary>
+/// Reads the settings and passes them to a callback. Calls the callback again after each change, until this object is disposed of.
+/// </summary>
 internal sealed class SettingsWatch : IDisposable
 {
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
@@ -18,9 +20,9 @@ internal sealed class SettingsWatch : IDisposable
     private Exception? trouble;
 
     /// <param name="client">The client. The watch disposes of it.</param>
-    /// <param name="prefix">The beginning of the keys.</param>
+    /// <param name="prefix">The key prefix.</param>
     /// <param name="tell">Receives the known keys. The calls do not overlap.</param>
-    /// <param name="warn">Receives a warning when the watch can no longer follow the settings.</param>
+    /// <param name="warn">Receives a warning when the watch can no longer keep the settings up to date.</param>
     /// <param name="clock">The clock.</param>
     public SettingsWatch(KevaClient client, string prefix, Action<SettingsWatch, SettingKeys> tell, Action<string> warn, TimeProvider clock)
     {
@@ -32,11 +34,16 @@ internal sealed class SettingsWatch : IDisposable
         keys = new SettingKeys(prefix);
     }
 
-    /// <summary>Whether <see cref="Begin"/> still waits for the first settings. Its caller then needs no notification about them.</summary>
+    /// <summary>
+    /// Whether <see cref="Begin"/> still waits for the first settings. If so, the caller of that method needs no change notification for
+    /// these settings.
+    /// </summary>
     public bool IsAwaited => !first.Task.IsCompleted;
 
     /// <summary>Starts the watch and waits for the first settings.</summary>
-    /// <returns>Null if the settings have arrived; otherwise the reason. The watch then continues to try.</returns>
+    /// <returns>
+    /// Null if the settings have arrived; otherwise the error that kept them from being read. After an error, the watch keeps trying.
+    /// </returns>
     public Exception? Begin(TimeSpan patience)
     {
         // The watch runs longer than the caller's work. So it must not inherit the caller's context, such as a trace of
@@ -71,7 +78,7 @@ internal sealed class SettingsWatch : IDisposable
             }
             catch (KevaException exception) when (exception.Code == "compacted")
             {
-                // The cluster no longer has all changes since the list. Read a new list.
+                // The cluster no longer has all changes that were made since the keys were listed. List the keys again.
             }
             catch (Exception exception) when (!ended.IsCancellationRequested)
             {
@@ -99,7 +106,9 @@ internal sealed class SettingsWatch : IDisposable
         }
     }
 
-    /// <summary>Reads the list. Returns a revision; the list may lack changes that were made after that revision.</summary>
+    /// <summary>
+    /// Lists all keys, and returns the revision of the first page. The list may lack changes that were made after that revision.
+    /// </summary>
     private async Task<long> ListAsync(CancellationToken cancellation)
     {
         keys.Clear();
@@ -131,8 +140,8 @@ internal sealed class SettingsWatch : IDisposable
     }
 
     /// <summary>
-    /// Notes a problem. While the caller of <see cref="Begin"/> waits, the caller gets the problem and no warning is
-    /// needed. If a node refuses the request for good, the caller need not wait any longer.
+    /// Records an error. If <see cref="Begin"/> is still waiting, that method returns the error to its caller, so no warning is needed. If
+    /// a node refuses the request with a 4xx status, the caller's wait ends at once.
     /// </summary>
     private void Note(Exception exception)
     {

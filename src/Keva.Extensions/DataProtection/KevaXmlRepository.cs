@@ -5,16 +5,17 @@ using Microsoft.AspNetCore.DataProtection.Repositories;
 namespace Keva.Extensions.DataProtection;
 
 /// <summary>
-/// Stores the keys of ASP.NET's data protection, and their revocations. Each one is a key of Keva that is written only
-/// once.
+/// Stores the keys of ASP.NET's data protection, and their revocations. Each data protection key and each revocation is stored under its
+/// own Keva key, which is written only once.
 /// </summary>
 internal sealed class KevaXmlRepository(KevaClient client, string prefix) : IDeletableXmlRepository
 {
     private const int LongestName = 200;
 
     /// <summary>
-    /// An application that has no keys yet asks this repository for them in every request that it handles. The first requests wait this
-    /// long, which is enough for the election of a new leader.
+    /// The timeout of a read, which is long enough for the election of a new leader. Until an application has loaded its data protection
+    /// keys, it tries to read them in every request that it handles. If Keva does not answer, only the first requests wait this long, and
+    /// the circuit breaker fails later requests at once.
     /// </summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
 
@@ -23,7 +24,7 @@ internal sealed class KevaXmlRepository(KevaClient client, string prefix) : IDel
     private readonly Outage outage = new(
         "data protection's requests", () => client.ListPageAsync(new KevaRange { Prefix = prefix, Limit = 1 }), TimeProvider.System);
 
-    /// <summary>Throws if an element cannot be read, because it may be a revocation.</summary>
+    /// <summary>Throws if an element cannot be read. Skipping the element is not safe, because it may revoke a key.</summary>
     public IReadOnlyCollection<XElement> GetAllElements() => [.. Read().Select(stored => stored.Element)];
 
     public void StoreElement(XElement element, string friendlyName)
@@ -65,16 +66,17 @@ internal sealed class KevaXmlRepository(KevaClient client, string prefix) : IDel
         return elements;
     }
 
-    /// <summary>Never overwrites an existing element. If the name is taken, the new element gets another one.</summary>
+    /// <summary>Never overwrites an existing element. If the name is taken, the new element gets a different name.</summary>
     private async Task StoreAsync(string text, string? friendlyName)
     {
-        var isUsable = friendlyName is { Length: > 0 and <= LongestName } && friendlyName.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_');
+        var isUsable = friendlyName is { Length: > 0 and <= LongestName }
+            && friendlyName.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_');
         var name = prefix + (isUsable ? friendlyName : Guid.NewGuid().ToString());
         var key = name;
         while (await writer.TrySetAsync(key, text, ifRevision: 0).ConfigureAwait(false) is null)
         {
-            // If the caller did not learn that the element was stored, it stores the element again. That must not create a second copy: if
-            // a data protection key occurs twice, ASP.NET can read none of the keys.
+            // If an earlier call stored the element but its answer was lost, the caller stores the element again. That must not create a
+            // second copy: if a data protection key occurs twice, ASP.NET can read none of the keys.
             if ((await writer.GetAsync(key).ConfigureAwait(false))?.Text == text)
             {
                 return;

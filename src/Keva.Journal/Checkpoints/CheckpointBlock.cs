@@ -3,9 +3,9 @@ using Keva.Journal.Storage;
 namespace Keva.Journal.Checkpoints;
 
 /// <summary>
-/// Neighbouring records in the form in which they are stored: one <see cref="EncodedRecord"/> after the other. A block has at least one
-/// record. It covers all keys from its first key up to the first key of the next block, and the first block begins with the empty key. The
-/// first key is only a lower bound: the block need not contain a record with that key.
+/// Holds consecutive records as they are stored on disk: one <see cref="EncodedRecord"/> after the other. A block has at least one record.
+/// A block covers all keys from its own first key up to, but not including, the first key of the next block. The first block starts at the
+/// empty key. A block's "first key" is only a lower bound: the block need not contain a record with that key.
 /// </summary>
 internal readonly ref struct CheckpointBlock(ReadOnlySpan<byte> firstKey, ReadOnlySpan<byte> records, int recordCount)
 {
@@ -23,7 +23,9 @@ internal readonly ref struct CheckpointBlock(ReadOnlySpan<byte> firstKey, ReadOn
         return crc.Value;
     }
 
-    /// <summary>Decodes the records and adds them to a list. They use the memory of the given bytes. Any input is allowed.</summary>
+    /// <summary>
+    /// Decodes the records and adds them to a list. The records point into the given bytes. Malformed input causes no exception.
+    /// </summary>
     /// <returns>False if the bytes are not a block.</returns>
     public static bool TryDecode(ReadOnlySpan<byte> firstKey, ReadOnlyMemory<byte> bytes, List<CheckpointRecord> records)
     {

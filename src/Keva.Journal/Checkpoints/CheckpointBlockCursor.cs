@@ -1,17 +1,19 @@
 namespace Keva.Journal.Checkpoints;
 
 /// <summary>
-/// Reads the keys in a block one by one. The input may be anything, and the cursor stops at the first byte that does not fit the format of
-/// a block.
+/// Reads the keys in a block one by one. The input may be malformed: the cursor stops at the first byte that does not fit the format of a
+/// block.
 /// </summary>
 internal ref struct CheckpointBlockCursor(ReadOnlySpan<byte> firstKey, ReadOnlySpan<byte> records)
 {
     private readonly ReadOnlySpan<byte> records = records;
 
-    /// <summary>The key of the current record. Before the first record, this is the first key of the block.</summary>
+    /// <summary>
+    /// The key of the current record. Before the first record is read, this is the block's lower bound (its "first key").
+    /// </summary>
     public ReadOnlySpan<byte> Key { get; private set; } = firstKey;
 
-    /// <summary>Where the current record begins. Behind the last record, this is the end of the block.</summary>
+    /// <summary>Where the current record begins. After the last record, this is the end of the block.</summary>
     public int Start { get; private set; }
 
     public int End { get; private set; }

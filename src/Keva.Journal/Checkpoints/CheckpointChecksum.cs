@@ -5,9 +5,8 @@ using Keva.Raft.Membership;
 namespace Keva.Journal.Checkpoints;
 
 /// <summary>
-/// The number of records in a checkpoint, and the sum of its blocks' checksums. The checksum in a block reveals a
-/// change of that block. The sum reveals a block that is missing, occurs twice, or is older than the others. Both
-/// numbers are updated with each block that is written.
+/// The number of records in a checkpoint, and the sum of its blocks' checksums. A block's own checksum reveals damage within the block. The
+/// sum reveals a block that is missing, occurs twice, or is out of date. Both numbers are updated with each block that is written.
 /// </summary>
 internal record struct CheckpointTotals(long Count, long ChecksumSum)
 {

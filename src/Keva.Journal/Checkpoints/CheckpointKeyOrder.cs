@@ -1,8 +1,8 @@
 namespace Keva.Journal.Checkpoints;
 
 /// <summary>
-/// Sorts changes by key. In this order, writing them visits each page of the file only once. In another order, the writer would read a page
-/// again each time that the cache has dropped the page.
+/// Sorts changes by key. With sorted changes, the writer visits each page of the checkpoint file only once. With unsorted changes, the
+/// writer would return to pages that the cache has already evicted, and would have to read them again.
 /// </summary>
 internal static class CheckpointKeyOrder
 {

@@ -1,35 +1,36 @@
 namespace Keva.Journal.Checkpoints;
 
 /// <summary>
-/// Merges changes into the records of neighbouring blocks, and divides the result into new blocks. One object serves
-/// many merges, so that its buffer is allocated only once.
+/// Applies changes to the records of one or more adjacent blocks, and divides the result into new blocks. One object serves many merges, so
+/// that its buffer is allocated only once.
 /// </summary>
 /// <param name="blockBytes">
-/// The largest size of a block: its first key and its records. Only a block with a single record may be larger.
+/// The maximum size of a block, counting its first key and its records. Only a block with a single record may be larger.
 /// </param>
 internal sealed class CheckpointMerge(int blockBytes)
 {
-    // Leave some room in each block. Otherwise, a full block would have to be split as soon as a number in it grows by one byte.
+    // Leave some room in each block. Otherwise, a full block would have to be split as soon as one of its variable-length numbers, such as
+    // a revision, grows by one byte.
     private readonly int filledBytes = blockBytes - blockBytes / 16;
     private byte[] bytes = new byte[2 * blockBytes];
     private int length;
     private int recordCount;
     private int taken;
 
-    // The first key of the first block. Null once that block was taken.
+    // The first key of the first resulting block. Null once TryTake has returned that block.
     private byte[]? firstKey;
 
     /// <summary>Whether the merged records are so few that the next block should be joined with them.</summary>
     public bool IsSmall => length < blockBytes / 4;
 
     /// <summary>
-    /// The largest size of a next block that still fits into one block with the merged records. If no records are left, a next block of any
-    /// size fits, because another block must take over the empty block's range of keys.
+    /// The next block can be joined with the merged records only if it has at most this many bytes. If the merge has deleted all records,
+    /// there is no limit, because the next block must take over their key range.
     /// </summary>
     public int LongestNeighbour => length == 0 ? int.MaxValue : filledBytes - length;
 
     /// <summary>Begins a new merge.</summary>
-    /// <param name="firstBlockKey">The first key of the first block. The first block of the result has the same key.</param>
+    /// <param name="firstBlockKey">The first key of the first block to merge. The first resulting block keeps this key.</param>
     public void Begin(byte[] firstBlockKey)
     {
         firstKey = firstBlockKey;
@@ -43,7 +44,7 @@ internal sealed class CheckpointMerge(int blockBytes)
     /// <param name="records">The records in the block; empty if there is no block yet.</param>
     /// <param name="delta">The list that contains the changes.</param>
     /// <param name="start">The position of the first change that belongs to the block.</param>
-    /// <param name="end">The position behind the last change that belongs to the block.</param>
+    /// <param name="end">The position after the last change that belongs to the block.</param>
     /// <returns>How many records the block had before the merge; null if it is malformed.</returns>
     public int? Add(ReadOnlySpan<byte> blockKey, ReadOnlySpan<byte> records, OrderedChanges delta, int start, int end)
     {
@@ -91,9 +92,9 @@ internal sealed class CheckpointMerge(int blockBytes)
     }
 
     /// <summary>
-    /// Takes the next block of the result. It is valid until the next call of <see cref="Add"/>. All blocks get about the same size. If the
-    /// merge includes the last block of the file, all blocks but the last are filled completely instead, because keys that are added in
-    /// ascending order never land in them.
+    /// Takes the next block of the result. The block is valid until the next call of <see cref="Add"/>. All blocks get about the same size.
+    /// However, if the merge includes the last block of the file, all resulting blocks except the last are filled as far as allowed. If
+    /// keys are added in ascending order, they all go into the last block, so extra room in the earlier blocks would never be used.
     /// </summary>
     /// <returns>False if no records are left.</returns>
     public bool TryTake(bool isEndOfKeys, out CheckpointBlock block)

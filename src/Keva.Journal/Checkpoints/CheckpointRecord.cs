@@ -3,7 +3,9 @@ using Keva.Raft.Membership;
 
 namespace Keva.Journal.Checkpoints;
 
-/// <summary>A key with its value and history, as a checkpoint contains it. Nobody may write to its bytes.</summary>
+/// <summary>
+/// A key with its value, revisions and version, as stored in a checkpoint. The bytes of the key and the value must not be modified.
+/// </summary>
 public readonly record struct CheckpointRecord(
     ReadOnlyMemory<byte> Key,
     ReadOnlyMemory<byte> Value,
@@ -11,25 +13,29 @@ public readonly record struct CheckpointRecord(
     long ModRevision,
     long Version)
 {
-    // Two lengths and three numbers.
+    // The bytes for the lengths of key and value, the two revisions, and the version.
     private const int Overhead = (2 * sizeof(int)) + (3 * sizeof(long));
 
     /// <summary>How many bytes the record takes in a file or a message.</summary>
     public int Size => Overhead + Key.Length + Value.Length;
 }
 
-/// <summary>A key that changed since the last checkpoint, with its new record. The record is null if the key was deleted.</summary>
+/// <summary>
+/// Holds a key that has changed since the last checkpoint, and that key's new record. The record is null if the key was deleted.
+/// </summary>
 public readonly record struct CheckpointChange(ReadOnlyMemory<byte> Key, CheckpointRecord? Record);
 
 /// <summary>Describes the state that a checkpoint contains.</summary>
-/// <param name="Applied">The last entry whose effect is in the state.</param>
+/// <param name="Applied">The last log entry that was applied to the state.</param>
 /// <param name="Revision">The revision of the store after that entry.</param>
 /// <param name="StateHash">The hash of the state after that entry.</param>
-/// <param name="Configuration">The cluster's configuration at that entry.</param>
+/// <param name="Configuration">The Raft configuration at that entry.</param>
 public sealed record CheckpointMetadata(EntryId Applied, long Revision, UInt128 StateHash, ClusterConfiguration Configuration);
 
-/// <summary>A part of a snapshot: neighbouring records in the order of their keys.</summary>
+/// <summary>A part of a snapshot: consecutive records in the order of their keys.</summary>
 /// <param name="Number">The number of the chunk, counted from 0.</param>
-/// <param name="Records">The array belongs to the receiver. It is empty only in the single chunk of an empty snapshot.</param>
+/// <param name="Records">
+/// The records. The receiver owns the array. The array is empty only in the single chunk of an empty snapshot.
+/// </param>
 /// <param name="IsLast">Whether this is the last chunk.</param>
 public sealed record CheckpointChunk(long Number, CheckpointRecord[] Records, bool IsLast);

@@ -3,16 +3,16 @@ using System.Runtime.CompilerServices;
 namespace Keva.Journal.Checkpoints;
 
 /// <summary>
-/// A record as bytes: the number of bytes that follow, the length of the key, the key, the create revision, the mod
-/// revision, the version, and the value, which takes the rest. Numbers have a variable length, with seven bits in each
-/// byte and the lowest bits first. A search for a key reads only the two lengths and the key.
+/// Encodes a record as bytes. The fields are, in order: the length of the rest of the record, the length of the key, the key, the create
+/// revision, the mod revision, the version, and the value. The value fills the rest of the record. Numbers have a variable length, with
+/// seven bits in each byte and the lowest bits first. A search for a key reads only the two lengths and the key.
 /// </summary>
 internal static class EncodedRecord
 {
     private const int LongestNumber = 10;
     private const int Numbers = 5;
 
-    /// <summary>Returns a length that no record with this key and value exceeds.</summary>
+    /// <summary>Returns an upper bound for the encoded length of the record.</summary>
     public static int LengthLimit(in CheckpointRecord record) =>
         checked(Numbers * LongestNumber + record.Key.Length + record.Value.Length);
 

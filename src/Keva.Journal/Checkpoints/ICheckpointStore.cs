@@ -1,11 +1,11 @@
 namespace Keva.Journal.Checkpoints;
 
 /// <summary>
-/// Stores the key-value state on disk. From time to time, the node writes the changes since its previous write. No method waits for the
-/// disk. Instead, the store reports each result by calling an action on one of its own threads. It calls one action at a time for the store
-/// itself, and one for each snapshot. In the simulator, the schedule calls the actions. An action must return at once and must not throw.
-/// After a transient problem (<see cref="StorageProblem.IsTransient"/>), nothing has changed, and the caller can repeat the call. After any
-/// other problem with a write, the store refuses all further writes.
+/// Stores the key-value state on disk. From time to time, the node writes a delta: the changes since its previous write. No method waits
+/// for the disk. Instead, the store reports each result by calling an action on one of its own threads. The store calls its actions one at
+/// a time. Each open snapshot also calls its own actions one at a time. In the simulator, the simulator's scheduler calls the actions. An
+/// action must return at once and must not throw. After a transient problem (<see cref="StorageProblem.IsTransient"/>), nothing has
+/// changed, and the caller can repeat the call. After any other problem with a write, the store refuses all further writes.
 /// </summary>
 public interface ICheckpointStore : IDisposable
 {
@@ -13,28 +13,28 @@ public interface ICheckpointStore : IDisposable
     void Load(ICheckpointLoad load);
 
     /// <summary>
-    /// Writes the changes since the last delta, either all of them or none. Reports null when they are durable.
+    /// Writes a delta: the changes since the previous write, either all of them or none. Calls <paramref name="completed"/> with null when
+    /// the changes are durable.
     /// </summary>
     /// <param name="changes">
-    /// Returns the changes. The store may call it on any thread, because there may be hundreds of thousands of changes.
-    /// If a key occurs twice, its last change counts.
+    /// Returns the changes. The store may call this function on any thread, so that the caller's thread need not collect what may be
+    /// hundreds of thousands of changes. If a key occurs twice, its last change counts.
     /// </param>
     /// <param name="metadata">Describes the state that the checkpoint contains after these changes.</param>
     void Write(Func<ReadOnlyMemory<CheckpointChange>> changes, CheckpointMetadata metadata, Action<StorageProblem?> completed);
 
     /// <summary>
-    /// Opens a snapshot of the checkpoint after the last completed delta. Later deltas do not change the snapshot. As long as it is open,
-    /// the write-ahead log cannot shrink, so close the snapshot as soon as possible.
+    /// Opens a snapshot of the checkpoint as of the last completed write. Later writes do not change the snapshot. While a snapshot is
+    /// open, SQLite's write-ahead log cannot shrink, so close the snapshot as soon as possible.
     /// </summary>
     /// <param name="chunkBytes">
-    /// The largest size of the records in one chunk (<see cref="CheckpointRecord.Size"/>). A larger record gets a chunk
-    /// of its own.
+    /// The maximum total size of the records in one chunk (<see cref="CheckpointRecord.Size"/>). A larger record gets a chunk of its own.
     /// </param>
     void OpenSnapshot(int chunkBytes, Action<SnapshotOpening> completed);
 
     /// <summary>
-    /// Begins to receive a checkpoint from another node, beside the current one. Only one can be received at a time:
-    /// this call discards an unfinished one.
+    /// Begins to receive a checkpoint from another node. The current checkpoint stays in place meanwhile. Only one checkpoint can be
+    /// received at a time, so this call discards any unfinished transfer.
     /// </summary>
     void BeginReceive(Action<ReceiveOpening> completed);
 }
@@ -53,12 +53,13 @@ public interface ICheckpointLoad
 
     /// <summary>
     /// The whole checkpoint was read and verified. The metadata is null if nothing was ever written to the checkpoint. The content is
-    /// consistent, but it may be too old: if the end of the write-ahead log was lost, the last deltas are missing. The journal reveals such
-    /// a loss: it was trimmed up to the last completed delta, so it then begins after the end of the checkpoint.
+    /// consistent, but it may be too old: if the end of the checkpoint's write-ahead log was lost, the last writes are missing. The journal
+    /// reveals such a loss. After each completed checkpoint write, the node trims from the journal the entries that the checkpoint now
+    /// covers. So if such a write is lost, there is a gap between the end of the checkpoint and the start of the journal.
     /// </summary>
     void Loaded(CheckpointMetadata? metadata);
 
-    /// <summary>The checkpoint cannot be used. The receiver must discard everything that it got from it.</summary>
+    /// <summary>The checkpoint cannot be used. The receiver must discard all records and metadata that it has received.</summary>
     void Refused(StorageProblem problem);
 }
 
@@ -71,7 +72,9 @@ public readonly record struct ReceiveOpening(IIncomingCheckpoint? Incoming, Stor
 /// <summary>A chunk, or the reason why there is none.</summary>
 public readonly record struct ChunkReading(CheckpointChunk? Chunk, StorageProblem? Problem);
 
-/// <summary>A consistent state of the checkpoint that can be read in chunks. Disposing of it does not wait.</summary>
+/// <summary>
+/// A consistent state of the checkpoint that can be read in chunks. Dispose returns without waiting for the snapshot to close.
+/// </summary>
 public interface ICheckpointSnapshot : IDisposable
 {
     CheckpointMetadata Metadata { get; }
@@ -81,15 +84,15 @@ public interface ICheckpointSnapshot : IDisposable
 
     /// <summary>
     /// Reads a chunk. The same number always returns the same records, so an interrupted transfer can continue at any chunk. The number
-    /// must not be higher than that of the last chunk. The problem is <see cref="StorageProblemKind.Closed"/> if the snapshot was disposed
-    /// of, or if a received checkpoint has replaced the checkpoint that the snapshot belongs to.
+    /// must not be higher than that of the last chunk. The read fails with <see cref="StorageProblemKind.Closed"/> if the snapshot was
+    /// disposed of, or if a received checkpoint has replaced the checkpoint that the snapshot belongs to.
     /// </summary>
     void Read(long chunkNumber, Action<ChunkReading> completed);
 }
 
 /// <summary>
-/// A checkpoint that another node is sending. Calls take effect in order. If the object is disposed of or the process
-/// ends before <see cref="Install"/>, nothing remains of it.
+/// A checkpoint that another node is sending. Calls take effect in order. Until <see cref="Install"/> is called, disposing of this object
+/// or ending the process discards the received records.
 /// </summary>
 public interface IIncomingCheckpoint : IDisposable
 {
@@ -97,9 +100,8 @@ public interface IIncomingCheckpoint : IDisposable
     void Add(ReadOnlyMemory<CheckpointRecord> records, Action<StorageProblem?> completed);
 
     /// <summary>
-    /// Makes the received checkpoint durable and replaces the current one atomically. This closes all open snapshots of
-    /// the old one. After a transient problem, the old checkpoint is still in place, and the caller can repeat the
-    /// call.
+    /// Makes the received checkpoint durable and replaces the current one atomically. This closes all open snapshots of the old checkpoint.
+    /// After a transient problem, the old checkpoint is still in place, and the caller can repeat the call.
     /// </summary>
     void Install(CheckpointMetadata metadata, Action<StorageProblem?> completed);
 }

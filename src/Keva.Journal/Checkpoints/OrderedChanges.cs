@@ -23,8 +23,8 @@ internal readonly ref struct OrderedChanges
     public ref readonly CheckpointChange this[int position] => ref changes[order is null ? position : order[position]];
 
     /// <summary>
-    /// Returns the same list, but ending with the first change at which the keys and values from <paramref name="start"/> on add up to
-    /// <paramref name="bytes"/>.
+    /// Returns a prefix of this list. The prefix ends as soon as the sizes of the keys and values from <paramref name="start"/> on add up
+    /// to at least <paramref name="bytes"/>.
     /// </summary>
     public OrderedChanges Limit(int start, long bytes)
     {
@@ -38,7 +38,9 @@ internal readonly ref struct OrderedChanges
         return new OrderedChanges(changes, order, end);
     }
 
-    /// <summary>Returns the position of the first change, from <paramref name="start"/> on, whose key is not below this one.</summary>
+    /// <summary>
+    /// Returns the position of the first change, from <paramref name="start"/> on, whose key is not below <paramref name="key"/>.
+    /// </summary>
     public int Find(int start, ReadOnlySpan<byte> key)
     {
         var position = start;

@@ -7,19 +7,19 @@ namespace Keva.Journal.Directories;
 /// <param name="Name">The name under which the operator starts the node.</param>
 /// <param name="Cluster">The id of the node's cluster; zero if the node does not belong to a cluster yet.</param>
 /// <param name="FirstConfiguration">
-/// The encoded configuration with which the cluster began. Only the nodes that formed the cluster have it; on all
-/// others it is empty. It changes only together with <paramref name="Cluster"/>, when the node forms or joins a cluster
-/// or begins a new one.
+/// The encoded Raft configuration with which the cluster began. Only the nodes that formed the cluster have it; on all others it is empty.
+/// The value changes only when <paramref name="Cluster"/> changes.
 /// </param>
 /// <param name="IsAdmitted">
-/// Whether a committed configuration contains the node, as far as the node knows. A configuration that is in the node's
-/// log but not committed does not count: it may still be undone, and then no other node would know this one.
+/// Whether a committed Raft configuration contains the node, as far as the node knows. A configuration that is in the node's log but not
+/// committed does not count: it may still be undone, and then the other nodes would have no record of this node.
 /// </param>
 public sealed record NodeIdentity(NodeId Node, string Name, ulong Cluster, ReadOnlyMemory<byte> FirstConfiguration, bool IsAdmitted = false)
 {
     /// <summary>
-    /// The longest election timeout with which this node may have confirmed a leader's lease. The leader may still rely
-    /// on that lease after this node has restarted. Zero if unknown.
+    /// The longest of this node's current and former election timeouts that a leader's lease may still depend on. By answering a heartbeat,
+    /// the node promises not to vote for any other candidate for one election timeout, and the leader may still rely on that promise after
+    /// this node has restarted. Zero if unknown.
     /// </summary>
     public TimeSpan ElectionTimeout { get; init; }
 

@@ -4,7 +4,7 @@ using Keva.Raft.Membership;
 
 namespace Keva.Journal.Events;
 
-/// <summary>The payload of a hard state: the id of the candidate that got the vote, as 8 bytes, little endian.</summary>
+/// <summary>The payload of a hard-state event: the id of the candidate that got the vote, as 8 bytes, little endian.</summary>
 internal static class VotePayload
 {
     public static ReadOnlyMemory<byte> Encode(NodeId votedFor)
@@ -23,13 +23,15 @@ internal static class VotePayload
 }
 
 /// <summary>
-/// The payload of a reset or a trim. It repeats the hard state, so that the events before
-/// <see cref="FirstNeededSequence"/> are no longer needed. Little endian:
+/// The payload of a reset event or a trim event. It includes a copy of the hard state (term and vote), so deleting the events before
+/// <see cref="FirstNeededSequence"/> cannot lose the hard state. The layout is little endian:
 /// <code>first needed sequence : int64 | term : int64 | voted for : uint64 | configuration</code>
 /// </summary>
-/// <param name="FirstNeededSequence">The group no longer needs its events before this one, and may delete them.</param>
+/// <param name="FirstNeededSequence">
+/// The sequence number of the first event that the group still needs. Earlier events may be deleted.
+/// </param>
 /// <param name="HardState">The group's hard state at this event.</param>
-/// <param name="Configuration">The cluster's configuration at the last entry before the log.</param>
+/// <param name="Configuration">The Raft configuration at the last entry that the reset or trim has removed.</param>
 internal sealed record LogStart(long FirstNeededSequence, HardState HardState, ClusterConfiguration Configuration)
 {
     private const int FixedSize = 24;

@@ -5,15 +5,15 @@ using Keva.Raft.Membership;
 namespace Keva.Journal.Events;
 
 /// <summary>
-/// Stores the log of one group as the events of a journal. It turns writes into events and events back into the log,
-/// and it knows which events are no longer needed. It decides what the events contain; the journal only stores them.
-/// First replay the existing events in order, then write new ones.
+/// Stores the log of one group as the events of a journal. This class turns writes into events and events back into the log, and it knows
+/// which events are no longer needed. It decides what the events contain; the journal only stores them. The caller must replay the existing
+/// events in order before it writes new ones.
 /// </summary>
 /// <param name="group">The group that the log belongs to.</param>
 /// <param name="journal">The journal's name in error messages.</param>
 public sealed class GroupLedger(GroupId group, string journal)
 {
-    // Writes that were not yet reported as durable, each with its last event.
+    // The writes that have not been reported as durable yet. Each item holds a write's number and the sequence number of its last event.
     private readonly Queue<(long Write, long Event)> unreported = new();
     private GroupReplay? replay = new(group);
     private GroupTail tail = new(group);
@@ -53,12 +53,12 @@ public sealed class GroupLedger(GroupId group, string journal)
     }
 
     /// <summary>
-    /// Turns a write into events. The journal must store either all of them or none. The next write continues after
-    /// them.
+    /// Turns a write into events. The journal must store either all of them or none. The events of the next write continue the numbering.
     /// </summary>
     public IReadOnlyList<LogEvent> Write(JournalWrite write)
     {
-        var events = new LogEvent[(write.HardState is null ? 0 : 1) + (write.Reset is null ? 0 : 1) + (write.Entries is null or { IsEmpty: true } ? 0 : 1)];
+        var events = new LogEvent[(write.HardState is null ? 0 : 1) + (write.Reset is null ? 0 : 1)
+            + (write.Entries is null or { IsEmpty: true } ? 0 : 1)];
         var count = 0;
         if (write.HardState is { } hardState)
         {
@@ -74,7 +74,8 @@ public sealed class GroupLedger(GroupId group, string journal)
 
         if (write.Entries is { IsEmpty: false } entries)
         {
-            events[count] = Next(LogEventKind.Entries, entries.First.Index.Value, entries.Last.Index.Value, entries.Last.Term, entries.Encoded);
+            events[count] = Next(
+                LogEventKind.Entries, entries.First.Index.Value, entries.Last.Index.Value, entries.Last.Term, entries.Encoded);
         }
 
         Invariant.Check(events.Length > 0, "a write contains at least one change");
@@ -83,12 +84,16 @@ public sealed class GroupLedger(GroupId group, string journal)
     }
 
     /// <summary>
-    /// Returns the events that delete the whole log. See <see cref="LogReset.Forget"/>. The server also enters a new term. If the server
-    /// rejoins the group, this higher term deposes any leader that still relies on the server's earlier acknowledgements.
+    /// Returns the events that delete the whole log. See <see cref="LogReset.Forget"/>. The events also raise the server's term by one. If
+    /// the server later rejoins the group, this higher term deposes any leader that still relies on the server's earlier acknowledgements.
     /// </summary>
     /// <param name="sequence">The number of the write.</param>
     public IReadOnlyList<LogEvent> Forget(long sequence) => Write(new JournalWrite(
-        group, sequence, new HardState(tail.HardState.Term.Next(), NodeId.None), LogReset.Forget(tail.Last ?? EntryId.Zero), Entries: null));
+        group,
+        sequence,
+        new HardState(tail.HardState.Term.Next(), NodeId.None),
+        LogReset.Forget(tail.Last ?? EntryId.Zero),
+        Entries: null));
 
     /// <summary>Returns the log after <see cref="Forget"/>, for a server that rejoins the group.</summary>
     public RecoveredLog RecoverForgotten()
@@ -97,7 +102,10 @@ public sealed class GroupLedger(GroupId group, string journal)
         return new RecoveredLog(tail.HardState, tail.Start ?? EntryId.Zero, tail.StartConfiguration, []);
     }
 
-    /// <summary>Returns the event that moves the start of the log. Returns null if the log already starts there or later.</summary>
+    /// <summary>
+    /// Returns the event that removes the entries up to and including <paramref name="through"/>. Returns null if those entries are already
+    /// gone.
+    /// </summary>
     public LogEvent? Trim(EntryId through, ClusterConfiguration configuration)
     {
         if (tail.Start is { } start && through.Index <= start.Index)
@@ -110,7 +118,7 @@ public sealed class GroupLedger(GroupId group, string journal)
         return Next(LogEventKind.Trim, index, index, through.Term, logStart.Encode());
     }
 
-    /// <summary>The journal has stored all events up to and including this one.</summary>
+    /// <summary>Call this when the journal has stored all events up to and including <paramref name="sequence"/>.</summary>
     /// <returns>The last write that became durable with this event; null if none did.</returns>
     public long? OnPersisted(long sequence)
     {
@@ -125,9 +133,8 @@ public sealed class GroupLedger(GroupId group, string journal)
     }
 
     /// <summary>
-    /// Returns the last event that can be deleted, together with all events before it. Returns null if there is nothing
-    /// new to delete since the last call. The events that a trim makes superfluous must stay until the trim itself is
-    /// durable.
+    /// Returns the sequence number up to and including which all events can be deleted. Returns null if there is nothing new to delete
+    /// since the last call. The events that a trim makes obsolete must stay until the trim itself is durable.
     /// </summary>
     public long? TakeSuperfluous()
     {

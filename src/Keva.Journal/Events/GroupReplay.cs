@@ -7,8 +7,8 @@ namespace Keva.Journal.Events;
 /// <summary>Builds the log of one group from its events. The events must arrive in order.</summary>
 internal sealed class GroupReplay(GroupId group)
 {
-    // Consecutive entries up to the end of the log. As long as the start of the log is unknown, the list begins with the first entry in the
-    // existing events.
+    // Consecutive entries up to the end of the log. Until an event says where the log starts, the list begins with the first entry that any
+    // replayed event contains.
     private readonly List<LogEntry> entries = [];
 
     public GroupTail Tail { get; } = new(group);

@@ -4,9 +4,9 @@ using Keva.Raft.Membership;
 namespace Keva.Journal.Events;
 
 /// <summary>
-/// What the events of one group say, without the entries themselves. This is enough to number the next event, to check
-/// that the next event continues the log, and to know which events a trim makes superfluous. Writing and recovery both
-/// use <see cref="Apply"/>, so recovery can read everything that was written.
+/// A summary of one group's events, without the log entries themselves. The summary is enough to number the next event, to check that the
+/// next event continues the log, and to know which events a trim makes obsolete. Writing and recovery both use <see cref="Apply"/>, so
+/// recovery accepts every event that was accepted for writing.
 /// </summary>
 internal sealed class GroupTail(GroupId group)
 {
@@ -18,14 +18,16 @@ internal sealed class GroupTail(GroupId group)
 
     public GroupId Group { get; } = group;
 
-    /// <summary>The first event that was applied; 0 if there was none.</summary>
+    /// <summary>The sequence number of the first event that was applied; 0 if there was none.</summary>
     public long FirstSequence { get; private set; }
 
     public long LastSequence { get; private set; }
 
     public HardState HardState { get; private set; } = HardState.Initial;
 
-    /// <summary>The last entry before the log. Null during a recovery until an event contains it.</summary>
+    /// <summary>
+    /// The id of the entry just before the first entry of the log. During a recovery, it is null until an event says where the log starts.
+    /// </summary>
     public EntryId? Start { get; private set; } = EntryId.Zero;
 
     public ClusterConfiguration? StartConfiguration { get; private set; }
@@ -33,15 +35,18 @@ internal sealed class GroupTail(GroupId group)
     /// <summary>The last entry of the log; <see cref="Start"/> if the log is empty; null if unknown.</summary>
     public EntryId? Last { get; private set; } = EntryId.Zero;
 
-    /// <summary>The first event that the group still needs, once <see cref="StartSequence"/> is durable.</summary>
+    /// <summary>
+    /// The first event that the group still needs. Earlier events may be deleted once the last trim or reset (<see cref="StartSequence"/>)
+    /// is durable.
+    /// </summary>
     public long FirstNeededSequence { get; private set; } = 1;
 
-    /// <summary>The last trim or reset; 0 if there was none.</summary>
+    /// <summary>The sequence number of the last trim or reset; 0 if there was none.</summary>
     public long StartSequence { get; private set; }
 
     /// <summary>
-    /// Returns null if the event continues the group's log. Otherwise returns what is wrong, and this object must not
-    /// be used any more.
+    /// Returns null if the event continues the group's log. Otherwise returns what is wrong with the event. After such an error, this
+    /// object must not be used any more.
     /// </summary>
     public string? Apply(LogEvent next)
     {
@@ -75,7 +80,9 @@ internal sealed class GroupTail(GroupId group)
             ? $"the first {FirstSequence - 1} rows of group {Group} are missing, and no later row replaces them"
             : null;
 
-    /// <summary>Returns the first event that the group still needs if the log starts behind <paramref name="index"/>.</summary>
+    /// <summary>
+    /// Returns the first event that the group still needs after the log is trimmed up to and including <paramref name="index"/>.
+    /// </summary>
     public long FirstNeededAfter(LogIndex index)
     {
         var position = FirstContributingAfter(index);
@@ -154,8 +161,8 @@ internal sealed class GroupTail(GroupId group)
         HardState = logStart.HardState;
         if (Start is null && logStart.FirstNeededSequence < FirstSequence)
         {
-            // Some of the events that this one needs are gone. That is correct if a later trim or reset has made this one superfluous. If
-            // no such trim or reset follows, CheckComplete reports the loss.
+            // This trim or reset says that the group still needs some events that are gone. That is no error if a later trim or reset has
+            // made those events obsolete. If no such trim or reset follows, CheckComplete reports the loss.
             return null;
         }
 
@@ -188,8 +195,8 @@ internal sealed class GroupTail(GroupId group)
     }
 
     /// <summary>
-    /// Returns null if the columns of a trim or reset name an entry. 0@0 is valid, too: it is the position before the
-    /// first entry.
+    /// Returns null if the indexes and the term of a trim or reset form a valid entry id. Index 0 with term 0 is valid, too: it is the
+    /// position before the first entry.
     /// </summary>
     private static string? CheckColumns(LogEvent next) =>
         next.FirstIndex != next.LastIndex || next.LastIndex < 0 || next.Term < 0 || (next.LastIndex == 0) != (next.Term == 0)
@@ -213,9 +220,9 @@ internal sealed class GroupTail(GroupId group)
     }
 
     /// <summary>
-    /// Returns the position in <see cref="contributing"/> of the event that contains the entry behind
-    /// <paramref name="index"/>. This is the last event that begins at that entry or before it. Returns the number of
-    /// events if there is no such entry.
+    /// Returns the position in <see cref="contributing"/> of the event that contains the entry after <paramref name="index"/>. This is the
+    /// last event that begins at that entry or before it. If the log has no entry after <paramref name="index"/>, returns the length of the
+    /// list.
     /// </summary>
     private int FirstContributingAfter(LogIndex index)
     {

@@ -18,13 +18,22 @@ public enum LogEventKind
     Trim = 4,
 }
 
-/// <summary>One change of a group's log, in the form in which every journal stores it. The kind says what the other parts mean.</summary>
+/// <summary>
+/// One change of a group's log, in the form in which every journal stores it. The meaning of the indexes, the term and the payload depends
+/// on the kind.
+/// </summary>
 /// <param name="Sequence">The number of the event, counted from 1 for each group, without gaps.</param>
-/// <param name="FirstIndex">Entries: the first one; reset and trim: the last entry before the log; hard state: 0.</param>
-/// <param name="LastIndex">Entries: the last one; reset and trim: the same as <paramref name="FirstIndex"/>; hard state: 0.</param>
-/// <param name="Term">Entries, reset, trim: the term of the entry at <paramref name="LastIndex"/>; hard state: the term.</param>
+/// <param name="FirstIndex">
+/// For entries, the index of the first entry. For a reset or trim, the index just before the remaining log. For a hard state, 0.
+/// </param>
+/// <param name="LastIndex">
+/// For entries, the index of the last entry. For a reset or trim, the same as <paramref name="FirstIndex"/>. For a hard state, 0.
+/// </param>
+/// <param name="Term">
+/// For a hard state, the current term. For all other kinds, the term of the entry at <paramref name="LastIndex"/>.
+/// </param>
 /// <param name="Payload">
-/// Entries: the batch in the form that nodes also send to each other; hard state: the vote; reset and trim: a
+/// For entries, the batch, encoded in the same way as in messages between nodes. For a hard state, the vote. For a reset or trim, a
 /// <see cref="LogStart"/>.
 /// </param>
 public sealed record LogEvent(long Sequence, LogEventKind Kind, long FirstIndex, long LastIndex, long Term, ReadOnlyMemory<byte> Payload);

@@ -5,8 +5,8 @@ namespace Keva.Journal.Rows;
 /// <summary>Which rows of the journal's file contain the events of one group, and which of these rows can be deleted.</summary>
 internal sealed class GroupRows
 {
-    // Each item marks the start of a run of consecutive events that are stored in consecutive rows. If only this group writes, there is one
-    // run.
+    // Each item marks the start of a run of consecutive events that are stored in consecutive rows. If no other group writes to the
+    // journal, there is only one run.
     private readonly List<(long Sequence, long Row)> runs = [];
     private long deleteThrough;
     private bool isOver;
@@ -38,7 +38,7 @@ internal sealed class GroupRows
         LastSequence = sequence;
     }
 
-    /// <summary>Marks the events up to and including this one for deletion.</summary>
+    /// <summary>Marks the events up to and including the given event for deletion.</summary>
     public void DeleteThrough(long sequence)
     {
         deleteThrough = Math.Max(deleteThrough, sequence);
@@ -51,7 +51,7 @@ internal sealed class GroupRows
         }
     }
 
-    /// <summary>Returns the next rows to delete, from a range of at most <paramref name="rowNumbers"/> row numbers.</summary>
+    /// <summary>Returns the next range of rows to delete. <paramref name="rowNumbers"/> limits the length of the range.</summary>
     public RowDeletion NextDeletion(GroupId group, long rowNumbers)
     {
         var end = Math.Min(FirstRow + rowNumbers, EndRow);
@@ -62,8 +62,8 @@ internal sealed class GroupRows
     public void Deleted(long endRow) => FirstRow = Math.Max(FirstRow, endRow);
 
     /// <summary>
-    /// Returns the last event of a deletion that is complete. Returns null if some of its rows are still there, or if
-    /// an earlier call has returned it.
+    /// If the requested deletion is complete, returns the sequence number of the last deleted event. Returns null if some rows are still to
+    /// be deleted, or if an earlier call has already reported the deletion.
     /// </summary>
     public long? TakeDone()
     {

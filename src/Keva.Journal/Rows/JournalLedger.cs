@@ -18,7 +18,7 @@ internal sealed class JournalLedger(string file)
     public long LastRow { get; private set; }
 
     /// <summary>Adds one row of an existing journal. The rows must arrive in the order of their numbers.</summary>
-    /// <exception cref="JournalCorruptException">The row is damaged, or rows in front of it are missing.</exception>
+    /// <exception cref="JournalCorruptException">The row is damaged, or earlier rows are missing.</exception>
     public void Replay(in JournalRow row, uint checksum)
     {
         if (row.Checksum() != checksum)
@@ -35,7 +35,9 @@ internal sealed class JournalLedger(string file)
         else if (row.Event.Sequence != rows.LastSequence + 1)
         {
             throw new JournalCorruptException(
-                file, row.Number, $"it is number {row.Event.Sequence} of group {row.Group} but follows number {rows.LastSequence}; rows are missing");
+                file,
+                row.Number,
+                $"it is number {row.Event.Sequence} of group {row.Group} but follows number {rows.LastSequence}; rows are missing");
         }
 
         rows.Add(row.Event.Sequence, row.Number);
@@ -44,7 +46,7 @@ internal sealed class JournalLedger(string file)
     }
 
     /// <summary>Call this after the last row. Checks that no row is missing at the end.</summary>
-    /// <param name="acknowledged">The last sequence number that each group is known to have acknowledged.</param>
+    /// <param name="acknowledged">For each group, the last event that the journal is known to have reported as durable.</param>
     /// <exception cref="JournalCorruptException">Rows are missing.</exception>
     public void FinishReplay(IReadOnlyDictionary<GroupId, long> acknowledged)
     {
@@ -59,7 +61,7 @@ internal sealed class JournalLedger(string file)
         }
     }
 
-    /// <summary>Returns the events of a group that the journal contained. Call this once for each group.</summary>
+    /// <summary>Returns the group's events that were replayed from the journal. Call this once for each group.</summary>
     public IReadOnlyList<LogEvent> TakeReplayed(GroupId group)
     {
         Invariant.Check(taken.Add(group), "a group is replayed once");
@@ -88,18 +90,19 @@ internal sealed class JournalLedger(string file)
         return new PreparedWrite(write.Group, prepared);
     }
 
-    /// <summary>Marks the group's events up to and including this one for deletion.</summary>
+    /// <summary>Marks the group's events up to and including the given event for deletion.</summary>
     public void Delete(GroupId group, long through) => RowsOf(group).DeleteThrough(through);
 
     /// <summary>
-    /// Returns the next rows to delete, about <paramref name="rows"/> of them; null if there are none. They are rows of the group whose
-    /// superfluous rows cover the widest range, so that no group waits for ever. The rows of different groups are interleaved, so the range
-    /// to delete grows with the number of groups.
+    /// Returns the next rows to delete, about <paramref name="rows"/> of them; null if there are none. The rows belong to one group: the
+    /// group whose deletable rows span the widest range of row numbers. That way, every group's rows are deleted eventually. The rows of
+    /// all groups are interleaved, so the returned range also spans rows of other groups. Its width is at most <paramref name="rows"/>
+    /// multiplied by the number of groups.
     /// </summary>
     /// <param name="rows">About how many rows to delete.</param>
     /// <param name="firstUnstored">
     /// The first row that the journal has not stored yet. This row and the rows after it are left for a later deletion. Otherwise, the
-    /// journal would insert rows of a group that it has already forgotten.
+    /// ledger could conclude that a group is fully deleted and forget it while rows of that group still wait to be inserted.
     /// </param>
     public RowDeletion? NextDeletion(long rows, long firstUnstored = long.MaxValue)
     {
@@ -120,8 +123,8 @@ internal sealed class JournalLedger(string file)
     public void Deleted(RowDeletion deletion) => groups[deletion.Group].Deleted(deletion.EndRow);
 
     /// <summary>
-    /// Returns each group whose requested deletion was completed since the last call, with the last deleted event. If
-    /// nothing of a group is left, the ledger forgets the group.
+    /// Returns the requested deletions that were completed since the last call. Each item holds a group and the sequence number of the
+    /// group's last deleted event. If nothing of a group is left, the ledger forgets the group.
     /// </summary>
     public IReadOnlyList<(GroupId Group, long Through)> TakeDeleted()
     {

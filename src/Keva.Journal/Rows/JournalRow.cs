@@ -4,7 +4,7 @@ using Keva.Raft;
 
 namespace Keva.Journal.Rows;
 
-/// <summary>One row of the journal's file: an event with its place among the events of all groups.</summary>
+/// <summary>One row of the journal's file: an event, plus its position among the events of all groups.</summary>
 /// <param name="Number">The number of the row, counted from 1 over all groups.</param>
 /// <param name="Group">The Raft group (column <c>persistence_id</c>).</param>
 /// <param name="Event">All other columns.</param>

@@ -2,7 +2,9 @@ using Keva.Raft;
 
 namespace Keva.Journal.Rows;
 
-/// <summary>A write as numbered rows. If an insertion fails, the same rows can be inserted again.</summary>
+/// <summary>
+/// The rows of one write, with their row numbers already assigned. If an insertion fails, the same rows can be inserted again.
+/// </summary>
 /// <param name="Rows">The rows in order; at least one.</param>
 internal sealed record PreparedWrite(GroupId Group, JournalRow[] Rows)
 {

@@ -4,8 +4,8 @@ using Keva.Journal.Checkpoints;
 namespace Keva.Journal.Simulation;
 
 /// <summary>
-/// The simulated disk behind a <see cref="SimulatedCheckpointStore"/>. It contains the last checkpoint that was
-/// written, and tests can make it fail. It survives a crash of the store.
+/// The simulated disk behind a <see cref="SimulatedCheckpointStore"/>. It contains the last checkpoint that was written, and tests can make
+/// it fail. The disk survives a simulated crash of the store.
 /// </summary>
 public sealed class SimulatedCheckpointDisk
 {

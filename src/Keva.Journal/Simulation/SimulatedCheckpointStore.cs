@@ -24,7 +24,7 @@ public sealed class SimulatedCheckpointStore : ICheckpointStore
     private bool broken;
     private bool ended;
 
-    /// <param name="disk">The disk with what earlier stores have left. Only one store at a time may use it.</param>
+    /// <param name="disk">The disk, which may contain data from earlier runs of the node. Only one store at a time may use it.</param>
     /// <param name="schedule">Runs an action after some virtual time.</param>
     /// <param name="random">Decides how long operations take, and what a crash leaves of an unfinished write.</param>
     public SimulatedCheckpointStore(SimulatedCheckpointDisk disk, Action<TimeSpan, Action> schedule, Random random)
@@ -34,7 +34,10 @@ public sealed class SimulatedCheckpointStore : ICheckpointStore
         this.random = random;
     }
 
-    /// <summary>An operation, and the effect that it leaves on the disk if a crash comes after its write but before its report.</summary>
+    /// <summary>
+    /// A pending operation. OnCrash applies the operation to the disk without reporting a result. It simulates a crash that comes just
+    /// after the write.
+    /// </summary>
     private readonly record struct Work(Action Step, Action? OnCrash);
 
     public void Load(ICheckpointLoad load) => Post(() =>
@@ -100,8 +103,8 @@ public sealed class SimulatedCheckpointStore : ICheckpointStore
     });
 
     /// <summary>
-    /// Simulates a crash of the process or a power failure. An unfinished write may have reached the disk as a whole.
-    /// No results are reported after this.
+    /// Simulates a crash of the process or a power failure. An unfinished write reaches the disk either completely or not at all. No
+    /// results are reported after this.
     /// </summary>
     public void Crash()
     {
@@ -113,7 +116,7 @@ public sealed class SimulatedCheckpointStore : ICheckpointStore
         ended = true;
     }
 
-    /// <summary>An orderly stop: first finishes all requested work.</summary>
+    /// <summary>Finishes all requested work, and then stops the store.</summary>
     public void Dispose()
     {
         while (!ended && work.TryDequeue(out var next))
@@ -197,7 +200,8 @@ public sealed class SimulatedCheckpointStore : ICheckpointStore
         disk.Metadata = metadata;
     }
 
-    private sealed class Snapshot(SimulatedCheckpointStore store, CheckpointMetadata metadata, CheckpointRecord[][] chunks) : ICheckpointSnapshot
+    private sealed class Snapshot(SimulatedCheckpointStore store, CheckpointMetadata metadata, CheckpointRecord[][] chunks)
+        : ICheckpointSnapshot
     {
         private bool isClosed;
 
@@ -214,7 +218,8 @@ public sealed class SimulatedCheckpointStore : ICheckpointStore
             }
 
             Invariant.Check(chunkNumber >= 0 && chunkNumber < chunks.Length, "the requested chunk belongs to the snapshot");
-            completed(new ChunkReading(new CheckpointChunk(chunkNumber, [.. chunks[chunkNumber]], chunkNumber == chunks.Length - 1), Problem: null));
+            completed(new ChunkReading(
+                new CheckpointChunk(chunkNumber, [.. chunks[chunkNumber]], chunkNumber == chunks.Length - 1), Problem: null));
         });
 
         public void Dispose()
@@ -226,7 +231,8 @@ public sealed class SimulatedCheckpointStore : ICheckpointStore
 
     private sealed class Incoming(SimulatedCheckpointStore store) : IIncomingCheckpoint
     {
-        private readonly SortedDictionary<ReadOnlyMemory<byte>, CheckpointRecord> records = new(SimulatedCheckpointDisk.NoRecords.KeyComparer);
+        private readonly SortedDictionary<ReadOnlyMemory<byte>, CheckpointRecord> records = new(
+            SimulatedCheckpointDisk.NoRecords.KeyComparer);
 
         public void Add(ReadOnlyMemory<CheckpointRecord> added, Action<StorageProblem?> completed) => store.Post(() =>
         {

@@ -27,8 +27,10 @@ public sealed class SimulatedJournal : IJournal
     private TimeSpan? began;
     private bool ended;
 
-    /// <param name="disk">The disk with what earlier journals have left. Only one journal at a time may use it.</param>
-    /// <param name="events">Receives the journal's reports. Only scheduled actions call it.</param>
+    /// <param name="disk">The disk, which may contain data from earlier runs of the node. Only one journal at a time may use it.</param>
+    /// <param name="events">
+    /// Receives the journal's reports. The journal reports only from within actions that <paramref name="schedule"/> runs.
+    /// </param>
     /// <param name="schedule">Runs an action after some virtual time.</param>
     /// <param name="random">Decides how long transactions take, and what a crash leaves of an unfinished one.</param>
     /// <param name="now">Gives the virtual time. Without it, <see cref="JournalStatistics.BusyFor"/> stays zero.</param>
@@ -60,8 +62,8 @@ public sealed class SimulatedJournal : IJournal
     public void Delete(GroupId group, long through) => Hand(new Request(Write: null, through, group));
 
     /// <summary>
-    /// Simulates a crash of the process or a power failure. Everything that was not durable is lost. But an unfinished
-    /// transaction may have reached the disk as a whole, without a report. No results are reported after this.
+    /// Simulates a crash of the process or a power failure. Everything that was not durable is lost. But an unfinished transaction may have
+    /// reached the disk completely without being reported as durable. No results are reported after this.
     /// </summary>
     public void Crash()
     {
@@ -73,7 +75,7 @@ public sealed class SimulatedJournal : IJournal
         ended = true;
     }
 
-    /// <summary>An orderly stop: first writes everything that was handed over, unless the disk is full.</summary>
+    /// <summary>Completes all submitted writes, unless the disk is full, and then stops the journal.</summary>
     public void Dispose()
     {
         while (!ended && !disk.IsFull && (transaction.Count > 0 || incoming.Count > 0))
@@ -125,7 +127,10 @@ public sealed class SimulatedJournal : IJournal
         }
     }
 
-    /// <summary>Moves the writes at the head of the queue into the transaction. Returns false if a replay is at the head.</summary>
+    /// <summary>
+    /// Moves the queued writes into the transaction, up to the first replay request. Returns false if a replay request is next and there is
+    /// nothing to write before it.
+    /// </summary>
     private bool Take()
     {
         while (incoming.TryPeek(out var request) && !request.IsReplay)

@@ -4,8 +4,8 @@ using Keva.Raft;
 namespace Keva.Journal.Simulation;
 
 /// <summary>
-/// The simulated disk behind a <see cref="SimulatedJournal"/>. It contains the rows that were written, and tests can
-/// make it fail and recover at any time. It survives a crash of the journal.
+/// The simulated disk behind a <see cref="SimulatedJournal"/>. It contains the rows that were written, and tests can make it fail and
+/// recover at any time. The disk survives a simulated crash of the journal.
 /// </summary>
 public sealed class SimulatedJournalDisk
 {
@@ -35,8 +35,8 @@ public sealed class SimulatedJournalDisk
     public TimeSpan MaximumLatency { get; set; } = TimeSpan.FromMilliseconds(2);
 
     /// <summary>
-    /// Whether the journal has reported the last row as durable. If it has not, because a crash interrupted the
-    /// transaction, the row may still be lost.
+    /// Whether the journal has reported the last row as durable. If a crash interrupted the transaction before that report, the row may
+    /// still be lost.
     /// </summary>
     public bool IsLastRowReported =>
         rows.Count > 0 && Acknowledged.TryGetValue(rows[^1].Row.Group, out var reported) && reported >= rows[^1].Row.Event.Sequence;
@@ -91,7 +91,7 @@ public sealed class SimulatedJournalDisk
         deleted.Clear();
     }
 
-    /// <summary>Makes everything on the disk durable, whoever has written it.</summary>
+    /// <summary>Makes everything on the disk durable, including what an earlier journal wrote before it crashed.</summary>
     internal void Synchronise() => BeginTransaction();
 
     internal void Add(in JournalRow row)

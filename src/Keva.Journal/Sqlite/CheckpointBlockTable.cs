@@ -2,12 +2,15 @@ using Keva.Journal.Checkpoints;
 
 namespace Keva.Journal.Sqlite;
 
-/// <summary>The blocks of records in a checkpoint file. A delta reads and writes each block that it changes only once.</summary>
-internal sealed class CheckpointBlockTable(SqliteDatabase database, string path, int blockBytes = CheckpointBlockTable.BlockBytes) : IDisposable
+/// <summary>
+/// The blocks of records in a checkpoint file. Applying a batch of changes (a delta) reads and writes each affected block only once.
+/// </summary>
+internal sealed class CheckpointBlockTable(SqliteDatabase database, string path, int blockBytes = CheckpointBlockTable.BlockBytes)
+    : IDisposable
 {
     /// <summary>
     /// Larger pages need fewer system calls when many keys change, but write more bytes when only a few keys change. A change of a single
-    /// key writes a whole page twice.
+    /// key writes a whole page twice: to the write-ahead log and then to the main file.
     /// </summary>
     public const int PageSize = 32 << 10;
 
@@ -26,7 +29,7 @@ internal sealed class CheckpointBlockTable(SqliteDatabase database, string path,
             records BLOB NOT NULL)
         """;
 
-    // Limits the memory for merging, whatever the size of a delta.
+    // One merge takes about this many blocks' worth of changes at most. That limits its memory use, however large the delta is.
     private const int BlocksAtOnce = 16;
 
     private readonly CheckpointMerge merge = new(blockBytes);
@@ -45,7 +48,7 @@ internal sealed class CheckpointBlockTable(SqliteDatabase database, string path,
     /// <summary>
     /// Writes the changes into the blocks. Call this within a transaction, and roll the transaction back if this fails.
     /// </summary>
-    /// <exception cref="StorageException">A block that changes is damaged or cannot be written.</exception>
+    /// <exception cref="StorageException">One of the affected blocks is damaged or cannot be written.</exception>
     public void Apply(OrderedChanges delta, ref CheckpointTotals totals)
     {
         try
@@ -61,12 +64,12 @@ internal sealed class CheckpointBlockTable(SqliteDatabase database, string path,
         }
         finally
         {
-            // A statement that is still on a row would keep the caller's transaction open.
+            // Reset the query, because an unfinished query would keep the caller's transaction open.
             find.Reset();
         }
     }
 
-    /// <exception cref="StorageException">The block has another checksum than when it was written.</exception>
+    /// <exception cref="StorageException">The block's content does not match its stored checksum.</exception>
     public static void Verify(string path, ReadOnlySpan<byte> firstKey, long checksum, ReadOnlySpan<byte> records)
     {
         if (CheckpointBlock.Checksum(firstKey, records) != checksum)
@@ -91,7 +94,8 @@ internal sealed class CheckpointBlockTable(SqliteDatabase database, string path,
     private static StorageException Damaged(string path, ReadOnlySpan<byte> firstKey, string damage)
     {
         var start = Convert.ToHexStringLower(firstKey[..Math.Min(firstKey.Length, 64)]);
-        return CheckpointFile.Corrupt(path, $"{(firstKey.IsEmpty ? "the first records" : $"the records from key {start} (hexadecimal) on")} {damage}");
+        return CheckpointFile.Corrupt(
+            path, $"{(firstKey.IsEmpty ? "the first records" : $"the records from key {start} (hexadecimal) on")} {damage}");
     }
 
     private static int EndOf(OrderedChanges delta, int start, (long Row, byte[] FirstKey)? next) =>
@@ -148,8 +152,8 @@ internal sealed class CheckpointBlockTable(SqliteDatabase database, string path,
     }
 
     /// <summary>
-    /// Merges the next block. Returns false and leaves the block alone if it has no changes and is too long to fit into
-    /// one block with the merged records.
+    /// Adds the next block to the merge. If the block has no changes and is too long to fit into one block with the merged records, returns
+    /// false and leaves it alone.
     /// </summary>
     private bool TryJoin(long row, byte[] firstKey, OrderedChanges delta, int start, int end, ref CheckpointTotals totals)
     {
@@ -198,7 +202,7 @@ internal sealed class CheckpointBlockTable(SqliteDatabase database, string path,
         return found;
     }
 
-    /// <summary>Writes the merged blocks. The first one replaces the row that was read first, if there was one.</summary>
+    /// <summary>Writes the merged blocks. The first block overwrites the row with which the merge began, if there was such a row.</summary>
     private void Write(long? row, bool isEndOfKeys, ref CheckpointTotals totals)
     {
         while (merge.TryTake(isEndOfKeys, out var block))

@@ -4,8 +4,8 @@ using Keva.Journal.Storage;
 namespace Keva.Journal.Sqlite;
 
 /// <summary>
-/// Converts a checkpoint file of format 1, which has a row for each record, into the present format. The new file is
-/// written beside the old one and then replaces it atomically, so a crash leaves either the one or the other.
+/// Converts a checkpoint file of format 1, which has a row for each record, into the present format. The new file is written next to the
+/// old one and then replaces it atomically, so a crash leaves either the old or the new checkpoint.
 /// </summary>
 internal static class CheckpointConversion
 {
@@ -25,8 +25,8 @@ internal static class CheckpointConversion
             return;
         }
 
-        // The write-ahead log of the old file was emptied and deleted. Make that durable before the new file gets the
-        // old name: SQLite finds a write-ahead log by its name.
+        // The write-ahead log of the old file was emptied and deleted. Make that durable before the new file gets the old name. SQLite
+        // finds a write-ahead log by its name, so after a crash it could otherwise apply the old log to the new file.
         var directory = Path.GetDirectoryName(Path.GetFullPath(path))!;
         DirectorySync.Flush(directory);
         File.Move(newPath, path, overwrite: true);
@@ -56,7 +56,8 @@ internal static class CheckpointConversion
         using var old = CheckpointFile.OpenAnyFormat(path);
         if (!old.TryEmptyWal())
         {
-            throw new StorageException(new StorageProblem(StorageProblemKind.InUse, $"{path}: another process is using it. Stop that process first"));
+            throw new StorageException(
+                new StorageProblem(StorageProblemKind.InUse, $"{path}: another process is using it. Stop that process first"));
         }
 
         try
@@ -71,7 +72,7 @@ internal static class CheckpointConversion
         }
         catch
         {
-            // Delete the new file, because it may be what fills the disk.
+            // Delete the new file, because it may have filled the disk.
             File.Delete(newPath);
             throw;
         }
@@ -113,7 +114,8 @@ internal static class CheckpointConversion
 
         if (found != (content?.Totals ?? default))
         {
-            throw CheckpointFile.Corrupt(path, $"it has {found.Count} records and should have {content?.Totals.Count ?? 0}, or some of them are older than others");
+            throw CheckpointFile.Corrupt(
+                path, $"it has {found.Count} records and should have {content?.Totals.Count ?? 0}, or some of them are older than others");
         }
 
         converted.Add(records.ToArray(), ref totals);

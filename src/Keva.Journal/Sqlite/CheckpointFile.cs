@@ -8,8 +8,8 @@ using Keva.Raft.Membership;
 namespace Keva.Journal.Sqlite;
 
 /// <summary>
-/// A connection to a checkpoint file. The file contains blocks of records in the order of their keys, and one row that
-/// describes the state which they make up. Only one thread at a time may use it.
+/// A connection to a checkpoint file. The file contains blocks of records in the order of their keys, and one metadata row that describes
+/// the stored state. Only one thread at a time may use the connection.
 /// </summary>
 internal sealed class CheckpointFile : IDisposable
 {
@@ -44,11 +44,11 @@ internal sealed class CheckpointFile : IDisposable
         blocks = new Lazy<CheckpointBlockTable>(() => new CheckpointBlockTable(database, path), isThreadSafe: false);
     }
 
-    /// <summary>Opens the file for writing deltas, or creates an empty one if there is none.</summary>
+    /// <summary>Opens the file for writing changes, or creates an empty one if there is none.</summary>
     public static CheckpointFile OpenForWriting(string path)
     {
-        // The process that wrote the log may have died before it had synchronised the log. The journal gets trimmed up to the end of the
-        // checkpoint, so everything that is loaded from here must be durable.
+        // The previous process may have died before it had synchronised the write-ahead log. Make that log durable now, because the node
+        // trims its journal up to the end of the checkpoint that it loads from this file.
         DataSync.WriteAgain(path + "-wal");
         var file = Open(
             path,
@@ -60,8 +60,8 @@ internal sealed class CheckpointFile : IDisposable
     }
 
     /// <summary>
-    /// Creates a file for a received or converted checkpoint. If the process crashes, the unfinished file is deleted, so the file need not
-    /// be crash-safe. SQLite keeps the rollback journal, which undoes failed statements, in memory.
+    /// Creates a file for a received or converted checkpoint. After a crash, the node deletes the unfinished file when it restarts, so the
+    /// file need not be crash-safe. SQLite therefore keeps its rollback journal in memory, and uses it only to undo failed statements.
     /// </summary>
     public static CheckpointFile Create(string path) => Open(
         path,
@@ -69,7 +69,9 @@ internal sealed class CheckpointFile : IDisposable
         verify: Format.CreateOrVerify,
         "PRAGMA locking_mode=EXCLUSIVE; PRAGMA journal_mode=MEMORY; PRAGMA synchronous=OFF; PRAGMA cache_size=-16384");
 
-    /// <summary>Opens a second connection that reads a snapshot of the file's present content while the writer continues.</summary>
+    /// <summary>
+    /// Opens a second connection that reads a snapshot of the file's current content. The first connection can keep writing meanwhile.
+    /// </summary>
     public static CheckpointFile OpenSnapshot(string path) => Open(path, SqliteDatabase.OpenReadOnly, verify: null, "BEGIN");
 
     /// <summary>
@@ -79,7 +81,7 @@ internal sealed class CheckpointFile : IDisposable
     public static CheckpointFile OpenAnyFormat(string path) =>
         Open(path, SqliteDatabase.OpenOrCreate, verify: null, "PRAGMA synchronous=FULL; PRAGMA wal_autocheckpoint=0");
 
-    /// <summary>Synchronises a file, whichever process has written it. Does nothing if the file does not exist.</summary>
+    /// <summary>Synchronises a file to disk, no matter which process wrote it. Does nothing if the file does not exist.</summary>
     public static void Synchronise(string filePath)
     {
         if (File.Exists(filePath))
@@ -145,7 +147,7 @@ internal sealed class CheckpointFile : IDisposable
     }
 
     /// <summary>Adds records to a file that has no metadata yet: either all of them or none.</summary>
-    /// <param name="totals">The totals of the earlier records. If the call succeeds, it adds the new ones.</param>
+    /// <param name="totals">The totals of the earlier records. If the call succeeds, they include the new records.</param>
     public void Add(ReadOnlySpan<CheckpointRecord> records, ref CheckpointTotals totals)
     {
         var sum = totals;
@@ -212,12 +214,13 @@ internal sealed class CheckpointFile : IDisposable
     /// <summary>The connection. Only the thread that uses this file may use it.</summary>
     internal SqliteDatabase Database => database;
 
-    private static CheckpointFile Open(string path, Func<string, SqliteDatabase> open, Action<SqliteDatabase, string>? verify, string configuration)
+    private static CheckpointFile Open(
+        string path, Func<string, SqliteDatabase> open, Action<SqliteDatabase, string>? verify, string configuration)
     {
         var connection = open(path);
         try
         {
-            // Only a new file takes this page size.
+            // The page size takes effect only if the file is new.
             connection.Execute($"PRAGMA page_size={CheckpointBlockTable.PageSize}");
             connection.Execute(configuration);
             verify?.Invoke(connection, path);

@@ -42,7 +42,7 @@ internal sealed class CheckpointReader(SqliteDatabase database, string path) : I
     /// <summary>The key of the current record.</summary>
     public byte[] Key() => block[position].Key.ToArray();
 
-    /// <summary>The current record. It shares its memory only with the other records of its block.</summary>
+    /// <summary>The current record. Its key and value point into a buffer that holds only the records of its block.</summary>
     public CheckpointRecord Record() => block[position];
 
     public void Dispose() => select.Dispose();

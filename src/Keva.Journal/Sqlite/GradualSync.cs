@@ -5,14 +5,15 @@ using SQLitePCL;
 namespace Keva.Journal.Sqlite;
 
 /// <summary>
-/// Makes a connection synchronise its writes in small pieces. By default, SQLite synchronises a whole transaction once, at the end, and
-/// does the same when it copies a write-ahead log. That can be a hundred megabytes at once, and the journal's few kilobytes would wait
-/// behind them for half a second. Behind a small piece, the journal waits only for milliseconds.
+/// Makes a SQLite connection synchronise its writes to disk (fsync) in small pieces. By default, SQLite synchronises a whole transaction
+/// once, at the end, and does the same when it copies a write-ahead log. Writing Keva's checkpoint file could then flush a hundred
+/// megabytes at once, and a write of a few kilobytes to the Raft journal would wait half a second for the same disk. With small pieces, the
+/// journal waits only for milliseconds.
 /// </summary>
 /// <remarks>
-/// The connection's files get a table of methods in which only the method for writing is replaced
-/// (<see href="https://sqlite.org/c3ref/io_methods.html"/>). The additional synchronisations change none of SQLite's
-/// promises. If one fails, the write fails.
+/// This class gives the connection's files a copy of SQLite's table of I/O methods, in which only xWrite is replaced
+/// (<see href="https://sqlite.org/c3ref/io_methods.html"/>). The additional synchronisations do not change SQLite's guarantees. If such a
+/// synchronisation fails, the write fails.
 /// </remarks>
 internal static unsafe class GradualSync
 {
@@ -23,8 +24,8 @@ internal static unsafe class GradualSync
     private const int WriteAheadLog = 28;
     private const int SyncDataOnly = 0x12; // SQLITE_SYNC_NORMAL | SQLITE_SYNC_DATAONLY
 
-    // Positions in sqlite3_io_methods, counted in pointers. The version comes before the methods. The replaced method is stored after the
-    // end of the table.
+    // Positions in sqlite3_io_methods, counted in pointers. Position 0 is the table's version. The copy of the table has one more position
+    // at its end, which stores the original xWrite.
     private const int Write = 3;
     private const int Sync = 5;
     private const int KnownVersion = 3;
@@ -34,7 +35,7 @@ internal static unsafe class GradualSync
     private static readonly Lock Gate = new();
     private static readonly Dictionary<nint, nint> Tables = [];
 
-    // Each thread writes to one file at a time.
+    // A counter per thread is enough, because each thread writes to one file at a time.
     [ThreadStatic]
     private static long unsynchronised;
 
@@ -44,7 +45,7 @@ internal static unsafe class GradualSync
     /// <summary>How many pieces the calling thread has synchronised.</summary>
     public static long Pieces => pieces;
 
-    /// <summary>From now on, an open connection in WAL mode synchronises its writes in pieces.</summary>
+    /// <summary>Makes the connection synchronise its writes in pieces from now on. The connection must be open and in WAL mode.</summary>
     public static void Begin(sqlite3 database)
     {
         Begin(database, MainFile);
@@ -53,7 +54,7 @@ internal static unsafe class GradualSync
 
     private static void Begin(sqlite3 database, int which)
     {
-        // A file is a structure that begins with the address of its methods. The address is null if the file is not open.
+        // An sqlite3_file begins with the address of its table of methods. The address is null if the file is not open.
         if (sqlite3_file_control(database, "main", which, out var file) == raw.SQLITE_OK && file != null && *file != 0)
         {
             *file = TableFor(*file);
@@ -71,7 +72,7 @@ internal static unsafe class GradualSync
 
             if (!Tables.TryGetValue(methods, out var table))
             {
-                // Never freed: there is only one table for each kind of file system.
+                // The copy is never freed. Little memory is lost, because there is only one table for each kind of file system.
                 var copy = (nint*)NativeMemory.Alloc(Length + 1, (nuint)sizeof(nint));
                 new ReadOnlySpan<nint>((void*)methods, Length).CopyTo(new Span<nint>(copy, Length));
                 copy[ReplacedWrite] = copy[Write];
@@ -102,5 +103,6 @@ internal static unsafe class GradualSync
 
     [DllImport("e_sqlite3", CallingConvention = CallingConvention.Cdecl)]
     [DefaultDllImportSearchPaths(DllImportSearchPath.AssemblyDirectory | DllImportSearchPath.SafeDirectories)]
-    private static extern int sqlite3_file_control(sqlite3 database, [MarshalAs(UnmanagedType.LPUTF8Str)] string name, int operation, out nint* file);
+    private static extern int sqlite3_file_control(
+        sqlite3 database, [MarshalAs(UnmanagedType.LPUTF8Str)] string name, int operation, out nint* file);
 }

@@ -9,7 +9,8 @@ namespace Keva.Journal.Sqlite;
 /// </summary>
 internal sealed class LoadAhead : IDisposable
 {
-    // Enough chunks to keep both the reading and the delivering thread busy. A chunk has a thousand records, or fewer if they take a MiB.
+    // The reading thread may get this many chunks ahead of the delivering thread, which is enough to keep both busy. A chunk ends after
+    // about a thousand records or one MiB, whichever comes first.
     private const int ChunksAhead = 8;
 
     private readonly ICheckpointLoad load;

@@ -5,8 +5,8 @@ using Keva.Raft;
 namespace Keva.Journal.Sqlite;
 
 /// <summary>
-/// An open snapshot: a read transaction on a connection and a thread of its own. So the snapshot and new deltas do not
-/// wait for each other.
+/// An open snapshot: a read transaction that has its own connection and its own thread. So reading the snapshot and writing to the
+/// checkpoint do not wait for each other.
 /// </summary>
 internal sealed class SqliteCheckpointSnapshot : ICheckpointSnapshot
 {
@@ -18,7 +18,8 @@ internal sealed class SqliteCheckpointSnapshot : ICheckpointSnapshot
     private readonly int chunkBytes;
     private readonly WorkerThread worker = new("keva-snapshot");
 
-    // The first key of each chunk that is known so far. The first chunk begins with the empty key, which comes before all others.
+    // For each chunk found so far, the key at which the chunk begins. The first chunk begins with the empty key, which comes before all
+    // others.
     private readonly List<byte[]> firstKeys = [[]];
     private long? lastChunk;
 
@@ -28,7 +29,8 @@ internal sealed class SqliteCheckpointSnapshot : ICheckpointSnapshot
     // Whether the reader has moved from the first record to the current one without a search, and so has read every block on the way.
     private bool hasReadAll;
 
-    public SqliteCheckpointSnapshot(SqliteCheckpointStore store, CheckpointFile file, string path, CheckpointMetadata metadata, CheckpointTotals totals, int chunkBytes)
+    public SqliteCheckpointSnapshot(
+        SqliteCheckpointStore store, CheckpointFile file, string path, CheckpointMetadata metadata, CheckpointTotals totals, int chunkBytes)
     {
         this.store = store;
         this.file = file;
@@ -47,7 +49,8 @@ internal sealed class SqliteCheckpointSnapshot : ICheckpointSnapshot
     {
         if (!worker.TryPost(() => completed(ReadChunk(chunkNumber))))
         {
-            store.Post(() => completed(new ChunkReading(Chunk: null, new StorageProblem(StorageProblemKind.Closed, "the snapshot was closed"))));
+            store.Post(() =>
+                completed(new ChunkReading(Chunk: null, new StorageProblem(StorageProblemKind.Closed, "the snapshot was closed"))));
         }
     }
 
@@ -73,8 +76,8 @@ internal sealed class SqliteCheckpointSnapshot : ICheckpointSnapshot
     {
         try
         {
-            // A new sender may continue a transfer at a chunk that was never read here. Read all earlier chunks first, to find the key at
-            // which that chunk begins.
+            // A resumed transfer may ask for a chunk before this object has read the chunks that precede it. Read all earlier chunks first,
+            // to find the key at which that chunk begins.
             while (firstKeys.Count <= number && lastChunk is null)
             {
                 ReadKnown(firstKeys.Count - 1);

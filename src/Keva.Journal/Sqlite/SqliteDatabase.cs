@@ -4,8 +4,8 @@ using SQLitePCL;
 namespace Keva.Journal.Sqlite;
 
 /// <summary>
-/// A connection to a SQLite file through SQLite's C interface, without a connection pool and command objects. Only one
-/// thread at a time may use it. Every failure is a <see cref="StorageException"/> whose message names the file.
+/// A connection to a SQLite file through SQLite's C interface, without ADO.NET's connection pool and command objects. Only one thread at a
+/// time may use it. Every failure is a <see cref="StorageException"/> whose message names the file.
 /// </summary>
 internal sealed class SqliteDatabase : IDisposable
 {
@@ -99,7 +99,7 @@ internal sealed class SqliteDatabase : IDisposable
     public void SynchroniseGradually() => GradualSync.Begin(handle);
 
     /// <summary>
-    /// Closing the connection now leaves the files as they are. Normally, it copies the write-ahead log into the main
+    /// After this call, closing the connection leaves the files as they are. Normally, closing copies the write-ahead log into the main
     /// file, but after a disk error nothing more may be written.
     /// </summary>
     public void LeaveFilesOnClose() =>

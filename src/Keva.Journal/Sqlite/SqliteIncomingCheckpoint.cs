@@ -50,7 +50,7 @@ internal sealed class SqliteIncomingCheckpoint(SqliteCheckpointStore store, stri
     {
         if (isComplete)
         {
-            // An earlier call has completed the file. Only the replacement of the old checkpoint failed.
+            // This is a retry. An earlier call completed the file, but then failed to replace the old checkpoint with it.
             return;
         }
 

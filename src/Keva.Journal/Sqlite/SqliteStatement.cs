@@ -35,7 +35,7 @@ internal sealed class SqliteStatement(SqliteDatabase database, sqlite3_stmt hand
         Reset();
     }
 
-    /// <summary>Moves back in front of the first row. The bound values stay.</summary>
+    /// <summary>Rewinds the statement to before the first row. The bound values are kept.</summary>
     public void Reset() => raw.sqlite3_reset(handle);
 
     public long Integer(int column) => raw.sqlite3_column_int64(handle, column);

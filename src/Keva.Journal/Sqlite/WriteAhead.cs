@@ -2,12 +2,12 @@ using Keva.Journal.Storage;
 
 namespace Keva.Journal.Sqlite;
 
-/// <summary>Prepares SQLite files that another component writes.</summary>
+/// <summary>Switches on write-ahead logging for a SQLite file that another library opens and writes.</summary>
 public static class WriteAhead
 {
     /// <summary>
-    /// Creates a database if it does not exist, and switches it to a write-ahead log for good. A transaction then needs
-    /// one synchronisation instead of three, and readers do not wait for writers.
+    /// Creates a database if it does not exist, and permanently switches it to write-ahead logging. A transaction then needs one
+    /// synchronisation instead of three, and readers do not wait for writers.
     /// </summary>
     /// <exception cref="StorageException">The file cannot be used.</exception>
     public static void Enable(string path)

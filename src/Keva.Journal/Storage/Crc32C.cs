@@ -4,16 +4,16 @@ using System.Numerics;
 namespace Keva.Journal.Storage;
 
 /// <summary>
-/// Computes CRC-32C (Castagnoli, RFC 3720 §12.1), for which processors have an instruction. The input is a run of
-/// bytes, or several fields one after the other. The checksum reveals every burst error of up to 32 bits, and any
-/// change of up to five bits in records of the sizes that Keva has. It does not reveal forgery.
+/// Computes CRC-32C (Castagnoli, RFC 3720 §12.1), which CPUs support in hardware. The input is a run of bytes, or several fields one after
+/// the other. The checksum detects every burst error of up to 32 bits. For the record sizes that Keva uses, it also detects any change of
+/// up to five bits. It does not protect against deliberate tampering.
 /// </summary>
 public struct Crc32C
 {
     /// <summary>The checksum of all fields that were added; 0 if there were none.</summary>
     public uint Value { get; private set; }
 
-    /// <summary>Continues a checksum with more bytes. The checksum of no bytes is 0.</summary>
+    /// <summary>Continues a checksum with more bytes. Pass 0 to begin a new checksum.</summary>
     public static uint Append(uint checksum, ReadOnlySpan<byte> bytes)
     {
         var state = ~checksum;

@@ -4,8 +4,8 @@ using Microsoft.Win32.SafeHandles;
 namespace Keva.Journal.Storage;
 
 /// <summary>
-/// Synchronises a file that another component writes, such as SQLite. On Linux, fdatasync(2) does not write the file's modification time.
-/// That saves the caller the wait for a second write to another place on the disk.
+/// Synchronises a file that is written by another component, such as SQLite. On Linux, this class uses fdatasync(2), which does not write
+/// the file's modification time. So the caller does not have to wait for a second write, to the file's metadata.
 /// </summary>
 internal sealed class DataSync : IDisposable
 {
@@ -30,8 +30,8 @@ internal sealed class DataSync : IDisposable
                 return;
             }
 
-            // On macOS, also call fsync(2): if a file system cannot flush the disk's own cache, the runtime does nothing and reports no
-            // error.
+            // On macOS, also call fsync(2). FlushToDisk asks the file system to flush the disk's own cache. If the file system cannot do
+            // that, FlushToDisk does nothing and reports no error.
         }
 
         while ((OperatingSystem.IsLinux() ? fdatasync(file) : fsync(file)) != 0)
@@ -47,7 +47,7 @@ internal sealed class DataSync : IDisposable
     public void Dispose() => file.Dispose();
 
     /// <summary>
-    /// If the file exists, makes its content durable. The process that wrote the file may have had a failed synchronisation. The operating
+    /// If the file exists, makes its content durable. A synchronisation may have failed in the process that wrote the file. The operating
     /// system then believes that the content in its memory is on the disk, and another synchronisation would succeed without writing
     /// anything. So this method writes the whole content once more. If the method is interrupted, the file is unchanged, because the bytes
     /// are the same.

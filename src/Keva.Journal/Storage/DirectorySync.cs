@@ -13,7 +13,8 @@ internal static class DirectorySync
     {
         if (OperatingSystem.IsWindows())
         {
-            // NTFS writes names to its own journal, and Windows does not let ordinary processes flush a directory.
+            // Nothing to do on Windows. NTFS records changes of file names in its own journal, and Windows does not let ordinary processes
+            // flush a directory.
             return;
         }
 

@@ -13,17 +13,17 @@ internal interface IJournalStorage : IDisposable
     void Replay(JournalLedger ledger);
 
     /// <summary>
-    /// Inserts all rows and deletes some others in one transaction. Returns when the transaction is durable. The
-    /// deletion may stop early, so that it does not delay the writes. The result is the number of the first row that it
-    /// did not delete.
+    /// Inserts the rows of the writes, and deletes the rows of <paramref name="deletion"/>, in one transaction. Returns when the
+    /// transaction is durable. The deletion may stop early, so that it does not delay the writes. The result is the number of the first row
+    /// that it did not delete.
     /// </summary>
     long Commit(IReadOnlyList<PreparedWrite> writes, RowDeletion? deletion);
 
     /// <summary>Does housekeeping between two transactions.</summary>
-    /// <param name="isIdle">Whether no request is waiting. Otherwise, this does only what cannot wait any longer.</param>
+    /// <param name="isIdle">True if no request is waiting. If false, the method does only urgent work.</param>
     void Tidy(bool isIdle);
 
-    /// <summary>Takes a little more disk space, durably, and gives it back. This shows whether the disk takes writes.</summary>
+    /// <summary>Tests whether the disk accepts writes: makes a file slightly longer, synchronises it, and shortens it again.</summary>
     void Probe();
 
     /// <summary>Frees as much space as possible. Called when the disk is full.</summary>

@@ -16,7 +16,7 @@ internal sealed class ReserveFile(string path, long bytes)
 
         try
         {
-            // Preallocation takes the blocks at once, or throws and leaves nothing behind. On a file system that cannot
+            // Preallocation reserves the disk blocks at once, or throws and leaves nothing behind. On a file system that cannot
             // preallocate, the file takes no space, and there is no reserve.
             using var handle = File.OpenHandle(path, FileMode.Create, FileAccess.Write, preallocationSize: bytes);
             RandomAccess.SetLength(handle, bytes);

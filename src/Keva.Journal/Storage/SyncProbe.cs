@@ -9,19 +9,22 @@ public static class SyncProbe
     private const int MostWrites = 8;
 
     /// <summary>
-    /// Writes and synchronises a small block several times, until the budget is used up. The last write may end after
-    /// that.
+    /// Writes and synchronises a small block several times, until the time budget is used up. The last write may overrun the budget.
     /// </summary>
     /// <param name="directory">The directory to write to. Nothing is left there.</param>
     /// <param name="budget">No write begins after this time.</param>
-    /// <returns>The median; null if nothing could be written. The node reports that problem when it writes its own files.</returns>
+    /// <returns>
+    /// The median duration of a write; null if a write failed or none was made. This method does not report a failure, because the node
+    /// will report the same problem when it writes its own files.
+    /// </returns>
     public static TimeSpan? MedianOf(string directory, TimeSpan budget)
     {
         var path = Path.Combine(directory, "sync-probe.tmp");
         var times = new List<TimeSpan>(MostWrites);
         try
         {
-            using var file = new FileStream(path, FileMode.Create, FileAccess.Write, FileShare.None, bufferSize: 0, FileOptions.DeleteOnClose);
+            using var file = new FileStream(
+                path, FileMode.Create, FileAccess.Write, FileShare.None, bufferSize: 0, FileOptions.DeleteOnClose);
             var block = new byte[Bytes];
             var began = Stopwatch.GetTimestamp();
             while (times.Count < MostWrites && Stopwatch.GetElapsedTime(began) < budget)

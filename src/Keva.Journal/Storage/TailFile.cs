@@ -6,14 +6,14 @@ using Microsoft.Win32.SafeHandles;
 namespace Keva.Journal.Storage;
 
 /// <summary>
-/// Stores the last acknowledged event of each group in a file beside the journal. If the end of a write-ahead log was
-/// cut off, damaged or deleted, SQLite opens the database as if the last transactions had never happened. A comparison
-/// with this file reveals the loss.
+/// A file next to the journal that stores, for each group, the number of the last event that the journal has acknowledged as durable. If
+/// the end of a write-ahead log was cut off, damaged or deleted, SQLite opens the database as if the last transactions had never happened.
+/// A comparison with this file reveals the loss.
 /// <para>
-/// The journal writes this file after each commit and never synchronises it, so a write costs no more than a copy in memory. The file never
-/// names an event that is not durable. It survives the end of the process. After a power failure it may be some seconds old, and then it
-/// cannot reveal the loss of the latest transactions. A wrong checksum in this file, or a failure to write it, does no harm: the journal
-/// then has less to compare with, but works as before.
+/// The journal updates this file after each commit without synchronising it, so an update costs no more than a copy in memory. The file
+/// never names an event that is not durable. Its content survives an exit or a crash of the process. After a power failure it may be some
+/// seconds old, and then it cannot reveal the loss of the latest transactions. A wrong checksum in this file, or a failure to write it,
+/// does no harm: the journal works as before, but may not detect a loss.
 /// </para>
 /// Layout, little endian: 16 bytes of header, then for each group
 /// <code>group : uint32 | CRC-32C of group and sequence : uint32 | sequence : int64</code>
@@ -22,7 +22,7 @@ public sealed class TailFile : IDisposable
 {
     private const int SlotSize = 16;
 
-    // Reserve the space for the first groups at once, so that a later write needs no space on a full disk.
+    // Allocate the slots for the first groups up front, so that writing them later works even on a full disk.
     private const int InitialSize = 4096;
     private static readonly byte[] Header = Encoding.ASCII.GetBytes("Keva tail  1\r\n\0\0");
     private readonly SafeFileHandle file;
@@ -32,7 +32,7 @@ public sealed class TailFile : IDisposable
 
     private TailFile(SafeFileHandle file) => this.file = file;
 
-    /// <summary>The sequence number of the last event that each group is known to have acknowledged.</summary>
+    /// <summary>For each group, the sequence number of the last event that the journal is known to have acknowledged as durable.</summary>
     public IReadOnlyDictionary<GroupId, long> Acknowledged => acknowledged;
 
     /// <summary>Opens the file. If it does not exist, creates it and makes it durable.</summary>
@@ -68,17 +68,19 @@ public sealed class TailFile : IDisposable
         }
         catch (IOException)
         {
-            // The file keeps its older numbers, which are still true.
+            // The file keeps its older sequence numbers. That is safe, because those events are durable, too.
         }
     }
 
-    /// <summary>Forgets, durably, that the group has ever acknowledged an event. Call this before all its events are deleted.</summary>
+    /// <summary>
+    /// Removes the group from the file and synchronises the file. Call this before deleting the last of the group's events.
+    /// </summary>
     /// <exception cref="IOException">The file cannot be written.</exception>
     public void Forget(GroupId group)
     {
         if (acknowledged.Remove(group))
         {
-            // A slot with the number 0 counts as empty.
+            // A slot with the sequence number 0 counts as empty.
             Write(slots[group], group, sequence: 0);
             RandomAccess.FlushToDisk(file);
         }
@@ -94,7 +96,8 @@ public sealed class TailFile : IDisposable
     }
 
     /// <summary>
-    /// Makes the file longer, durably, and then as short as before. Unlike a write inside the file, this needs free disk space.
+    /// Makes the file longer, synchronises it, and truncates it to its old length. This tests whether the disk has free space.
+    /// Overwriting existing bytes would not reveal a full disk.
     /// </summary>
     /// <exception cref="IOException">The disk refuses the write.</exception>
     public void GrowAndShrink()
@@ -132,11 +135,13 @@ public sealed class TailFile : IDisposable
             var slot = bytes.AsSpan(offset, SlotSize);
             var group = new GroupId(BinaryPrimitives.ReadUInt32LittleEndian(slot));
             var sequence = BinaryPrimitives.ReadInt64LittleEndian(slot[8..]);
-            if (sequence > 0 && BinaryPrimitives.ReadUInt32LittleEndian(slot[4..]) == Checksum(group, sequence) && slots.TryAdd(group, offset))
+            if (sequence > 0
+                && BinaryPrimitives.ReadUInt32LittleEndian(slot[4..]) == Checksum(group, sequence)
+                && slots.TryAdd(group, offset))
             {
                 acknowledged[group] = sequence;
 
-                // New groups go behind the last valid slot. Invalid slots in front of it are not used again.
+                // New groups get slots after the last valid slot. Invalid slots before that slot are not used again.
                 nextSlot = offset + SlotSize;
             }
         }

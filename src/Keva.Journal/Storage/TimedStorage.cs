@@ -4,12 +4,12 @@ using Keva.Journal.Rows;
 namespace Keva.Journal.Storage;
 
 /// <summary>
-/// Measures how long the disk operation under way has lasted, for any thread to read. The journal's own thread cannot report a disk that hangs,
-/// because it waits for that disk.
+/// Measures how long the current disk operation has lasted. Any thread can read that time. The journal's own thread cannot report a disk
+/// that hangs, because it waits for that disk.
 /// </summary>
 internal sealed class TimedStorage(IJournalStorage inner) : IJournalStorage
 {
-    // When the operation under way began. Zero while there is none.
+    // When the current operation began. Zero while there is none.
     private long began;
 
     public TimeSpan BusyFor => Volatile.Read(ref began) is not 0 and var start ? Stopwatch.GetElapsedTime(start) : TimeSpan.Zero;

@@ -12,10 +12,10 @@ internal sealed class AccessControl : IAsyncDisposable
     private readonly DateTimeOffset startedAt = TimeProvider.System.GetUtcNow();
 
     /// <param name="directory">The node's working directory.</param>
-    /// <param name="isClosed">Whether the node asks for a token even before the first token exists.</param>
+    /// <param name="isClosed">Whether the node requires a token even before the first token exists.</param>
     /// <param name="patience">How long a request waits for the node to learn which tokens the cluster has.</param>
     /// <param name="store">The store, without any check of rights.</param>
-    /// <param name="logger">Logs which token uses which right.</param>
+    /// <param name="logger">Receives the log lines that say which token used which right.</param>
     public AccessControl(string directory, bool isClosed, TimeSpan patience, IKeyValueStore store, ILogger logger)
     {
         var files = new AccessFiles(directory, logger);
@@ -29,7 +29,7 @@ internal sealed class AccessControl : IAsyncDisposable
 
     public IReadOnlyList<HttpRoute> Routes { get; }
 
-    /// <summary>What requests without a token may do, and who sends them.</summary>
+    /// <summary>What requests without a token may do, and which clients send such requests.</summary>
     public AnonymousSigns Signs
     {
         get

@@ -5,14 +5,15 @@ using Microsoft.Extensions.Logging;
 namespace Keva.Node.Access;
 
 /// <summary>
-/// Small files in the working directory. The file <c>tokens-asked</c> exists once the cluster requires tokens; it contains
-/// <see cref="TokenEndedAt"/> or nothing. The node writes a new <c>bootstrap-secret</c> at each start. A user who can read that file can
-/// also read the node's data.
+/// Manages the small files for access control in the working directory. The file <c>tokens-asked</c> exists once the cluster requires
+/// tokens; it contains <see cref="TokenEndedAt"/> or nothing. At each start, the node writes a new secret to the file
+/// <c>bootstrap-secret</c>. Storing the secret there is safe, because a user who can read that file can read the node's data anyway.
 /// </summary>
 internal sealed class AccessFiles : IAccessMemory
 {
     /// <summary>
-    /// If the last token with the right <c>admin</c> is lost, an operator creates this file and may then create a new admin token.
+    /// The name of the file with which an operator recovers from losing the last admin token. If the operator creates this file in the
+    /// working directory, the node allows one new admin token to be created.
     /// </summary>
     public const string AgainFile = "bootstrap-again";
 
@@ -59,8 +60,8 @@ internal sealed class AccessFiles : IAccessMemory
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
-            // The disk may be full. The node tries to write the file again when a token next changes. The node needs the file only after a
-            // restart.
+            // The disk may be full. The failure can be ignored for now, because the node reads the file only after a restart. The node
+            // retries the write the next time a token changes.
         }
     }
 
@@ -70,16 +71,15 @@ internal sealed class AccessFiles : IAccessMemory
         var next = markPath + ".new";
         try
         {
-            // If the file were missing for a moment and the node restarted, the node would admit requests without a token. So replace the
-            // file atomically.
+            // Replace the file atomically. If the node restarted while the file was missing, it would admit requests that have no token.
             Write(next, revision.ToString(CultureInfo.InvariantCulture));
             File.Move(next, markPath, overwrite: true);
             areTokensAsked = true;
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
-            // The disk may be full. Then, after a restart, the node may accept the expired or revoked token until it has heard from the
-            // cluster.
+            // The disk may be full. The revision is then not saved. So after a restart, the node may accept the token that has just expired
+            // or been revoked, until the node has heard from the cluster.
         }
     }
 
@@ -95,7 +95,7 @@ internal sealed class AccessFiles : IAccessMemory
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
-            // If the file cannot be deleted, it would also permit the next request for an admin token. So refuse the present request.
+            // The file permits only one new admin token, so it must be deleted when it is used. If deleting fails, refuse the request.
             return false;
         }
     }
@@ -109,11 +109,16 @@ internal sealed class AccessFiles : IAccessMemory
 
         try
         {
-            return (true, long.TryParse(File.ReadAllText(markPath), NumberStyles.None, CultureInfo.InvariantCulture, out var revision) ? revision : 0);
+            return (
+                true,
+                long.TryParse(File.ReadAllText(markPath), NumberStyles.None, CultureInfo.InvariantCulture, out var revision)
+                    ? revision
+                    : 0);
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
-            // The revision is unknown, so trust no token that the node has on its disk. Only the cluster's answer counts.
+            // The file cannot be read, so it is unknown which tokens on the node's disk have expired or been revoked. Trust none of them
+            // until the cluster has confirmed its tokens.
             return (true, long.MaxValue);
         }
     }

@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Keva.Node.Access;
 
-/// <summary>Logs who used which right, with event ids from 3100 to 3199. Never logs a secret.</summary>
+/// <summary>Logs who used which right. The event ids range from 3100 to 3199. No log line contains a secret.</summary>
 internal static partial class AccessLog
 {
     [LoggerMessage(3100, LogLevel.Information, "Token '{Name}' was created with the rights {Rights}, by {Creator}")]

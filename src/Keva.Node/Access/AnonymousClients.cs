@@ -20,7 +20,7 @@ internal sealed class AnonymousClients(TimeProvider clock)
     /// <summary>The number of requests without a token since the node started.</summary>
     public long Requests => Interlocked.Read(ref requests);
 
-    /// <summary>The addresses, with the latest request first.</summary>
+    /// <summary>The addresses, ordered by the time of their last request, most recent first.</summary>
     public IReadOnlyList<AnonymousClient> Current =>
     [
         .. clients

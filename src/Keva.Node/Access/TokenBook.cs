@@ -5,7 +5,7 @@ using Keva.Store;
 namespace Keva.Node.Access;
 
 /// <summary>The cluster's tokens at one moment.</summary>
-/// <param name="AreAsked">Whether requests need a token. Once the first token exists, this is true for ever.</param>
+/// <param name="AreAsked">Whether requests need a token. Once the first token exists, this stays true forever.</param>
 /// <param name="ByHash">The valid tokens, by the hash of their secret.</param>
 /// <param name="Anonymous">The rights of requests without a token; null if such requests may do nothing.</param>
 /// <param name="MarkRevision">
@@ -23,12 +23,13 @@ internal sealed record Tokens(bool AreAsked, FrozenDictionary<string, AccessToke
 }
 
 /// <summary>
-/// Follows the cluster's tokens by watching their records in the store. After a restart, the tokens on the node's disk count until the node
-/// has heard from the cluster. So a node that starts alone admits the same clients as before.
+/// Keeps an up-to-date list of the cluster's tokens by watching their records in the store. After a restart, the list comes from the node's
+/// disk until the node has heard from the cluster. So a node that restarts while the other nodes are down still recognizes the same clients
+/// as before.
 /// </summary>
 internal sealed class TokenBook : IAsyncDisposable
 {
-    /// <summary>How long to wait before trying again if the node belongs to no cluster or cannot read its store.</summary>
+    /// <summary>How long to wait before reading the tokens again if the node belongs to no cluster or cannot read its store.</summary>
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
 
     private readonly IKeyValueStore store;
@@ -99,8 +100,8 @@ internal sealed class TokenBook : IAsyncDisposable
         await Task.Yield();
         while (!stopping.IsCancellationRequested)
         {
-            // Read the node's own copy of the tokens first. It is enough to admit requests about the node itself, and without a majority no
-            // other copy is available. Only a linearizable read makes the tokens certain.
+            // Read the node's own copy of the tokens first. That copy is enough to admit requests for the node's own status. It is also the
+            // only copy available while the cluster has no majority. The tokens count as confirmed only after a linearizable read.
             var own = await ListAsync(ReadConsistency.Stale);
             if ((own is null || IsKnown ? own : await ListAsync(ReadConsistency.Linearizable)) is { } revision)
             {
@@ -113,7 +114,7 @@ internal sealed class TokenBook : IAsyncDisposable
         }
     }
 
-    /// <returns>The revision after which changes may be missing in the result; null if the tokens could not be read.</returns>
+    /// <returns>The revision up to which the list of tokens is now known to be current; null if the tokens could not be read.</returns>
     private async Task<long?> ListAsync(ReadConsistency consistency)
     {
         var found = new List<ListedKey>();
@@ -122,15 +123,15 @@ internal sealed class TokenBook : IAsyncDisposable
         long? revision = null;
         do
         {
-            // When the node stops, the store may never answer.
+            // Stop waiting when the node stops, because the store may then never answer.
             page = await store.ListAsync(range, consistency).WaitAsync(stopping.Token);
             if (page.Error is not null)
             {
                 return null;
             }
 
-            // Each page shows the store at another moment, so a token on the first page may have been revoked before the last page was
-            // read. Watch for changes since the first page.
+            // Each page shows the store at a different moment, so a token on the first page may have been revoked before the last page was
+            // read. So return the revision of the first page: the caller watches for changes after that revision.
             revision ??= page.StoreRevision;
             found.AddRange(page.Keys);
             range = range with { After = page.Next ?? default };
@@ -175,9 +176,11 @@ internal sealed class TokenBook : IAsyncDisposable
             }
             else
             {
-                // Keep the existing object, because open streams watch its cancellation token, Revoked, and must end when the token is
-                // revoked.
-                tokens[token.Hash] = before.ByHash.TryGetValue(token.Hash, out var same) && same.Name == token.Name ? same with { EndsAt = token.EndsAt } : token;
+                // Reuse the existing AccessToken. Open streams watch its CancellationToken (Revoked), so that they end when the access
+                // token is revoked.
+                tokens[token.Hash] = before.ByHash.TryGetValue(token.Hash, out var same) && same.Name == token.Name
+                    ? same with { EndsAt = token.EndsAt }
+                    : token;
             }
         }
 
@@ -186,7 +189,7 @@ internal sealed class TokenBook : IAsyncDisposable
             memory.NoteTokensAsked();
         }
 
-        // The record with an empty name sorts first.
+        // The marker record, which exists once the cluster requires tokens, is stored like a token with an empty name. So it sorts first.
         var markRevision = records is [var first, ..] && first.Key.Length == SystemKeys.Tokens.Length ? first.ModRevision : 0;
         var areAsked = IsClosed || records.Count > 0 || (!areCertain && memory.AreTokensAsked);
         anonymous = Succeed(before.Anonymous, areAsked ? anonymous : before.Anonymous ?? Everybody());
@@ -243,15 +246,15 @@ internal interface IAccessMemory
     bool AreTokensAsked { get; }
 
     /// <summary>
-    /// Whether an operator with access to the working directory has asked to create another token with the right <c>admin</c>.
+    /// Whether an operator has asked for permission to create another admin token, by placing a file in the working directory.
     /// </summary>
     bool IsFounderWanted { get; }
 
     void NoteTokensAsked();
 
     /// <summary>
-    /// A revision at or after the deletion of every token that this node saw expire or be revoked; 0 if the node saw no such token. A state
-    /// older than this revision may still contain such tokens.
+    /// The store's revision when this node last noticed that a token had expired or been revoked; 0 if that never happened. A copy of the
+    /// store from before this revision may still contain that token.
     /// </summary>
     long TokenEndedAt { get; }
 

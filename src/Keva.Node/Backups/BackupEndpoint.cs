@@ -10,19 +10,21 @@ using Microsoft.Extensions.Logging;
 namespace Keva.Node.Copies;
 
 /// <summary>
-/// <c>GET /v1/backup</c>: sends the data at one revision, except records that are valid only in this cluster, such as sessions. The data is
-/// in the format of <see cref="BackupFormat"/>. Like snapshots for followers, the backup is read from the checkpoint. So no request waits
-/// for the backup, and only one chunk at a time is in memory.
+/// <c>GET /v1/backup</c>: sends the store's data as it was at a single revision. Records that are valid only in this cluster, such as
+/// sessions, are left out. The data is in the format of <see cref="BackupFormat"/>. Like snapshots for followers, the backup is read from
+/// the checkpoint. So no request waits for the backup, and only one chunk at a time is in memory.
 /// </summary>
-/// <param name="open">Opens a view of the store.</param>
-/// <param name="service">Knows the cluster.</param>
+/// <param name="open">Opens a snapshot of the store.</param>
+/// <param name="service">Gives the cluster's name and id, and this node's name.</param>
 /// <param name="clock">Gives the time of day, and measures how long the work takes.</param>
 /// <param name="logger">Logs how each backup ended.</param>
-internal sealed class BackupEndpoint(Func<CancellationToken, Task<BackupOpening>> open, IKeyValueService service, TimeProvider clock, ILogger logger)
+internal sealed class BackupEndpoint(
+    Func<CancellationToken, Task<BackupOpening>> open, IKeyValueService service, TimeProvider clock, ILogger logger)
 {
     public const string Path = "/v1/backup";
 
-    private static readonly KevaFailure AnotherUnderWay = new(KevaError.Busy, "This node is already sending a backup. Ask another node, or wait until that backup has ended.");
+    private static readonly KevaFailure AnotherUnderWay = new(
+        KevaError.Busy, "This node is already sending a backup. Ask another node, or wait until that backup has ended.");
 
     private int isUnderWay;
 
@@ -36,7 +38,7 @@ internal sealed class BackupEndpoint(Func<CancellationToken, Task<BackupOpening>
             return;
         }
 
-        // Two backups at once would take twice as much of the node's time.
+        // Allow only one backup at a time, because two would put twice the load on the node.
         if (Interlocked.Exchange(ref isUnderWay, 1) == 1)
         {
             await exchange.SendErrorAsync(AnotherUnderWay);
@@ -71,7 +73,12 @@ internal sealed class BackupEndpoint(Func<CancellationToken, Task<BackupOpening>
         var pace = new BackupPace();
         using var writer = new BackupWriter();
         var view = service.View;
-        await SendAsync(exchange, body, writer.Begin(new BackupDescription(view.ClusterName, view.ClusterId ?? "", view.SelfName, clock.GetUtcNow().UtcDateTime, revision, NodeVersion.Text)), pace);
+        await SendAsync(
+            exchange,
+            body,
+            writer.Begin(new BackupDescription(
+                view.ClusterName, view.ClusterId ?? "", view.SelfName, clock.GetUtcNow().UtcDateTime, revision, NodeVersion.Text)),
+            pace);
         for (var (number, isLast) = (0L, false); !isLast; number++)
         {
             var begin = clock.GetTimestamp();
@@ -124,7 +131,7 @@ internal sealed class BackupEndpoint(Func<CancellationToken, Task<BackupOpening>
             BackupLog.ClientTooSlow(logger);
             exchange.Abort();
 
-            // The writer may reuse the buffer only after the pending send has ended.
+            // Wait for the pending send to end, because the BackupWriter must not reuse its buffer before then.
             await sending.ContinueWith(static _ => { }, TaskScheduler.Default);
             return false;
         }

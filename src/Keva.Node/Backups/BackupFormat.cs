@@ -1,24 +1,24 @@
 namespace Keva.Node.Copies;
 
 /// <summary>
-/// The format of a backup: a stream of parts. Its total length need not be known in advance. docs/BACKUP.md describes the format for people
-/// who read backups with programs of their own. The format is released: the meaning of a format number never changes, and additions need a
-/// new number.
+/// A backup is a stream of parts, so the writer need not know the total length in advance. docs/BACKUP.md describes the format for people
+/// who read backups with programs of their own. Released versions of Keva write this format, so it must never change. Any addition needs a
+/// new format version number.
 /// </summary>
 internal static class BackupFormat
 {
     public const uint Latest = 1;
 
-    /// <summary>The kind of the part, and the number of bytes that follow.</summary>
+    /// <summary>The size of a part's header, which holds the kind of the part and the number of bytes that follow.</summary>
     public const int PartHeaderSize = 1 + sizeof(uint);
 
-    /// <summary>The description of the backup, as JSON. The first part.</summary>
+    /// <summary>Marks the first part, which holds the description of the backup as JSON.</summary>
     public const byte Description = (byte)'d';
 
-    /// <summary>Records, one after the other, ordered by key.</summary>
+    /// <summary>Marks a part that holds records, ordered by key.</summary>
     public const byte Records = (byte)'r';
 
-    /// <summary>The number of records, and the SHA-256 of all bytes before the hash. The last part.</summary>
+    /// <summary>Marks the last part, which holds the number of records, and the SHA-256 of all bytes before the hash.</summary>
     public const byte End = (byte)'e';
 
     public const int EndSize = sizeof(long) + HashSize;
@@ -32,7 +32,8 @@ internal static class BackupFormat
     public const int PreambleSize = 12;
 
     /// <summary>
-    /// Like PNG's signature, this contains a byte that no text contains, and line ends that a conversion of line ends would change.
+    /// The first bytes of a backup. Like PNG's signature, they contain a non-ASCII byte and line endings. Copying the file in text mode
+    /// changes these bytes, so the reader detects the damage.
     /// </summary>
     public static ReadOnlySpan<byte> Magic => [0x89, (byte)'K', (byte)'e', (byte)'v', (byte)'a', 0x0d, 0x0a, 0x1a];
 }

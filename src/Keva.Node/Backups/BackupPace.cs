@@ -2,7 +2,7 @@ namespace Keva.Node.Copies;
 
 /// <summary>
 /// Limits the speed of a backup, so that the backup does not slow down the requests that the node serves meanwhile. Also decides how long
-/// the node waits for a slow client. The caller measures all times.
+/// the node waits for a slow client. This class reads no clock: the caller passes in all durations.
 /// </summary>
 /// <remarks>
 /// After each piece of work, the backup pauses for a multiple of the time that the work took. On a busy machine, the same work takes
@@ -10,14 +10,15 @@ namespace Keva.Node.Copies;
 /// </remarks>
 internal sealed class BackupPace
 {
-    /// <summary>Shorter pauses are not worth a timer.</summary>
+    /// <summary>A shorter pause is not worth starting a timer for, so it is added to the next pause.</summary>
     private static readonly TimeSpan ShortestRest = TimeSpan.FromMilliseconds(10);
 
     private const int RestsPerWork = 4;
 
     /// <summary>
-    /// While a backup reads from the checkpoint, the checkpoint's write-ahead log grows. So a slow client only gets time in proportion to
-    /// the bytes that it has received.
+    /// While a backup reads from the checkpoint, the checkpoint's write-ahead log grows. To limit that growth, the node disconnects any
+    /// client that is too slow. The node's total waiting time for a client is limited. The limit starts at <see cref="Patience"/>, and
+    /// grows by one second each time the client has received this many bytes.
     /// </summary>
     private const long FewestBytesPerSecond = 1 << 20;
 
@@ -28,7 +29,8 @@ internal sealed class BackupPace
     private long taken;
 
     /// <summary>How much longer the node will wait for the client, in total.</summary>
-    public TimeSpan PatienceLeft => TimeSpan.FromSeconds(Math.Max(0, (Patience - waited).TotalSeconds + ((double)taken / FewestBytesPerSecond)));
+    public TimeSpan PatienceLeft =>
+        TimeSpan.FromSeconds(Math.Max(0, (Patience - waited).TotalSeconds + ((double)taken / FewestBytesPerSecond)));
 
     /// <summary>Returns how long to pause after this much work; zero for no pause yet.</summary>
     public TimeSpan Worked(TimeSpan time)
@@ -39,7 +41,7 @@ internal sealed class BackupPace
         return rest;
     }
 
-    /// <summary>The client has received this many bytes, and has needed this much time for them.</summary>
+    /// <summary>Records how many bytes the client has just received, and how long that took.</summary>
     public void Sent(int bytes, TimeSpan time)
     {
         taken += bytes;

@@ -3,8 +3,8 @@ using Keva.Store.Backups;
 namespace Keva.Node.Copies;
 
 /// <summary>
-/// Several records of a backup, which are well-formed and in order. They are valid only until the next records are read into the same
-/// buffer.
+/// A batch of records from a backup. The records are well-formed and sorted by key. They can be used only until the next records are read
+/// into the same buffer.
 /// </summary>
 public readonly struct BackupRecords
 {

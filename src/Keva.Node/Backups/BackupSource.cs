@@ -3,31 +3,35 @@ using Keva.Node.Gateway;
 
 namespace Keva.Node.Copies;
 
-/// <summary>Either a view of the store at one revision, or the reason why there is none.</summary>
+/// <summary>Either a snapshot of the store at one revision, or the reason why there is none.</summary>
 internal readonly record struct BackupOpening(ICheckpointSnapshot? Snapshot, KevaFailure? Failure);
 
-/// <summary>A Raft group, as a backup needs it.</summary>
+/// <summary>What a backup needs to know about one Raft group.</summary>
 /// <param name="Prefix">The prefix of the group's keys; empty for group 0.</param>
 /// <param name="OpenAsync">Opens a snapshot that has all writes that the group acknowledged before the call.</param>
 internal sealed record BackupGroup(ReadOnlyMemory<byte> Prefix, Func<CancellationToken, Task<BackupOpening>> OpenAsync);
 
 /// <summary>
-/// Opens a view of everything that the cluster has acknowledged. Writes continue meanwhile, and do not change the view. Each group's
-/// snapshot is taken at a different moment.
+/// Opens a snapshot that contains all writes that the cluster has acknowledged. Writes continue meanwhile, and do not change the snapshot.
+/// If the cluster has several Raft groups, each group's data is captured at a different moment.
 /// </summary>
 /// <param name="service">Answers linearizable reads.</param>
-/// <param name="groups">The cluster's Raft groups, group 0 first, the others in the order of their prefixes. Empty before the node is part of a cluster.</param>
+/// <param name="groups">
+/// The cluster's Raft groups, group 0 first, the others in the order of their prefixes. Empty before the node is part of a cluster.
+/// </param>
 internal sealed class BackupSource(IKeyValueService service, Func<IReadOnlyList<BackupGroup>> groups)
 {
-    /// <summary>A key outside of all spaces. It need not exist.</summary>
+    /// <summary>
+    /// A key of Raft group 0, outside of all spaces (key prefixes with a Raft group of their own). The key need not exist.
+    /// </summary>
     public static readonly ReadOnlyMemory<byte> AnyKey = "keva"u8.ToArray();
 
     public static readonly KevaFailure NoData = new(KevaError.Joining, "This node has no data yet; ask another node.");
 
     public async Task<BackupOpening> OpenAsync(CancellationToken cancellation)
     {
-        // After this read, the node knows all spaces in which a write was acknowledged. A node that lags behind may not know these spaces
-        // before the read.
+        // A node that lags behind may not know all spaces yet. After this linearizable read, it knows every space in which a write was
+        // acknowledged.
         if ((await service.GetAsync(AnyKey)).Error is { } failure)
         {
             return new BackupOpening(null, failure);

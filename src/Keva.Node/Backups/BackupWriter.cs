@@ -29,8 +29,8 @@ internal sealed class BackupWriter : IDisposable
     }
 
     /// <summary>
-    /// Writes the next records of a checkpoint. Returns nothing if all of them are valid only in this cluster, such as the keys of
-    /// sessions.
+    /// Adds the next records from a checkpoint to the backup. Skips records that are valid only in this cluster, such as the keys of
+    /// sessions. Returns no bytes if it skips all records.
     /// </summary>
     public ReadOnlyMemory<byte> Add(ReadOnlySpan<CheckpointRecord> records)
     {

@@ -13,7 +13,9 @@ namespace Keva.Node.Copies;
 /// <param name="Checkpoints">The group's checkpoint.</param>
 internal sealed record GroupReplica(IKeyValueService Group, ReadOnlyMemory<byte> AnyKey, IActorRef Store, ICheckpointStore Checkpoints)
 {
-    /// <summary>The size of the chunks that are read and sent. A small chunk delays the node's other work only a little.</summary>
+    /// <summary>
+    /// The size of the chunks that are read and sent. Chunks are small so that handling one hardly delays the node's other work.
+    /// </summary>
     private const int ChunkBytes = 128 << 10;
 
     // This timeout is long enough for writing the checkpoint of a large store to a slow disk.
@@ -25,8 +27,8 @@ internal sealed record GroupReplica(IKeyValueService Group, ReadOnlyMemory<byte>
     /// </summary>
     public async Task<BackupOpening> OpenAsync(CancellationToken cancellation)
     {
-        // The value does not matter. Once the read is answered, this node has applied all writes that were acknowledged before the read
-        // began.
+        // This is a linearizable read, and the value that it returns does not matter. Once the read is answered, this node has applied all
+        // writes that were acknowledged before the read began.
         if ((await Group.GetAsync(AnyKey)).Error is { } failure)
         {
             return new BackupOpening(null, failure);
@@ -56,6 +58,7 @@ internal sealed record GroupReplica(IKeyValueService Group, ReadOnlyMemory<byte>
 
     private KevaFailure FailureOf(StorageProblem problem) => problem.Kind == StorageProblemKind.DiskFull
         ? new KevaFailure(
-            KevaError.DiskFull, $"The disk of {Group.View.SelfName} is full, so its checkpoint cannot be brought up to date; ask another node.")
+            KevaError.DiskFull,
+            $"The disk of {Group.View.SelfName} is full, so its checkpoint cannot be brought up to date; ask another node.")
         : new KevaFailure(KevaError.NotReady, $"The checkpoint of {Group.View.SelfName} cannot be read: {problem.Message}.");
 }

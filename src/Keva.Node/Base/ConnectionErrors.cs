@@ -2,7 +2,7 @@ using System.Net.Sockets;
 
 namespace Keva.Node;
 
-/// <summary>Recognizes and describes the exceptions with which a connection ends.</summary>
+/// <summary>Recognizes and describes the exceptions that are thrown when a connection ends.</summary>
 internal static class ConnectionErrors
 {
     /// <summary>Whether this exception means that the connection, or the machine at its other end, is gone.</summary>

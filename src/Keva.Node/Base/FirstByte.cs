@@ -1,12 +1,14 @@
 namespace Keva.Node.Remoting;
 
-/// <summary>The protocol that a client speaks on the port between nodes.</summary>
+/// <summary>The protocol of a connection to the port that nodes use to talk to each other.</summary>
 public enum ConnectionKind
 {
-    /// <summary>Another node: <see cref="Preface"/> and frames follow.</summary>
+    /// <summary>Keva's own protocol between nodes: the <see cref="Preface"/>, followed by frames.</summary>
     Peer,
 
-    /// <summary>A gossip stream in the Serf protocol, whose message types are 0 to 13, and 244 for a labelled stream.</summary>
+    /// <summary>
+    /// A gossip stream in the Serf protocol. Its first byte is a message type from 0 to 13, or 244 if the stream has a label.
+    /// </summary>
     Gossip,
 
     /// <summary>A TLS record of type "handshake".</summary>

@@ -13,7 +13,7 @@ public sealed record HostAndPort(string Host, int Port)
     /// <summary>Reads <c>host:port</c>, with an IPv6 address in brackets.</summary>
     /// <param name="text">The text to read.</param>
     /// <param name="address">The address, if the text is valid.</param>
-    /// <param name="problem">Otherwise the problem, as a clause that follows a colon in the error message.</param>
+    /// <param name="problem">If the text is not valid, what is wrong with it. Worded to follow a colon in an error message.</param>
     public static bool TryParse(
         string text,
         [NotNullWhen(true)] out HostAndPort? address,
@@ -78,8 +78,8 @@ public sealed record HostAndPort(string Host, int Port)
     }
 
     /// <summary>
-    /// Two addresses that lead to the same socket have the same name here: host names are compared without case, and all names of the
-    /// loopback interface count as one.
+    /// A string for comparing addresses: two addresses that lead to the same socket have the same string. It ignores the case of host
+    /// names, and treats all names of the loopback interface as the same host.
     /// </summary>
     internal string SocketName => string.Create(CultureInfo.InvariantCulture, $"{Canonical(Host)} {Port}");
 
@@ -107,8 +107,9 @@ public sealed record HostAndPort(string Host, int Port)
     }
 
     /// <summary>
-    /// Accepts only IPv4 addresses of four numbers and IPv6 addresses without brackets, both in plain text. .NET alone would also accept
-    /// <c>1</c> for 0.0.0.1, IPv6 addresses with brackets and a port, and any characters after the percent sign of a zone.
+    /// Accepts only IPv4 addresses of four numbers and IPv6 addresses without brackets, and only if they consist of ASCII letters, digits
+    /// and the characters <c>: . % - _</c>. .NET's parser would also accept <c>1</c> for 0.0.0.1, IPv6 addresses with brackets and a port,
+    /// and any characters after the percent sign of a zone.
     /// </summary>
     private static bool TryParseAddress(string host, [NotNullWhen(true)] out IPAddress? ip) =>
         IPAddress.TryParse(host, out ip)

@@ -3,7 +3,7 @@ using System.Net.Sockets;
 
 namespace Keva.Node;
 
-/// <summary>Finds the IP addresses on which a node listens, from the host in its settings.</summary>
+/// <summary>Resolves the host in a node's settings to the IP addresses on which the node listens.</summary>
 internal static class ListeningAddresses
 {
     private static readonly AddressFamily[] Families = [AddressFamily.InterNetwork, AddressFamily.InterNetworkV6];
@@ -13,7 +13,8 @@ internal static class ListeningAddresses
     public static IPAddress[] Of(string host) => OfThisMachine(Resolve(host));
 
     /// <summary>
-    /// The addresses that belong to this machine. If none does, returns all, so that the attempt to bind them fails and reports the error.
+    /// Returns those of the addresses that belong to this machine. If none does, returns all of them, so that binding them fails with an
+    /// error for the user.
     /// </summary>
     internal static IPAddress[] OfThisMachine(IPAddress[] addresses)
     {
@@ -33,13 +34,15 @@ internal static class ListeningAddresses
             return [IPAddress.Loopback, IPAddress.IPv6Loopback];
         }
 
-        return string.Equals(host, Dns.GetHostName(), StringComparison.OrdinalIgnoreCase) ? ResolveOwnName(host) : Dns.GetHostAddresses(host);
+        return string.Equals(host, Dns.GetHostName(), StringComparison.OrdinalIgnoreCase)
+            ? ResolveOwnName(host)
+            : Dns.GetHostAddresses(host);
     }
 
     /// <summary>
-    /// Resolves the machine's own name to its first IPv4 and its first IPv6 address. By default, .NET also returns the addresses of all
-    /// interfaces. A node that listened there would be open on networks that the user did not choose. If the name has no address at all,
-    /// the query fails.
+    /// Resolves the machine's own name to its first IPv4 and its first IPv6 address. For this name, .NET by default also returns the
+    /// addresses of all interfaces. A node that listened on all of those addresses would be reachable from networks that the user did not
+    /// choose. If the name has no address at all, this method throws.
     /// </summary>
     private static IPAddress[] ResolveOwnName(string host)
     {

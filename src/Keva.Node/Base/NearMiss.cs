@@ -6,7 +6,9 @@ internal static class NearMiss
     /// <summary>Longer names get no suggestion, because the cost of a comparison grows with the product of both lengths.</summary>
     private const int LongestName = 100;
 
-    /// <summary>"; did you mean 'x'?" for the nearest candidate, or an empty text if no candidate is near.</summary>
+    /// <summary>
+    /// Returns "; did you mean 'x'?" for the most similar candidate, or an empty string if no candidate is similar enough.
+    /// </summary>
     public static string Suggest(string written, IEnumerable<string> candidates)
     {
         string? nearest = null;
@@ -25,7 +27,7 @@ internal static class NearMiss
     }
 
     /// <summary>
-    /// The number of insertions, deletions, replacements and swaps of neighbours that turn one name into the other (optimal string
+    /// The number of insertions, deletions, replacements and swaps of adjacent characters that turn one name into the other (optimal string
     /// alignment). Ignores case, and treats hyphen and underscore as equal, because people mix them up.
     /// </summary>
     public static int Distance(string one, string other)

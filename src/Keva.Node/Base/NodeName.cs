@@ -1,11 +1,11 @@
 namespace Keva.Node.Configuration;
 
-/// <summary>The rule for names of nodes and clusters. These names go into addresses, metrics, file names and gossip tags.</summary>
+/// <summary>The rule for names of nodes and clusters. These names appear in addresses, metrics, file names and gossip tags.</summary>
 internal static class NodeName
 {
     public const int MaxLength = 64;
 
-    /// <summary>The rule in words, to follow "must be" in a message.</summary>
+    /// <summary>The rule as text. Error messages put it after the words "must be".</summary>
     public const string Rule = "1 to 64 characters out of A-Z a-z 0-9 . _ -, the first a letter or a digit";
 
     /// <summary>What is wrong with the name; null if it is valid.</summary>

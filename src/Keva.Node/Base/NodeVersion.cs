@@ -1,6 +1,6 @@
 namespace Keva.Node.Hosting;
 
-/// <summary>The version of this program, for people to read. It contains the commit.</summary>
+/// <summary>The version of this program, for people to read. It includes the Git commit.</summary>
 public static partial class NodeVersion
 {
     public static readonly string Text = OfBuild;

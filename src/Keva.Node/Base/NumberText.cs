@@ -4,7 +4,8 @@ using System.Numerics;
 namespace Keva.Node;
 
 /// <summary>
-/// Parses numbers that people and peers write. The parsers of .NET ignore NUL characters after a number; this parser rejects them.
+/// Parses numbers that come from users or from other nodes. The parsers of .NET ignore NUL characters after a number; this parser rejects
+/// them.
 /// </summary>
 internal static class NumberText
 {

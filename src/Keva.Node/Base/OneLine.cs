@@ -3,7 +3,7 @@ using System.Text;
 
 namespace Keva.Node.Configuration;
 
-/// <summary>Keeps a message on one readable line, whatever it quotes from a file or an option.</summary>
+/// <summary>Keeps an error message on one readable line, even if it quotes arbitrary text from a file or a command-line option.</summary>
 internal static class OneLine
 {
     private const int LongestMessage = 500;

@@ -20,8 +20,8 @@ internal static class OpenFiles
     private const int LimitOfFiles = 7;
     private const int LimitOfFilesOnBsd = 8;
 
-    // Creating a thread opens two files for a moment. If no file descriptor is free, the runtime ends the process. A node creates several
-    // threads when it connects to its cluster.
+    // The number of file descriptors reserved for creating threads. Creating a thread opens two files for a moment. If no file descriptor
+    // is free, the runtime ends the process. A node creates several threads when it connects to its cluster.
     private const int KeptForThreads = 10;
 
     private const string AnyFile = "/dev/null";
@@ -54,14 +54,15 @@ internal static class OpenFiles
     }
 
     /// <summary>
-    /// Whether a socket uses one of the last file descriptors that the limit allows. If so, the caller should close the socket and retry
-    /// later.
+    /// Whether a socket uses one of the last few file descriptors below the limit. Those descriptors are reserved, because creating a
+    /// thread needs free descriptors. If the socket uses one, the caller should close the socket and retry later.
     /// </summary>
     public static bool IsAmongLast(Socket socket) => Limit is { } limit && socket.SafeHandle.DangerousGetHandle() >= limit - KeptForThreads;
 
     /// <summary>
-    /// Loads the assemblies that a node would otherwise load with its first request, its first peer or its first error. Each loaded
-    /// assembly stays open. If an assembly cannot be loaded because no file descriptor is free, it stays missing until the process ends.
+    /// Loads the assemblies that a node would otherwise load at its first request, its first connection to a peer, or its first error. Each
+    /// loaded assembly keeps its file open. Loading later is risky: if no file descriptor is free then, the assembly fails to load, and
+    /// remains unavailable until the process ends.
     /// </summary>
     public static void LoadProgram()
     {
@@ -75,8 +76,8 @@ internal static class OpenFiles
             RuntimeHelpers.RunModuleConstructor(part.Module.ModuleHandle);
         }
 
-        // These two assemblies are loaded by name, because they have no type that the list above could use. The runtime looks for the first
-        // assembly when it describes an error; the second only forwards to types in other assemblies.
+        // These two assemblies are loaded by name, because they have no type that the list above could use. The runtime loads the first
+        // assembly when it formats an exception. The second assembly contains only type forwarders.
         Assembly.Load("System.Diagnostics.StackTrace");
         Assembly.Load("System.Runtime.CompilerServices.Unsafe");
     }

@@ -3,7 +3,10 @@ using System.Text;
 
 namespace Keva.Node;
 
-/// <summary>Checks and cleans texts from peers. Such texts reach logs and terminals, so they must not contain control characters.</summary>
+/// <summary>
+/// Validates and sanitizes strings received from peers. These strings end up in logs and terminals, so they must not contain control
+/// characters.
+/// </summary>
 internal static class PrintableText
 {
     public const int MaxNameBytes = 255;
@@ -16,7 +19,7 @@ internal static class PrintableText
         : text.Any(IsUnprintable) ? $"the {name} has characters that cannot be printed"
         : null;
 
-    /// <summary>A message from a peer, made safe for the log.</summary>
+    /// <summary>Returns a peer's text in a form that is safe to log.</summary>
     public static string Sentence(string text)
     {
         var shortened = WholeCharacters.First(text, MaxSentenceCharacters).ToString();

@@ -3,8 +3,8 @@ using Microsoft.Extensions.Logging;
 namespace Keva.Node.Remoting;
 
 /// <summary>
-/// Logs which connections were rejected and why, each reason at most once a minute. A rejected node retries again and again, and a client
-/// that floods the port must not flood the log. Thread-safe.
+/// Logs which connections were rejected and why. Each reason is logged at most once a minute. Without this limit, a rejected node that
+/// keeps retrying, or a client that floods the port, would flood the log. Thread-safe.
 /// </summary>
 internal sealed class RejectionLog(ILogger logger, TimeProvider clock)
 {
@@ -37,8 +37,8 @@ internal sealed class RejectionLog(ILogger logger, TimeProvider clock)
         NodeLog.ConnectionRejected(logger, remoteEndPoint, reason);
     }
 
-    // If a new period has begun, returns the number of rejections that the last period did not log. The first rejection of a new period is
-    // always logged, so its log line can report this number.
+    // If a new rate-limiting period has begun, returns the number of rejections that were not logged in the previous period. The first
+    // rejection of a new period is always logged, so its log line can report this number.
     private int TakeUnsaidOfLastPeriod()
     {
         var now = clock.GetTimestamp();

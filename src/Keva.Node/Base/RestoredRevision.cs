@@ -1,15 +1,16 @@
 namespace Keva.Node;
 
 /// <summary>
-/// Decides at which revision a restored cluster continues. After the backup, the old cluster gave out further revisions, which the backup
+/// Decides at which revision a restored cluster continues. After the backup, the old cluster issued further revisions, which the backup
 /// does not contain. Clients still hold those revisions: for conditional writes, for resuming watches, and as fencing tokens. None of these
-/// revisions may ever equal the revision of a change in the restored cluster. The same holds for the revisions of an earlier restore, from
-/// this backup or another one.
+/// revisions may ever equal the revision of a change in the restored cluster. The restored cluster must also avoid the revisions of any
+/// cluster that was restored earlier, whether from this backup or from another one.
 /// </summary>
 /// <remarks>
-/// So the counter jumps to the number of microseconds since 1970. To get ahead of that number, the old cluster would have to make a million
-/// changes a second for its whole life. In case a clock was wrong, the counter also jumps by at least a minimum step, which keeps old and
-/// new revisions apart. JavaScript and similar languages represent numbers exactly up to 2^53; the microseconds reach that number in 2255.
+/// So the revision counter jumps to the number of microseconds since 1970. The old cluster's revisions could exceed that number only if the
+/// old cluster had averaged more than a million changes a second. A clock may be wrong, so the counter always jumps by at least
+/// <see cref="SmallestStep"/>. JavaScript and similar languages represent numbers exactly up to 2^53; the microsecond count stays below
+/// that limit until the year 2255.
 /// </remarks>
 internal static class RestoredRevision
 {

@@ -3,11 +3,11 @@ using System.Numerics;
 namespace Keva.Node.Telemetry;
 
 /// <summary>
-/// A counter that many threads change at once. Each processor adds to a part of its own; the value is the sum of all parts.
+/// A counter that many threads change at once. Each processor adds to its own stripe, and the counter's value is the sum of all stripes.
 /// </summary>
 internal sealed class StripedCounter
 {
-    // Two cache lines of longs, because processors fetch them in pairs.
+    // Each stripe takes two cache lines, because processors fetch cache lines in pairs.
     private const int SlotsPerStripe = 16;
 
     private static readonly int StripeCount = (int)BitOperations.RoundUpToPowerOf2((uint)Math.Min(Environment.ProcessorCount, 32));

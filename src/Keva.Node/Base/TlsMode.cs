@@ -1,8 +1,8 @@
 namespace Keva.Node.Security.Tls;
 
 /// <summary>
-/// The steps by which a cluster changes from plain connections to TLS. A node at one step can talk to nodes at the step before and the step
-/// after.
+/// The steps by which a cluster changes from plain connections to TLS. Two nodes can talk to each other if they are at the same step or at
+/// adjacent steps.
 /// </summary>
 public enum TlsMode
 {

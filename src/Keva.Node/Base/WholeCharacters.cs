@@ -1,12 +1,12 @@
 namespace Keva.Node;
 
 /// <summary>
-/// Shortens texts from users and peers for messages. Never cuts a character of two UTF-16 units in half: half a character becomes a
-/// different character when the message is sent or shown.
+/// Truncates text from users and peers before an error message or a log line quotes it. Never splits a UTF-16 surrogate pair, because a
+/// lone surrogate turns into a different character when the text is sent or displayed.
 /// </summary>
 internal static class WholeCharacters
 {
-    /// <summary>The beginning of <paramref name="text"/>, at most <paramref name="most"/> UTF-16 units long.</summary>
+    /// <summary>Returns the beginning of the text. <paramref name="most"/> is the maximum length in UTF-16 units.</summary>
     public static ReadOnlySpan<char> First(ReadOnlySpan<char> text, int most)
     {
         if (text.Length <= most)

@@ -4,8 +4,8 @@ using Keva.Node.Remoting.Associations;
 namespace Keva.Node.Clustering;
 
 /// <summary>
-/// The settings with which Akka.Cluster leaves two decisions to Raft's log: which node begins the cluster of actor systems, and which nodes
-/// are down. Users cannot change them.
+/// The settings of Akka.Cluster. With these settings, Akka does not decide which node founds the Akka cluster or which nodes are down.
+/// Those decisions come from Raft's log. Users cannot change these settings.
 /// </summary>
 internal static class ActorClusterConfiguration
 {
@@ -23,8 +23,9 @@ internal static class ActorClusterConfiguration
         """);
 
     /// <summary>
-    /// The settings for a node without an application. The node serves keys whatever happens to Akka.Cluster, so Akka.Cluster must never
-    /// stop the node. A node that stops announces that it is leaving, and does not wait for an answer.
+    /// The settings for a node that is not embedded in an application. The node serves keys whatever happens to Akka.Cluster, so
+    /// Akka.Cluster must never stop the node. When the node shuts down, it tells the Akka cluster that it is leaving, but does not wait for
+    /// an answer.
     /// </summary>
     public static readonly Config WithoutApplication = ConfigurationFactory.ParseString($$"""
         akka {

@@ -6,16 +6,17 @@ using GossipStatus = Keva.Serf.MemberStatus;
 namespace Keva.Node.Clustering;
 
 /// <summary>
-/// A node's part in the cluster of actor systems. Raft's log records which node run (the life of a node's process from start to stop)
-/// begins this cluster. The first node begins the cluster by joining its own address. Every other node joins a node that is already in the
-/// cluster. So there is no need for a list of seeds, there is never more than one cluster, and the cluster forms with any majority of the
-/// nodes.
+/// Makes this node found or join the Akka cluster. Raft's log names the founder. The founder is not just a node but one run of that node:
+/// one process, from its start to its exit. The founder starts the Akka cluster by joining its own address. Every other node joins a node
+/// that is already in the Akka cluster. So there is no need for a list of seed nodes, there is never more than one Akka cluster, and any
+/// majority of the nodes can form that cluster.
 /// </summary>
-/// <param name="cluster">The cluster of actor systems.</param>
-/// <param name="downAfter">How long a node may be without contact before the other nodes consider its actors dead.</param>
+/// <param name="cluster">The Akka cluster.</param>
+/// <param name="downAfter">How long a node may be unreachable before the other nodes consider its actors dead.</param>
 internal sealed class ActorClusterPart(IActorCluster cluster, TimeSpan downAfter)
 {
-    // How long this node waits before it begins a new cluster. Meanwhile, the reachable members of the former cluster learn of the new one.
+    // How long this node waits before it founds a new Akka cluster. The delay gives the reachable members of the former Akka cluster time
+    // to learn that their cluster is being replaced.
     private static readonly TimeSpan HearingTime = TimeSpan.FromSeconds(3);
 
     private SurroundingsChanged surroundings = new(ActorCluster.None, [], HasLeader: false);
@@ -30,8 +31,8 @@ internal sealed class ActorClusterPart(IActorCluster cluster, TimeSpan downAfter
 
     private bool IsMember => members.Any(member => member.Run == cluster.Self);
 
-    // How long this node's actors may run without contact: two thirds of downAfter, so that this node's actors have ended before the other
-    // nodes replace them.
+    // How long this node's actors may run without contact with a majority. This is two thirds of downAfter, so that this node's actors have
+    // stopped before the other nodes replace them.
     private TimeSpan Patience => downAfter * 2 / 3;
 
     public void OnSurroundings(SurroundingsChanged now)
@@ -47,7 +48,7 @@ internal sealed class ActorClusterPart(IActorCluster cluster, TimeSpan downAfter
         Act();
     }
 
-    /// <summary>Call this about once a second if there is an application.</summary>
+    /// <summary>Call this about once a second if the node is embedded in an application.</summary>
     /// <returns>Why the node's actors must end; null if they may continue.</returns>
     public string? OnBeat(TimeSpan now)
     {
@@ -57,7 +58,8 @@ internal sealed class ActorClusterPart(IActorCluster cluster, TimeSpan downAfter
             cluster.JoinItself();
         }
 
-        if (surroundings.Decided.Downed.Contains(cluster.Self) || members.Contains(new ActorClusterMember(cluster.Self, ActorSystemStatus.Down)))
+        if (surroundings.Decided.Downed.Contains(cluster.Self)
+            || members.Contains(new ActorClusterMember(cluster.Self, ActorSystemStatus.Down)))
         {
             return "the other nodes had no contact to this node, and have given up its actors";
         }
@@ -67,8 +69,8 @@ internal sealed class ActorClusterPart(IActorCluster cluster, TimeSpan downAfter
             return "the other nodes have begun a new cluster without this node's actors";
         }
 
-        // Check this before lastContact is renewed: after a pause of the process, what this node knows about the leader and its peers may
-        // be out of date.
+        // Check this before updating lastContact. After the process has been suspended, this node may wrongly believe that it still has a
+        // leader. Updating lastContact first would then hide the time without contact.
         if (IsMember && now - lastContact >= Patience)
         {
             return $"this node had no contact to a majority for {Patience.TotalSeconds:0.#} s, and other nodes will replace its actors";
@@ -92,8 +94,8 @@ internal sealed class ActorClusterPart(IActorCluster cluster, TimeSpan downAfter
 
         if (members[0].Run == surroundings.Decided.Seed)
         {
-            // If this node's log was behind when it asked to join a cluster, the node may have joined a newer cluster than it asked for.
-            // The oldest member shows which cluster the node is in, because that member began the cluster.
+            // If this node's log was behind when it asked to join, the node may have joined a newer Akka cluster than it asked for. The
+            // oldest member is the founder, so it shows which Akka cluster the node is really in.
             asked = (surroundings.Decided.Seed, asked.Nodes);
         }
 
@@ -130,7 +132,8 @@ internal sealed class ActorClusterPart(IActorCluster cluster, TimeSpan downAfter
         }
 
         var nodes = surroundings.Peers
-            .Where(peer => peer.Status == GossipStatus.Alive && peer.Node != cluster.Self.Node && (peer.ActorSeed == seed || peer.Node == seed.Node))
+            .Where(peer =>
+                peer.Status == GossipStatus.Alive && peer.Node != cluster.Self.Node && (peer.ActorSeed == seed || peer.Node == seed.Node))
             .Select(peer => (peer.Name, peer.Node))
             .ToArray();
         var names = string.Join(' ', nodes.Select(node => node.Node));

@@ -38,8 +38,8 @@ internal sealed class AkkaCluster : IActorCluster
 
     public void Down(NodeRun run)
     {
-        // Akka's method takes only an address. Without this check, it would mark a node that has just restarted as down, instead of the
-        // node's earlier run.
+        // Akka's Down takes only an address, and a restarted node has the same address as before. Without this check, Akka would mark the
+        // node's new process as down instead of the old one.
         if (cluster.State.Members.FirstOrDefault(member => RunOf(member) == run) is { } gone)
         {
             cluster.Down(gone.Address);
@@ -59,8 +59,8 @@ internal sealed class AkkaCluster : IActorCluster
     };
 
     /// <summary>
-    /// Reports the members. Akka reports changes one by one, so the watcher asks for the whole state after each change. The state is small
-    /// and seldom changes.
+    /// Reports the full list of members. Akka reports only individual changes, so this actor asks Akka for the whole cluster state after
+    /// each change. That is cheap, because the state is small and seldom changes.
     /// </summary>
     private sealed class Watcher : ReceiveActor
     {
@@ -74,13 +74,15 @@ internal sealed class AkkaCluster : IActorCluster
             this.cluster = cluster;
             Receive<ClusterEvent.CurrentClusterState>(state => changed(
             [
-                .. state.Members.Order(OldestFirst).Select(member => new ActorClusterMember(RunOf(member), StatusOf(member, state.Unreachable.Contains(member))))
+                .. state.Members.Order(OldestFirst)
+                    .Select(member => new ActorClusterMember(RunOf(member), StatusOf(member, state.Unreachable.Contains(member))))
                     .Where(member => !member.Run.IsNone),
             ]));
             Receive<ClusterEvent.IClusterDomainEvent>(_ => cluster.SendCurrentClusterState(Self));
         }
 
-        protected override void PreStart() => cluster.Subscribe(Self, typeof(ClusterEvent.IMemberEvent), typeof(ClusterEvent.IReachabilityEvent));
+        protected override void PreStart() =>
+            cluster.Subscribe(Self, typeof(ClusterEvent.IMemberEvent), typeof(ClusterEvent.IReachabilityEvent));
 
         protected override void PostStop() => cluster.Unsubscribe(Self);
     }

@@ -3,7 +3,7 @@ using Akka.Actor;
 namespace Keva.Node.Clustering;
 
 /// <summary>
-/// Runs the node's <see cref="ActorClusterPart"/> and tells it the time. Serving keys never waits for this actor.
+/// Runs the node's <see cref="ActorClusterPart"/> and passes it the current time. Serving keys never waits for this actor.
 /// </summary>
 public sealed class ClusteringActor : ReceiveActor, IWithTimers
 {
@@ -13,12 +13,12 @@ public sealed class ClusteringActor : ReceiveActor, IWithTimers
     private readonly ActorClusterPart part;
     private readonly IActorRef membership;
 
-    /// <param name="cluster">The cluster of actor systems.</param>
-    /// <param name="downAfter">How long a node may be without contact before the other nodes consider its actors dead.</param>
+    /// <param name="cluster">The Akka cluster.</param>
+    /// <param name="downAfter">How long a node may be unreachable before the other nodes consider its actors dead.</param>
     /// <param name="now">Returns the monotonic time.</param>
     /// <param name="membership">
-    /// The membership's actor. It is told the state of the cluster, and sends this actor the log's decisions, the peers, and whether there
-    /// is a leader.
+    /// The membership actor. It receives the state of the Akka cluster. In return, it reports what Raft's log has decided about the Akka
+    /// cluster, which peers exist, and whether Raft has a leader.
     /// </param>
     public ClusteringActor(IActorCluster cluster, TimeSpan downAfter, Func<TimeSpan> now, IActorRef membership)
     {

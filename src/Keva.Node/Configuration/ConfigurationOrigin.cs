@@ -1,6 +1,6 @@
 namespace Keva.Node.Configuration;
 
-/// <summary>The kinds of places from which a setting can come. Later kinds override earlier ones.</summary>
+/// <summary>The kinds of sources that a setting can come from. Later kinds override earlier ones.</summary>
 public enum OriginKind
 {
     /// <summary>The built-in <c>hocon/reference.conf</c>.</summary>
@@ -19,8 +19,8 @@ public enum OriginKind
     CommandLine,
 }
 
-/// <summary>The place from which a value came.</summary>
-/// <param name="Kind">The kind of place.</param>
+/// <summary>Where a value came from.</summary>
+/// <param name="Kind">The kind of source.</param>
 /// <param name="Description"><c>file:line</c>, the name of the variable, or the option. Error messages begin with this text.</param>
 public sealed record ConfigurationOrigin(OriginKind Kind, string Description)
 {
@@ -28,7 +28,7 @@ public sealed record ConfigurationOrigin(OriginKind Kind, string Description)
 }
 
 /// <summary>A mistake in the configuration that prevents the node from starting.</summary>
-/// <param name="origin">The place of the mistake.</param>
+/// <param name="origin">Where the mistake is.</param>
 /// <param name="message">What is wrong and what to do. Line breaks are replaced, so that the message is one line.</param>
 public sealed class ConfigurationProblem(ConfigurationOrigin origin, string message)
 {

@@ -10,7 +10,7 @@ namespace Keva.Node.Configuration;
 /// <param name="InitialMembers">See <see cref="NodeSettings.InitialMembers"/>.</param>
 /// <param name="JoinAddresses">See <see cref="NodeSettings.JoinAddresses"/>.</param>
 /// <param name="WaitTime">The node's own election timeout; null if keva.toml gives none.</param>
-/// <param name="Values">The same values as lines of <c>keva config show</c>.</param>
+/// <param name="Values">The values above, in the form in which <c>keva config show</c> lists them.</param>
 internal sealed record NodePlacement(
     InitialMember Self,
     string WorkingDirectory,

@@ -8,6 +8,6 @@ namespace Keva.Node.Configuration;
 /// <param name="Column">The column in Unicode characters, counted from 1.</param>
 public readonly record struct SourcePosition(string File, int Line, int Column)
 {
-    /// <summary>The position as <c>file:line</c>, like in messages of compilers.</summary>
+    /// <summary>The position as <c>file:line</c>, as in compiler messages.</summary>
     public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"{File}:{Line}");
 }

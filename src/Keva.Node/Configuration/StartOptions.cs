@@ -23,7 +23,7 @@ public sealed record StartOptions
     public string? UserAddress { get; init; }
 
     /// <summary>
-    /// <c>--join</c>: addresses of nodes in an existing cluster. Each text is one <c>host:port</c>, or several with commas between them.
+    /// <c>--join</c>: addresses of nodes in an existing cluster. Each element is one <c>host:port</c>, or several with commas between them.
     /// </summary>
     public IReadOnlyList<string> Join { get; init; } = [];
 

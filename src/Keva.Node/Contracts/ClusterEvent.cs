@@ -19,7 +19,7 @@ public enum ClusterEventKind
     MemberPromoted,
     MemberDemoted,
 
-    /// <summary>A member does not answer this node, but the gossip still considers the member alive.</summary>
+    /// <summary>A member does not answer this node, but gossip still considers the member alive.</summary>
     MemberSuspected,
     MemberFailed,
     MemberRecovered,
@@ -27,11 +27,13 @@ public enum ClusterEventKind
     /// <summary>The addresses of a member have changed.</summary>
     MemberMoved,
 
-    /// <summary>A node has replaced a member of the same name, and does not have that member's data.</summary>
+    /// <summary>
+    /// A member has come back without its data, so it has a new node id. The new member has replaced the old member of the same name.
+    /// </summary>
     MemberReplaced,
     MemberRemoved,
 
-    /// <summary>A former member announced that it leaves.</summary>
+    /// <summary>A node that is no longer a member has announced through gossip that it has left.</summary>
     MemberLeft,
     NodeReady,
     NodeNotReady,
@@ -40,15 +42,15 @@ public enum ClusterEventKind
 
 /// <summary>An event in the cluster.</summary>
 /// <param name="Kind">The kind of the event.</param>
-/// <param name="Member">The member to which it happened; null if it did not happen to a member.</param>
-/// <param name="Term">The term of this node at that time.</param>
+/// <param name="Member">The name of the member that the event is about; null if the event is not about a member.</param>
+/// <param name="Term">This node's Raft term at the time of the event.</param>
 /// <param name="Sentence">A description for people, on one line.</param>
 public sealed record ClusterChange(ClusterEventKind Kind, string? Member, Term Term, string Sentence);
 
 /// <summary>An event with its number and time, as a node recorded it.</summary>
 /// <param name="Id">
-/// The event's number, which grows with each event. The first id after a start is the time in milliseconds since 1970. So ids continue to
-/// grow after a restart, and ids of different nodes are comparable.
+/// The event's number, which grows with each event. When the node starts, numbering begins at the current time in milliseconds since 1970.
+/// So ids continue to grow after a restart, and ids of different nodes are comparable.
 /// </param>
 /// <param name="Time">When the node recorded the event, by the node's wall clock.</param>
 /// <param name="Change">The event.</param>

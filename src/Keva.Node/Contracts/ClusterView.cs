@@ -39,19 +39,19 @@ public sealed record MemberView(
     string? StateHash,
     string? Version)
 {
-    /// <summary>Whether this node has no connection to the member, although the gossip still considers the member alive.</summary>
+    /// <summary>Whether this node has no connection to the member, although gossip still considers the member alive.</summary>
     public bool IsSuspected { get; init; }
 
-    /// <summary>The member's status in Akka.Cluster; null if it is not in that cluster.</summary>
+    /// <summary>The member's status in Akka.Cluster; null if the member is not in the Akka cluster.</summary>
     public ActorSystemStatus? ActorSystem { get; init; }
 
-    /// <summary>Which connections the member accepts, and which it opens.</summary>
+    /// <summary>Whether the member accepts and opens plain connections, TLS connections, or both.</summary>
     public TlsMode? Tls { get; init; }
 
-    /// <summary>The abilities of the member's release that earlier releases lack.</summary>
+    /// <summary>The features that the member's release supports and earlier releases lack.</summary>
     internal NodeAbilities? Abilities { get; init; }
 
-    /// <summary>Whether the member serves, or why it does not. The same as in <see cref="ClusterView.Health"/>.</summary>
+    /// <summary>Whether the member is healthy, and if not, why. The same value as in <see cref="ClusterView.Health"/>.</summary>
     internal MemberStanding Standing { get; init; }
 
     /// <summary>The member's zone; empty if it has none, or if gossip does not know the member.</summary>
@@ -60,12 +60,14 @@ public sealed record MemberView(
 
 /// <summary>The cluster as one node sees it at one moment. Immutable; replaced as a whole.</summary>
 /// <param name="Self">This node's id.</param>
-/// <param name="SelfName">This node's identity in the configuration.</param>
+/// <param name="SelfName">This node's name.</param>
 /// <param name="Leader">The leader's id, or <see cref="NodeId.None"/>.</param>
 /// <param name="Term">The current term.</param>
 /// <param name="CommitIndex">The highest index known to be committed.</param>
 /// <param name="AppliedIndex">The highest index applied here.</param>
-/// <param name="IsReady">Whether a leader is known and this node has caught up with what was committed when it started.</param>
+/// <param name="IsReady">
+/// Whether a leader is known, and this node has caught up with all entries that had been committed by the time it started.
+/// </param>
 /// <param name="NotReadyReason">If the node is not ready: the reason, as a sentence.</param>
 /// <param name="IsStopping">Whether the node is shutting down.</param>
 /// <param name="Members">All members, ordered by name.</param>
@@ -83,26 +85,32 @@ public sealed record ClusterView(
     bool IsStopping,
     IReadOnlyList<MemberView> Members)
 {
-    /// <summary>The nodes that have left this cluster and that the gossip still remembers.</summary>
+    /// <summary>The nodes that have left this cluster and that gossip still remembers.</summary>
     public IReadOnlyList<NodeId> Departed { get; init; } = [];
 
-    /// <summary>The format version of the commands that the cluster writes to its Raft log. All members can read this version.</summary>
+    /// <summary>
+    /// The version that decides which kinds of commands the cluster may write to its Raft log. All members can read the commands of this
+    /// version.
+    /// </summary>
     public int CommandVersion { get; init; } = CommandVersions.First;
 
     /// <summary>
-    /// The members that keep the cluster from using a newer version of log commands, because they run an older release or do not answer.
+    /// The members that prevent the cluster from using a newer version of log commands, because they run an older release or do not answer.
     /// </summary>
     public IReadOnlyList<string> CommandsHeldBackBy { get; init; } = [];
 
     /// <summary>The health of the members, and how many failures the cluster survives.</summary>
     internal ClusterHealth Health { get; init; } = ClusterHealth.Nothing;
 
-    /// <summary>Whether this node is alone in its cluster. While the node loads its data, the answer comes from its settings.</summary>
+    /// <summary>
+    /// Whether this node is alone in its cluster. While the node is still loading its data, this value is derived from the node's settings.
+    /// </summary>
     internal bool IsAlone { get; init; } = Members.Count == 1;
 
     /// <summary>
-    /// The error that sends a client to another node while this node is still starting. Null if this node is ready, or if there is no other
-    /// node. This node may need seconds to catch up with the writes that it has missed. Another node can serve the client at once.
+    /// The error that tells a client to try another node because this node is still starting. Null if this node is ready, or if there is no
+    /// other node. A starting node may need seconds to catch up with the writes that it has missed, whereas another node can serve the
+    /// client at once.
     /// </summary>
     internal KevaFailure? WhyStarting => IsReady || IsAlone
         ? null

@@ -19,7 +19,7 @@ public sealed record ClientRead(ReadOnlyMemory<byte> Key, ReadConsistency Consis
     public Activity? Trace { get; init; }
 }
 
-/// <summary>A client's read of several keys at the same moment. The answer is a <see cref="SeveralOutcome"/>.</summary>
+/// <summary>A client's atomic read of several keys. The answer is a <see cref="SeveralOutcome"/>.</summary>
 public sealed record ClientReadSeveral(IReadOnlyList<ReadOnlyMemory<byte>> Keys)
 {
     /// <summary>The span to which the read belongs; null if it is not traced.</summary>
@@ -38,12 +38,14 @@ public sealed record ClientListing(KeyRange Range, ReadConsistency Consistency)
     public Activity? Trace { get; init; }
 }
 
-/// <summary>From now on, this node is part of a cluster, and the gateway sends its requests to these actors.</summary>
+/// <summary>
+/// Tells the gateway that this node is now part of a cluster. From now on, the gateway passes client requests to these actors.
+/// </summary>
 public sealed record GatewayOpened(IActorRef Consensus, IActorRef Store, IActorRef Watching);
 
 /// <summary>
-/// Tells the gateway that the Raft group begins with this node. So the node has no writes to catch up with, and no other node could serve
-/// clients sooner.
+/// Tells the gateway that this node has founded a new Raft group. A new group has no earlier writes to catch up with, so the gateway need
+/// not send clients to another node while this node starts.
 /// </summary>
 internal sealed record GroupBegins
 {

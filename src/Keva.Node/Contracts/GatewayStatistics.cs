@@ -2,7 +2,7 @@ using Keva.Raft.Messages;
 
 namespace Keva.Node.Gateway;
 
-/// <summary>Statistics of the gateway, readable from any thread. Only the gateway's actor writes them.</summary>
+/// <summary>Statistics of the gateway, readable from any thread. Only the gateway actor writes them.</summary>
 public sealed class GatewayStatistics
 {
     private readonly long[] failedWrites = new long[Enum.GetValues<KevaError>().Length];
@@ -22,7 +22,8 @@ public sealed class GatewayStatistics
     public long QueuedBytes => Volatile.Read(ref queuedBytes);
 
     /// <summary>
-    /// Called with the time for which a batch of reads has waited for its read index. Runs in the actor's turn, so it must be quick.
+    /// Called with the time that a batch of reads spent waiting for its read index. The callback blocks the gateway actor, so it must be
+    /// quick.
     /// </summary>
     public Action<TimeSpan>? ReadIndexWaited { get; set; }
 
@@ -33,7 +34,7 @@ public sealed class GatewayStatistics
     public long FailedReads(KevaError error) => Volatile.Read(ref failedReads[(int)error]);
 
     /// <summary>
-    /// The number of proposals that a leader or this node has refused for this reason. Most refused proposals are proposed again.
+    /// The number of proposals that a leader or this node has refused for <paramref name="reason"/>. Most refused proposals are retried.
     /// </summary>
     public long RefusedProposals(ProposalRefusal reason) => Volatile.Read(ref refusedProposals[(int)reason]);
 
@@ -43,7 +44,7 @@ public sealed class GatewayStatistics
 
     internal void ProposalsRefused(ProposalRefusal reason, int count)
     {
-        // The reason comes from another node, which may have a newer release with more reasons.
+        // The reason comes from another node. That node may run a newer release, and send a reason that this release does not know.
         if ((int)reason < refusedProposals.Length)
         {
             Add(ref refusedProposals[(int)reason], count);

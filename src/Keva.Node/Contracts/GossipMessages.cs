@@ -6,12 +6,15 @@ using Keva.Serf;
 namespace Keva.Node.Gossip;
 
 /// <summary>
-/// Sets the seeds, as <c>host:port</c>. The gossip contacts the seeds at once to join their cluster. While no other node is alive in this
-/// node's view, the gossip tries again after growing pauses.
+/// Sets the seeds, as <c>host:port</c>. The gossip actor contacts the seeds at once to join their cluster. As long as this node knows no
+/// other live node, the actor retries with increasing delays.
 /// </summary>
 public sealed record JoinGossip(IReadOnlyList<string> Addresses);
 
-/// <summary>This node now belongs to the given cluster, or to none yet. While it is joining, its tags say so.</summary>
+/// <summary>
+/// Tells the gossip actor which cluster this node belongs to, if any, and whether the node is still joining that cluster. The actor
+/// publishes both in the node's tags.
+/// </summary>
 public sealed record OwnTagsChanged(ClusterId Cluster, bool IsJoining)
 {
     /// <summary>See <see cref="GossipPeer.ActorSeed"/>.</summary>
@@ -19,39 +22,39 @@ public sealed record OwnTagsChanged(ClusterId Cluster, bool IsJoining)
 }
 
 /// <summary>
-/// The connection to the node of this name broke. The node may have failed, so the gossip probes the node at once instead of waiting for
-/// the node's regular probe.
+/// The connection to the named node was lost. The node may have failed, so the gossip actor probes it at once instead of waiting for its
+/// turn in the regular probes.
 /// </summary>
 public sealed record PeerConnectionLost(string Name);
 
 /// <summary>
-/// Leave the gossip, so that other nodes see a node that has left and not one that has failed. The answer is <see cref="GossipLeft"/>.
+/// Leave the gossip pool gracefully, so that other nodes mark this node as left instead of failed. The answer is <see cref="GossipLeft"/>.
 /// </summary>
 public sealed record LeaveGossip
 {
     public static readonly LeaveGossip Instance = new();
 }
 
-/// <summary>The node has left the gossip, and sends no more messages.</summary>
+/// <summary>The node has left the gossip pool, and sends no more messages.</summary>
 public sealed record GossipLeft
 {
     public static readonly GossipLeft Instance = new();
 }
 
 /// <summary>
-/// Sent to the membership's actor whenever the list changes. Contains all Keva nodes that gossip knows, including this one and regardless
-/// of their status, ordered by name (ordinal).
+/// Sent to the membership actor whenever the list of Keva nodes known through gossip changes. The list includes this node and nodes of any
+/// status, and is sorted by name with ordinal comparison.
 /// </summary>
 public sealed record GossipPeersChanged(IReadOnlyList<GossipPeer> Peers)
 {
     /// <summary>
-    /// While this node is in no cluster: the names of the clusters to which its seeds belong, except the cluster that this node wants to
-    /// join.
+    /// The names of the clusters to which this node's seeds belong. The list omits the cluster that this node wants to join. Meaningful
+    /// only while this node is in no cluster.
     /// </summary>
     public IReadOnlyList<string> OtherClusters { get; init; } = [];
 }
 
-/// <summary>Told to the gossip's actor: this node, which is in no cluster yet, looks for a cluster of this name from now on.</summary>
+/// <summary>Sent to the gossip actor while this node is in no cluster: from now on, look for a cluster with this name.</summary>
 public sealed record ClusterNameAdopted(string Name);
 
 /// <summary>A Keva node as gossip knows it.</summary>
@@ -75,7 +78,9 @@ public sealed record GossipPeer(
     bool IsJoining,
     MemberStatus Status)
 {
-    /// <summary>The node run that began the cluster of actor systems to which the node belongs; none if it belongs to none.</summary>
+    /// <summary>
+    /// The process that founded the node's Akka cluster. It serves as the id of that Akka cluster. None if the node is in no Akka cluster.
+    /// </summary>
     public NodeRun ActorSeed { get; init; }
 
     /// <summary>The node's zone; empty for none.</summary>
@@ -83,6 +88,6 @@ public sealed record GossipPeer(
 }
 
 /// <summary>
-/// Sent to the membership's actor: another node owns this node's name, so this node must stop. The reason is for people to read.
+/// Sent to the membership actor: another node owns this node's name, so this node must stop. The reason is for people to read.
 /// </summary>
 public sealed record OwnNameLost(string Reason);

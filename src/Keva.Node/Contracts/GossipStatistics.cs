@@ -2,7 +2,7 @@ using Keva.Serf;
 
 namespace Keva.Node.Gossip;
 
-/// <summary>Statistics of the gossip, readable from any thread. Only the gossip's actor writes them.</summary>
+/// <summary>Gossip statistics, readable from any thread. Only the gossip actor writes them.</summary>
 public sealed class GossipStatistics
 {
     private readonly long[] members = new long[1 + (int)Enum.GetValues<MemberStatus>().Max()];
@@ -12,7 +12,7 @@ public sealed class GossipStatistics
     private long probes;
     private long failedProbes;
 
-    /// <summary>Zero if the node is healthy. Higher if it misses answers.</summary>
+    /// <summary>Serf's local health score: zero if this node is healthy, and higher if its probes go unanswered.</summary>
     public long HealthScore => Volatile.Read(ref healthScore);
 
     /// <summary>The number of received messages that could not be used.</summary>
@@ -29,7 +29,9 @@ public sealed class GossipStatistics
     /// </summary>
     public long FailedProbes => Volatile.Read(ref failedProbes);
 
-    /// <summary>Called with the time that a node took to answer a ping. Runs in the actor's turn, so it must be quick.</summary>
+    /// <summary>
+    /// Called with the time that another node took to answer a ping. The callback blocks the gossip actor, so it must be quick.
+    /// </summary>
     public Action<string, TimeSpan>? RoundTripMeasured { get; set; }
 
     /// <summary>The number of members with this status, including Serf agents.</summary>

@@ -4,11 +4,11 @@ using Keva.Raft.Membership;
 namespace Keva.Node.Clustering;
 
 /// <summary>
-/// Access to the cluster of actor systems, which is Akka.Cluster. All methods return at once. <see cref="Watch"/> reports their results.
+/// Access to Akka.Cluster. All methods return at once. Their effects show up later in the member lists that <see cref="Watch"/> reports.
 /// </summary>
 public interface IActorCluster
 {
-    /// <summary>Identifies the present run of this node. Each restart begins another run.</summary>
+    /// <summary>Identifies this node's current run: the life of its process from start to stop. Each restart begins another run.</summary>
     NodeRun Self { get; }
 
     /// <summary>
@@ -18,24 +18,26 @@ public interface IActorCluster
     bool HasApplication { get; }
 
     /// <summary>
-    /// From now on, reports all members, the oldest first, whenever a member has changed. The calls come on a thread that the
-    /// implementation chooses.
+    /// From now on, reports all members, the oldest first, whenever a member has changed. The callback may run on any thread.
     /// </summary>
     void Watch(Action<IReadOnlyList<ActorClusterMember>> changed);
 
-    /// <summary>Begins a new cluster that contains only this node.</summary>
+    /// <summary>Founds a new Akka cluster that contains only this node.</summary>
     void JoinItself();
 
-    /// <summary>Asks these nodes again and again until one of them admits this node. A later call replaces an earlier one.</summary>
+    /// <summary>
+    /// Keeps asking these nodes to admit this node to their Akka cluster, until one of them does. A later call replaces an earlier one.
+    /// </summary>
     void Join(IReadOnlyList<(string Name, NodeId Node)> nodes);
 
     /// <summary>
-    /// Removes a run that has ended from the cluster. Does nothing if another run of the same node is in the cluster by now.
+    /// Removes a node's dead process from the Akka cluster. Does nothing if the node has restarted and its new process is in that cluster
+    /// by now.
     /// </summary>
     void Down(NodeRun run);
 }
 
-/// <summary>The status of a member in the cluster of actor systems.</summary>
+/// <summary>The status of a member in the Akka cluster.</summary>
 public enum ActorSystemStatus
 {
     Joining,
@@ -45,12 +47,12 @@ public enum ActorSystemStatus
     Down,
 }
 
-/// <summary>A member of the cluster of actor systems.</summary>
+/// <summary>A member of the Akka cluster.</summary>
 public readonly record struct ActorClusterMember(NodeRun Run, ActorSystemStatus Status);
 
-/// <summary>The cluster of actor systems as a node sees it.</summary>
-/// <param name="Self">The present run of this node.</param>
-/// <param name="Seed">The run that began this node's cluster of actor systems; none if this node is in no such cluster.</param>
+/// <summary>The Akka cluster as a node sees it.</summary>
+/// <param name="Self">This node's current run: the life of its process from start to stop.</param>
+/// <param name="Seed">The run that founded the Akka cluster to which this node belongs; none if this node is in no Akka cluster.</param>
 /// <param name="HasApplication">See <see cref="IActorCluster.HasApplication"/>.</param>
-/// <param name="Members">All members of that cluster, the oldest first; empty if this node is in no such cluster.</param>
+/// <param name="Members">All members of the Akka cluster, the oldest first; empty if this node is in no Akka cluster.</param>
 public sealed record ActorClusterView(NodeRun Self, NodeRun Seed, bool HasApplication, IReadOnlyList<ActorClusterMember> Members);

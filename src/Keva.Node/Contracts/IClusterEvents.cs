@@ -7,13 +7,13 @@ public interface IClusterEvents
 {
     /// <summary>Subscribes to events. The subscriber misses no event that happens after the task has completed.</summary>
     /// <param name="since">The id of the last event that the caller knows; null to get only new events.</param>
-    /// <param name="cancellation">Stops waiting.</param>
+    /// <param name="cancellation">Cancels the wait for the subscription to begin.</param>
     /// <returns>Null if this node has too many subscribers.</returns>
     Task<ClusterEventWatch?> WatchAsync(long? since, CancellationToken cancellation = default);
 }
 
 /// <summary>A subscription to the cluster's events. Dispose it to end the subscription.</summary>
-/// <param name="missed">The events since the one that the subscriber named.</param>
+/// <param name="missed">The events after the id that the subscriber gave as <c>since</c>.</param>
 /// <param name="events">New events. Completed when the node stops, or when the reader is too slow.</param>
 /// <param name="stop">Ends the subscription.</param>
 public sealed class ClusterEventWatch(MissedEvents missed, ChannelReader<ClusterEvent> events, Action stop) : IDisposable

@@ -1,14 +1,14 @@
 namespace Keva.Node.Gateway;
 
 /// <summary>
-/// The changes that operators make to the members. Any node accepts these requests and passes them on to the leader. Each method returns
-/// null once the change is done, or the reason why it was not done.
+/// Lets operators remove members from the cluster and transfer leadership. Any node accepts these requests and passes them on to the
+/// leader. Each method returns null once the change is done, or the reason why it was not done.
 /// </summary>
 public interface IClusterService
 {
     /// <summary>
-    /// Removes this node from the members, leaves the gossip, and stops the node. Unless <paramref name="force"/> is set, the request is
-    /// refused if too few voters would remain.
+    /// Removes this node from the cluster, leaves the gossip pool, and stops the node. Unless <paramref name="force"/> is set, the request
+    /// is refused if too few voters would remain.
     /// </summary>
     Task<KevaFailure?> LeaveAsync(bool force);
 

@@ -8,19 +8,20 @@ public interface IIdentityStore
     NodeIdentity Current { get; }
 
     /// <summary>
-    /// Writes to the disk that the node belongs to a cluster from now on, without making the caller wait. Then calls back with the error,
-    /// or with null.
+    /// Records on disk that the node belongs to a cluster from now on. Returns at once. When the write has finished, calls back with null
+    /// on success, or with the error.
     /// </summary>
     void Form(ulong cluster, string clusterName, ReadOnlyMemory<byte> firstConfiguration, Action<string?> completed);
 
     /// <summary>
-    /// Stores, like <see cref="Form"/>, whether the node is a member of its cluster. The writes happen in the order of the calls.
+    /// Stores whether the node is a member of its cluster, and calls back like <see cref="Form"/>. The writes happen in the order of the
+    /// calls.
     /// </summary>
     void SetAdmitted(bool isAdmitted, Action<string?> completed);
 
     /// <summary>
-    /// Stores, like <see cref="Form"/>, the node's election timeout. A leader's lease may rely on this timeout even after the node
-    /// restarts.
+    /// Stores the node's election timeout, and calls back like <see cref="Form"/>. A leader's lease assumes that, for this long after
+    /// hearing from the leader, the node votes for no other candidate. That must hold even if the node restarts meanwhile.
     /// </summary>
     void SetElectionTimeout(TimeSpan timeout, Action<string?> completed);
 }

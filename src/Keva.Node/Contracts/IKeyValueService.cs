@@ -10,7 +10,8 @@ public enum ReadConsistency
     Linearizable,
 
     /// <summary>
-    /// Like linearizable, as long as the clocks of all nodes run at about the same rate. The leader answers without asking other nodes.
+    /// The read is linearizable as long as the clocks of all nodes run at about the same rate. The leader relies on its lease, and answers
+    /// without asking other nodes.
     /// </summary>
     Lease,
 
@@ -19,14 +20,14 @@ public enum ReadConsistency
 }
 
 /// <summary>
-/// The store, for code in the same process: the HTTP gateway, or an application that hosts a node. Keys and values are bytes; a key must be
-/// valid UTF-8. Every method answers within the request timeout. If something fails and the caller can act on it, the method does not throw
-/// but returns the problem in <c>Error</c>. All methods can be called from any thread. The caller must not change the memory of a key or
-/// value after passing it, nor the memory of a returned value.
+/// Gives access to the store from the same process, for the HTTP gateway or for an application that hosts a node. Keys and values are
+/// bytes; a key must be valid UTF-8. Every method answers within the request timeout. Failures that the caller can handle are returned in
+/// <c>Error</c>, not thrown. All methods can be called from any thread. The caller must not change the memory of a key or value after
+/// passing it, nor the memory of a returned value.
 /// </summary>
 /// <remarks>
-/// This interface never grows, because programs implement it in their tests. New methods and properties go into
-/// <see cref="IKeyValueStore"/>.
+/// Never add members to this interface: applications implement it in their tests, and those implementations would break. Add new methods
+/// and properties to <see cref="IKeyValueStore"/>.
 /// </remarks>
 public interface IKeyValueService
 {
@@ -40,7 +41,7 @@ public interface IKeyValueService
 
     Task<ReadOutcome> GetAsync(ReadOnlyMemory<byte> key, ReadConsistency consistency = ReadConsistency.Linearizable);
 
-    /// <summary>The cluster as this node sees it now. Costs nothing and works without a leader.</summary>
+    /// <summary>The cluster as this node sees it now. Reading this property is cheap, and works without a leader.</summary>
     ClusterView View { get; }
 }
 
@@ -64,7 +65,8 @@ public readonly record struct WriteOutcome(KevaFailure? Error, long Revision, bo
     public TransactionResult? Transaction { get; init; }
 
     /// <summary>
-    /// If a space has answered the write: the leader of that space. None for keys outside of spaces, and if no leader is known.
+    /// The leader of the space that the request was for. A space is a key prefix with a Raft group of its own. None if the key is in no
+    /// space, or if no leader is known.
     /// </summary>
     internal NodeId SpaceLeader { get; init; }
 }
@@ -88,8 +90,9 @@ public readonly record struct ReadOutcome(
     internal NodeId SpaceLeader { get; init; }
 
     /// <summary>
-    /// When the key expires unless it is written again; null if it never expires. The leader's clock decides when a key expires. This value
-    /// is converted to this node's clock at the moment of the read, so the remaining time is right even if this node's clock is wrong.
+    /// When the key expires unless it is written again; null if it never expires. The leader's clock decides when a key expires. At the
+    /// moment of the read, the expiry time is converted from the leader's clock to this node's clock. So subtracting this node's current
+    /// time gives the correct remaining time, even if this node's clock is wrong.
     /// </summary>
     public DateTimeOffset? EndsAt { get; init; }
 }
@@ -110,8 +113,8 @@ public sealed record KevaFailure(KevaError Error, string Message, long? Limit = 
     public string? Right { get; init; }
 
     /// <summary>
-    /// For <see cref="KevaError.Locked"/>: the session that holds the lock. A caller that may not end this session gets only a hash of the
-    /// session's id.
+    /// For <see cref="KevaError.Locked"/>: the session that holds the lock. A caller without the right to end this session gets only a hash
+    /// of the session's id.
     /// </summary>
     public string? Holder { get; init; }
 }

@@ -9,8 +9,8 @@ namespace Keva.Node.Journaling;
 public sealed record PersistWrite(JournalWrite Write);
 
 /// <summary>
-/// A durable checkpoint contains everything up to this entry, so the journal may delete it. The entry becomes
-/// <see cref="RecoveredLog.Start"/>. The configuration, which must be the one at this entry, becomes
+/// A durable checkpoint contains everything up to this entry, so the journal may delete the log up to this entry. The entry becomes
+/// <see cref="RecoveredLog.Start"/>. <paramref name="Configuration"/> must be the Raft configuration in effect at this entry, and becomes
 /// <see cref="RecoveredLog.StartConfiguration"/>. Nothing happens if the log already starts at this entry or later.
 /// </summary>
 public sealed record TrimJournal(GroupId Group, EntryId Through, ClusterConfiguration Configuration);
@@ -22,12 +22,15 @@ public sealed record TrimJournal(GroupId Group, EntryId Through, ClusterConfigur
 public sealed record RecoverJournal(GroupId Group);
 
 /// <summary>
-/// Delete the log of a group in which this node no longer has a replica. The journal keeps the term, and where the log ended
-/// (<see cref="RecoveredLog.IsForgotten"/>). The answer is a <see cref="WritesPersisted"/> with this <see cref="Sequence"/>.
+/// Delete the log of a group in which this node no longer has a replica. The journal remembers only the term and the position at which the
+/// log ended (<see cref="RecoveredLog.IsForgotten"/>). The answer is a <see cref="WritesPersisted"/> with this <see cref="Sequence"/>.
 /// </summary>
 public sealed record ForgetLog(GroupId Group)
 {
-    /// <summary>The sequence number in the answer. No journal write from the consensus has this number.</summary>
+    /// <summary>
+    /// The sequence number in the answer. Ordinary journal writes never have this number, so the answer cannot be mistaken for the
+    /// acknowledgement of such a write.
+    /// </summary>
     public const long Sequence = 0;
 }
 

@@ -1,21 +1,23 @@
 namespace Keva.Node.Gateway;
 
-/// <summary>All errors on which a user can act. <c>ErrorMap</c> contains the HTTP status of each.</summary>
+/// <summary>All errors that a client may need to handle. <c>ErrorMap</c> contains the HTTP status of each.</summary>
 public enum KevaError
 {
-    /// <summary>Returned when the node cannot understand the request: its JSON, command, key or parameter.</summary>
+    /// <summary>
+    /// Returned when the node cannot understand the request: its JSON, its key, a parameter, or the command in the body of <c>POST /</c>.
+    /// </summary>
     BadRequest,
 
-    /// <summary>Returned by <c>POST /</c> when the key does not exist, and for paths that do not exist.</summary>
+    /// <summary>Returned when the key of a <c>POST /</c> request does not exist, or when the requested URL path does not exist.</summary>
     NotFound,
 
     /// <summary>Returned when the path does not support the method.</summary>
     MethodNotAllowed,
 
-    /// <summary>Returned when the body has a media type that the interface does not support.</summary>
+    /// <summary>Returned when the body has a media type that the route does not support.</summary>
     UnsupportedMediaType,
 
-    /// <summary>Returned when a browser sends a write for a page of another site.</summary>
+    /// <summary>Returned when a browser sends a write on behalf of a web page from another site.</summary>
     CrossOrigin,
 
     /// <summary>Returned when the body arrived too slowly, or stopped arriving. Nothing was done.</summary>
@@ -33,27 +35,29 @@ public enum KevaError
     /// <summary>Returned when too many bytes are waiting to be committed or applied. Nothing was done.</summary>
     Busy,
 
-    /// <summary>Returned when there was no leader in time. Nothing was done.</summary>
+    /// <summary>Returned when no leader was found before the request timed out. Nothing was done.</summary>
     NoLeader,
 
     /// <summary>
-    /// Returned when a change of the members would leave so few voters that the cluster could not survive another failure. Nothing was
-    /// done.
+    /// Returned when a membership change would leave so few voters that the cluster could not survive another failure. Nothing was done.
     /// </summary>
     QuorumAtRisk,
 
-    /// <summary>Returned when a member that should be removed as failed still answers. Nothing was done.</summary>
+    /// <summary>
+    /// Returned when an operator's request to remove a member applies only to a failed member, but the member still answers. Nothing was
+    /// done.
+    /// </summary>
     MemberIsUp,
 
-    /// <summary>Returned when another change of the members did not end in time. Nothing was done.</summary>
+    /// <summary>Returned when the request timed out waiting for another membership change to finish. Nothing was done.</summary>
     ChangeUnderWay,
 
     /// <summary>Returned while this node is stopping. Nothing was done.</summary>
     Stopping,
 
     /// <summary>
-    /// Returned while this node is not yet part of a cluster. Also returned after the node's start, until the node has caught up with the
-    /// cluster; meanwhile, it still serves stale reads. Nothing was done.
+    /// Returned while this node is not yet part of a cluster. Also returned by a node that has just started and has not caught up with the
+    /// cluster yet. Such a node still serves stale reads. Nothing was done.
     /// </summary>
     Joining,
 
@@ -63,7 +67,7 @@ public enum KevaError
     /// </summary>
     NotReady,
 
-    /// <summary>Returned when the node's gossip cannot serve the request now. Nothing was done.</summary>
+    /// <summary>Returned when the node's gossip layer cannot serve the request now. Nothing was done.</summary>
     GossipUnavailable,
 
     /// <summary>
@@ -74,14 +78,15 @@ public enum KevaError
     /// <summary>Returned when the disk is full or read-only. Nothing was done.</summary>
     DiskFull,
 
-    /// <summary>Returned when there is a fault in this program.</summary>
+    /// <summary>Returned when the request fails because of a bug in Keva.</summary>
     Internal,
 
     /// <summary>Returned when a condition of a write does not hold. Nothing was done.</summary>
     PreconditionFailed,
 
     /// <summary>
-    /// Returned while a member of the cluster runs a release that cannot read the log command that the request needs. Nothing was done.
+    /// Returned when the request needs a kind of Raft log command that some member cannot read, because that member runs an older release.
+    /// Nothing was done.
     /// </summary>
     UpgradeNeeded,
 
@@ -92,7 +97,8 @@ public enum KevaError
     IdempotencyKeyReused,
 
     /// <summary>
-    /// Returned when another session still holds the lock at the end of the waiting time. The request has left the queue.
+    /// Returned when the request's wait time has run out and another session still holds the lock. The request has been removed from the
+    /// lock's queue.
     /// </summary>
     Locked,
 
@@ -106,8 +112,8 @@ public enum KevaError
     Forbidden,
 
     /// <summary>
-    /// Returned when an answer is too large to be kept for a repeated request, or to pass from one node to another. The request may have
-    /// taken effect.
+    /// Returned when an answer is too large to be stored under its idempotency key, or too large to be sent from one node to another. The
+    /// request may have taken effect.
     /// </summary>
     AnswerTooLarge,
 }

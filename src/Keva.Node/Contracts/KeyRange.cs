@@ -13,14 +13,14 @@ public sealed record KeyRange
     public ReadOnlyMemory<byte> After { get; init; }
 
     /// <summary>
-    /// Groups keys as a file manager groups files into folders. If keys contain this delimiter after the prefix, the page lists only their
-    /// common part up to the delimiter, once. Empty for no grouping.
+    /// Groups keys as a file manager groups files into folders. If a key contains this delimiter after the prefix, the page lists only the
+    /// key's beginning, up to and including the delimiter. Keys with the same beginning share one entry. If the delimiter is empty, keys
+    /// are not grouped.
     /// </summary>
     public ReadOnlyMemory<byte> Delimiter { get; init; }
 
     /// <summary>
-    /// The maximum number of results on a page, from 1 to <see cref="MaxLimit"/>. A value outside of this range counts as the nearest value
-    /// inside.
+    /// The maximum number of results on a page, from 1 to <see cref="MaxLimit"/>. A value outside of this range is clamped to the range.
     /// </summary>
     public int Limit { get; init; } = MaxLimit;
 

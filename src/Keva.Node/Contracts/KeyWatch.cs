@@ -6,17 +6,18 @@ namespace Keva.Node.Watching;
 
 /// <summary>Changes of keys that were applied together.</summary>
 /// <param name="Changes">
-/// The changes, in order. Empty if only the revision has changed. If changes have a higher revision than <paramref name="Revision"/>, the
-/// rest of their revision follows in the next message.
+/// The changes, in order. Empty if the store's revision has advanced but no watched key has changed. The changes of one revision may be
+/// split across several <see cref="KeyChanges"/>. If a change in this list has a higher revision than <paramref name="Revision"/>, the next
+/// list contains more changes with that higher revision.
 /// </param>
-/// <param name="Revision">The changes are complete up to this revision.</param>
+/// <param name="Revision">All changes up to and including this revision have now been delivered.</param>
 public sealed record KeyChanges(IReadOnlyList<KeyChange> Changes, long Revision);
 
 /// <summary>A subscription to changes of keys. Dispose it to end the subscription.</summary>
 /// <param name="error">Why there is no subscription; null if there is one.</param>
-/// <param name="missed">The changes since the revision that the subscriber named.</param>
+/// <param name="missed">The changes after the revision that the subscriber gave as <c>since</c>.</param>
 /// <param name="changes">
-/// New changes. Completed when the node stops, when the node does not know all changes any more, or when the reader is too slow.
+/// New changes. Completed when the node stops, when the node can no longer report all changes without gaps, or when the reader is too slow.
 /// </param>
 /// <param name="stop">Ends the subscription.</param>
 public sealed class KeyWatch(KevaFailure? error, KeyChanges missed, ChannelReader<KeyChanges> changes, Action stop) : IDisposable

@@ -5,12 +5,12 @@ using Keva.Store;
 namespace Keva.Node.Watching;
 
 /// <summary>Sent by the store: these changes were applied.</summary>
-/// <param name="Changes">The changes, in order. All changes of a revision are together.</param>
+/// <param name="Changes">The changes, in order. The changes of one revision are never split across messages.</param>
 /// <param name="Revision">The revision of the store after these changes.</param>
 public sealed record KeysChanged(IReadOnlyList<KeyChange> Changes, long Revision);
 
 /// <summary>Sent by the store: the store has started at this revision, or a snapshot has moved the store to this revision.</summary>
-/// <param name="Before">The latest changes before this revision, without gaps.</param>
+/// <param name="Before">The most recent changes that led up to this revision, without gaps.</param>
 public sealed record HistoryBegins(long Revision, IReadOnlyList<KeyChange> Before);
 
 /// <summary>Report changes of all keys with this prefix. The answer is <see cref="KeysWatched"/>.</summary>

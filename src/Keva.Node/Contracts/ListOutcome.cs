@@ -47,6 +47,6 @@ public readonly record struct ListedKey
     /// <inheritdoc cref="ReadOutcome.EndsAt"/>
     public DateTimeOffset? EndsAt { get; init; }
 
-    /// <summary>Whether the key is deleted when its session ends.</summary>
+    /// <summary>Whether the key is bound to a session, and will be deleted when that session ends.</summary>
     public bool IsOfSession { get; init; }
 }

@@ -1,8 +1,9 @@
 namespace Keva.Node.Consensus;
 
 /// <summary>
-/// The leader's time, as this node last heard it. The leader stamps log commands with this time, and keys expire by it. This time advances
-/// at a steady rate. So a node can compute the leader's time for any later moment, even if its own clock is wrong.
+/// The time on the leader's clock, as this node last heard it. The leader stamps log commands with its time, and that time decides when
+/// keys expire. The leader's time advances at a steady rate. So a node can compute it for any later moment, even if the node's own wall
+/// clock is wrong.
 /// </summary>
 /// <param name="Told">The leader's time when this node heard it, in milliseconds since 1970.</param>
 /// <param name="At">When this node heard it, in monotonic time.</param>

@@ -16,7 +16,7 @@ public sealed record NodeStopped
 }
 
 /// <summary>
-/// The node must stop, but not because of a fault in the program. The message says everything; a stack trace would not help.
+/// The node must stop, but not because of a bug. The exception's message fully explains why, so a stack trace would not help.
 /// </summary>
 public abstract class NodeEndException(string message) : Exception(message);
 

@@ -5,9 +5,7 @@ using Keva.Node.Telemetry.Tracing;
 
 namespace Keva.Node.Hosting;
 
-/// <summary>
-/// The statistics of a node's actors. Updating them costs almost nothing, whether anybody reads them or not.
-/// </summary>
+/// <summary>The statistics of a node's actors. Updating them costs almost nothing, so they are updated even if nobody reads them.</summary>
 public sealed class NodeStatistics
 {
     public GatewayStatistics Gateway { get; } = new();

@@ -9,15 +9,16 @@ using Keva.Store.Commands;
 namespace Keva.Node.Remoting;
 
 /// <summary>
-/// The purpose of a connection. Heartbeats, votes and answers have a connection of their own, so that they never wait behind log entries
-/// and snapshots. The messages between actor systems have a third connection, so that an application cannot delay Raft's messages.
+/// The purpose of a connection. One connection carries log entries and snapshots. Heartbeats, votes and answers use a second connection, so
+/// that they never wait behind those large messages. Akka's messages between actor systems use a third connection, so that an application
+/// cannot delay Raft's messages.
 /// </summary>
 public enum PeerLane : byte
 {
     Control = 0,
     Bulk = 1,
 
-    /// <summary>Opened when the actor systems need it, and not by <see cref="IPeerNetwork.Connect"/>.</summary>
+    /// <summary>The connection between actor systems. It is opened on demand, and not by <see cref="IPeerNetwork.Connect"/>.</summary>
     Actors = 2,
 }
 
@@ -33,12 +34,13 @@ public readonly record struct ClusterId(ulong Value)
 }
 
 /// <summary>
-/// A hash of the names of the nodes that are to form a cluster together. Nodes that find each other by gossip may not all have seen the
-/// same nodes first. If two nodes have different sets of founders, neither may count the other as a founder.
+/// A hash of the founders' names. The founders are the nodes that will form a new cluster together. If nodes find each other by gossip,
+/// each may have seen different nodes so far, and so may choose different founders. If two nodes have different sets of founders, neither
+/// may count the other as a founder.
 /// </summary>
 public readonly record struct FounderSet(ulong Value)
 {
-    /// <summary>The founders are those that the nodes' settings list. The operator must keep these lists equal.</summary>
+    /// <summary>The founders are listed in the node's settings. The operator must give all nodes the same list.</summary>
     public static readonly FounderSet Listed = new(0);
 
     /// <summary>The founders are not known yet.</summary>
@@ -47,22 +49,22 @@ public readonly record struct FounderSet(ulong Value)
     /// <param name="names">The founders' names, in any order.</param>
     public static FounderSet Of(IEnumerable<string> names)
     {
-        // Names cannot contain line ends.
+        // A newline is a safe separator, because names cannot contain one.
         var text = string.Join('\n', names.Order(StringComparer.Ordinal));
         var hash = BinaryPrimitives.ReadUInt64LittleEndian(SHA256.HashData(Encoding.UTF8.GetBytes(text)));
         return new FounderSet(Math.Max(hash, 2));
     }
 
     /// <summary>
-    /// Whether a node with this founder set counts as a founder for a node that has <paramref name="other"/>. If the settings of the other
-    /// node list the founders, every listed node counts, whatever founder set it has.
+    /// Whether a node may count a peer as a founder. This instance is the peer's founder set, and <paramref name="other"/> is the node's
+    /// own. If <paramref name="other"/> is <see cref="Listed"/>, the peer's founder set does not matter.
     /// </summary>
     public bool Suits(FounderSet other) => other == Listed || (this == other && this != Undecided);
 }
 
 /// <summary>
-/// The abilities that a release has and earlier releases lack. A feature that needs an ability becomes available when all members have the
-/// ability.
+/// Flags for the features that a release supports and earlier releases lack. Such a feature becomes available once all members report its
+/// flag.
 /// </summary>
 [Flags]
 public enum NodeAbilities : ulong
@@ -70,7 +72,8 @@ public enum NodeAbilities : ulong
     None = 0,
 
     /// <summary>
-    /// Requests without a token can have rights of their own. Once there is a token, a node without this ability refuses all such requests.
+    /// Requests without a token can have rights of their own. Once the cluster has any token, a node that lacks this ability refuses all
+    /// requests without a token.
     /// </summary>
     AnonymousRights = 1,
 
@@ -81,12 +84,14 @@ public enum NodeAbilities : ulong
 /// <summary>The greeting: what two nodes tell each other at the beginning of every connection.</summary>
 /// <param name="ClusterName">The configured cluster name. Nodes with different cluster names never talk to each other.</param>
 /// <param name="Cluster">The cluster the node belongs to, or none while it is still forming one.</param>
-/// <param name="Node">The id in the node's working directory.</param>
-/// <param name="Name">The node's identity in the configuration.</param>
+/// <param name="Node">The node's id, which is stored in its working directory.</param>
+/// <param name="Name">The node's name.</param>
 /// <param name="PeerAddress">The address at which other nodes reach the node, <c>host:port</c>.</param>
 /// <param name="HttpAddress">The address at which users reach the node, <c>host:port</c>.</param>
-/// <param name="SoftwareVersion">For people to read.</param>
-/// <param name="FirstConfiguration">The configuration with which the cluster was formed; null while it is not formed.</param>
+/// <param name="SoftwareVersion">The version of the node's software, for people to read.</param>
+/// <param name="FirstConfiguration">
+/// The Raft configuration with which the cluster was formed; null if the node does not know that configuration.
+/// </param>
 public sealed record PeerHello(
     string ClusterName,
     ClusterId Cluster,
@@ -100,12 +105,14 @@ public sealed record PeerHello(
     /// <summary>The latest version of log commands that the node can read.</summary>
     public int CommandVersion { get; init; } = CommandVersions.First;
 
-    /// <summary>The nodes with which the node will form a cluster, while it belongs to none.</summary>
+    /// <summary>While the node belongs to no cluster, identifies the nodes with which it will form one.</summary>
     public FounderSet FounderSet { get; init; }
 
-    /// <summary>Which connections the node accepts, from nodes and from users, and which it opens.</summary>
+    /// <summary>
+    /// Whether the node accepts and opens plain connections, TLS connections, or both. This also applies to connections from users.
+    /// </summary>
     public TlsMode Tls { get; init; }
 
-    /// <summary>The abilities of the node that earlier releases lack.</summary>
+    /// <summary>The features that the node's release supports and earlier releases lack.</summary>
     public NodeAbilities Abilities { get; init; }
 }

@@ -4,14 +4,14 @@ using Keva.Raft.Messages;
 namespace Keva.Node.Remoting;
 
 /// <summary>
-/// Send this message to the peer. If the peer is not connected, the message is dropped, as in a network. The message is also dropped if a
-/// node other than <paramref name="To"/> answers at that address. The answering node may be the same server after a loss of its data. It
-/// would not remember the votes and acknowledgements on which the message relies.
+/// Send this message to the peer. If the peer is not connected, the message is dropped, just as a network may drop it. The message is also
+/// dropped if a node other than <paramref name="To"/> answers at the peer's address. That other node may be the same server, restarted with
+/// a new id after losing its data. Such a server would not remember the votes and acknowledgements on which the message relies.
 /// </summary>
 public sealed record SendToPeer(NodeId To, GroupId Group, RaftMessage Message);
 
 /// <summary>
-/// Sent to the membership's actor: from now on, tell the sender which nodes exist and which are connected, with
+/// Sent to the membership actor: from now on, tell the sender which nodes exist and which are connected, by sending it
 /// <see cref="Consensus.PeersChanged"/>, <see cref="Consensus.PeerConnected"/> and <see cref="Consensus.PeerDisconnected"/>.
 /// </summary>
 public sealed record WatchPeers
@@ -19,15 +19,19 @@ public sealed record WatchPeers
     public static readonly WatchPeers Instance = new();
 }
 
-/// <summary>Another node has sent a request for a group that this node does not serve, or does not serve yet.</summary>
+/// <summary>
+/// Another node has sent a client's request to a Raft group that is not running on this node, or has not started here yet.
+/// </summary>
 public sealed record RequestNotServed(NodeId From, GroupId Group, long Number);
 
-/// <summary>This node's greeting has changed. Open all connections again, with the new greeting.</summary>
+/// <summary>
+/// The <see cref="PeerHello"/> with which this node introduces itself has changed. Open all connections again, with the new greeting.
+/// </summary>
 public sealed record GreetingChanged(PeerHello Greeting);
 
 /// <summary>
-/// The id of the node that must answer at the address. The connection to any other node is closed. If the id is <see cref="NodeId.None"/>,
-/// any node is accepted.
+/// The id of the node that must answer at the peer's address. If a different node answers, the connection is closed. If the id is
+/// <see cref="NodeId.None"/>, any node is accepted.
 /// </summary>
 public sealed record PeerExpected(NodeId Node);
 
@@ -40,12 +44,14 @@ public sealed record PeerSeen
     public static readonly PeerSeen Instance = new();
 }
 
-/// <summary>Sent to the membership's actor: the peer at this address has answered the greetings on both connections.</summary>
+/// <summary>
+/// Sent to the membership actor: the peer at this address has introduced itself on both Raft connections (see <see cref="PeerLane"/>).
+/// </summary>
 public sealed record PeerUp(string Address, PeerHello Remote);
 
-/// <summary>Sent to the membership's actor: a connection to a connected peer has ended.</summary>
+/// <summary>Sent to the membership actor: a peer was connected, and one of the connections to it has now ended.</summary>
 /// <param name="Wanted">Whether this node closed the connection itself, to open it again.</param>
 public sealed record PeerDown(string Address, PeerHello Remote, string Reason, bool Wanted);
 
-/// <summary>Sent to the membership's actor: the peer cannot be reached, or refuses to talk.</summary>
+/// <summary>Sent to the membership actor: the peer cannot be reached, or refuses to talk.</summary>
 public sealed record PeerUnreachable(string Address, string Reason);

@@ -10,38 +10,39 @@ using Keva.Raft.Messages;
 
 namespace Keva.Node.Consensus;
 
-/// <summary>Proposals of this node's clients. They are valid for one term only.</summary>
+/// <summary>Proposals from this node's clients. They are valid for one term only.</summary>
 public sealed record Propose(Term Term, IReadOnlyList<Proposal> Proposals);
 
 /// <summary>
-/// Asks which proposals were lost on their way to the leader, among those for this term up to <paramref name="Last"/>. The answer, if there
-/// is one, is a <see cref="BarrierSet"/>.
+/// Asks for a barrier for this node's proposals that were made for this term and whose ids are at most <paramref name="Last"/>. The barrier
+/// is a log index: none of these proposals will appear in the log after that index. The barrier reveals which proposals were lost on their
+/// way to the leader. The answer, if there is one, is a <see cref="BarrierSet"/>.
 /// </summary>
 public sealed record RequestBarrier(Term Term, ProposalId Last);
 
 /// <summary>Asks for a read index. The answer, if there is one, is a <see cref="ReadConfirmed"/> with the same id.</summary>
 public sealed record RequestReadIndex(long ReadId, bool Lease);
 
-/// <summary>A message of this group has arrived from another node.</summary>
+/// <summary>A message for the receiver's Raft group has arrived from another node.</summary>
 public sealed record PeerMessageReceived(NodeId From, RaftMessage Message);
 
 /// <summary>This node is now connected to a peer.</summary>
 public sealed record PeerConnected(NodeId Peer, string SoftwareVersion, int CommandVersion)
 {
-    /// <summary>Which connections the peer accepts, and which it opens.</summary>
+    /// <summary>Whether the peer accepts and opens plain connections, TLS connections, or both.</summary>
     public TlsMode Tls { get; init; }
 
-    /// <summary>The abilities of the peer that earlier releases lack.</summary>
+    /// <summary>The features that the peer's release supports and earlier releases lack.</summary>
     public NodeAbilities Abilities { get; init; }
 }
 
-/// <summary>A connection to a peer has ended. The messages that were sent last may be lost.</summary>
+/// <summary>A connection to a peer has ended. The most recently sent messages may have been lost.</summary>
 public sealed record PeerDisconnected(NodeId Peer);
 
-/// <summary>All writes up to this one are durable.</summary>
+/// <summary>All of the group's journal writes up to this sequence number are durable.</summary>
 public sealed record WritesPersisted(GroupId Group, long Sequence);
 
-/// <summary>The journal takes no writes until <see cref="JournalResumed"/>.</summary>
+/// <summary>The journal cannot write at the moment. It sends <see cref="JournalResumed"/> when it can write again.</summary>
 public sealed record JournalStalled(StorageProblem Problem);
 
 public sealed record JournalResumed
@@ -51,7 +52,8 @@ public sealed record JournalResumed
 
 /// <summary>The state machine has applied all entries up to this index.</summary>
 /// <param name="WantedCommands">
-/// The version of log commands that the state needs (<see cref="Keva.Store.Commands.CommandVersions"/>).
+/// The version of log commands that the cluster should move to, based on the features that clients have asked for
+/// (<see cref="Keva.Store.Commands.CommandVersions"/>).
 /// </param>
 public sealed record EntriesApplied(LogIndex Index, StateHashMark LatestMark, int WantedCommands);
 
@@ -87,8 +89,9 @@ public sealed record ReadConfirmed(long ReadId, LogIndex ReadIndex);
 public sealed record ProposalsRefused(Term ProposedFor, IReadOnlyList<ProposalId> Proposals, ProposalRefusal Reason);
 
 /// <summary>
-/// Sent to the gateway: after <paramref name="Index"/>, the log contains none of the proposals for the term <paramref name="ProposedFor"/>
-/// up to <paramref name="Last"/>. So any of these proposals that is not applied by that index is lost.
+/// Lets the gateway find out which of its proposals were lost. The message covers the proposals for the term <paramref name="ProposedFor"/>
+/// whose ids are at most <paramref name="Last"/>. If one of them ever gets into the log, its index is at most <paramref name="Index"/>. So
+/// once that index is applied, each of these proposals is either applied or lost.
 /// </summary>
 public sealed record BarrierSet(Term ProposedFor, ProposalId Last, LogIndex Index);
 
@@ -101,26 +104,28 @@ public sealed record EndDueRecords
 /// <summary>Sent to the gateway: the leader or the term has changed.</summary>
 public sealed record LeadershipChanged(Leadership Leadership);
 
-/// <summary>Sent to the membership's actor at the start and after each change: the configuration, and whether it is committed.</summary>
+/// <summary>
+/// Sent to the membership actor at the start and after each change: the Raft configuration, and whether it is committed.
+/// </summary>
 public sealed record ConfigurationInForce(ClusterConfiguration Configuration, bool IsCommitted);
 
-/// <summary>Sent to the membership's actor: the cluster has removed this node, and the node's own log does not show the removal.</summary>
+/// <summary>Sent to the membership actor: the cluster has removed this node, and the node's own log does not show the removal.</summary>
 public sealed record MembershipHasEnded
 {
     public static readonly MembershipHasEnded Instance = new();
 }
 
 /// <summary>The nodes to which messages can be sent from now on, and their addresses.</summary>
-/// <param name="Actors">The actor for each node, whether it is a member or not.</param>
+/// <param name="Actors">For each node, the local actor that sends messages to that node. Nodes that are not members are included.</param>
 /// <param name="Addresses">
 /// The addresses of the nodes. For a node that is not listed here, the addresses in the Raft configuration apply.
 /// </param>
 public sealed record PeersChanged(IReadOnlyDictionary<NodeId, IActorRef> Actors, IReadOnlyDictionary<NodeId, MemberAddresses> Addresses);
 
-/// <summary>The nodes of this cluster that gossip knows, including this one.</summary>
+/// <summary>The nodes of this cluster known through gossip, including this node. The leader admits new members from among them.</summary>
 public sealed record CandidatesChanged(IReadOnlyList<GossipPeer> Peers);
 
-/// <summary>Change the configuration through the leader. The answer is <see cref="ConfigurationChangeEnded"/>.</summary>
+/// <summary>Ask the leader to change the Raft configuration. The answer is <see cref="ConfigurationChangeEnded"/>.</summary>
 public sealed record ChangeConfiguration(ConfigurationChange Change);
 
 /// <param name="Refusal">Why the change was refused; <see cref="ConfigurationRefusal.None"/> if it is complete.</param>

@@ -2,7 +2,7 @@ using Keva.Node.Gateway;
 
 namespace Keva.Node.State;
 
-/// <summary>What a node knows about a space of which it has a replica.</summary>
+/// <summary>What a node knows about a space that it replicates. A space is a key prefix with a Raft group of its own.</summary>
 /// <param name="Prefix">The prefix of the space's keys.</param>
 /// <param name="View">The members of the space.</param>
 /// <param name="Statistics">The statistics of the space's data.</param>

@@ -19,7 +19,7 @@ public sealed record CommandsApplied(EntryId Last, IReadOnlyList<ApplyResult> Ow
 /// <summary>Read these keys once all entries up to the index are applied. The answer is <see cref="KeysRead"/>.</summary>
 public sealed record ReadKeys(long BatchId, LogIndex NotBefore, IReadOnlyList<ReadOnlyMemory<byte>> Keys)
 {
-    /// <summary>Ranges to list at the same moment; null for none.</summary>
+    /// <summary>Key ranges to list at the same revision at which <see cref="Keys"/> are read; null for none.</summary>
     public IReadOnlyList<KeyRange>? Ranges { get; init; }
 
     /// <summary>How far the leader's time is ahead of this node's clock; null if this node does not know it.</summary>
@@ -40,8 +40,8 @@ public sealed record KeysRead(long BatchId, IReadOnlyList<KeyValueRecord> Record
 }
 
 /// <summary>
-/// A snapshot is about to replace the state. The store starts no checkpoint from now on. It answers with <see cref="ReadyForReplacement"/>
-/// when no checkpoint is being written.
+/// A snapshot is about to replace the state. The store must not start another checkpoint. It answers with <see cref="ReadyForReplacement"/>
+/// once any checkpoint in progress has finished.
 /// </summary>
 public sealed record PrepareReplacement
 {
@@ -54,8 +54,8 @@ public sealed record ReadyForReplacement
 }
 
 /// <summary>
-/// Use this state from now on, and the configuration that belongs to it. Both are null if the replacement was cancelled. The store tells
-/// the gateway.
+/// Tells the store to use this state and its Raft configuration from now on. After switching to the new state, the store informs the
+/// gateway. Both arguments are null if the replacement was cancelled.
 /// </summary>
 public sealed record ReplaceState(StateMachine? State, ClusterConfiguration? Configuration);
 
@@ -78,7 +78,7 @@ public sealed record SnapshotFailed(NodeId Peer, bool IsDamaged);
 
 public sealed record BeginSnapshotReceive(SnapshotDescription Snapshot);
 
-/// <summary>Drop the part of a snapshot that has been received.</summary>
+/// <summary>Discard the partially received snapshot.</summary>
 public sealed record GiveUpSnapshotReceive
 {
     public static readonly GiveUpSnapshotReceive Instance = new();
@@ -103,7 +103,10 @@ public sealed record SnapshotReceiveFailed
     public static readonly SnapshotReceiveFailed Instance = new();
 }
 
-/// <summary>The last delta has been written to the checkpoint, unless <paramref name="Problem"/> says why the write failed.</summary>
+/// <summary>
+/// The attempt to write the latest batch of changes to the checkpoint has ended. <paramref name="Problem"/> is null on success, and
+/// otherwise says why the write failed.
+/// </summary>
 internal sealed record CheckpointWritten(StorageProblem? Problem);
 
 /// <summary>The checkpoint has failed permanently, so the node must stop. The message says what to do.</summary>

@@ -2,7 +2,7 @@ using Keva.Store;
 
 namespace Keva.Node.State;
 
-/// <summary>Statistics of the state machine, readable from any thread. Only the store's actor writes them.</summary>
+/// <summary>Statistics of the state machine, readable from any thread. Only the store actor writes them.</summary>
 public sealed class StoreStatistics
 {
     private long keys;
@@ -39,7 +39,7 @@ public sealed class StoreStatistics
     /// <summary>The number of batches of reads that wait until this node has applied more entries.</summary>
     public long WaitingReads => Volatile.Read(ref waitingReads);
 
-    /// <summary>The number of clients' sessions that have not ended.</summary>
+    /// <summary>The number of open client sessions.</summary>
     public long Sessions => Volatile.Read(ref sessions);
 
     /// <summary>The number of answers that are kept in case a client repeats its request.</summary>

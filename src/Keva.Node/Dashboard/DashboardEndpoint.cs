@@ -8,8 +8,9 @@ using Microsoft.AspNetCore.Http;
 namespace Keva.Node.Dashboard;
 
 /// <summary>
-/// Serves <c>GET /v1/dashboard</c>: the state of this node as server-sent events, until the client disconnects. The same stream carries the
-/// events of the cluster, because a browser opens at most six connections to a node for all of its pages.
+/// Serves <c>GET /v1/dashboard</c>: the state of this node as server-sent events, until the client disconnects. The same stream also
+/// carries the events of the cluster. Sharing the stream saves a connection. That matters because a browser opens at most six connections
+/// to one node, across all its tabs.
 /// </summary>
 internal sealed class DashboardEndpoint(DashboardFeed feed, IClusterEvents events)
 {

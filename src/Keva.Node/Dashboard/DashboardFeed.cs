@@ -4,8 +4,8 @@ namespace Keva.Node.Dashboard;
 /// Captures the node's state in a <see cref="DashboardPicture"/> every second, and shares this picture between all viewers of the
 /// dashboard. While there is no viewer, it takes no pictures and runs no timer.
 /// </summary>
-/// <param name="openSource">Opens the source of the pictures. Called when the first viewer comes.</param>
-/// <param name="clock">Measures the second between two pictures.</param>
+/// <param name="openSource">Opens the source of the pictures. Called when the first viewer connects.</param>
+/// <param name="clock">Times the one-second interval between pictures.</param>
 internal sealed class DashboardFeed(Func<IDashboardSource> openSource, TimeProvider clock)
 {
     public const int MaxWatchers = 64;
@@ -45,7 +45,7 @@ internal sealed class DashboardFeed(Func<IDashboardSource> openSource, TimeProvi
     }
 }
 
-/// <summary>One viewer, until disposed. Only one thread at a time may use it.</summary>
+/// <summary>One viewer's subscription to the feed. Dispose it to unsubscribe. Only one thread at a time may use it.</summary>
 internal sealed class DashboardWatch : IDisposable
 {
     private readonly DashboardSession session;

@@ -8,7 +8,9 @@ using Keva.Node.Telemetry.Warnings;
 
 namespace Keva.Node.Dashboard;
 
-/// <summary>Writes a picture in the format that the dashboard's page reads. Sizes are in bytes, times in milliseconds.</summary>
+/// <summary>
+/// Writes a <see cref="DashboardPicture"/> in the format that the dashboard's page reads. Sizes are in bytes, times in milliseconds.
+/// </summary>
 internal static class DashboardJson
 {
     /// <summary>Writes the properties of the picture.</summary>
@@ -124,8 +126,7 @@ internal static class DashboardJson
     }
 
     /// <summary>
-    /// Writes pairs of a latency and a number of requests. The number counts the requests that took at most this latency, but longer than
-    /// the latency of the previous pair.
+    /// Writes a latency histogram. Each bucket is a pair: its upper bound, and the number of requests in it. The counts are not cumulative.
     /// </summary>
     private static void WriteLatencies(Utf8JsonWriter json, ReadOnlySpan<byte> name, IReadOnlyList<LatencyCount> counts)
     {

@@ -5,10 +5,11 @@ using Keva.Node.Gateway.Http;
 
 namespace Keva.Node.Dashboard;
 
-/// <summary>The requests that only the dashboard's page sends. A node answers them without a leader, too.</summary>
+/// <summary>The routes that only the dashboard's page uses. A node answers them even if the cluster has no leader.</summary>
 internal static class DashboardRoutes
 {
-    public static IReadOnlyList<HttpRoute> Of(DashboardFeed feed, IClusterEvents events, Func<KeyRange, Task<ListOutcome>> listKeys, IKeyValueService service) =>
+    public static IReadOnlyList<HttpRoute> Of(
+        DashboardFeed feed, IClusterEvents events, Func<KeyRange, Task<ListOutcome>> listKeys, IKeyValueService service) =>
     [
         new(MemberSharing.DashboardPath, RouteAccess.Operators, ("GET", new DashboardEndpoint(feed, events).HandleAsync)),
         new($"{MemberSharing.DashboardPath}/keys", RouteAccess.Clients, ("GET", new KeyListEndpoint(listKeys, service).HandleAsync)),

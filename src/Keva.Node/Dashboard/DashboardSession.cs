@@ -1,6 +1,9 @@
 namespace Keva.Node.Dashboard;
 
-/// <summary>Takes pictures from the moment when the first viewer comes until the last viewer has gone.</summary>
+/// <summary>
+/// Captures the node's state periodically. The session begins when the first viewer opens the dashboard, and ends when the last viewer
+/// leaves.
+/// </summary>
 internal sealed class DashboardSession
 {
     private readonly CancellationTokenSource stopping = new();

@@ -1,6 +1,9 @@
 namespace Keva.Node.Dashboard;
 
-/// <summary>Takes pictures of a node. Until disposed, it counts the requests between two pictures.</summary>
+/// <summary>
+/// Captures a node's state as a <see cref="DashboardPicture"/>. Until disposed, it also counts the requests that the node serves between
+/// one picture and the next.
+/// </summary>
 internal interface IDashboardSource : IDisposable
 {
     DashboardPicture Take();

@@ -8,8 +8,8 @@ using Keva.Node.Gossip.Http;
 
 namespace Keva.Node.Dashboard;
 
-/// <summary>Serves <c>GET /v1/dashboard/keys</c>: a page of keys, as this node knows them.</summary>
-/// <param name="list">Reads a page without consensus, so that the dashboard shows keys without a leader, too.</param>
+/// <summary>Serves <c>GET /v1/dashboard/keys</c>: a page of keys from this node's own copy of the store.</summary>
+/// <param name="list">Reads a page without consensus, so that the dashboard shows keys even if the cluster has no leader.</param>
 /// <param name="service">Knows the node's name.</param>
 internal sealed class KeyListEndpoint(Func<KeyRange, Task<ListOutcome>> list, IKeyValueService service)
 {

@@ -1,12 +1,14 @@
 namespace Keva.Node.Dashboard;
 
 /// <summary>
-/// Counts latencies in buckets. Each doubling of the latency has four buckets, so a quantile read from them is at most 25% too high.
+/// Counts latencies in buckets. There are four buckets for each power of two, so a quantile computed from them is at most 25% too high.
 /// Thread-safe.
 /// </summary>
 internal sealed class LatencyBuckets
 {
-    /// <summary>The first bucket ends 25% above 16 µs. The last bucket contains all latencies above half a minute.</summary>
+    /// <summary>
+    /// The first bucket ends at 20 µs, which is 25% above 2^4 µs. The last bucket contains all latencies above half a minute.
+    /// </summary>
     private const int FirstOctave = 4;
     private const int Octaves = 22;
     private const int BucketsPerOctave = 4;
@@ -33,7 +35,8 @@ internal sealed class LatencyBuckets
         return filled;
     }
 
-    // In a double, the exponent gives the octave, and the first two bits of the fraction give the quarter within it (IEEE 754 §3.4).
+    // In a double, the exponent gives the octave (the power of two), and the first two bits of the fraction give the quarter within that
+    // octave (IEEE 754 §3.4).
     private static int IndexOf(double seconds)
     {
         var microseconds = seconds * 1e6;

@@ -4,10 +4,12 @@ using Keva.Node.Telemetry;
 
 namespace Keva.Node.Dashboard;
 
-/// <summary>Takes pictures from the statistics that the node's actors publish. It never has to wait for an actor.</summary>
+/// <summary>
+/// Builds each <see cref="DashboardPicture"/> from the statistics that the node's actors publish. It never has to wait for an actor.
+/// </summary>
 /// <param name="views">The cluster as the node sees it.</param>
 /// <param name="telemetry">The statistics of the node.</param>
-/// <param name="clock">Gives the wall clock, and the monotonic time that the views use.</param>
+/// <param name="clock">Gives the wall clock, and the monotonic time that <paramref name="views"/> uses.</param>
 internal sealed class NodeDashboardSource(ClusterViewHolder views, NodeTelemetry telemetry, TimeProvider clock) : IDashboardSource
 {
     private readonly TrafficMeter traffic = new(telemetry.Meter, clock);

@@ -4,7 +4,8 @@ using Keva.Node.Gateway.Http;
 namespace Keva.Node.Dashboard;
 
 /// <summary>
-/// Counts this node's requests by latency until disposed. It reads them from the histogram that the gateway records for <c>/metrics</c>.
+/// Counts this node's requests by latency until disposed. The latencies come from the histogram that the gateway records for
+/// <c>/metrics</c>.
 /// </summary>
 internal sealed class TrafficMeter : IDisposable
 {

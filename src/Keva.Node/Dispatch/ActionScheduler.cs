@@ -5,7 +5,7 @@ using Akka.Event;
 
 namespace Keva.Node.Dispatch;
 
-/// <summary>An Akka scheduler that turns everything Akka schedules into an action.</summary>
+/// <summary>An Akka scheduler that turns each scheduled message or callback into an <see cref="Action"/> for a subclass to run.</summary>
 public abstract class ActionScheduler(Config config, ILoggingAdapter log) : SchedulerBase(config, log), IDateTimeOffsetNowTimeProvider
 {
     public override TimeSpan HighResMonotonicClock => MonotonicClock;
@@ -16,7 +16,8 @@ public abstract class ActionScheduler(Config config, ILoggingAdapter log) : Sche
     /// <param name="cancelable">Once this is cancelled, the action is not called any more.</param>
     protected abstract void Schedule(TimeSpan delay, TimeSpan? interval, Action action, ICancelable? cancelable);
 
-    protected override void InternalScheduleTellOnce(TimeSpan delay, ICanTell receiver, object message, IActorRef sender, ICancelable cancelable) =>
+    protected override void InternalScheduleTellOnce(
+        TimeSpan delay, ICanTell receiver, object message, IActorRef sender, ICancelable cancelable) =>
         Schedule(delay, interval: null, () => receiver.Tell(message, sender), cancelable);
 
     protected override void InternalScheduleTellRepeatedly(
@@ -32,6 +33,7 @@ public abstract class ActionScheduler(Config config, ILoggingAdapter log) : Sche
     protected override void InternalScheduleRepeatedly(TimeSpan initialDelay, TimeSpan interval, Action action, ICancelable cancelable) =>
         Schedule(initialDelay, interval, action, cancelable);
 
-    protected override void InternalScheduleRepeatedly(TimeSpan initialDelay, TimeSpan interval, IRunnable action, ICancelable cancelable) =>
+    protected override void InternalScheduleRepeatedly(
+        TimeSpan initialDelay, TimeSpan interval, IRunnable action, ICancelable cancelable) =>
         Schedule(initialDelay, interval, action.Run, cancelable);
 }

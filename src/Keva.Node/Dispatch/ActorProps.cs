@@ -23,7 +23,7 @@ internal static class ActorProps
 
         public void Release(ActorBase actor)
         {
-            // Actors release their resources in PostStop.
+            // Nothing to do: actors release their resources in PostStop.
         }
     }
 }

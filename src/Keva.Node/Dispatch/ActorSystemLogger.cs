@@ -7,9 +7,9 @@ namespace Keva.Node.Dispatch;
 
 /// <summary>
 /// Writes the log lines of the actor system into the node's log. When a connection ends, Akka.Remote logs a warning and an error with a
-/// stack trace. The node itself logs one line about the ended connection, so Akka's lines go to a category of their own, at debug level.
-/// While a journal of Akka.Persistence cannot find its database, it logs the same error three times a second; the node logs that error only
-/// once.
+/// stack trace. The node already logs one line about the ended connection, so this class logs Akka's lines at debug level, in a separate
+/// category. This class also suppresses one repeated error: if a journal of Akka.Persistence cannot find its database, the journal reports
+/// the same error three times a second. This class logs that error only once.
 /// </summary>
 internal sealed class ActorSystemLogger : LoggerFactoryLogger
 {
@@ -31,7 +31,8 @@ internal sealed class ActorSystemLogger : LoggerFactoryLogger
             return;
         }
 
-        if (log.LogSource.Contains("/system/akka.persistence.journal", StringComparison.Ordinal) && log.Cause?.GetBaseException().Message is { } problem)
+        if (log.LogSource.Contains("/system/akka.persistence.journal", StringComparison.Ordinal)
+            && log.Cause?.GetBaseException().Message is { } problem)
         {
             if (problem != databaseProblem)
             {

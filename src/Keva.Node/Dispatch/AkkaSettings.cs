@@ -13,10 +13,12 @@ public sealed record AkkaSettings(string Hocon)
     /// </summary>
     internal ImmutableArray<(string Path, ConfigurationOrigin Origin)> Given { get; private init; } = [];
 
-    // Akka does not resolve substitutions, loses values added with += and fails on include, so Keva passes it values that are already
-    // resolved. Numbers and words are in quotes, which makes no difference to Akka.
+    // Akka's HOCON parser does not resolve substitutions, loses values that are added with +=, and fails on include statements. So Keva
+    // resolves the values before it passes them to Akka. Keva puts all simple values in quotes, even numbers. Akka reads a value the same
+    // way with or without quotes.
     internal static AkkaSettings Bind(ImmutableArray<SettingValue> values) =>
-        new(string.Join('\n', values.Select(value => $"{value.Path} = {(value.NotSimple is null ? HoconWriter.Quote(value.Text) : value.Text)}")))
+        new(string.Join(
+            '\n', values.Select(value => $"{value.Path} = {(value.NotSimple is null ? HoconWriter.Quote(value.Text) : value.Text)}")))
         {
             Given = [.. values.Where(value => value.Origin.Kind != OriginKind.Reference).Select(value => (value.Path, value.Origin))],
         };

@@ -14,8 +14,8 @@ internal static class LightAsk
     /// <param name="message">The question.</param>
     /// <param name="timeout">Always required, because an actor that has stopped does not answer.</param>
     /// <param name="inTurn">
-    /// Only for callers that never block. The caller continues on the thread of the answering actor, after that actor's turn, so that no
-    /// other thread has to wake up.
+    /// If true, the caller continues on the thread of the answering actor, after that actor has handled its queued messages. No other
+    /// thread then has to wake up. Only callers that never block may pass true.
     /// </param>
     /// <param name="late">Creates the answer for a question that has timed out.</param>
     public static Task<T> AskLightly<T>(this IActorRef receiver, object message, TimeSpan timeout, bool inTurn, Func<object, T> late)
@@ -43,10 +43,12 @@ internal static class LightAsk
         public Question(IActorRefProvider provider, object question, TimeSpan timeout, bool inTurn, Func<object, T> late)
         {
             (this.provider, this.question, this.inTurn, this.late) = (provider, question, inTurn, late);
-            completion = new TaskCompletionSource<T>(inTurn ? TaskCreationOptions.None : TaskCreationOptions.RunContinuationsAsynchronously);
+            completion = new TaskCompletionSource<T>(
+                inTurn ? TaskCreationOptions.None : TaskCreationOptions.RunContinuationsAsynchronously);
 
-            // Unlike a System.Threading.Timer, this timer has no finalizer, which would make each request more expensive.
-            timer = TimeProvider.System.CreateTimer(static self => ((Question<T>)self!).OnTimeout(), this, timeout, Timeout.InfiniteTimeSpan);
+            // This timer has no finalizer. The finalizer of a System.Threading.Timer would make each request more expensive.
+            timer = TimeProvider.System.CreateTimer(
+                static self => ((Question<T>)self!).OnTimeout(), this, timeout, Timeout.InfiniteTimeSpan);
         }
 
         public Task<T> Answer => completion.Task;
@@ -66,7 +68,8 @@ internal static class LightAsk
                     completion.TrySetException(failure.Cause);
                     break;
                 default:
-                    completion.TrySetException(new ArgumentException($"the answer to {question.GetType()} is a {answer?.GetType()}, not a {typeof(T)}"));
+                    completion.TrySetException(
+                        new ArgumentException($"the answer to {question.GetType()} is a {answer?.GetType()}, not a {typeof(T)}"));
                     break;
             }
         }
@@ -78,7 +81,7 @@ internal static class LightAsk
 
         protected override void TellInternal(object message, IActorRef sender)
         {
-            // The answer and the timeout may come at the same time. The first one counts.
+            // The answer can race with the timeout. Whichever gets here first completes the task.
             if (Interlocked.Exchange(ref isOver, 1) != 0)
             {
                 provider.DeadLetters.Tell(message, sender);
@@ -99,7 +102,8 @@ internal static class LightAsk
 
         private void OnTimeout()
         {
-            // The timer may fire before the constructor has stored it. It fires only once, so it needs no disposal.
+            // Do not dispose of the timer here: the constructor may not have stored it yet. A timer that fires only once needs no disposal
+            // after it has fired.
             if (Interlocked.Exchange(ref isOver, 1) == 0)
             {
                 completion.TrySetResult(late(question));

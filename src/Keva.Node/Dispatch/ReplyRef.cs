@@ -4,8 +4,8 @@ using Akka.Actor;
 namespace Keva.Node.Dispatch;
 
 /// <summary>
-/// The sender of a question: calls an action for each answer, in the turn of the actor that answers. This reference is not registered with
-/// the actor system.
+/// Stands in as the sender of a message, and calls an action for each answer. The action runs on the thread of the answering actor. This
+/// reference is not registered with the actor system.
 /// </summary>
 internal sealed class ReplyRef(IActorRefProvider provider, Action<object> onAnswer) : MinimalActorRef
 {

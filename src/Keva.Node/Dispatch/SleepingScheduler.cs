@@ -5,19 +5,20 @@ using Akka.Event;
 namespace Keva.Node.Dispatch;
 
 /// <summary>
-/// The scheduler that Akka creates because <c>akka.scheduler.implementation</c> names it. It sleeps until an action is due. Akka's own
-/// scheduler wakes up a hundred times a second, which would be most of the work of an idle node.
+/// A scheduler that sleeps until an action is due. The setting <c>akka.scheduler.implementation</c> makes Akka use it. Akka's own scheduler
+/// wakes up a hundred times a second, which would account for most of an idle node's CPU time.
 /// </summary>
 public sealed class SleepingScheduler : ActionScheduler, IDisposable
 {
-    // Actions with an interval of a second or more all run on the full second, so that an idle node wakes up once for all of them.
+    // Actions with an interval of a second or more are all aligned to whole seconds, so that an idle node wakes up once for all of them.
     private static readonly TimeSpan Beat = TimeSpan.FromSeconds(1);
 
     private readonly TimeProvider time = TimeProvider.System;
     private readonly Lock gate = new();
 
     // If two actions are due at the same time, the one that was scheduled first runs first.
-    private readonly SortedSet<Entry> waiting = new(Comparer<Entry>.Create((one, other) => (one.Due, one.Number).CompareTo((other.Due, other.Number))));
+    private readonly SortedSet<Entry> waiting = new(
+        Comparer<Entry>.Create((one, other) => (one.Due, one.Number).CompareTo((other.Due, other.Number))));
     private readonly ThreadTimer timer;
     private TimeSpan wakesAt = TimeSpan.MaxValue;
     private long lastNumber;
@@ -115,7 +116,7 @@ public sealed class SleepingScheduler : ActionScheduler, IDisposable
             waiting.Remove(next);
             if (next.Interval is { } interval)
             {
-                // After a pause of the process, one call replaces all calls that were missed.
+                // After a pause of the process, a periodic action runs only once, however many intervals it has missed.
                 var missed = (MonotonicClock - next.Due).Ticks / interval.Ticks;
                 Wait(next, next.Due + (interval * (missed + 1)));
             }

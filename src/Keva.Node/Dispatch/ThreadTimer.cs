@@ -2,7 +2,7 @@ namespace Keva.Node.Dispatch;
 
 /// <summary>
 /// A timer that fires once, on a thread of its own. The timers of .NET hand each call to the thread pool. On an idle node, that wakes a
-/// pool thread, which then searches for more work. That wake-up costs many times as much as the call itself.
+/// pool thread, which then searches for more work. That wake-up costs many times as much CPU time as the timer's callback.
 /// </summary>
 internal sealed class ThreadTimer : ITimer
 {
@@ -15,7 +15,9 @@ internal sealed class ThreadTimer : ITimer
 
     /// <param name="onRing">Called on the timer's thread, one call after the other. A slow call delays the next ones.</param>
     /// <param name="time">The clock that decides when the timer is due. The thread waits in real time and then checks this clock.</param>
-    /// <param name="threadName">The name of the thread in a debugger or a list of threads. Linux shows 15 characters.</param>
+    /// <param name="threadName">
+    /// The name of the thread in a debugger or a list of threads. Linux shows only the first 15 characters.
+    /// </param>
     public ThreadTimer(Action onRing, TimeProvider time, string threadName)
     {
         this.onRing = onRing;

@@ -55,18 +55,23 @@ internal sealed class TurnDispatcher : MessageDispatcher
 /// <summary>
 /// Creates the actors' message queues. Akka creates this class because <c>akka.actor.default-dispatcher.mailbox-type</c> names it.
 /// </summary>
-public sealed class TurnMailbox(Settings settings, Config config) : MailboxType(settings, config), IProducesMessageQueue<UnboundedMessageQueue>
+public sealed class TurnMailbox(Settings settings, Config config)
+    : MailboxType(settings, config), IProducesMessageQueue<UnboundedMessageQueue>
 {
     public override IMessageQueue Create(IActorRef owner, ActorSystem system) => new TurnQueue();
 }
 
 /// <summary>
-/// The unbounded message queue of an actor. It is also the work item that runs the actor, so scheduling an actor allocates nothing. If an
-/// actor handles more than a few messages in a turn, other threads may run the actors to which it has sent messages.
+/// The unbounded message queue of an actor. It is also the work item that runs the actor, so scheduling an actor allocates nothing. The
+/// actors to which this actor sends messages usually run on the same thread, after this actor's turn (see <see cref="Turns"/>). If this
+/// actor handles more than a few messages in one turn, the receiving actors are handed to the thread pool instead, so that they need not
+/// wait.
 /// </summary>
 internal sealed class TurnQueue : IMessageQueue, IUnboundedMessageQueueSemantics, IThreadPoolWorkItem
 {
-    // Two rather than one: the second message is usually one that the actor sends to itself to end its turn, and takes little time.
+    // If an actor handles more than this many messages in one turn, the actors that wait for its thread go to the thread pool. The limit is
+    // two rather than one, because an actor often sends itself a message to finish its work. Handling that second message takes little
+    // time.
     private const int FewMessages = 2;
 
     private readonly ConcurrentQueue<Envelope> messages = new();

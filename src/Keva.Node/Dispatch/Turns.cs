@@ -2,9 +2,10 @@ namespace Keva.Node.Dispatch;
 
 /// <summary>
 /// Keeps a chain of messages on one thread. A turn is one run of an actor, in which it handles its queued messages. When an actor's turn
-/// ends, its thread runs the actors to which that actor has sent messages. Waking another thread for each step would cost more than most
-/// steps. Therefore a message handler must never block: it would delay the actors to which it has just sent messages. Other threads, such
-/// as those of sockets and timers, can have turns, too: see <see cref="BeginTurn"/>.
+/// ends, its thread runs the actors to which that actor has sent messages. Waking another thread for each message would usually cost more
+/// than handling the message. Because the actors share a thread, a message handler must never block: it would delay the actors to which it
+/// has just sent messages. Code outside of actors, such as the callback of a socket or a timer, can have a turn, too: see
+/// <see cref="BeginTurn"/>.
 /// </summary>
 internal static class Turns
 {
@@ -15,9 +16,8 @@ internal static class Turns
     private static ScheduledHere? here;
 
     /// <summary>
-    /// Until the end of this turn, the calling thread behaves like a thread that runs an actor: when the turn ends, it runs the actors to
-    /// which it has sent messages. Meant for a thread that brings in a message, from a socket or a clock, and has nothing else to do
-    /// afterwards.
+    /// Begins a turn on the calling thread, as if the thread were running an actor. When the turn ends, the thread runs the actors to which
+    /// it has sent messages. Meant for a thread that delivers a message from a socket or a timer, and has nothing else to do afterwards.
     /// </summary>
     /// <returns>The turn. Dispose of it on the same thread.</returns>
     public static Turn BeginTurn() => new(Mine());
@@ -28,7 +28,8 @@ internal static class Turns
     /// <summary>Runs <paramref name="work"/> soon: on this thread after the current actor's turn, or on any other thread.</summary>
     /// <param name="work">Short work that does not block.</param>
     /// <param name="next">
-    /// Run this before all other work that waits for the end of the turn. Meant for work that other processes wait for.
+    /// Whether to run this work before all other waiting work when the turn ends. Use this if another process is waiting for the result,
+    /// for example if the work sends data on a socket.
     /// </param>
     public static void Continue(IThreadPoolWorkItem work, bool next = false)
     {
@@ -81,10 +82,11 @@ internal static class Turns
     }
 
     /// <summary>
-    /// The work that a thread does after its current turn. The work runs depth-first: everything that one message causes runs before the
-    /// next message of the same turn. So messages take effect in the order in which an actor sent them. For example, a leader sends entries
-    /// to its followers before it wakes its journal. The entries pass through more actors on their way to a socket. If the journal's thread
-    /// woke up in between, it could take the processor away from them.
+    /// The work that a thread does after its current turn. The work runs depth-first: if an actor sends two messages in one turn, all work
+    /// caused by the first message runs before the second message is handled. So messages take effect in the order in which an actor sent
+    /// them. For example, a leader sends entries to its followers before it wakes its journal. The entries pass through further actors on
+    /// their way to a socket. If the journal's thread woke up before these actors had run, it could take the CPU away from them and delay
+    /// sending the entries.
     /// </summary>
     internal sealed class ScheduledHere
     {

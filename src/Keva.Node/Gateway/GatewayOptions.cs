@@ -2,19 +2,19 @@ using Keva.Store;
 
 namespace Keva.Node.Gateway;
 
-/// <summary>How long the gateway's requests may wait, and how many bytes of requests may wait.</summary>
+/// <summary>The gateway's timeouts, and its limit on the total size of waiting writes.</summary>
 /// <param name="RequestTimeout">The gateway answers every request within this time.</param>
 /// <param name="LeaderWait">How long a request waits for a leader. After that, the gateway refuses it.</param>
 /// <param name="MaxQueuedBytes">How many bytes of writes may wait at a time. Beyond this, the gateway refuses writes as busy.</param>
-/// <param name="Session">Identifies this start of the process in its proposals. Drawn at random.</param>
+/// <param name="Session">A random number that identifies this run of the process in its Raft proposals.</param>
 public sealed record GatewayOptions(TimeSpan RequestTimeout, TimeSpan LeaderWait, long MaxQueuedBytes, ulong Session)
 {
-    /// <summary>Returns the spaces whose keys are in other Raft groups, and which this gateway therefore cannot read.</summary>
+    /// <summary>Returns the spaces (key prefixes) whose keys are in other Raft groups. This gateway cannot read those keys.</summary>
     public Func<SpaceTable> Spaces { get; init; } = static () => SpaceTable.Empty;
 
     /// <summary>
-    /// Whether the gateway belongs to a space. If the gateway's <see cref="Spaces"/> contains that space, all keys of the space have moved
-    /// to another Raft group.
+    /// Whether the gateway serves the Raft group of a space rather than the main group. If the gateway's own space appears in
+    /// <see cref="Spaces"/>, the space has been deleted, and its key prefix now belongs to another Raft group.
     /// </summary>
     public bool IsOfSpace { get; init; }
 }

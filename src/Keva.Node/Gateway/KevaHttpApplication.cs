@@ -8,7 +8,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Keva.Node.Gateway.Http;
 
-/// <summary>The server calls this class directly for each request, without any middleware.</summary>
+/// <summary>Kestrel calls this class directly for each request, without any middleware.</summary>
 internal sealed class KevaHttpApplication(
     HttpRouter router,
     NodeHeaders nodeHeaders,
@@ -38,9 +38,9 @@ internal sealed class KevaHttpApplication(
         {
             if (Turns.IsInTurn || context.Number % MostRequestsInARow == 0)
             {
-                // The client has sent its next request before it received the answer that this thread has just sent. Without a yield, a
-                // client that continues like this would keep the thread for ever, although the journal, a socket or the actors need the
-                // thread back.
+                // This thread may have just sent the previous answer and found the client's next request already waiting. Without a yield,
+                // a client that keeps pipelining requests would occupy this thread forever. But the thread may belong to the journal, a
+                // socket or the actors, which need it back.
                 await Task.Yield();
             }
 
@@ -59,8 +59,8 @@ internal sealed class KevaHttpApplication(
         }
         catch (AskTimeoutException)
         {
-            // Requests that change something never reach this handler: their endpoints handle the timeout themselves, and say whether the
-            // change may have happened.
+            // Requests that change something never reach this catch block: their endpoints handle the timeout themselves, and say whether
+            // the change may have happened.
             await AnswerFailureAsync(context, KevaError.NotReady, "This node did not answer in time; try again or another node.");
         }
         catch (Exception exception)

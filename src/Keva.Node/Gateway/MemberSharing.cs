@@ -4,7 +4,7 @@ namespace Keva.Node.Gateway.Http;
 
 /// <summary>
 /// Cross-origin resource sharing (Fetch standard §3.3) between members. A dashboard that was loaded from one member may send requests to
-/// another member, but only to the paths that dashboards need. Pages of other sites may not.
+/// another member, but only to the paths that dashboards need. Pages from other sites get no such permission.
 /// </summary>
 internal sealed class MemberSharing(MemberOrigins members)
 {
@@ -16,11 +16,18 @@ internal sealed class MemberSharing(MemberOrigins members)
     private const string PreflightSeconds = "600";
 
     private static readonly string ExposedHeaders = string.Join(
-        ", ", KevaHeaders.Node, KevaHeaders.Leader, KevaHeaders.Revision, KevaHeaders.Consistency, KevaHeaders.Age, KevaHeaders.TimeToLive, "ETag");
+        ", ",
+        KevaHeaders.Node,
+        KevaHeaders.Leader,
+        KevaHeaders.Revision,
+        KevaHeaders.Consistency,
+        KevaHeaders.Age,
+        KevaHeaders.TimeToLive,
+        "ETag");
 
     /// <summary>
-    /// Returns whether a member's page sent the request, and the path is shared with such pages. If so, adds the headers that tell the
-    /// browser to allow the request.
+    /// Returns true if the request comes from a page that a member served, and the requested path is one that dashboards need. In that
+    /// case, adds the headers that tell the browser to allow the request.
     /// </summary>
     public bool TryShare(HttpExchange exchange)
     {
@@ -41,7 +48,7 @@ internal sealed class MemberSharing(MemberOrigins members)
     public static bool IsPreflight(HttpExchange exchange) =>
         exchange.Method == "OPTIONS" && exchange.RequestHeaders.AccessControlRequestMethod.Count > 0;
 
-    /// <summary>Answers the preflight of a shared request.</summary>
+    /// <summary>Answers the preflight of an allowed cross-origin request.</summary>
     public static ValueTask AllowAsync(HttpExchange exchange)
     {
         var headers = exchange.ResponseHeaders;
@@ -54,5 +61,6 @@ internal sealed class MemberSharing(MemberOrigins members)
     private static bool IsShared(ReadOnlySpan<char> path) =>
         path.StartsWith(StorageEndpoint.PathPrefix, StringComparison.Ordinal)
         || path.SequenceEqual(WatchEndpoint.Path)
-        || (path.StartsWith(DashboardPath, StringComparison.Ordinal) && (path.Length == DashboardPath.Length || path[DashboardPath.Length] == '/'));
+        || (path.StartsWith(DashboardPath, StringComparison.Ordinal)
+            && (path.Length == DashboardPath.Length || path[DashboardPath.Length] == '/'));
 }

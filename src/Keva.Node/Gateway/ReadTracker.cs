@@ -15,14 +15,14 @@ internal readonly record struct StoreRead(
 
 /// <summary>An answer for a client.</summary>
 /// <param name="Outcome">
-/// A <see cref="ReadOutcome"/>, for several keys a <see cref="SeveralOutcome"/>, or for a listing a <see cref="ListOutcome"/>.
+/// A <see cref="ReadOutcome"/> for one key, a <see cref="SeveralOutcome"/> for several keys, or a <see cref="ListOutcome"/> for a listing.
 /// </param>
 /// <param name="Failure">The error that the statistics count; null for none.</param>
 internal readonly record struct ReadAnswer<TClient>(TClient Client, object Outcome, KevaFailure? Failure);
 
 /// <summary>
-/// Keeps track of the reads of this node's clients, from arrival to answer. Reads that arrive together share one read index (§6.4) and one
-/// request to the store.
+/// Keeps track of the reads of this node's clients, from arrival to answer. Reads that arrive together share one read index (Raft
+/// dissertation, §6.4) and one request to the store.
 /// </summary>
 /// <typeparam name="TClient">Identifies the client that gets the answer.</typeparam>
 internal sealed class ReadTracker<TClient>(GatewayOptions options)
@@ -62,8 +62,8 @@ internal sealed class ReadTracker<TClient>(GatewayOptions options)
     }
 
     /// <summary>
-    /// Returns the batches that need a read index now. Reads that arrive while a request for a read index is under way form the next batch.
-    /// So one request serves all reads of the batch, and costs the same for one read and for a hundred.
+    /// Returns the batches that need a read index now. Reads that arrive while a request for a read index is in flight form the next batch.
+    /// One read index serves all reads of a batch, so getting it costs the same for a hundred reads as for one.
     /// </summary>
     /// <param name="isAnsweredHere">
     /// Whether this node is the leader. A leader can confirm two batches at a time, each with its own round of heartbeats. Any other node
@@ -100,7 +100,8 @@ internal sealed class ReadTracker<TClient>(GatewayOptions options)
     }
 
     /// <summary>
-    /// The batch has its read index. Returns the request to the store; null if no client is waiting for the batch any more.
+    /// Called when the batch gets its read index. Returns the request to send to the store; null if no client is waiting for the batch any
+    /// more.
     /// </summary>
     public StoreRead? OnConfirmed(long batchId, LogIndex readIndex)
     {
@@ -116,7 +117,12 @@ internal sealed class ReadTracker<TClient>(GatewayOptions options)
     }
 
     public List<ReadAnswer<TClient>> OnRead(
-        long batchId, IReadOnlyList<KeyValueRecord> records, IReadOnlyList<ListOutcome>? pages, long revision, TimeSpan? age, TimeSpan clockIsBehindBy = default)
+        long batchId,
+        IReadOnlyList<KeyValueRecord> records,
+        IReadOnlyList<ListOutcome>? pages,
+        long revision,
+        TimeSpan? age,
+        TimeSpan clockIsBehindBy = default)
     {
         if (!batches.Remove(batchId, out var batch))
         {
@@ -131,7 +137,8 @@ internal sealed class ReadTracker<TClient>(GatewayOptions options)
         {
             if (spaces.Find(batch.Keys[i].Span) is not null)
             {
-                answers.Add(new ReadAnswer<TClient>(batch.Clients[i], new ReadOutcome(TransactionRefusals.Elsewhere, false, default, 0, 0, batch.Consistency, null), null));
+                answers.Add(new ReadAnswer<TClient>(
+                    batch.Clients[i], new ReadOutcome(TransactionRefusals.Elsewhere, false, default, 0, 0, batch.Consistency, null), null));
                 continue;
             }
 
@@ -156,9 +163,14 @@ internal sealed class ReadTracker<TClient>(GatewayOptions options)
             var at = batch.Clients.Count;
             foreach (var (client, count) in several.Clients)
             {
-                var isElsewhere = !spaces.IsEmpty && several.Keys.Skip(at - batch.Clients.Count).Take(count).Any(key => spaces.Find(key.Span) is not null);
+                var isElsewhere = !spaces.IsEmpty
+                    && several.Keys.Skip(at - batch.Clients.Count).Take(count).Any(key => spaces.Find(key.Span) is not null);
                 answers.Add(new ReadAnswer<TClient>(
-                    client, isElsewhere ? new SeveralOutcome(TransactionRefusals.Elsewhere, [], 0) : new SeveralOutcome(null, [.. records.Skip(at).Take(count)], revision), null));
+                    client,
+                    isElsewhere
+                        ? new SeveralOutcome(TransactionRefusals.Elsewhere, [], 0)
+                        : new SeveralOutcome(null, [.. records.Skip(at).Take(count)], revision),
+                    null));
                 at += count;
             }
         }
@@ -167,14 +179,15 @@ internal sealed class ReadTracker<TClient>(GatewayOptions options)
         {
             var isElsewhere = !spaces.IsEmpty && (options.IsOfSpace || spaces.Find(batch.Listings!.Ranges[i].Prefix.Span) is not null);
             var page = isElsewhere ? new ListOutcome { Error = TransactionRefusals.Elsewhere } : pages[i];
-            answers.Add(new ReadAnswer<TClient>(batch.Listings!.Clients[i], page with { Served = batch.Consistency, Age = ageToTell }, null));
+            answers.Add(
+                new ReadAnswer<TClient>(batch.Listings!.Clients[i], page with { Served = batch.Consistency, Age = ageToTell }, null));
         }
 
         return answers;
     }
 
     /// <summary>
-    /// Returns the batches that the store may still be reading, although their clients have stopped waiting. Returns each batch once.
+    /// Returns the batches that the store may still be reading, although their clients have stopped waiting. No batch is returned twice.
     /// </summary>
     public IReadOnlySet<long> TakeForsaken()
     {
@@ -195,11 +208,19 @@ internal sealed class ReadTracker<TClient>(GatewayOptions options)
             var waited = now - batch.Arrived;
             if (!batch.Confirmed && waited >= options.LeaderWait)
             {
-                Fail(batch, new KevaFailure(KevaError.NoLeader, "no leader confirmed the read in time; with ?consistency=stale, this node returns its own data, which may be old"), answers);
+                Fail(
+                    batch,
+                    new KevaFailure(
+                        KevaError.NoLeader,
+                        "no leader confirmed the read in time; with ?consistency=stale, this node returns its own data, which may be old"),
+                    answers);
             }
             else if (waited >= options.RequestTimeout)
             {
-                Fail(batch, new KevaFailure(KevaError.Busy, "this node is too far behind to serve the read in time; try again or another node"), answers);
+                Fail(
+                    batch,
+                    new KevaFailure(KevaError.Busy, "this node is too far behind to serve the read in time; try again or another node"),
+                    answers);
             }
         }
 
@@ -218,7 +239,7 @@ internal sealed class ReadTracker<TClient>(GatewayOptions options)
         return answers;
     }
 
-    /// <summary>Adds a read to the current batch with this consistency, and returns the batch.</summary>
+    /// <summary>Adds a read to the batch that is collecting reads of the given consistency level, and returns that batch.</summary>
     private Batch Join(ReadConsistency consistency, Activity? trace, TimeSpan now)
     {
         ref var batch = ref BatchFor(consistency);
@@ -308,18 +329,18 @@ internal sealed class ReadTracker<TClient>(GatewayOptions options)
         public Several? Several { get; set; }
 
         /// <summary>
-        /// The keys of the reads for a single key, then those of the reads for several keys. Use this only when the batch takes no more
-        /// reads.
+        /// All keys that the batch reads: first those of single-key reads, then those of multi-key reads. Use this only after the last read
+        /// has been added to the batch.
         /// </summary>
         public IReadOnlyList<ReadOnlyMemory<byte>> AllKeys => Several is null ? Keys : [.. Keys, .. Several.Keys];
 
-        /// <summary>The reads that want pages; null if there are none, which is nearly always.</summary>
+        /// <summary>The reads that list pages of keys; null if there are none, which is nearly always.</summary>
         public Listings? Listings { get; set; }
 
         /// <summary>The number of reads in the batch.</summary>
         public int Count => Clients.Count + (Several?.Clients.Count ?? 0) + (Listings?.Clients.Count ?? 0);
 
-        /// <summary>The spans of the reads that are traced; null if there are none.</summary>
+        /// <summary>The tracing spans of the reads; null if there are none.</summary>
         public List<Activity>? Traces { get; set; }
 
         /// <summary>Whether the batch has requested its read index and does not have it yet.</summary>

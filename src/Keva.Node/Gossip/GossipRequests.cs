@@ -4,7 +4,7 @@ using Keva.Serf;
 
 namespace Keva.Node.Gossip;
 
-// The requests that the service sends to the actor. If a request fails, the answer is a failure with a GossipException.
+// The requests that GossipService sends to the gossip actor. If a request fails, the answer is a failure with a GossipException.
 
 internal sealed record GetGossipView
 {
@@ -15,10 +15,11 @@ internal sealed record GetGossipView
 internal sealed record SendUserEvent(string Name, ReadOnlyMemory<byte> Payload, bool Coalesce);
 
 /// <summary>
-/// Answered with <see cref="GossipDone"/> once the query is sent. The answers of other nodes go to the writer, which is completed at the
-/// end.
+/// Answered with <see cref="GossipDone"/> once the query is sent. The answers of other nodes go to <paramref name="Progress"/>, which is
+/// completed when the query ends.
 /// </summary>
-internal sealed record StartQuery(string Name, ReadOnlyMemory<byte> Payload, QueryParameters Parameters, ChannelWriter<QueryProgress> Progress);
+internal sealed record StartQuery(
+    string Name, ReadOnlyMemory<byte> Payload, QueryParameters Parameters, ChannelWriter<QueryProgress> Progress);
 
 /// <summary>The answer says whether there is such a member.</summary>
 internal sealed record ForceLeaveMember(string Member, bool Prune);
@@ -42,7 +43,10 @@ internal sealed record EstimateRoundTrip(string From, string To);
 
 internal sealed record RoundTripEstimate(TimeSpan? Time);
 
-/// <summary>Answered with <see cref="GossipDone"/>. From then on, the writer gets all news.</summary>
+/// <summary>
+/// Answered with <see cref="GossipDone"/>. From then on, all membership changes, user events and queries are written to
+/// <paramref name="News"/>.
+/// </summary>
 internal sealed record StartWatching(ChannelWriter<GossipNews> News);
 
 internal sealed record StopWatching(ChannelWriter<GossipNews> News);
@@ -52,5 +56,5 @@ internal sealed record GossipDone
     public static readonly GossipDone Instance = new();
 }
 
-/// <summary>The host name of an address to join has been resolved.</summary>
+/// <summary>The DNS lookup has finished for one of the addresses that this node is trying to join.</summary>
 internal sealed record AddressResolved(JoinAttempt Attempt, string Address, IReadOnlyList<IPEndPoint> EndPoints, string? Problem);

@@ -1,25 +1,25 @@
 using Keva.Node.Configuration;
 namespace Keva.Node.Gossip;
 
-/// <summary><c>gossip</c>: how nodes find each other and notice failures, with the Serf protocol.</summary>
+/// <summary><c>gossip</c>: how nodes use the Serf protocol to find each other and to detect failures.</summary>
 public sealed record GossipSettings
 {
     /// <summary>How often this node probes another one. 10 ms to 1 min.</summary>
     public required TimeSpan ProbeInterval { get; init; }
 
     /// <summary>
-    /// How long this node waits for the answer to a probe before it asks other nodes to probe, too. 1 ms to 1 min, below
+    /// How long this node waits for the answer to a probe before it asks other nodes to probe, too. 1 ms to 1 min, and less than
     /// <see cref="ProbeInterval"/>.
     /// </summary>
     public required TimeSpan ProbeTimeout { get; init; }
 
-    /// <summary>How many probe intervals a suspected node has to prove that it is alive. 1 to 100.</summary>
+    /// <summary>The time, in probe intervals, within which a suspected node must prove that it is alive. 1 to 100.</summary>
     public required int SuspicionMultiplier { get; init; }
 
-    /// <summary>How often a node passes on news. 10 ms to 1 min.</summary>
+    /// <summary>How often a node gossips updates to other nodes. 10 ms to 1 min.</summary>
     public required TimeSpan GossipInterval { get; init; }
 
-    /// <summary>To how many nodes a node passes on news at a time. 1 to 100.</summary>
+    /// <summary>The number of nodes to which a node gossips updates in each round. 1 to 100.</summary>
     public required int GossipNodes { get; init; }
 
     /// <summary>How often a node exchanges its whole state with another one. 1 s to 1 h.</summary>
@@ -32,12 +32,11 @@ public sealed record GossipSettings
     public required TimeSpan TombstoneTimeout { get; init; }
 
     /// <summary>
-    /// How long after a node's failure its name stays bound to its address. After that, the node may return at another address. 1 s to 24
-    /// h.
+    /// How long a failed node's name stays bound to its old address. After that, the node may return at another address. From 1 s to 24 h.
     /// </summary>
     public required TimeSpan DeadNodeReclaimTime { get; init; }
 
-    /// <summary>The key that encrypts gossip until there is a keyring file; empty for no encryption. A secret.</summary>
+    /// <summary>The secret key that encrypts gossip; empty for no encryption. Ignored once the file <c>keyring.json</c> exists.</summary>
     public required ReadOnlyMemory<byte> EncryptKey { get; init; }
 
     /// <summary>Whether messages are compressed if that makes them smaller.</summary>

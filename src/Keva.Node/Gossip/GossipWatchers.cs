@@ -4,7 +4,8 @@ using Keva.Serf;
 namespace Keva.Node.Gossip;
 
 /// <summary>
-/// The readers of the gossip's news. If a reader's channel is full, the reader misses news, and is told how many items it has missed.
+/// The subscribers to gossip notifications (<see cref="GossipNews"/>). If a subscriber's channel is full, the subscriber misses
+/// notifications, and is told how many it has missed.
 /// </summary>
 internal sealed class GossipWatchers
 {

@@ -3,13 +3,13 @@ using System.Net;
 namespace Keva.Node.Gossip;
 
 /// <summary>
-/// The gossip's access to the network: datagrams, and streams that carry one message in each direction. No method blocks, and network
-/// errors never throw. If something cannot be sent, it is dropped and counted, because gossip expects losses. Callbacks come on threads
-/// that the implementation chooses. They must not block and must not throw.
+/// The transport for gossip. It offers datagrams, and streams that carry one message in each direction. No method blocks, and network
+/// errors never throw. If a message cannot be sent, the transport drops it and counts the drop. That is harmless, because gossip tolerates
+/// lost messages. Callbacks may run on any thread. They must not block and must not throw.
 /// </summary>
 public interface IGossipNetwork : IAsyncDisposable
 {
-    /// <summary>The address at which other nodes reach this one over UDP and TCP. Never "any address".</summary>
+    /// <summary>The address at which other nodes reach this one over UDP and TCP. Never a wildcard address such as 0.0.0.0.</summary>
     IPEndPoint Advertised { get; }
 
     /// <summary>The number of datagrams and streams so far that could not be sent or were refused.</summary>
@@ -24,12 +24,14 @@ public interface IGossipNetwork : IAsyncDisposable
     /// <param name="datagram">Owned by the network from now on.</param>
     void Send(IPEndPoint to, ReadOnlyMemory<byte> datagram);
 
-    /// <summary>Connects and sends. If the connection fails, <see cref="IGossipStreamEvents.OnEnded"/> reports it.</summary>
+    /// <summary>
+    /// Opens a stream and sends the given bytes (<paramref name="first"/>). If the connection fails,
+    /// <see cref="IGossipStreamEvents.OnEnded"/> reports it.
+    /// </summary>
     IGossipStream Connect(IPEndPoint to, ReadOnlyMemory<byte> first, IGossipStreamEvents events);
 
     /// <summary>
-    /// Resolves <c>host:port</c> and calls back once. If there is no address, the list is empty and the callback's string argument gives
-    /// the reason.
+    /// Resolves <c>host:port</c> and calls back once. If no address is found, the callback gets an empty list and a string with the reason.
     /// </summary>
     void Resolve(string address, Action<IReadOnlyList<IPEndPoint>, string?> resolved);
 }
@@ -37,7 +39,7 @@ public interface IGossipNetwork : IAsyncDisposable
 /// <summary>Receives incoming gossip.</summary>
 public interface IInboundGossip
 {
-    /// <param name="from">The sender's address. UDP does not guarantee that it is true.</param>
+    /// <param name="from">The sender's address. With UDP, this address may be forged.</param>
     /// <param name="datagram">Owned by the receiver.</param>
     void OnDatagram(IPEndPoint from, ReadOnlyMemory<byte> datagram);
 

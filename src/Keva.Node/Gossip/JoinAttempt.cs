@@ -4,8 +4,8 @@ using Keva.Serf;
 namespace Keva.Node.Gossip;
 
 /// <summary>
-/// One attempt to join the nodes at some addresses. First all names are resolved, then all endpoints are tried. An address has answered if
-/// one of its endpoints has answered.
+/// One attempt to join the nodes at some addresses. First each address is resolved to its IP endpoints, then all endpoints are tried. An
+/// address counts as having answered if one of its endpoints has answered.
 /// </summary>
 internal sealed class JoinAttempt(IReadOnlyList<string> addresses, bool ignoreOldEvents, Action<GossipJoinOutcome> finished)
 {
@@ -26,7 +26,7 @@ internal sealed class JoinAttempt(IReadOnlyList<string> addresses, bool ignoreOl
     /// <summary>Skips these endpoints. They count as if they had answered.</summary>
     public void LeaveOut(IEnumerable<IPEndPoint> endPoints) => known.UnionWith(endPoints);
 
-    /// <summary>Returns whether this was the last name.</summary>
+    /// <summary>Returns true if all addresses are resolved now.</summary>
     public bool OnResolved(string address, IReadOnlyList<IPEndPoint> endPoints, string? problem)
     {
         found.AddRange(endPoints.Select(endPoint => (address, endPoint)));
@@ -50,7 +50,8 @@ internal sealed class JoinAttempt(IReadOnlyList<string> addresses, bool ignoreOl
             }
             else
             {
-                failures.Add(new GossipJoinFailure(address.Key, string.Join("; ", address.Select(entry => $"{entry.EndPoint}: {reasons[entry.EndPoint]}"))));
+                failures.Add(new GossipJoinFailure(
+                    address.Key, string.Join("; ", address.Select(entry => $"{entry.EndPoint}: {reasons[entry.EndPoint]}"))));
             }
         }
 

@@ -10,9 +10,10 @@ using Keva.Serf;
 namespace Keva.Node.Gossip;
 
 /// <summary>
-/// The tags with which a node describes itself: <c>role=keva</c>; <c>cluster=NAME/ID</c>, without the id while the node is in no cluster;
-/// <c>id</c>; the addresses <c>keva</c> and <c>http</c>; <c>vsn</c>; <c>zone</c>; <c>status=joining</c> while the node is joining; and
-/// <c>akka=ID/RUN</c>, the node run that began the node's cluster of actor systems.
+/// The tags with which a node describes itself. <c>role=keva</c> marks a Keva node. <c>cluster=NAME/ID</c> names the node's cluster; the id
+/// is left out while the node is in no cluster. <c>id</c>, <c>vsn</c> and <c>zone</c> give the node's id, software version and zone.
+/// <c>keva</c> and <c>http</c> give its addresses for other nodes and for users. <c>status=joining</c> is present while the node is
+/// joining. <c>akka=ID/RUN</c> names the process that founded the node's Akka cluster.
 /// </summary>
 internal static class MemberTags
 {
@@ -29,8 +30,8 @@ internal static class MemberTags
     private const string ActorSeed = "akka";
     private const int LongestText = 300;
 
-    // Gossip has little room for tags. If addresses and names need the room, the version is shortened, because people can also read the
-    // version elsewhere.
+    // Gossip limits the total size of a node's tags. If the tags exceed the limit, this short version number replaces the full one in the
+    // tag 'vsn'. People can still look up the full version elsewhere.
     private const string ShortVersion = "0.2.0";
 
     public static SortedDictionary<string, string> Of(SerfActorSetup setup, ClusterId cluster, bool isJoining, NodeRun actorSeed = default)
@@ -46,7 +47,8 @@ internal static class MemberTags
             tags[Version] = ShortVersion;
         }
 
-        // There is room for only one of the tags 'status' and 'akka': see ExcessOf. A node that has left and joins again may have both.
+        // The size check in ExcessOf leaves room for either the tag 'status' or the tag 'akka', but not for both. A node that has left and
+        // joins again may have both, so drop 'akka' if the tags do not fit.
         if (isJoining && SerfNode.ExcessOf(tags) > 0)
         {
             tags.Remove(ActorSeed);
@@ -55,10 +57,10 @@ internal static class MemberTags
         return tags;
     }
 
-    /// <summary>By how many bytes the tags of this node will exceed the limit when it is a member; 0 if they fit.</summary>
+    /// <summary>By how many bytes this node's tags will exceed gossip's size limit once the node is a member; 0 if they fit.</summary>
     public static int ExcessOf(string clusterName, HostAndPort peerEndpoint, HostAndPort httpEndpoint, string zone)
     {
-        // All ids have the same length.
+        // Any id will do, because all ids have the same length.
         var node = new NodeId(1);
         return SerfNode.ExcessOf(Of(
             clusterName,
@@ -75,8 +77,8 @@ internal static class MemberTags
     public static bool IsNode(IReadOnlyDictionary<string, string> tags) => Tag(tags, Role) == RoleOfNodes;
 
     /// <summary>
-    /// Whether a member with these tags may be in the same gossip as this node. The member is allowed if it belongs to no Keva cluster, as
-    /// Serf agents do. Otherwise its cluster must have the same name and, if both clusters have an id, the same id.
+    /// Whether a member with these tags may be in the same gossip pool as this node. A member that belongs to no Keva cluster, such as a
+    /// Serf agent, is allowed. Otherwise its cluster must have the same name and, if both clusters have an id, the same id.
     /// </summary>
     public static bool IsOfCluster(string clusterName, ClusterId cluster, IReadOnlyDictionary<string, string> tags) =>
         !IsNode(tags)
@@ -191,7 +193,7 @@ internal static class MemberTags
         return text.Length == 16 && NumberText.TryParse(text, NumberStyles.AllowHexSpecifier, out id);
     }
 
-    // Uses the parser for other nodes' addresses. It also accepts names that this machine cannot resolve.
+    // Checks only the syntax of the address, so a host name is accepted even if this machine cannot resolve it.
     private static bool IsAddress(string text) => IsText(text) && PeerAddress.TryParse(text, out _, out _);
 
     private static bool IsText(string text) => text.Length is > 0 and <= LongestText && !text.Any(char.IsControl);

@@ -3,7 +3,7 @@ using Keva.Serf;
 
 namespace Keva.Node.Gossip;
 
-/// <summary>The queries of this node's operators that are still waiting for answers.</summary>
+/// <summary>The queries that operators have started on this node and that are still waiting for answers.</summary>
 internal sealed class OpenQueries
 {
     private const int Most = 256;
@@ -13,7 +13,9 @@ internal sealed class OpenQueries
 
     public void Add(QueryId id, ChannelWriter<QueryProgress> progress) => open.Add(id, progress);
 
-    /// <summary>Passes an answer on. If the writer does not accept it, the reader has gone, and the query is dropped.</summary>
+    /// <summary>
+    /// Writes an answer to the query's channel. If the channel refuses the answer, nobody is reading any more, so the query is dropped.
+    /// </summary>
     public void Report(QueryId id, QueryProgress progress)
     {
         if (open.TryGetValue(id, out var writer) && (!writer.TryWrite(progress) || progress is QueryEnded))

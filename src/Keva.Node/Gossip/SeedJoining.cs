@@ -1,10 +1,12 @@
 namespace Keva.Node.Gossip;
 
 /// <summary>
-/// Decides which seeds to join next, and when. While no other node is alive, the node joins all seeds. Later, it joins the seeds at whose
-/// addresses no node is known: if the network was partitioned when the cluster began, these seeds may belong to the other half. A node that
-/// asks to become a member joins all seeds until it is admitted. The node may have left before, and if the news of its return gets lost,
-/// other nodes still see it as leaving. The pauses between attempts are short at first and then grow.
+/// Decides which seed addresses the gossip actor contacts next, and when. While this node knows no other live node, it contacts all seeds.
+/// Once it knows a live node, it contacts only the seeds whose address belongs to no known node. Those seeds are worth retrying: if the
+/// network was partitioned when the cluster began, they may be in the other partition. The exception is a node that asks to become a
+/// member: it keeps contacting all seeds until it is admitted. Such a node may have left the cluster earlier, so it must announce that it
+/// is back. If it did so only once and that message were lost, the other nodes would keep seeing it as leaving. The pauses between attempts
+/// are short at first and then grow.
 /// </summary>
 internal sealed class SeedJoining(string ownAddress, Random random)
 {
@@ -17,11 +19,13 @@ internal sealed class SeedJoining(string ownAddress, Random random)
 
     public void Use(IReadOnlyList<string> addresses)
     {
-        seeds = [.. addresses.Where(address => !string.Equals(address, ownAddress, StringComparison.OrdinalIgnoreCase)).Distinct(StringComparer.Ordinal)];
+        seeds = [.. addresses
+            .Where(address => !string.Equals(address, ownAddress, StringComparison.OrdinalIgnoreCase))
+            .Distinct(StringComparer.Ordinal)];
         attempts = 0;
     }
 
-    /// <summary>Whether this is the first attempt of a series. Only its failure is logged.</summary>
+    /// <summary>Whether this is the first attempt of a series. A failure is logged only for the first attempt.</summary>
     public bool IsFirstAttempt => attempts == 1;
 
     /// <param name="hasOthersAlive">Whether any other node is alive.</param>
@@ -29,7 +33,9 @@ internal sealed class SeedJoining(string ownAddress, Random random)
     /// <param name="peers">The nodes that are known.</param>
     public IReadOnlyList<string> Next(bool hasOthersAlive, bool isAsking, IEnumerable<GossipPeer> peers)
     {
-        IReadOnlyList<string> next = hasOthersAlive && !isAsking ? [.. seeds.Except(peers.Select(peer => peer.PeerAddress), StringComparer.OrdinalIgnoreCase)] : seeds;
+        IReadOnlyList<string> next = hasOthersAlive && !isAsking
+            ? [.. seeds.Except(peers.Select(peer => peer.PeerAddress), StringComparer.OrdinalIgnoreCase)]
+            : seeds;
         attempts = next.Count > 0 ? attempts + 1 : 0;
         return next;
     }

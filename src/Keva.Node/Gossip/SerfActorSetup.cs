@@ -9,7 +9,7 @@ namespace Keva.Node.Gossip;
 
 /// <summary>The settings and dependencies of a node's gossip.</summary>
 /// <param name="Node">The node's id.</param>
-/// <param name="Name">The node's name. No other node in the gossip may have it.</param>
+/// <param name="Name">The node's name. No other node in the gossip pool may have it.</param>
 /// <param name="ClusterName">The name of the node's cluster.</param>
 /// <param name="Cluster">The id of the node's cluster; none while the node is in no cluster.</param>
 /// <param name="PeerAddress">The address at which other nodes reach this one.</param>
@@ -38,7 +38,10 @@ public sealed record SerfActorSetup(
     ILogger Logger,
     GossipStatistics Statistics)
 {
-    /// <summary>The node's current step in the cluster's migration to TLS. Encryption of gossip is introduced in the same steps.</summary>
+    /// <summary>
+    /// The node's current step in the cluster's migration to TLS. The step also decides whether the node still accepts and sends
+    /// unencrypted gossip.
+    /// </summary>
     public TlsMode Tls { get; init; }
 
     /// <summary>The node's zone; empty for none.</summary>
@@ -54,6 +57,8 @@ public interface IGossipKeys
     /// <summary>A cryptographic random number generator.</summary>
     NonceSource Nonces { get; }
 
-    /// <summary>Stores the keyring on the disk without making the caller wait. Then calls back with the error, or with null.</summary>
+    /// <summary>
+    /// Stores the keyring on disk. Returns at once. When the write has finished, calls back with null on success, or with the error.
+    /// </summary>
     void Save(Keyring keyring, Action<string?> saved);
 }

@@ -8,8 +8,8 @@ namespace Keva.Node.Gossip;
 internal static class SerfOptionsFrom
 {
     /// <summary>
-    /// Serf agents use 4. In a cluster of a few nodes, about one member in a hundred would miss a piece of news by chance with that value,
-    /// and would learn only seconds later that another member has failed.
+    /// Scales how often each update is gossiped. Serf agents use 4. That is too low for a cluster of a few nodes: by chance, a member would
+    /// miss about one update in a hundred. If the missed update reports a failure, the member learns of that failure several seconds late.
     /// </summary>
     private const int RetransmitMultiplier = 6;
 

@@ -7,14 +7,15 @@ using GossipStatus = Keva.Serf.MemberStatus;
 namespace Keva.Node.Clustering;
 
 /// <summary>
-/// Decides what a leader writes to Raft's log about the cluster of actor systems. The entry says which node runs are down. If no node of
-/// the recorded cluster is alive, it also says which run begins a new cluster. Such an entry needs a majority, so two halves of a split
-/// cluster can never declare each other down.
+/// Decides what the leader writes to Raft's log about the Akka cluster. Such a log entry lists the runs that are down. (A run is the life
+/// of one node's process from start to stop.) If the Akka cluster that is recorded in the log has no live node left, the entry also names
+/// the run that founds a new Akka cluster. The entry needs a majority to commit, so the two sides of a network partition can never declare
+/// each other down.
 /// </summary>
 /// <param name="downAfter">How long a node may be without contact before its application's actors are considered dead.</param>
 internal sealed class ActorClusterPolicy(TimeSpan downAfter)
 {
-    // Time for gossip to tell which nodes are in which cluster of actor systems.
+    // How long the leader waits for gossip to report which nodes are in which Akka cluster.
     private static readonly TimeSpan GossipDelay = TimeSpan.FromSeconds(3);
 
     private readonly Dictionary<NodeRun, TimeSpan> silentSince = [];
@@ -29,7 +30,7 @@ internal sealed class ActorClusterPolicy(TimeSpan downAfter)
         abandonedSince = null;
     }
 
-    /// <summary>The new content for the log; null if the log is up to date.</summary>
+    /// <summary>The state of the Akka cluster that the leader should write to the log; null if the log is up to date.</summary>
     public ActorCluster? Next(MembershipPicture picture, ActorClusterView view)
     {
         var recorded = picture.Configuration.Actors;
@@ -57,8 +58,10 @@ internal sealed class ActorClusterPolicy(TimeSpan downAfter)
             return false;
         }
 
-        // An application's actors may still run on a node that this node cannot reach. After downAfter, such actors have ended.
-        var mayRunElsewhere = view.HasApplication && picture.Configuration.Members.Any(member => member.Id != view.Self.Node && !picture.IsConnected(member.Id));
+        // An application's actors may still run on a node that this node cannot reach. In that case, wait for downAfter before founding a
+        // new Akka cluster. By then, a node that is cut off from the majority has stopped its actors.
+        var mayRunElsewhere = view.HasApplication
+            && picture.Configuration.Members.Any(member => member.Id != view.Self.Node && !picture.IsConnected(member.Id));
         abandonedSince ??= picture.Now;
         return picture.Now - abandonedSince >= (mayRunElsewhere ? downAfter : GossipDelay);
     }
@@ -66,7 +69,9 @@ internal sealed class ActorClusterPolicy(TimeSpan downAfter)
     private ImmutableArray<NodeRun> WhoIsDown(MembershipPicture picture, ActorClusterView view)
     {
         NoteSilence(picture, view);
-        var gone = view.Members.Select(member => member.Run).Where(run => silentSince.TryGetValue(run, out var since) && picture.Now - since >= PatienceWith(run));
+        var gone = view.Members
+            .Select(member => member.Run)
+            .Where(run => silentSince.TryGetValue(run, out var since) && picture.Now - since >= PatienceWith(run));
         return
         [
             .. picture.Configuration.Actors.Downed.Where(run => view.Members.Any(member => member.Run == run)).Concat(gone)
@@ -74,10 +79,12 @@ internal sealed class ActorClusterPolicy(TimeSpan downAfter)
                 .OrderBy(run => run.Node),
         ];
 
-        // If a node is no longer a member of the store, or has announced that it is leaving and then fallen silent, it will certainly not
-        // return. If a node has no application, no actors need to move away from it, so leave it in the cluster.
+        // How long a node must be silent before it is declared down. The wait is short if the node is no longer in the Raft configuration,
+        // or has announced that it is leaving: such a node will not return. Any other node is declared down after downAfter, but only if
+        // Keva is embedded in an application. Without an application, there are no actors to move to another node.
         TimeSpan PatienceWith(NodeRun run) =>
-            picture.Configuration.Find(run.Node) is null || view.Members.Contains(new ActorClusterMember(run, ActorSystemStatus.Leaving)) ? GossipDelay
+            picture.Configuration.Find(run.Node) is null || view.Members.Contains(new ActorClusterMember(run, ActorSystemStatus.Leaving))
+                ? GossipDelay
             : view.HasApplication ? downAfter
             : TimeSpan.MaxValue;
     }

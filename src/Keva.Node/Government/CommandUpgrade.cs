@@ -10,10 +10,10 @@ namespace Keva.Node.Membership;
 internal sealed class CommandUpgrade(NodeId self)
 {
     /// <summary>
-    /// The version that the log may use from now on; null for no change. If a member does not answer, it counts as a node of Keva's first
-    /// release, because it may come back with that release.
+    /// The version that the log may use from now on; null for no change. A member that does not answer is assumed to understand only the
+    /// first version, because the member may come back running Keva's first release.
     /// </summary>
-    /// <param name="configuration">The configuration of the cluster.</param>
+    /// <param name="configuration">The cluster's Raft configuration.</param>
     /// <param name="connected">The members that answer.</param>
     /// <param name="wanted">The highest version that the cluster needs (<see cref="CommandVersions.Automatic"/>).</param>
     public int? Next(ClusterConfiguration configuration, IReadOnlyDictionary<NodeId, PeerConnected> connected, int wanted)
@@ -23,12 +23,16 @@ internal sealed class CommandUpgrade(NodeId self)
     }
 
     /// <summary>
-    /// The names of the members that cannot read the wanted version yet, in order; empty if the cluster already uses this version.
+    /// The names of the members that cannot read the wanted version yet, sorted; empty if the cluster already uses this version.
     /// </summary>
-    public IReadOnlyList<string> HeldBackBy(ClusterConfiguration configuration, IReadOnlyDictionary<NodeId, PeerConnected> connected, int wanted) =>
+    public IReadOnlyList<string> HeldBackBy(
+        ClusterConfiguration configuration, IReadOnlyDictionary<NodeId, PeerConnected> connected, int wanted) =>
         configuration.CommandVersion >= wanted
             ? []
-            : [.. configuration.Members.Where(member => VersionOf(member.Id, connected) < wanted).Select(member => member.Name).Order(StringComparer.Ordinal)];
+            : [.. configuration.Members
+                .Where(member => VersionOf(member.Id, connected) < wanted)
+                .Select(member => member.Name)
+                .Order(StringComparer.Ordinal)];
 
     private int VersionOf(NodeId member, IReadOnlyDictionary<NodeId, PeerConnected> connected) =>
         member == self ? CommandVersions.Latest : connected.GetValueOrDefault(member)?.CommandVersion ?? CommandVersions.First;

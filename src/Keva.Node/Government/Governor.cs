@@ -8,11 +8,12 @@ using Keva.Raft.Membership;
 namespace Keva.Node.Membership;
 
 /// <summary>
-/// Makes the changes of the configuration that a leader decides by itself, one at a time: first the members, then the command version, then
-/// the cluster of actor systems. This class runs inside the consensus actor, so no decision rests on an outdated configuration. The Raft
-/// group of a space gets no input from gossip or Akka.Cluster, so its leader decides only the command version here.
+/// Makes the leader's automatic changes to the Raft configuration, one change at a time. Membership changes come first, then the version of
+/// log commands, then the state of the Akka cluster. This class runs inside the consensus actor, so no decision is based on an outdated
+/// configuration. In the Raft group of a space (a key prefix with a group of its own), this class gets no input from gossip or
+/// Akka.Cluster. So in such a group, this class decides only the version of log commands.
 /// </summary>
-/// <param name="driver">The consensus.</param>
+/// <param name="driver">Runs Raft on this node.</param>
 /// <param name="settings">The rules by which the leader adds and removes members.</param>
 /// <param name="self">This node.</param>
 /// <param name="downAfter">How long a node may be without contact before its application's actors are considered dead.</param>
@@ -24,9 +25,9 @@ internal sealed class Governor(RaftDriver driver, MembershipSettings settings, N
 
     /// <summary>If this node leads, begins the next change. Returns that change if it concerns the members; otherwise null.</summary>
     /// <param name="connected">The nodes that answer.</param>
-    /// <param name="candidates">The nodes of this cluster that gossip knows.</param>
-    /// <param name="actorCluster">The cluster of actor systems; null if nothing is known about it yet.</param>
-    /// <param name="wantedCommands">The version of log commands that the state needs.</param>
+    /// <param name="candidates">The nodes of this cluster known through gossip.</param>
+    /// <param name="actorCluster">The Akka cluster; null if nothing is known about it yet.</param>
+    /// <param name="wantedCommands">The version of log commands that the cluster should move to.</param>
     /// <param name="now">Monotonic time.</param>
     public ConfigurationChange? Decide(
         IReadOnlyDictionary<NodeId, PeerConnected> connected,
@@ -50,8 +51,9 @@ internal sealed class Governor(RaftDriver driver, MembershipSettings settings, N
 
         if (!core.IsConfigurationInLog && candidates.Any(peer => peer.IsJoining && core.Configuration.Find(peer.Node) is not null))
         {
-            // One of the nodes that formed the cluster did not know all the others, and is still trying to join. That node learns the
-            // members from the log, so write the configuration to the log.
+            // One of the cluster's founders does not know that it is a member, and is still trying to join. The cluster's first
+            // configuration, which lists the founders, is normally not in the log. Write it to the log, so that this founder learns that it
+            // is a member.
             driver.ChangeConfiguration(ConfigurationChange.ToWriteDown, out _);
             return null;
         }

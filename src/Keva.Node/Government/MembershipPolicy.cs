@@ -9,7 +9,7 @@ namespace Keva.Node.Membership;
 /// <summary>What a leader knows when it decides who should be a member.</summary>
 /// <param name="Configuration">The configuration, committed and not joint.</param>
 /// <param name="LastIndex">The last index in the leader's log.</param>
-/// <param name="Peers">The nodes of this cluster that gossip knows, including this one.</param>
+/// <param name="Peers">The nodes of this cluster known through gossip, including this node.</param>
 /// <param name="Followers">How far each member has replicated the log.</param>
 /// <param name="IsConnected">Whether the node answers.</param>
 /// <param name="Now">Monotonic time.</param>
@@ -22,17 +22,18 @@ internal sealed record MembershipPicture(
     TimeSpan Now);
 
 /// <summary>
-/// Decides which changes of the members a leader makes by itself. A node that wants to join becomes a learner. A learner that has caught up
+/// Decides which membership changes a leader makes automatically. A node that wants to join becomes a learner. A learner that has caught up
 /// becomes a voter (dissertation §4.2.1), as long as there are fewer voters than the settings ask for. If a member has a new address, the
-/// configuration gets that address. If the operator has enabled the cleanup of dead members, a member that failed long ago is removed.
+/// leader updates the address in the Raft configuration. If the operator has enabled the cleanup of dead members, a member that failed long
+/// ago is removed.
 /// </summary>
 internal sealed class MembershipPolicy(MembershipSettings settings, NodeId self)
 {
     // A learner that lags behind by at most this many entries can catch up with a single message.
     private const long CaughtUpEntries = 100;
 
-    // Under load, the log grows while a message is on its way, so a learner never has the whole log. If a learner has everything that was
-    // in the log this long ago, it keeps pace.
+    // Under load, the log grows while entries are in flight, so a learner never has the whole log. A learner therefore also counts as
+    // caught up if it has all entries that the leader had this long ago.
     private static readonly TimeSpan Pace = TimeSpan.FromSeconds(1);
 
     private readonly SortedDictionary<NodeId, TimeSpan> failedSince = [];
@@ -57,10 +58,13 @@ internal sealed class MembershipPolicy(MembershipSettings settings, NodeId self)
     }
 
     /// <summary>
-    /// The nodes that are alive and do not ask to join, but are not members. They were removed at a time when they could not be reached.
+    /// The live nodes that are not members and do not ask to join. These nodes were removed while they were unreachable, and still believe
+    /// that they are members.
     /// </summary>
     public static IEnumerable<NodeId> Outsiders(ClusterConfiguration configuration, IReadOnlyList<GossipPeer> peers) =>
-        peers.Where(peer => peer is { Status: GossipStatus.Alive, IsJoining: false } && configuration.Find(peer.Node) is null).Select(peer => peer.Node);
+        peers
+            .Where(peer => peer is { Status: GossipStatus.Alive, IsJoining: false } && configuration.Find(peer.Node) is null)
+            .Select(peer => peer.Node);
 
     private static RaftMember MemberOf(GossipPeer peer) => new(peer.Node, peer.Name, peer.PeerAddress, peer.HttpAddress);
 
@@ -70,7 +74,8 @@ internal sealed class MembershipPolicy(MembershipSettings settings, NodeId self)
         var remove = ImmutableArray.CreateBuilder<NodeId>();
         foreach (var peer in picture.Peers.Where(peer => peer is { Status: GossipStatus.Alive, IsJoining: true }))
         {
-            // Gossip takes seconds to notice that a node is dead. An operator may have removed that node in the meantime.
+            // Admit only connected nodes. Gossip reports a dead node as alive for a few more seconds. Without this check, a dead node that
+            // an operator has just removed could be admitted again.
             if (picture.Configuration.Find(peer.Node) is not null || !picture.IsConnected(peer.Node))
             {
                 continue;
@@ -95,7 +100,8 @@ internal sealed class MembershipPolicy(MembershipSettings settings, NodeId self)
     private static ConfigurationChange? Move(MembershipPicture picture)
     {
         var moved = picture.Peers
-            .Where(peer => peer.Status == GossipStatus.Alive && picture.Configuration.Find(peer.Node) is { } member && member != MemberOf(peer))
+            .Where(peer =>
+                peer.Status == GossipStatus.Alive && picture.Configuration.Find(peer.Node) is { } member && member != MemberOf(peer))
             .Select(MemberOf)
             .ToImmutableArray();
         return moved.IsEmpty ? null : new ConfigurationChange(moved, [], []);
@@ -131,7 +137,7 @@ internal sealed class MembershipPolicy(MembershipSettings settings, NodeId self)
         return null;
     }
 
-    // Removing a member must never leave a cluster that cannot survive the next failure. So at least three voters must remain, and a
+    // After a member is removed, the cluster must still be able to survive another failure. So at least three voters must remain, and a
     // majority of them must answer.
     private bool LeavesAQuorum(MembershipPicture picture, NodeId removed)
     {

@@ -10,8 +10,8 @@ public sealed record MembershipSettings
     public required int Voters { get; init; }
 
     /// <summary>
-    /// If nodes that are started to join find no cluster, this many of them form a new cluster together. With 0, they wait until they find
-    /// a cluster. The value must be equal on all of these nodes. 0 to 9.
+    /// If nodes are started with <c>--join</c> and find no cluster, this many of them form a new cluster together. With 0, they wait until
+    /// they find a cluster. The value must be equal on all of these nodes. 0 to 9.
     /// </summary>
     public required int BootstrapExpect { get; init; }
 
@@ -19,11 +19,15 @@ public sealed record MembershipSettings
     public required TimeSpan DeadServerCleanup { get; init; }
 
     /// <summary>
-    /// Whether the node always uses the addresses in its settings for the nodes listed there, even if those nodes announce other addresses.
+    /// Whether this node always uses the peer addresses from its own settings, even if a peer announces a different address. Applies only
+    /// to the peers that the settings list.
     /// </summary>
     public required bool FixedAddresses { get; init; }
 
-    /// <summary>The zone of this node, such as a rack; empty for none. The replicas of a space go to different zones.</summary>
+    /// <summary>
+    /// The zone of this node, such as a rack; empty for none. The replicas of a space (a key prefix with a Raft group of its own) are
+    /// spread across zones.
+    /// </summary>
     public string Zone { get; init; } = "";
 
     internal static MembershipSettings Bind(SettingsSection section) => new()

@@ -22,7 +22,13 @@ internal sealed record GroupActors(IActorRef Consensus, IActorRef Store, IActorR
     /// <param name="gateway">The actor that passes on clients' requests to this group.</param>
     /// <param name="membership">The actor that is told who is a member of the group.</param>
     public static GroupActors Start(
-        IActorRefFactory parent, RaftActorSetup consensus, StoreActorSetup state, int snapshotChunkBytes, IActorRef journal, IActorRef gateway, IActorRef membership)
+        IActorRefFactory parent,
+        RaftActorSetup consensus,
+        StoreActorSetup state,
+        int snapshotChunkBytes,
+        IActorRef journal,
+        IActorRef gateway,
+        IActorRef membership)
     {
         var watching = parent.ActorOf(ActorProps.Of(() => new KeyWatchActor(state.HistoryBytes, state.Statistics)), "watching");
         var store = parent.ActorOf(ActorProps.Of(() => new StoreActor(state, gateway, watching)), "store");
@@ -42,8 +48,8 @@ internal sealed record GroupActors(IActorRef Consensus, IActorRef Store, IActorR
     /// <param name="first">
     /// Returns the configuration with which the group begins, if neither the journal nor the checkpoint contains one.
     /// </param>
-    /// <param name="logger">Gets a line that says how much data was loaded.</param>
-    /// <exception cref="RecoveryException">The journal and the checkpoint do not belong together.</exception>
+    /// <param name="logger">Logs how much data was loaded.</param>
+    /// <exception cref="RecoveryException">The journal and the checkpoint do not match.</exception>
     public static (RecoveredServer Server, ClusterConfiguration Configuration) Recover(
         RecoveredLog log, CheckpointLoaded checkpoint, Func<ClusterConfiguration> first, ILogger logger)
     {
@@ -52,8 +58,10 @@ internal sealed record GroupActors(IActorRef Consensus, IActorRef Store, IActorR
         var server = Recovery.Combine(log, applied, configuration);
         NodeLog.Recovered(logger, checkpoint.State.Count, applied.Index.Value, log.Entries.Count, server.HardState.Term.Value);
 
-        // A new journal does not contain the configuration with which its log begins. The reset of the log writes this configuration to the
-        // journal.
-        return (log.StartConfiguration is null && server.Reset is null ? server with { Reset = new LogReset(applied, configuration) } : server, configuration);
+        // A new journal does not contain the configuration with which its log begins. So return a LogReset, which makes Raft write this
+        // configuration to the journal.
+        return (
+            log.StartConfiguration is null && server.Reset is null ? server with { Reset = new LogReset(applied, configuration) } : server,
+            configuration);
     }
 }

@@ -5,8 +5,8 @@ using Keva.Node.Configuration;
 namespace Keva.Node.Dispatch;
 
 /// <summary>
-/// Creates the configuration of a node's actor system: first the settings that follow from Keva's own settings, then those under
-/// <c>akka</c>.
+/// Creates the configuration of a node's actor system: first the Akka settings that are derived from Keva's own settings, then the user's
+/// settings under <c>akka</c>, which take precedence.
 /// </summary>
 internal static class ActorSystemConfiguration
 {

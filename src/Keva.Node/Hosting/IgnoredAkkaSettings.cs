@@ -4,18 +4,19 @@ using Keva.Node.Dispatch;
 namespace Keva.Node.Hosting;
 
 /// <summary>A setting for Akka.NET that has no effect.</summary>
-/// <param name="Place">Where the user has given the setting.</param>
+/// <param name="Place">Where the user set it.</param>
 /// <param name="Setting">The path of the setting.</param>
 /// <param name="Instead">A sentence that says what to use instead.</param>
 internal sealed record IgnoredAkkaSetting(string Place, string Setting, string Instead);
 
 /// <summary>
-/// Finds settings for Akka.NET that have no effect, because Keva does that work itself or needs another value. Akka.NET does not report
-/// them.
+/// Finds settings for Akka.NET that have no effect, because Keva either replaces the feature that they control or overrides their value.
+/// Akka.NET does not warn about these settings.
 /// </summary>
 internal static class IgnoredAkkaSettings
 {
-    private const string Connections = "Nodes connect through keva_port, with the settings of transport and the certificates of [security].";
+    private const string Connections =
+        "Nodes connect through keva_port, with the settings of transport and the certificates of [security].";
     private const string Downing = "The log decides which nodes are down; the time is cluster.down-after.";
     private const string Journal = "journal.plugin and journal.sql choose the storage of the log.";
 
@@ -40,10 +41,12 @@ internal static class IgnoredAkkaSettings
         var given = ConfigurationFactory.ParseString(settings.Hocon);
         foreach (var (path, origin) in settings.Given)
         {
-            var replaced = Replaced.FirstOrDefault(entry => path == entry.Path || path.StartsWith(entry.Path + ".", StringComparison.Ordinal));
+            var replaced = Replaced.FirstOrDefault(entry =>
+                path == entry.Path || path.StartsWith(entry.Path + ".", StringComparison.Ordinal));
             if (isInApplication && !IsInForce(path, given, inForce))
             {
-                yield return new IgnoredAkkaSetting(origin.ToString(), path, "In an application, set it where the application configures Akka.NET (AddHocon).");
+                yield return new IgnoredAkkaSetting(
+                    origin.ToString(), path, "In an application, set it where the application configures Akka.NET (AddHocon).");
             }
             else if (!isInApplication && (replaced.Path is not null || !IsInForce(path, given, inForce)))
             {

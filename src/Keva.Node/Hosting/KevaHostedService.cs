@@ -7,16 +7,18 @@ namespace Keva.Node.Hosting;
 internal sealed class KevaHostedService(KevaNode node, IHostApplicationLifetime lifetime) : IHostedLifecycleService
 {
     /// <summary>
-    /// The exit code of the process if the other nodes have declared its actors dead. By the convention of sysexits.h, 75 means "try
-    /// again".
+    /// The exit code of the process if the other nodes of the Akka cluster have declared this node's actors dead. By the convention of
+    /// sysexits.h, 75 means "try again".
     /// </summary>
     private const int ActorsGivenUp = 75;
 
-    // In an application, the node must start before the application's own actors, because they may use the store. The host calls this
-    // method before it starts any service, in whatever order the services were added.
-    public Task StartingAsync(CancellationToken cancellationToken) => node.IsInApplication ? StartNodeAsync(cancellationToken) : Task.CompletedTask;
+    // If the node runs in an application's actor system, it must start before the application's own actors, which may use the store. The
+    // host calls this method before it starts any service, regardless of the order in which the services were added.
+    public Task StartingAsync(CancellationToken cancellationToken) =>
+        node.IsInApplication ? StartNodeAsync(cancellationToken) : Task.CompletedTask;
 
-    public Task StartAsync(CancellationToken cancellationToken) => node.IsInApplication ? Task.CompletedTask : StartNodeAsync(cancellationToken);
+    public Task StartAsync(CancellationToken cancellationToken) =>
+        node.IsInApplication ? Task.CompletedTask : StartNodeAsync(cancellationToken);
 
     public Task StartedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 

@@ -1,7 +1,7 @@
 using Keva.Node.Configuration;
 using Keva.Node.Telemetry.Otlp;
 
-// In this namespace, code that configures the logs of a host finds the method without a further "using".
+// The class is in Microsoft's namespace, so that code that configures a host's logging needs no extra "using" directive.
 namespace Microsoft.Extensions.Logging;
 
 /// <summary>Sends the log lines of a host to the same place as the metrics and traces of its node.</summary>

@@ -7,8 +7,8 @@ using Keva.Raft;
 namespace Keva.Node.Hosting;
 
 /// <summary>
-/// What a node needs before its actor system exists: the working directory, which contains the node's identity, and the journal and the
-/// network, which the actor system's configuration depends on.
+/// What a node needs before its actor system exists: the working directory, the journal and the network. The working directory contains the
+/// node's identity. The actor system's configuration depends on the journal and the network.
 /// </summary>
 internal sealed class NodeFoundation(
     NodeSettings settings, WorkingDirectory directory, NodeJournal journal, RemotePeerNetwork network, CertificateStore? certificates)
@@ -26,16 +26,22 @@ internal sealed class NodeFoundation(
     public CertificateStore? Certificates => certificates;
 
     /// <exception cref="IOException">
-    /// The working directory or a file for TLS cannot be used. The message names it and the reason.
+    /// The working directory or a file for TLS cannot be used. The message says which one and why.
     /// </exception>
     public static NodeFoundation Open(NodeSettings settings)
     {
         var journal = NodeJournal.Of(settings);
         var certificates = settings.Security.Mode == TlsMode.Off ? null : new CertificateStore(settings.Security);
-        var directory = WorkingDirectory.Open(settings.WorkingDirectory, settings.Identity, new NodeId(RandomIdentity.Draw()), journal: settings.Journal.Plugin);
+        var directory = WorkingDirectory.Open(
+            settings.WorkingDirectory, settings.Identity, new NodeId(RandomIdentity.Draw()), journal: settings.Journal.Plugin);
         var network = new RemotePeerNetwork(
-            settings.Identity, directory.Identity.Node, new PeerNetworkOptions(settings.Transport), certificates is null ? null : new PeerTls(certificates));
-        var known = settings.AdoptsClusterName && directory.Identity.ClusterName is { } name ? settings with { ClusterName = name } : settings;
+            settings.Identity,
+            directory.Identity.Node,
+            new PeerNetworkOptions(settings.Transport),
+            certificates is null ? null : new PeerTls(certificates));
+        var known = settings.AdoptsClusterName && directory.Identity.ClusterName is { } name
+            ? settings with { ClusterName = name }
+            : settings;
         return new NodeFoundation(known, directory, journal, network, certificates);
     }
 

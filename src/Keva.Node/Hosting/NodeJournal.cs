@@ -8,7 +8,9 @@ using Keva.Node.Telemetry;
 
 namespace Keva.Node.Hosting;
 
-/// <summary>The journal that <c>journal.plugin</c> selects. Each plugin is one class here, with all that a node does to start it.</summary>
+/// <summary>
+/// The journal that <c>journal.plugin</c> selects. Each plugin has a nested subclass, which contains all the code that starts that plugin.
+/// </summary>
 internal abstract class NodeJournal : IDisposable
 {
     /// <summary>Selects the journal, and opens nothing yet.</summary>
@@ -19,7 +21,7 @@ internal abstract class NodeJournal : IDisposable
         _ => new KevaPlugin(settings.Journal),
     };
 
-    /// <summary>The configuration that the actor system needs for this journal when it is created.</summary>
+    /// <summary>The configuration for this journal. It must be passed to the actor system when that system is created.</summary>
     public virtual Config ConfigurationFor(WorkingDirectory directory) => Config.Empty;
 
     public abstract JournalPlugin Open(WorkingDirectory directory, NodeTelemetry telemetry);

@@ -18,7 +18,8 @@ namespace Keva.Node.Hosting;
 /// <param name="Identities">Stores the node's identity.</param>
 /// <param name="Clock">The monotonic time, and the time of day.</param>
 /// <param name="Random">
-/// The source of all random choices of the node. Only one actor at a time uses it, to seed the random generators of other actors.
+/// The source of all random choices of the node. It is used to seed the actors' own random generators, and only one actor uses it at a
+/// time.
 /// </param>
 /// <param name="Logger">Receives the node's log lines.</param>
 /// <param name="Observer">Inspects the state of the node, for example in the simulator; may be null.</param>
@@ -36,7 +37,7 @@ public sealed record NodePorts(
     INodeObserver? Observer = null,
     NodeStatistics? Statistics = null)
 {
-    /// <summary>The cluster of actor systems; null if the node does not take part in it.</summary>
+    /// <summary>The Akka cluster; null if the node does not take part in it.</summary>
     public IActorCluster? ActorCluster { get; init; }
 
     /// <summary>The version that the node reports to other nodes.</summary>
@@ -45,7 +46,7 @@ public sealed record NodePorts(
     /// <summary>Opens the checkpoint store of a space, by the number of its Raft group.</summary>
     public required Func<GroupId, ICheckpointStore> SpaceCheckpoints { get; init; }
 
-    /// <summary>Whether the disk has a checkpoint of a space, from this start of the node or an earlier one.</summary>
+    /// <summary>Whether a checkpoint of the given space exists on disk, even one from before the node's last restart.</summary>
     public required Func<GroupId, bool> HasSpaceCheckpoint { get; init; }
 
     /// <summary>Closes and deletes the checkpoint store of a space that no longer exists.</summary>

@@ -18,8 +18,9 @@ using Microsoft.Extensions.Logging;
 namespace Keva.Node.Hosting;
 
 /// <summary>
-/// The resources of a node's actors: the working directory, the sockets for other nodes, and the telemetry. The telemetry measures the
-/// calls between the actors and these resources, and not the actors themselves. So the simulator can run the same actors without telemetry.
+/// The resources of a node's actors: the working directory, the sockets for other nodes, and the telemetry. The telemetry is attached to
+/// the calls between the actors and these resources, and is not built into the actors. So the simulator can run the same actors without
+/// telemetry.
 /// </summary>
 internal sealed class NodeResources : IAsyncDisposable
 {
@@ -38,7 +39,8 @@ internal sealed class NodeResources : IAsyncDisposable
         network.AdoptGossip = gossipNetwork.TryAdopt;
         Inbound = new InboundPeers(logger, TimeProvider.System);
         Views = new ClusterViewHolder(InitialView());
-        Telemetry = new NodeTelemetry(TelemetrySetupFrom.Settings(settings), directory, Views, network.Traffic, Inbound, TimeProvider.System, logger);
+        Telemetry = new NodeTelemetry(
+            TelemetrySetupFrom.Settings(settings), directory, Views, network.Traffic, Inbound, TimeProvider.System, logger);
         checkpoints = Telemetry.Watching(stored);
         Ports = new NodePorts(
             foundation.Journal.Open(directory, Telemetry),
@@ -74,10 +76,10 @@ internal sealed class NodeResources : IAsyncDisposable
     /// <summary>The node's certificate; null without TLS.</summary>
     public CertificateStore? Certificates => foundation.Certificates;
 
-    /// <summary>Opens all further resources, and binds the port for other nodes.</summary>
-    /// <param name="foundation">Owned by the resources from now on, even if they cannot be opened.</param>
+    /// <summary>Opens the resources that <paramref name="foundation"/> does not contain, and binds the port for other nodes.</summary>
+    /// <param name="foundation">This method takes ownership of the foundation, even if the method fails.</param>
     /// <param name="logger">Receives the node's log lines.</param>
-    /// <exception cref="IOException">The port or the working directory cannot be used. The message names it and the reason.</exception>
+    /// <exception cref="IOException">The port or the working directory cannot be used. The message says which one and why.</exception>
     public static async Task<NodeResources> OpenAsync(NodeFoundation foundation, ILogger logger)
     {
         ICheckpointStore? stored = null;
@@ -127,7 +129,8 @@ internal sealed class NodeResources : IAsyncDisposable
         network.Listen(settings.PeerEndpoint.Host, settings.PeerEndpoint.Port, Telemetry.Watching(Inbound));
         gossipNetwork.Bind(network.LocalEndPoints);
         foundation.Certificates?.Watch(TimeProvider.System, logger);
-        var open = await Task.Run(() => SecurityWatch.FindOpen(network.LocalEndPoints, settings.HttpEndpoint, settings.Http.ListenEverywhere));
+        var open = await Task.Run(() =>
+            SecurityWatch.FindOpen(network.LocalEndPoints, settings.HttpEndpoint, settings.Http.ListenEverywhere));
         Telemetry.Watch(new SecurityWatch(foundation.Certificates, open));
         var others = settings.InitialMembers.Select(member => member.PeerEndpoint).Concat(settings.JoinAddresses);
         if (await LoopbackTrap.FindProblemAsync(network.LocalEndPoints, settings.PeerEndpoint, others) is { } problem)
@@ -145,7 +148,8 @@ internal sealed class NodeResources : IAsyncDisposable
 
     private void DeleteSpaceCheckpoints(GroupId space)
     {
-        // Closing waits for the store's thread. The caller is an actor and must not block, so close the store on the thread pool.
+        // Closing a checkpoint store blocks until the store's thread has ended. The caller is an actor and must not block, so close the
+        // store on the thread pool.
         if (ofSpaces.TryRemove(space, out var store))
         {
             _ = Task.Run(() =>

@@ -11,8 +11,8 @@ using Microsoft.Extensions.Logging;
 namespace Keva.Node.Hosting;
 
 /// <summary>
-/// The actor system of a node, in a service container of its own. It cannot be in the host's container, because it needs the node's
-/// identity from the working directory, and because the host may have another actor system.
+/// The actor system of a node, in a service container of its own. It cannot be in the host's container, for two reasons. It can be created
+/// only after the node's identity has been read from the working directory, and the host may already have another actor system.
 /// </summary>
 internal sealed class OwnActorSystem : IAsyncDisposable
 {

@@ -2,7 +2,7 @@ using System.Security.Cryptography;
 
 namespace Keva.Node.Hosting;
 
-/// <summary>Draws ids that no other node or cluster has.</summary>
+/// <summary>Generates random ids for nodes and clusters, so that each id is unique.</summary>
 internal static class RandomIdentity
 {
     /// <summary>Never returns zero, because zero stands for no id.</summary>

@@ -13,15 +13,16 @@ internal readonly record struct BodyOutcome(byte[]? Bytes, KevaFailure? Failure)
 }
 
 /// <summary>
-/// Reads request bodies into arrays of exactly their length, because the log and the store keep the values. Never reads or reserves more
-/// than the limit of one body and the quota of all requests.
+/// Reads each request body into an array of exactly the body's length, because the log and the store keep the array. Stays within two
+/// limits: the size of one body, and the bytes that all requests together may hold.
 /// </summary>
 internal static class BodyReader
 {
     private const int FirstChunkedBytes = 4 * 1024;
 
     /// <summary>
-    /// If more bytes than this are unread, the node closes the connection, because that is cheaper than reading the rest.
+    /// If more than this many bytes of a request body are unread, the node closes the connection, because that is cheaper than reading the
+    /// rest.
     /// </summary>
     private const int SkippedBytes = 64 * 1024;
 
@@ -54,8 +55,8 @@ internal static class BodyReader
     }
 
     /// <summary>
-    /// Call this before a response to a request whose body is not read. The server reads and drops a short body, so that the connection
-    /// stays usable. If the body is long, the node closes the connection, which tells the client to stop sending.
+    /// Call this before answering a request without reading its body. The server reads and drops a short body, so that the connection stays
+    /// usable. If the body is long, the node closes the connection, which tells the client to stop sending.
     /// </summary>
     public static void LeaveUnread(HttpExchange exchange)
     {

@@ -8,8 +8,8 @@ using Microsoft.Extensions.Primitives;
 namespace Keva.Node.Dashboard;
 
 /// <summary>
-/// The page of the dashboard, and its files. The page may load only these files, run only these scripts, and connect only to members. So
-/// even if the page's scripts contain a bug, a value that somebody has stored can do no harm.
+/// The page of the dashboard, and its files. The page may load only these files, run only these scripts, and connect only to members of the
+/// cluster. So even if the page's scripts contain a bug, a malicious value in the store can do no harm when the page shows it.
 /// </summary>
 internal sealed class DashboardPage
 {
@@ -28,13 +28,17 @@ internal sealed class DashboardPage
         this.members = members;
         var files = DashboardFile.LoadAll();
         text = Encoding.UTF8.GetString(files.Single(file => file.Name == PageName).Content.Span);
-        Files = [.. files.Where(file => file.Name != PageName).Select(file => new HttpRoute("/dashboard/" + file.Name, RouteAccess.Anyone, ("GET", file.HandleAsync)))];
+        Files = [.. files
+            .Where(file => file.Name != PageName)
+            .Select(file => new HttpRoute("/dashboard/" + file.Name, RouteAccess.Anyone, ("GET", file.HandleAsync)))];
     }
 
     /// <summary>All files except the page itself, which is at <c>/</c>.</summary>
     public IReadOnlyList<HttpRoute> Files { get; }
 
-    /// <summary>Whether a browser asks for a page to display. Programs ask for JSON, or accept anything.</summary>
+    /// <summary>
+    /// Whether the request comes from a browser that wants a page to display. Other clients ask for JSON, or accept any content type.
+    /// </summary>
     public static bool IsWanted(IHeaderDictionary headers)
     {
         foreach (var accept in headers.Accept)
@@ -56,14 +60,14 @@ internal sealed class DashboardPage
         headers.ContentSecurityPolicy = PolicyFor(origins);
         headers["Cross-Origin-Opener-Policy"] = "same-origin";
 
-        // The page contains the members, so its entity tag changes with them. A browser therefore never uses a cached page together with a
-        // newer content security policy.
+        // The page contains the members' origins, so the page's entity tag changes whenever the origins change. A browser therefore never
+        // uses a cached page together with a newer content security policy.
         return DashboardFile.SendAsync(exchange, Html, DashboardFile.TagOf(page), page);
     }
 
     /// <summary>
-    /// Origins have the form <c>https://host:port</c> or <c>http://host:port</c>, and their hosts were checked. So no origin can contain a
-    /// character that ends the policy's directive.
+    /// Origins have the form <c>https://host:port</c> or <c>http://host:port</c>, and <see cref="MemberOrigins"/> has validated their
+    /// hosts. So no origin can contain a character that would end the <c>connect-src</c> directive early.
     /// </summary>
     private static string PolicyFor(string origins) =>
         "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; "

@@ -9,8 +9,8 @@ namespace Keva.Node.Gateway.Http;
 internal static class EntityTags
 {
     /// <summary>
-    /// Returns whether <c>If-None-Match</c> is <c>*</c> or lists <paramref name="tag"/>, by the weak comparison of RFC 9110 §13.1.2.
-    /// Searching the text is enough: our tag consists of digits in quotes, which can only occur in the list as a tag.
+    /// Returns whether <c>If-None-Match</c> is <c>*</c> or lists <paramref name="tag"/>, by the weak comparison of RFC 9110 §13.1.2. The
+    /// header need not be parsed: Keva's tags consist of digits in quotes, so a match in the header's text is always a whole tag.
     /// </summary>
     public static bool Matches(StringValues ifNoneMatch, StringValues tag)
     {

@@ -2,10 +2,10 @@ using Microsoft.AspNetCore.Http;
 
 namespace Keva.Node.Gateway;
 
-/// <summary>The form that an error has in HTTP.</summary>
+/// <summary>How an error is represented in HTTP.</summary>
 /// <param name="Status">The HTTP status.</param>
 /// <param name="Code">
-/// The name of the error in the property <c>code</c> of the answer. It never changes, so clients should check the code and not the error
+/// The name of the error in the property <c>code</c> of the answer. The code never changes, so clients should check it and not the error
 /// message.
 /// </param>
 /// <param name="RetryAfterSeconds">The value of <c>Retry-After</c>; null if retrying soon is useless.</param>
@@ -17,8 +17,9 @@ public static class ErrorMap
     private static readonly ErrorRow[] Rows = BuildRows();
 
     /// <summary>
-    /// The form of <see cref="KevaError.NotLeader"/> for requests that are redirected to the leader. The status is 307, because a client
-    /// then repeats the method and the body (RFC 9110 §15.4.8). For all other requests, this error has the status 421.
+    /// The form of <see cref="KevaError.NotLeader"/> for requests that are redirected to the leader. The status is 307, because it makes
+    /// the client resend the request with the same method and body (RFC 9110 §15.4.8). For all other requests, this error has the status
+    /// 421.
     /// </summary>
     public static ErrorRow LeaderRedirect { get; } =
         new(StatusCodes.Status307TemporaryRedirect, Of(KevaError.NotLeader).Code);

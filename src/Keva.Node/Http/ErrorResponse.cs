@@ -19,7 +19,9 @@ public static class ErrorResponse
     public static ValueTask SendErrorAsync(this HttpExchange exchange, KevaError error, string sentence) =>
         exchange.SendErrorAsync(new KevaFailure(error, sentence));
 
-    /// <summary>Reports why a command failed. If only the leader accepts the command, the answer also names the leader's address.</summary>
+    /// <summary>
+    /// Reports why a command failed. If the command failed because this node is not the leader, the answer also names the leader's address.
+    /// </summary>
     /// <param name="exchange">The request.</param>
     /// <param name="failure">The error from the store.</param>
     /// <param name="leader">The leader, as far as this node knows.</param>
@@ -38,7 +40,7 @@ public static class ErrorResponse
 
     /// <summary>
     /// Reports <see cref="KevaError.NotLeader"/> with the leader's address. If <paramref name="redirect"/> is true, redirects the client to
-    /// the same path on the leader. The URL comes from the view of the cluster, never from the request's Host header, which anybody can
+    /// the same path on the leader. The URL comes from this node's list of members, never from the request's Host header, which anybody can
     /// forge.
     /// </summary>
     private static ValueTask SendNotLeaderAsync(
@@ -62,12 +64,13 @@ public static class ErrorResponse
         return SendAsync(exchange, ErrorMap.LeaderRedirect, failure, leaderUrl);
     }
 
-    // If a browser opens an address itself, this challenge makes it ask the user for a password. For requests that a page sends, such a
-    // prompt would disturb the page's own sign-in.
+    // If a user navigates to an address in a browser, the Basic challenge makes the browser ask for a password. All other requests get the
+    // Bearer challenge, because a password prompt would disturb a page that has its own sign-in.
     private static string ChallengeFor(HttpExchange exchange) =>
         exchange.RequestHeaders["Sec-Fetch-Mode"] == "navigate" ? "Basic realm=\"keva\", charset=\"UTF-8\"" : "Bearer realm=\"keva\"";
 
-    private static ValueTask SendAsync(HttpExchange exchange, ErrorRow row, KevaFailure failure, string? leaderUrl, Action<Utf8JsonWriter>? writeMore = null)
+    private static ValueTask SendAsync(
+        HttpExchange exchange, ErrorRow row, KevaFailure failure, string? leaderUrl, Action<Utf8JsonWriter>? writeMore = null)
     {
         if (row.RetryAfterSeconds is { } seconds)
         {

@@ -12,7 +12,9 @@ public sealed record HttpSettings
     /// </summary>
     public required TimeSpan LeaderWait { get; init; }
 
-    /// <summary>How many bytes of request bodies the node holds at a time. Beyond this, it answers <c>busy</c>. 64 KiB to 16 GiB.</summary>
+    /// <summary>
+    /// How many bytes of request bodies the node holds in memory at a time. Beyond this, it answers <c>busy</c>. 64 KiB to 16 GiB.
+    /// </summary>
     public required long MaxQueuedBytes { get; init; }
 
     /// <summary>How many connections users may have open. 1 to 1,000,000.</summary>

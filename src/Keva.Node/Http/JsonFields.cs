@@ -6,7 +6,7 @@ namespace Keva.Node.Gateway.Http;
 /// <summary>Reads small bodies: one JSON object with known properties, all of which are strings.</summary>
 internal static class JsonFields
 {
-    /// <summary>No valid body of this kind is longer.</summary>
+    /// <summary>The size limit for a body. No valid body is longer.</summary>
     private const int MostBytes = 64 * 1024;
 
     private static readonly KevaFailure TooLong = new(KevaError.BadRequest, "The body is too long for this path.");

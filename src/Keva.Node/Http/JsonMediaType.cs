@@ -2,7 +2,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace Keva.Node.Gateway.Http;
 
-/// <summary>Checks the type that a request gives for its body.</summary>
+/// <summary>Checks the <c>Content-Type</c> of a request.</summary>
 internal static class JsonMediaType
 {
     private static readonly KevaFailure WrongType = new(
@@ -14,8 +14,8 @@ internal static class JsonMediaType
         headers.ContentType.Count == 0 || IsJson(headers.ContentType.ToString()) ? null : WrongType;
 
     /// <summary>
-    /// The type of HTML forms counts as JSON, too, because <c>curl -d '{…}'</c> sends it by default. The body must be JSON in any case, and
-    /// <see cref="CrossOriginGuard"/> refuses real forms of other sites.
+    /// The content type of HTML forms is accepted too, because <c>curl -d '{…}'</c> sends that type by default. The body must still be
+    /// JSON, and <see cref="CrossOriginGuard"/> refuses actual forms that are posted from other sites.
     /// </summary>
     private static bool IsJson(string contentType)
     {

@@ -11,7 +11,7 @@ public static class KevaHeaders
     /// <summary>The name of the leader, as far as the answering node knows. Missing if the node knows no leader.</summary>
     public const string Leader = "Keva-Leader";
 
-    /// <summary>The revision of the whole store to which the answer refers.</summary>
+    /// <summary>The store-wide revision that the answer reflects.</summary>
     public const string Revision = "Keva-Revision";
 
     /// <summary>The consistency with which the node served the read: linearizable, lease or stale.</summary>
@@ -19,7 +19,7 @@ public static class KevaHeaders
 
     /// <summary>
     /// For a stale read: the seconds since the node last heard from a leader, with three decimals, or <c>unknown</c> if it never has. The
-    /// standard header <c>Age</c> is not suitable: it counts whole seconds in a cache, and proxies increase it.
+    /// standard header <c>Age</c> is not suitable: it gives the time spent in a cache, in whole seconds, and proxies increase its value.
     /// </summary>
     public const string Age = "Keva-Age";
 
@@ -27,7 +27,8 @@ public static class KevaHeaders
     public const string TimeToLive = "Keva-Ttl";
 
     /// <summary>
-    /// A text that the client chooses for a write. With this text, the client can repeat the write, and it still takes effect only once.
+    /// A string that the client chooses to identify a write. If the client retries the write with the same string, the write still takes
+    /// effect only once.
     /// </summary>
     public const string IdempotencyKey = "Idempotency-Key";
 
@@ -36,7 +37,10 @@ public static class KevaHeaders
     /// </summary>
     public const string IdempotencyAnswered = "Idempotency-Answered";
 
-    /// <summary>In a request for a lock: with the value <see cref="Keep"/>, the session stays in the queue after the wait.</summary>
+    /// <summary>
+    /// If a request for a lock sets this header to <see cref="Keep"/>, the session keeps its place in the lock's queue even when the
+    /// request times out waiting.
+    /// </summary>
     /// <remarks>This is a header and not a property of the body, because nodes of earlier releases refuse unknown properties.</remarks>
     public const string LockPlace = "Keva-Lock-Place";
 
@@ -46,7 +50,9 @@ public static class KevaHeaders
     internal static readonly StringValues OctetStream = "application/octet-stream";
     internal static readonly StringValues Json = "application/json";
 
-    /// <summary>Forbids browsers to treat a stored value as a page: such a page would have the same origin as the dashboard.</summary>
+    /// <summary>
+    /// Prevents browsers from rendering a stored value as a web page. Such a page would have the same origin as the dashboard.
+    /// </summary>
     internal static readonly StringValues NoSniff = "nosniff";
 
     /// <summary>A cache may keep the answer, but must ask the node before each use.</summary>
@@ -56,8 +62,8 @@ public static class KevaHeaders
     internal static readonly StringValues NoStore = "no-store";
 
     /// <summary>
-    /// As <see cref="NoStore"/>, for streams. Without <c>no-transform</c>, proxies that compress would hold back the first kilobyte of the
-    /// stream.
+    /// Like <see cref="NoStore"/>, but for streams. Without <c>no-transform</c>, proxies that compress would hold back the first kilobyte
+    /// of the stream.
     /// </summary>
     internal static readonly StringValues NoStoreNoTransform = "no-store, no-transform";
 

@@ -29,7 +29,7 @@ public sealed record KevaHttpOptions
 
     /// <summary>
     /// If a body has not arrived after this time, the node refuses it with <see cref="KevaError.RequestTimeout"/>. Otherwise slow clients
-    /// could use up <see cref="HttpSettings.MaxQueuedBytes"/>. More than a second.
+    /// could use up <see cref="HttpSettings.MaxQueuedBytes"/>. Must be more than a second.
     /// </summary>
     internal TimeSpan BodyTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
@@ -40,8 +40,9 @@ public sealed record KevaHttpOptions
         (int)Math.Min(Math.Min(6L * ((long)MaxKeyBytes + MaxValueBytes) + 1024, Settings.MaxQueuedBytes), Array.MaxLength);
 
     /// <summary>
-    /// The longest request line in bytes. It has room for the longest key with every byte percent-encoded, and for a key that is slightly
-    /// too long. Keva can then refuse such a key with <see cref="KevaError.KeyTooLarge"/>, before Kestrel refuses the whole line.
+    /// The longest request line in bytes. It has room for the longest key with every byte percent-encoded, plus a margin. So a key that is
+    /// slightly too long still reaches Keva, which refuses it with <see cref="KevaError.KeyTooLarge"/>. With a lower limit, Kestrel would
+    /// refuse the whole line.
     /// </summary>
     internal int MaxRequestLineBytes => (int)Math.Min(3L * MaxKeyBytes + 8 * 1024, int.MaxValue);
 
@@ -55,7 +56,8 @@ public sealed record KevaHttpOptions
         Require(Port is >= 0 and <= 65535, $"Port must be from 0 to 65535, not {Port}.");
         Require(MaxKeyBytes > 0, "MaxKeyBytes must be positive.");
         Require(MaxValueBytes > 0 && MaxValueBytes <= Array.MaxLength, $"MaxValueBytes must be from 1 to {Array.MaxLength}.");
-        Require(Settings.MaxQueuedBytes >= MaxValueBytes, "MaxQueuedBytes must be at least MaxValueBytes, or the longest value never fits.");
+        Require(
+            Settings.MaxQueuedBytes >= MaxValueBytes, "MaxQueuedBytes must be at least MaxValueBytes, or the longest value never fits.");
     }
 
     private static void Require(bool condition, string message)

@@ -6,7 +6,7 @@ using System.Text.Unicode;
 namespace Keva.Node.Gateway.Http;
 
 /// <summary>
-/// Converts the part of a URL that names a key into the key's bytes. Decodes percent-encoding exactly once, and accepts no invalid input.
+/// Converts the part of a URL that names a key into the key's bytes. Decodes percent-encoding exactly once, and rejects invalid input.
 /// </summary>
 public static class KeyDecoder
 {
@@ -27,7 +27,7 @@ public static class KeyDecoder
 
     /// <summary>Decodes a part of a key, such as a prefix. It may be empty.</summary>
     /// <param name="encoded">The part, percent-encoded.</param>
-    /// <param name="name">The name of the part in errors.</param>
+    /// <param name="name">What error messages call this part.</param>
     /// <param name="maxKeyBytes">The length of the longest key in bytes.</param>
     internal static bool TryDecodePart(
         ReadOnlySpan<char> encoded,

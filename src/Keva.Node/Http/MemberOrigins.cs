@@ -5,7 +5,7 @@ namespace Keva.Node.Gateway.Http;
 
 /// <summary>
 /// The HTTP addresses of the members, as origins (RFC 6454). The dashboards of the cluster's nodes come from these origins. If the member
-/// that served such a page fails, the page continues with another member.
+/// that served a dashboard fails, the dashboard connects to another member.
 /// </summary>
 internal sealed class MemberOrigins(IKeyValueService service)
 {
@@ -15,13 +15,13 @@ internal sealed class MemberOrigins(IKeyValueService service)
     private Known? known;
 
     /// <summary>
-    /// Returns the origins that a content security policy can contain. It cannot contain IPv6 addresses (CSP Level 3 §2.3.1).
+    /// Returns the origins that a content security policy can list. A policy cannot list IPv6 addresses (CSP Level 3 §2.3.1).
     /// </summary>
     /// <param name="isSecured">Whether the page that connects to these origins was loaded over HTTPS.</param>
     public IReadOnlyList<string> Nameable(bool isSecured) => isSecured ? Current().NameableSecured : Current().NameableClear;
 
     /// <summary>
-    /// Returns whether the origin is the address of a member, with a scheme that the member accepts. All names of the loopback interface
+    /// Returns whether the origin has the address of a member and a scheme that this member accepts. All names of the loopback interface
     /// count as equal.
     /// </summary>
     public bool Contains(string origin)
@@ -35,7 +35,8 @@ internal sealed class MemberOrigins(IKeyValueService service)
         // Browsers leave out the default port.
         var authority = origin[(isSecured ? Secured : Clear).Length..];
         var defaultPort = isSecured ? ":443" : ":80";
-        return (HostAndPort.TryParse(authority, out var address, out _) || HostAndPort.TryParse(authority + defaultPort, out address, out _))
+        return (HostAndPort.TryParse(authority, out var address, out _)
+            || HostAndPort.TryParse(authority + defaultPort, out address, out _))
             && Current().SocketNames.Contains((isSecured, address.SocketName));
     }
 
@@ -61,7 +62,7 @@ internal sealed class MemberOrigins(IKeyValueService service)
         var (nameableClear, nameableSecured) = (new List<string>(), new List<string>());
         foreach (var member in view.Members)
         {
-            // The cluster has not accepted a joining node yet, so this address cannot be trusted.
+            // Skip joining nodes: the cluster has not accepted them yet, so their addresses cannot be trusted.
             if (member.Status == MemberStatus.Joining
                 || !HostAndPort.TryParse(member.HttpAddress, out var address, out _)
                 || !seen.Add(address.SocketName))
@@ -91,5 +92,8 @@ internal sealed class MemberOrigins(IKeyValueService service)
     }
 
     private sealed record Known(
-        ClusterView View, HashSet<(bool IsSecured, string Name)> SocketNames, IReadOnlyList<string> NameableClear, IReadOnlyList<string> NameableSecured);
+        ClusterView View,
+        HashSet<(bool IsSecured, string Name)> SocketNames,
+        IReadOnlyList<string> NameableClear,
+        IReadOnlyList<string> NameableSecured);
 }

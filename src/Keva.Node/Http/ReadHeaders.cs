@@ -16,7 +16,8 @@ internal static class ReadHeaders
     }
 
     /// <summary>The seconds from now until this time, by this node's clock.</summary>
-    public static long SecondsUntil(DateTimeOffset end) => Math.Max(0, (long)Math.Ceiling((end - TimeProvider.System.GetUtcNow()).TotalSeconds));
+    public static long SecondsUntil(DateTimeOffset end) =>
+        Math.Max(0, (long)Math.Ceiling((end - TimeProvider.System.GetUtcNow()).TotalSeconds));
 
     public static void Add(HttpExchange exchange, ListOutcome outcome) => Add(exchange, outcome.StoreRevision, outcome.Served, outcome.Age);
 

@@ -25,7 +25,7 @@ public static class ReadParameters
         return failure is null;
     }
 
-    /// <summary>Also reads <c>wait=30s</c>: how long to wait for a change.</summary>
+    /// <summary>Reads <c>consistency</c> and also <c>wait</c>, such as <c>wait=30s</c>, which says how long to wait for a change.</summary>
     internal static bool TryParse(
         ReadOnlySpan<char> query,
         out ReadConsistency? consistency,
@@ -40,7 +40,8 @@ public static class ReadParameters
                 "consistency" => SetConsistency(value, ref consistency),
                 "wait" when wait is not null => GivenTwice("wait"),
                 "wait" => TimeText.Read("wait", value, TimeText.LongestWait, out wait),
-                _ => new KevaFailure(KevaError.BadRequest, $"There is no query parameter '{Shorten(name)}'; a read takes 'consistency' and 'wait'."),
+                _ => new KevaFailure(
+                    KevaError.BadRequest, $"There is no query parameter '{Shorten(name)}'; a read takes 'consistency' and 'wait'."),
             };
         }
 
@@ -62,7 +63,10 @@ public static class ReadParameters
             $"This request takes no query parameter '{Shorten(end < 0 ? name : name[..end])}'.");
     }
 
-    /// <summary>Removes the first parameter from the query, and returns it percent-encoded. Returns false if there is none.</summary>
+    /// <summary>
+    /// Removes the first parameter from the query, and returns its name and value without percent-decoding them. Returns false if there is
+    /// none.
+    /// </summary>
     internal static bool TryTake(ref ReadOnlySpan<char> query, out ReadOnlySpan<char> name, out ReadOnlySpan<char> value)
     {
         query = query.TrimStart('&');
@@ -96,9 +100,10 @@ public static class ReadParameters
                 $"'{Shorten(value)}' is not a consistency; it is one of linearizable, lease and stale.");
     }
 
-    internal static KevaFailure GivenTwice(ReadOnlySpan<char> name) => new(KevaError.BadRequest, $"The query parameter '{name}' is given twice.");
+    internal static KevaFailure GivenTwice(ReadOnlySpan<char> name) =>
+        new(KevaError.BadRequest, $"The query parameter '{name}' is given twice.");
 
-    /// <summary>Shortens a text from a request, for use in an error message.</summary>
+    /// <summary>Truncates a string from a request, so that an error message can quote it.</summary>
     internal static string Shorten(ReadOnlySpan<char> text) =>
         text.Length <= ShownCharacters ? text.ToString() : string.Concat(WholeCharacters.First(text, ShownCharacters), "…");
 }

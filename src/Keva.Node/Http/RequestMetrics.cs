@@ -6,15 +6,16 @@ using Keva.Node.Telemetry;
 namespace Keva.Node.Gateway.Http;
 
 /// <summary>
-/// Counts requests, and measures their duration from the arrival of the headers until the node begins to answer. The duration does not
-/// include the time in which the client reads the answer, or for which the client asked to wait. Counting allocates no memory.
+/// Counts requests and measures their duration. A request lasts from the arrival of its headers until the node begins to answer. The
+/// duration excludes the time that the client takes to read the answer, and any wait that the client requested. Counting allocates no
+/// memory.
 /// </summary>
 public sealed class RequestMetrics
 {
     /// <summary>The histogram's name.</summary>
     internal const string DurationName = "keva_http_request_duration_seconds";
 
-    /// <summary>Stands for the route in the metrics if no route serves the path of a request.</summary>
+    /// <summary>The route label for a request whose path matches no route.</summary>
     internal const string NoRoute = "none";
 
     /// <summary>The status that is counted if the client disconnects before the answer. No client ever gets it.</summary>
@@ -49,7 +50,7 @@ public sealed class RequestMetrics
             description: "Connections of users that were closed before a request: too many, or no TLS agreed on.");
     }
 
-    /// <summary>A connection was closed before its first request.</summary>
+    /// <summary>Counts a connection that was closed before its first request.</summary>
     internal void Rejected() => Interlocked.Increment(ref rejected);
 
     internal void Began() => inFlight.Add(1);

@@ -1,22 +1,22 @@
 namespace Keva.Node.Gateway.Http;
 
 /// <summary>
-/// Counts the requests of clients that are under way. If there are few, a single thread should do all steps of a request, because waking
-/// another thread takes longer than a step. If there are many, the steps of several requests are batched, and different threads do
-/// different steps at the same time.
+/// Counts the client requests in progress, as a measure of load. If there are few, a single thread should run all processing stages of a
+/// request, because waking another thread takes longer than running a stage. If there are many, each stage handles a batch of requests, and
+/// the stages run in parallel on different threads.
 /// </summary>
 public sealed class RequestsUnderWay
 {
     private const int Few = 4;
 
-    // If many clients were answered together, their next requests arrive one by one. So a low count means low load only if the count stays
-    // low for this long.
+    // Even under high load, the count is low for a moment after many clients were answered together, because their next requests arrive one
+    // by one. So a low count means low load only if the count stays low for this long.
     private const long CalmMilliseconds = 20;
 
     private int count;
     private long lastMany = long.MinValue / 2;
 
-    /// <summary>Whether there are few requests under way, and have been few for a while.</summary>
+    /// <summary>Whether only a few requests are in progress, and the count has been this low for a while.</summary>
     internal bool AreFew => Volatile.Read(ref count) <= Few && Environment.TickCount64 - Volatile.Read(ref lastMany) > CalmMilliseconds;
 
     internal void Begin()

@@ -6,10 +6,14 @@ public enum RouteAccess
     /// <summary>Everybody, because the route reveals nothing about the cluster.</summary>
     Anyone,
 
-    /// <summary>All tokens that may do more than read metrics. Used for routes on which a node reports its own state.</summary>
+    /// <summary>
+    /// Any token, except tokens whose only permission is to read metrics. Used for routes on which a node reports its own state.
+    /// </summary>
     Clients,
 
-    /// <summary>As <see cref="Clients"/>, for routes that use keys. The store then checks which keys the token may use.</summary>
+    /// <summary>
+    /// The same tokens as <see cref="Clients"/>, for routes that read or write keys. The store then checks which keys the token may use.
+    /// </summary>
     Keys,
 
     /// <summary>Tokens that may read metrics.</summary>
@@ -22,8 +26,8 @@ public enum RouteAccess
     Admins,
 
     /// <summary>
-    /// As <see cref="Admins"/>. While no admin token exists, the route also admits people who can read the node's files. This rule holds
-    /// even if the cluster does not use tokens yet.
+    /// The same tokens as <see cref="Admins"/>. While no admin token exists, the route also accepts the bootstrap secret, which is in a
+    /// file on the node. The route checks access even if the cluster does not use tokens yet.
     /// </summary>
     Founders,
 }

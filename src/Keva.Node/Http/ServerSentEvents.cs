@@ -8,15 +8,16 @@ using System.Text.Json;
 namespace Keva.Node.Gateway.Http;
 
 /// <summary>
-/// A body of server-sent events (HTML Living Standard). Each event is sent as soon as it is written. The first one begins the body.
+/// A body of server-sent events (HTML Living Standard). Each event is sent as soon as it is written. Sending the first event starts the
+/// response.
 /// </summary>
 /// <remarks>
 /// The base library's <c>SseFormatter</c> is not used, for two reasons: it cannot write the comments that keep an idle connection open, and
-/// it writes the id last.
+/// it writes an event's id after the event's data.
 /// </remarks>
 internal sealed class ServerSentEvents(HttpExchange exchange)
 {
-    // JSON without indentation contains no line ends. The data of an event must not contain any.
+    // The data of an event must not contain line breaks, so the JSON is not indented.
     private static readonly JsonWriterOptions JsonOptions = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
     private readonly ArrayBufferWriter<byte> piece = new(512);
@@ -38,7 +39,7 @@ internal sealed class ServerSentEvents(HttpExchange exchange)
         return SendAsync();
     }
 
-    /// <param name="id">If the client reconnects, it gives this id to continue after the event; null for none.</param>
+    /// <param name="id">The event's id; null for none. A client that reconnects sends this id to resume after the event.</param>
     /// <param name="name">The kind of the event.</param>
     /// <param name="properties">Writes the properties of the event's JSON object.</param>
     public ValueTask SendAsync(long? id, string name, Action<Utf8JsonWriter> properties)

@@ -2,15 +2,17 @@ using Keva.Node.Configuration.Hocon;
 
 namespace Keva.Node.Gateway.Http;
 
-/// <summary>Reads times in requests, such as <c>30s</c>. Refuses numbers without a unit, because their meaning is unclear.</summary>
+/// <summary>Parses durations in requests, such as <c>30s</c>. Refuses numbers without a unit, because their meaning is unclear.</summary>
 internal static class TimeText
 {
-    /// <summary>The longest time for which a request may wait. A client that has waited longer has probably gone.</summary>
+    /// <summary>
+    /// The longest time for which a request may wait. After a longer wait, the client would probably no longer be connected.
+    /// </summary>
     public static readonly TimeSpan LongestWait = TimeSpan.FromMinutes(10);
 
     public static readonly TimeSpan LongestTimeToLive = TimeSpan.FromMilliseconds(Keva.Store.Lifetime.Longest);
 
-    /// <param name="name">The name of the time in errors.</param>
+    /// <param name="name">What error messages call this duration.</param>
     /// <param name="text">The text in the request.</param>
     /// <param name="longest">The longest time that is allowed.</param>
     /// <param name="time">The time.</param>
@@ -20,7 +22,9 @@ internal static class TimeText
         time = null;
         if (!DurationFormat.TryParse(text.ToString(), out var given, out var hasUnit) || !hasUnit)
         {
-            return new KevaFailure(KevaError.BadRequest, $"'{name}' is a time with its unit, such as 500ms, 30s or 10m, not '{ReadParameters.Shorten(text)}'.");
+            return new KevaFailure(
+                KevaError.BadRequest,
+                $"'{name}' is a time with its unit, such as 500ms, 30s or 10m, not '{ReadParameters.Shorten(text)}'.");
         }
 
         time = given;

@@ -3,14 +3,14 @@ using Keva.Journal;
 
 namespace Keva.Node.Journaling;
 
-/// <summary>The statistics of a journal that is an actor, readable from any thread.</summary>
+/// <summary>The statistics of a journal that is implemented as an actor. Any thread may read them.</summary>
 /// <param name="committed">Called with the duration of each transaction; may be null.</param>
 public sealed class JournalCounters(Action<TimeSpan>? committed = null)
 {
     private readonly Lock gate = new();
     private JournalStatistics current;
 
-    // When the step under way began; zero while there is none.
+    // When the current request to the database began; zero while there is none.
     private long began;
 
     public JournalStatistics Current

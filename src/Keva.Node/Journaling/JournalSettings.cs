@@ -14,15 +14,19 @@ public sealed record JournalSettings
     public required JournalKind Plugin { get; init; }
 
     /// <summary>
-    /// Time between two passes that write changed keys to the checkpoint file. A pass starts early if there were no writes for five seconds
-    /// or for a sixth of this time. 100 ms to 1 h.
+    /// Time between two passes that write changed keys to the checkpoint file. A pass starts early when clients pause their writes. The
+    /// pause must last five seconds or a sixth of this interval, whichever is shorter. 100 ms to 1 h.
     /// </summary>
     public required TimeSpan CheckpointInterval { get; init; }
 
-    /// <summary>A pass starts early when the log has this many bytes that are not in the checkpoint. 64 KiB to 16 GiB.</summary>
+    /// <summary>
+    /// The node writes the checkpoint early when the log has this many bytes that are not in the checkpoint. 64 KiB to 16 GiB.
+    /// </summary>
     public required long CheckpointMaxLogBytes { get; init; }
 
-    /// <summary>A pass starts early when the log has this many entries that are not in the checkpoint. 1 to 100,000,000.</summary>
+    /// <summary>
+    /// The node writes the checkpoint early when the log has this many entries that are not in the checkpoint. 1 to 100,000,000.
+    /// </summary>
     public required int CheckpointMaxLogEntries { get; init; }
 
     /// <summary>Time between two attempts to write to a disk that is full or failing. 10 ms to 1 min.</summary>
@@ -32,8 +36,8 @@ public sealed record JournalSettings
     public required long WalBytes { get; init; }
 
     /// <summary>
-    /// Size of a file that only reserves space. If the disk is full, the node releases this space, which is enough to record votes and to
-    /// shut down cleanly. 0 for no such file, up to 16 GiB.
+    /// The size of a file whose only purpose is to reserve disk space. If the disk is full, the node releases this space, which is enough
+    /// to record votes and to shut down cleanly. 0 to 16 GiB; 0 means no such file.
     /// </summary>
     public required long ReserveBytes { get; init; }
 

@@ -7,8 +7,8 @@ using Keva.Raft.Membership;
 namespace Keva.Node.Membership;
 
 /// <summary>
-/// Connects this node's part in Akka.Cluster with the rest of the node. The actor for Akka.Cluster needs the state of the log, the gossip
-/// and the connections. Consensus needs that actor's view of Akka.Cluster.
+/// Passes information between the actor that manages Akka.Cluster and the rest of the node. That actor needs the state of the log, the
+/// gossip and the connections. In turn, the consensus actor needs that actor's view of the Akka cluster.
 /// </summary>
 /// <param name="node">This node's id.</param>
 /// <param name="clustering">The actor for Akka.Cluster; <see cref="ActorRefs.Nobody"/> if the node takes no part in it.</param>
@@ -20,14 +20,15 @@ internal sealed class ActorClusterLink(NodeId node, IActorRef clustering, PeerCo
     private ActorClusterSeen? seen;
     private IActorRef? consensus;
 
-    /// <summary>The node run that began the cluster of actor systems to which this node belongs; none if it belongs to none.</summary>
+    /// <summary>
+    /// The process that founded this node's Akka cluster. It serves as the id of that Akka cluster. None if this node is in no Akka
+    /// cluster.
+    /// </summary>
     public NodeRun Seed => seen?.View.Seed ?? NodeRun.None;
 
     private bool HasLeader => !leader.IsNone && (leader == node || connections.Connected.Any(peer => peer.Node == leader));
 
-    /// <summary>
-    /// Takes the latest view from the node's part in Akka.Cluster. Returns true if the view's <see cref="Seed"/> has changed.
-    /// </summary>
+    /// <summary>Stores the latest view of the Akka cluster. Returns true if <see cref="Seed"/> has changed.</summary>
     public bool OnSeen(ActorClusterSeen message)
     {
         var hasNewSeed = message.View.Seed != seen?.View.Seed;
@@ -45,7 +46,7 @@ internal sealed class ActorClusterLink(NodeId node, IActorRef clustering, PeerCo
         }
     }
 
-    /// <summary>Remembers the log's decisions about the cluster of actor systems, for the next <see cref="TellClustering"/>.</summary>
+    /// <summary>Remembers the log's decisions about the Akka cluster, for the next <see cref="TellClustering"/>.</summary>
     public void OnConfiguration(ConfigurationInForce message) => decided = message.IsCommitted ? message.Configuration.Actors : decided;
 
     public void OnLeadership(LeadershipChanged message)
@@ -54,6 +55,8 @@ internal sealed class ActorClusterLink(NodeId node, IActorRef clustering, PeerCo
         TellClustering();
     }
 
-    /// <summary>Sends the log's decisions, the known peers and whether there is a leader to the actor for Akka.Cluster.</summary>
+    /// <summary>
+    /// Tells the actor that manages Akka.Cluster what the log has decided, which peers are known, and whether there is a leader.
+    /// </summary>
     public void TellClustering() => clustering.Tell(new SurroundingsChanged(decided, connections.Gossiped, HasLeader));
 }

@@ -9,9 +9,9 @@ using GossipStatus = Keva.Serf.MemberStatus;
 namespace Keva.Node.Membership;
 
 /// <summary>
-/// Brings a node that belongs to no cluster into one. Either the node's configuration file lists the founders (the first members of a new
-/// cluster), or the node finds a cluster or founders by gossip (<see cref="ClusterSearch"/>). The set of founders may change with every
-/// node that gossip finds. The decision for a cluster is final.
+/// Chooses the cluster for a node that belongs to no cluster yet. Either the node's configuration file lists the founders (the first
+/// members of a new cluster), or the node finds a cluster or founders by gossip (<see cref="ClusterSearch"/>). The set of founders may
+/// change with every node found by gossip. Once a cluster is chosen, the choice never changes.
 /// </summary>
 internal sealed class ClusterEntry(MembershipOptions options)
 {
@@ -24,14 +24,15 @@ internal sealed class ClusterEntry(MembershipOptions options)
     public EntryDecision? Decision { get; private set; }
 
     /// <summary>
-    /// How this node introduces itself while it belongs to no cluster. The greeting contains the set of founders, so it may change.
+    /// How this node introduces itself while it belongs to no cluster. The greeting contains the set of founders, and changes whenever that
+    /// set changes.
     /// </summary>
     public PeerHello Greeting { get; private set; } = null!;
 
     /// <summary>The other founders, as far as this node knows them.</summary>
     public IReadOnlyList<PeerTarget> OtherFounders { get; private set; } = [];
 
-    /// <summary>Whether the founders are known, and the node waits until it has met them all.</summary>
+    /// <summary>Whether the founders are known, and the node waits until it has exchanged greetings with all of them.</summary>
     public bool IsForming => formation is not null;
 
     /// <summary>What the node is waiting for, as a text for operators.</summary>
@@ -59,7 +60,7 @@ internal sealed class ClusterEntry(MembershipOptions options)
         return Greeting;
     }
 
-    /// <param name="peers">All nodes that gossip knows, including this one, ordered by name.</param>
+    /// <param name="peers">All nodes known through gossip, including this node, ordered by name.</param>
     /// <param name="connected">The nodes to which this node is connected.</param>
     /// <param name="otherClusters">The names of other clusters to which the seeds belong.</param>
     public void OnGossip(IReadOnlyList<GossipPeer> peers, IEnumerable<PeerHello> connected, params IReadOnlyList<string> otherClusters)
@@ -72,8 +73,8 @@ internal sealed class ClusterEntry(MembershipOptions options)
         search.OnPeers(peers, otherClusters);
         if (!search.Found.IsNone)
         {
-            // If a founder has just formed the cluster, it will say so on its connection to this node, and name the first configuration. So
-            // wait for that greeting instead of joining as a later member.
+            // If another founder has just formed the cluster, its next greeting will name the cluster and contain the first Raft
+            // configuration. Wait for that greeting, so that this node starts as a founder instead of joining as a new member.
             var members = peers.Where(peer => peer.Status == GossipStatus.Alive && peer.Cluster == search.Found);
             if (!members.Any(member => OtherFounders.Any(founder => founder.Name == member.Name)))
             {
@@ -99,8 +100,8 @@ internal sealed class ClusterEntry(MembershipOptions options)
     }
 
     /// <summary>
-    /// Whether this node should ask all connected nodes to introduce themselves again. Their former greetings prevent the cluster from
-    /// being formed, and may be out of date.
+    /// Whether this node should ask all connected nodes to introduce themselves again. True if the greetings received so far do not let
+    /// this node form or enter the cluster. Asking again may help, because those greetings may be out of date.
     /// </summary>
     public bool MustAskAgain(IEnumerable<PeerHello> connected) =>
         search is not null && Decision is null && formation is { } waiting
@@ -127,14 +128,17 @@ internal sealed class ClusterEntry(MembershipOptions options)
     /// <summary>The address can be reached again.</summary>
     public void OnReachable(string address) => unreachable.Remove(address);
 
-    // The founders must all meet. The first founder that has met all others forms the cluster, and the others follow it. If gossip found
-    // the founders, only the first one by name may form the cluster, because a node may still know an older set of founders. This prevents
-    // two clusters: if two sets each contain most of the nodes, the first node of one set also belongs to the other set, and that node
-    // enters only one cluster.
+    // A founder may form the cluster once it has exchanged greetings with all other founders. The other founders then join that cluster. If
+    // the founders were found by gossip, different nodes may know different sets of founders. So only the founder whose name sorts first in
+    // its set may form the cluster. This rule prevents two clusters, provided that each set contains more than half of the nodes. Two such
+    // sets have a node in common. That node must have switched from one set to the other. A node always chooses the known nodes whose names
+    // sort first, so its later set also contains the first founder of its earlier set. Both clusters would therefore need that founder, but
+    // a node enters only one cluster.
     private void Form(PeerTarget[] founders)
     {
         isFirstFounder = founders[0].Name == options.Identity;
-        formation = new ClusterFormation(Greeting, [.. founders.Select(founder => founder.Name)], decides: search is null || isFirstFounder);
+        formation = new ClusterFormation(
+            Greeting, [.. founders.Select(founder => founder.Name)], decides: search is null || isFirstFounder);
         OtherFounders = [.. founders.Where(founder => founder.Name != options.Identity)];
         Decide();
     }
@@ -165,7 +169,8 @@ internal sealed class ClusterEntry(MembershipOptions options)
                 : "the cluster is formed, and this node is writing that to its disk";
         }
 
-        var addresses = options.InitialMembers.ToDictionary(member => member.Name, member => member.PeerEndpoint.ToString(), StringComparer.Ordinal);
+        var addresses = options.InitialMembers.ToDictionary(
+            member => member.Name, member => member.PeerEndpoint.ToString(), StringComparer.Ordinal);
         var missing = waiting.Missing.Select(name =>
             addresses.TryGetValue(name, out var address) && unreachable.TryGetValue(address, out var reason) ? $"{name} ({reason})" : name);
         return $"all listed nodes must be up once to form the cluster; missing: {string.Join(", ", missing)}";
@@ -175,7 +180,7 @@ internal sealed class ClusterEntry(MembershipOptions options)
 /// <summary>The cluster to which a node belongs from now on.</summary>
 /// <param name="Cluster">The id of the cluster.</param>
 /// <param name="FirstConfiguration">
-/// The first configuration, if this node is one of the founders; null if the node joins an existing cluster.
+/// The cluster's first Raft configuration, if this node is one of the founders; null if the node joins an existing cluster.
 /// </param>
 /// <param name="StandsFirst">Whether this node is the founder that becomes a candidate without waiting.</param>
 internal sealed record EntryDecision(ClusterId Cluster, ClusterConfiguration? FirstConfiguration = null, bool StandsFirst = false)

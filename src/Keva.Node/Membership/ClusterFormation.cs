@@ -6,18 +6,19 @@ using Keva.Raft.Membership;
 
 namespace Keva.Node.Membership;
 
-/// <summary>A new cluster and its first configuration.</summary>
+/// <summary>A new cluster and its first Raft configuration.</summary>
 public sealed record FormedCluster(ClusterId Cluster, ClusterConfiguration Configuration);
 
 /// <summary>
-/// Forms a new cluster from its founders, which a configuration file lists or gossip has found. A node forms the cluster when it has met
-/// all founders and none of them belongs to a cluster. All founders then know the same node ids, so they compute the same configuration and
-/// the same cluster id, whichever node is first. A founder that meets a node of the new cluster adopts that node's configuration. From then
-/// on, a majority is enough.
+/// Forms a new cluster from its founders: the first members, which a configuration file lists or gossip has found. A node forms the cluster
+/// when it has met all founders (exchanged greetings with them) and none of them belongs to a cluster. All founders then know the same node
+/// ids, so they compute the same Raft configuration and the same cluster id, no matter which founder forms the cluster first. A founder
+/// that meets a node of the new cluster adopts the Raft configuration from that node's greeting. Once the cluster is formed, it needs only
+/// a majority of the founders to work.
 /// <para>
-/// Because all founders must meet once, a node that has lost its data cannot break Raft's guarantees. It has a new node id, which the
-/// configuration of its cluster does not contain. So it cannot vote again in a term in which it has voted, and cannot help to form a second
-/// cluster. It joins as a new member and replaces its old entry.
+/// Because all founders must meet once, the first Raft configuration lists each founder by its node id. This keeps a node that has lost its
+/// data from breaking Raft's guarantees. Such a node has a new node id, which the Raft configuration does not contain. So the node cannot
+/// vote twice in a term, and cannot help to form a second cluster. It joins as a new member, and replaces the old member of the same name.
 /// </para>
 /// </summary>
 public sealed class ClusterFormation
@@ -45,8 +46,8 @@ public sealed class ClusterFormation
     public FormedCluster? Formed { get; private set; }
 
     /// <summary>
-    /// An existing cluster that was founded without this node. A new node finds such a cluster, and so does a node that has lost its data.
-    /// The node then joins like any later member. None until the node has met a member of such a cluster.
+    /// The existing cluster that this node must join as a new member, because the cluster was founded without this node's id. That is the
+    /// case if the node is new or has lost its data. None until the node has met a member of such a cluster.
     /// </summary>
     public ClusterId Joins { get; private set; }
 
@@ -56,7 +57,7 @@ public sealed class ClusterFormation
     /// <summary>The founders that this node has not met yet, in the given order.</summary>
     public IReadOnlyList<string> Missing => listed.Where(name => !met.ContainsKey(name)).ToArray();
 
-    /// <summary>Another node has introduced itself. Returns true if this decides to which cluster the node belongs.</summary>
+    /// <summary>Another node has introduced itself. Returns true if that greeting decides to which cluster this node belongs.</summary>
     public bool OnMet(PeerHello remote)
     {
         if (Formed is not null || !Joins.IsNone || !string.Equals(remote.ClusterName, self.ClusterName, StringComparison.Ordinal))
@@ -76,8 +77,8 @@ public sealed class ClusterFormation
 
         if (!remote.FounderSet.Suits(self.FounderSet))
         {
-            // The other node knows another set of founders. Through gossip, it will learn of the same nodes that this node knows, and will
-            // then introduce itself again.
+            // The other node has chosen a different set of founders. Through gossip, it will learn of the same nodes that this node knows,
+            // and will then introduce itself again.
             met.Remove(remote.Name);
             return false;
         }
@@ -87,7 +88,10 @@ public sealed class ClusterFormation
         return Formed is not null;
     }
 
-    /// <summary>The connection to a node is lost. Only nodes that are connected at the same time form a cluster.</summary>
+    /// <summary>
+    /// The connection to a node is lost. That node no longer counts as met, because all founders must be connected at the same time to form
+    /// the cluster.
+    /// </summary>
     public void OnLost(PeerHello remote)
     {
         if (!string.Equals(remote.Name, self.Name, StringComparison.Ordinal))
@@ -97,7 +101,8 @@ public sealed class ClusterFormation
     }
 
     /// <summary>
-    /// The id of the cluster that these nodes form. All founders compute the same id, and every other set of node ids gives another one.
+    /// The id of the cluster that these nodes form. All founders compute the same id, and a different set of node ids gives a different
+    /// cluster id.
     /// </summary>
     public static ClusterId IdOf(string clusterName, ClusterConfiguration configuration)
     {
@@ -118,9 +123,10 @@ public sealed class ClusterFormation
 
     private bool OnMetMember(PeerHello remote)
     {
-        // A member that joined later does not know the first configuration, and the cluster may have only such members left. In that case,
-        // join as a later member. This is safe even for a founder, because the founder has never voted, and learns the configuration from
-        // the log.
+        // Start as a founder only if the greeting carries the cluster's first configuration, and that configuration contains this node.
+        // Otherwise join as a new member. Members that joined later do not know the first configuration, and the cluster may have only such
+        // members left. Joining as a new member is safe even if this node is a founder: it has never voted, and it learns the configuration
+        // from the log.
         if (remote.FirstConfiguration is { } configuration && configuration.Find(self.Node) is not null)
         {
             Formed = new FormedCluster(remote.Cluster, configuration);

@@ -5,14 +5,16 @@ using GossipStatus = Keva.Serf.MemberStatus;
 namespace Keva.Node.Membership;
 
 /// <summary>
-/// Finds the cluster for a node that was started to join one, from what other nodes say about themselves in gossip. If no node belongs to a
+/// Finds the cluster for a node that was started with <c>--join</c>, by reading the gossip tags of other nodes. If no node belongs to a
 /// cluster yet, and the expected number of nodes is present, these nodes form a cluster (<see cref="ClusterFormation"/>).
 /// </summary>
 /// <param name="clusterName">The cluster's name.</param>
 /// <param name="self">This node's name.</param>
-/// <param name="expected">The number of nodes that form a new cluster if there is none; 0 if they must never do so.</param>
+/// <param name="expected">
+/// The number of nodes needed to form a new cluster if no cluster is found; 0 if this node must never form a cluster.
+/// </param>
 /// <param name="adoptsName">
-/// Whether the node takes over the name of the cluster that it finds, because its settings name no cluster.
+/// Whether the node adopts the name of the cluster that it finds, because its settings name no cluster.
 /// </param>
 public sealed class ClusterSearch(string clusterName, string self, int expected, bool adoptsName = false)
 {
@@ -21,11 +23,13 @@ public sealed class ClusterSearch(string clusterName, string self, int expected,
     /// <summary>The cluster to join; none until it is found.</summary>
     public ClusterId Found { get; private set; }
 
-    /// <summary>The cluster name that this node takes over. The node must then search again with this name.</summary>
+    /// <summary>
+    /// The name of the cluster that this node has found and adopts as its own cluster name. The node must then search again with this name.
+    /// </summary>
     public string? AdoptedName { get; private set; }
 
     /// <summary>
-    /// The nodes that form a new cluster, including this one. Empty while there are too few nodes, or if this node is not one of them. As
+    /// The nodes that form a new cluster, including this node. Empty while there are too few nodes, or if this node is not one of them. As
     /// soon as all nodes know the same set of nodes through gossip, they all choose the same founders.
     /// </summary>
     public IReadOnlyList<GossipPeer> Founders { get; private set; } = [];
@@ -33,14 +37,20 @@ public sealed class ClusterSearch(string clusterName, string self, int expected,
     /// <summary>What the node is waiting for, as a text for operators.</summary>
     public string Obstacle { get; private set; } = NobodyFound;
 
-    /// <param name="peers">All nodes that gossip knows, including this one, ordered by name.</param>
+    /// <param name="peers">All nodes known through gossip, including this node, ordered by name.</param>
     /// <param name="otherClusters">The names of other clusters to which the seeds belong.</param>
     public void OnPeers(IReadOnlyList<GossipPeer> peers, params IReadOnlyList<string> otherClusters)
     {
-        // A founder may have formed the cluster and failed before it could tell anybody. So it stays a founder until it is back or has
-        // left. If another node took its place, a second cluster could be formed.
-        var known = peers.Where(peer => peer.ClusterName == clusterName && peer.Status is GossipStatus.Alive or GossipStatus.Failed).ToArray();
-        var clusters = known.Where(peer => peer.Status == GossipStatus.Alive && !peer.Cluster.IsNone).Select(peer => peer.Cluster).Distinct().ToArray();
+        // A founder may have formed the cluster and failed before it could tell anybody. So a failed node still counts as a founder, unless
+        // it leaves the gossip pool. If another node took its place, a second cluster could be formed.
+        var known = peers
+            .Where(peer => peer.ClusterName == clusterName && peer.Status is GossipStatus.Alive or GossipStatus.Failed)
+            .ToArray();
+        var clusters = known
+            .Where(peer => peer.Status == GossipStatus.Alive && !peer.Cluster.IsNone)
+            .Select(peer => peer.Cluster)
+            .Distinct()
+            .ToArray();
         if (adoptsName && otherClusters.Count > 0)
         {
             Adopt(clusters.Length > 0 ? [clusterName, .. otherClusters] : otherClusters);
@@ -55,8 +65,9 @@ public sealed class ClusterSearch(string clusterName, string self, int expected,
 
         if (clusters.Length > 1)
         {
-            Obstacle = $"the seeds belong to {clusters.Length} different clusters with the name '{clusterName}' ({string.Join(", ", clusters)}); "
-                + "name only seeds of one cluster";
+            Obstacle =
+                $"the seeds belong to {clusters.Length} different clusters with the name '{clusterName}' ({string.Join(", ", clusters)}); "
+                    + "name only seeds of one cluster";
             return;
         }
 
@@ -82,7 +93,8 @@ public sealed class ClusterSearch(string clusterName, string self, int expected,
         if (expected > 0 && founders.Length == expected && founders.Any(founder => founder.Name == self))
         {
             Founders = founders;
-            var failed = string.Join(", ", founders.Where(founder => founder.Status == GossipStatus.Failed).Select(founder => founder.Name));
+            var failed = string.Join(
+                ", ", founders.Where(founder => founder.Status == GossipStatus.Failed).Select(founder => founder.Name));
             Obstacle = failed.Length == 0
                 ? "all nodes that are to form the cluster must reach each other"
                 : $"{failed} failed, and may have formed the cluster before: start it again. "
@@ -104,7 +116,8 @@ public sealed class ClusterSearch(string clusterName, string self, int expected,
         }
         else
         {
-            // Never advise to start a node without --join. If the cluster exists, that node would begin a second one.
+            // This text for operators must never advise starting a node without --join. If the cluster already exists, that node would
+            // found a second cluster.
             Obstacle = others == 0
                 ? NobodyFound
                 : $"no node that was found is in a cluster ({others} others); start a member of the cluster, or, to begin a new cluster, "

@@ -3,7 +3,7 @@ using Keva.Node.Hosting;
 
 namespace Keva.Node.Membership;
 
-/// <summary>The identity in the working directory, written on threads of the pool, one after the other.</summary>
+/// <summary>Stores the node's identity in the working directory. The writes run on the thread pool, one after the other.</summary>
 internal sealed class IdentityFile(WorkingDirectory directory) : IIdentityStore
 {
     private readonly Lock gate = new();

@@ -9,21 +9,23 @@ using Microsoft.Extensions.Logging;
 namespace Keva.Node.Membership;
 
 /// <summary>
-/// Takes this node out of its cluster when somebody asks for it: first out of the configuration, then out of the gossip. All requests to
-/// leave that arrive meanwhile get the same answer.
+/// Handles requests for this node to leave its cluster. The node leaves the Raft configuration first, and then the gossip pool. All
+/// requests to leave that arrive meanwhile get the same answer.
 /// </summary>
 /// <param name="self">This node's id.</param>
-/// <param name="serf">The actor of gossip.</param>
+/// <param name="serf">The gossip actor.</param>
 /// <param name="logger">Where the node logs.</param>
 internal sealed class LeaveRequests(NodeId self, IActorRef serf, ILogger logger)
 {
     private readonly List<IActorRef> requesters = [];
 
-    /// <summary>Whether the node is leaving. When it has left, its host stops it.</summary>
+    /// <summary>Whether the node is leaving. Once the node has left, the program that hosts the node stops it.</summary>
     public bool IsLeaving => requesters.Count > 0;
 
     /// <param name="requester">Gets a <see cref="LeaveEnded"/>.</param>
-    /// <param name="consensus">Removes the node from the configuration; null if the configuration does not contain the node.</param>
+    /// <param name="consensus">
+    /// The consensus actor, which removes the node from the Raft configuration; null if that configuration does not contain the node.
+    /// </param>
     public void Add(IActorRef requester, IActorRef? consensus)
     {
         requesters.Add(requester);
@@ -42,7 +44,7 @@ internal sealed class LeaveRequests(NodeId self, IActorRef serf, ILogger logger)
         }
     }
 
-    /// <summary>The node was removed from the configuration, or that was refused.</summary>
+    /// <summary>Called when the node's removal from the Raft configuration has succeeded or been refused.</summary>
     public void OnRemovalEnded(ConfigurationChangeEnded message)
     {
         if (message.Refusal == ConfigurationRefusal.None)
@@ -55,7 +57,7 @@ internal sealed class LeaveRequests(NodeId self, IActorRef serf, ILogger logger)
         requesters.Clear();
     }
 
-    /// <summary>The node has left the gossip, and with that the cluster.</summary>
+    /// <summary>Called when the node has left the gossip pool, which is the last step of leaving the cluster.</summary>
     public void OnLeft()
     {
         NodeLog.Left(logger);

@@ -7,16 +7,16 @@ using Microsoft.Extensions.Logging;
 
 namespace Keva.Node.Membership;
 
-/// <summary>What the membership's actor needs.</summary>
+/// <summary>What the membership actor needs.</summary>
 /// <param name="Options">What the settings say about the node and its cluster.</param>
 /// <param name="Identities">Stores the node's identity.</param>
 /// <param name="Network">Connects to other nodes.</param>
 /// <param name="Logger">Where the node logs.</param>
 /// <param name="Random">The source of random numbers.</param>
 /// <param name="Inbound">Receives connections from other nodes.</param>
-/// <param name="Gateway">The gateway's actor. It tells users why the node does not serve yet.</param>
+/// <param name="Gateway">The gateway actor. It tells users why the node does not serve yet.</param>
 /// <param name="Views">Holds the present view of the cluster.</param>
-/// <param name="Gossip">Creates the gossip's actor, given the node's identity and the actor to which gossip reports.</param>
+/// <param name="Gossip">Creates the gossip actor, given the node's identity and the actor to which gossip reports.</param>
 public sealed record MembershipActorSetup(
     MembershipOptions Options,
     IIdentityStore Identities,

@@ -72,7 +72,8 @@ internal sealed class MembershipEndpoints(IClusterService cluster)
                 if (!fields.Contains(property.Name, StringComparer.Ordinal))
                 {
                     var unknown = WholeCharacters.First(property.Name, 64);
-                    failure = new KevaFailure(KevaError.BadRequest, $"There is no field '{unknown}'; this request takes {string.Join(", ", fields)}.");
+                    failure = new KevaFailure(
+                        KevaError.BadRequest, $"There is no field '{unknown}'; this request takes {string.Join(", ", fields)}.");
                     return false;
                 }
 

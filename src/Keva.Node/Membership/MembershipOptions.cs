@@ -13,9 +13,9 @@ namespace Keva.Node.Membership;
 /// <param name="HttpEndpoint">Where users reach it.</param>
 /// <param name="InitialMembers">The members that a new cluster begins with; empty if the node joins a cluster.</param>
 /// <param name="JoinAddresses">Where the node looks for a cluster to join.</param>
-/// <param name="ElectionTimeout">How long consensus waits for a leader.</param>
-/// <param name="Tls">Which connections the node accepts, and which it makes.</param>
-/// <param name="Rules">Which nodes become members.</param>
+/// <param name="ElectionTimeout">How long the node waits to hear from a leader before it starts an election.</param>
+/// <param name="Tls">Whether the node accepts and opens plain connections, TLS connections, or both.</param>
+/// <param name="Rules">The settings that decide which nodes become members.</param>
 /// <param name="Transport">The settings for connections to other nodes.</param>
 public sealed record MembershipOptions(
     string Identity,
@@ -29,7 +29,7 @@ public sealed record MembershipOptions(
     MembershipSettings Rules,
     TransportSettings Transport)
 {
-    /// <summary>Whether the node takes over the name of the cluster that it joins, because its settings name no cluster.</summary>
+    /// <summary>Whether the node adopts the name of the cluster that it joins, because its settings name no cluster.</summary>
     public bool AdoptsClusterName { get; init; }
 
     /// <summary>The version that the node reports to other nodes.</summary>

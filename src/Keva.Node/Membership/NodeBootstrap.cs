@@ -11,15 +11,15 @@ using Keva.Raft.Membership;
 namespace Keva.Node.Membership;
 
 /// <summary>
-/// Brings a node that belongs to no cluster into one. <see cref="ClusterEntry"/> chooses the cluster; this class connects to the nodes
-/// concerned, saves the decision, and tells operators what the node is waiting for.
+/// Forms or joins a cluster if this node does not belong to one yet. <see cref="ClusterEntry"/> chooses the cluster; this class connects to
+/// the other founders, saves the decision, and tells operators what the node is waiting for.
 /// </summary>
-/// <param name="setup">The settings and dependencies of the membership's actor.</param>
+/// <param name="setup">The settings and dependencies of the membership actor.</param>
 /// <param name="connections">The connections to other nodes.</param>
-/// <param name="serf">The actor of gossip.</param>
-/// <param name="self">The membership's actor.</param>
+/// <param name="serf">The gossip actor.</param>
+/// <param name="self">The membership actor.</param>
 /// <param name="timing">
-/// The membership's actor, for access to its timers. The timers exist only after the actor's constructor has run.
+/// The membership actor, for access to its timers. The timers exist only after the actor's constructor has run.
 /// </param>
 internal sealed class NodeBootstrap(
     MembershipActorSetup setup, PeerConnections connections, IActorRef serf, IActorRef self, IWithTimers timing)
@@ -30,10 +30,10 @@ internal sealed class NodeBootstrap(
     private ClusterEntry entry = new(setup.Options);
     private bool isSaving;
 
-    /// <summary>The identity of this node. The node belongs to a cluster only once that decision is on disk.</summary>
+    /// <summary>The identity of this node. The node belongs to a cluster only once its choice of that cluster is on disk.</summary>
     public NodeIdentity Identity { get; private set; } = setup.Identities.Current;
 
-    /// <summary>The name of the cluster. If the settings name none, the node takes over the name of the cluster that it finds.</summary>
+    /// <summary>The name of the cluster. If the settings name none, the node adopts the name of the cluster that it finds.</summary>
     public string ClusterName => options.ClusterName;
 
     /// <summary>Whether this node has just founded the cluster, and should become a candidate without waiting.</summary>
@@ -54,7 +54,9 @@ internal sealed class NodeBootstrap(
         Continue();
     }
 
-    /// <summary>The decision is on disk, so the node may take part in its cluster and announce that it belongs to the cluster.</summary>
+    /// <summary>
+    /// The choice of a cluster is on disk, so the node may take part in its cluster and announce that it belongs to the cluster.
+    /// </summary>
     public void OnSaved()
     {
         timing.Timers.Cancel("report");
@@ -67,7 +69,7 @@ internal sealed class NodeBootstrap(
         connections.Introduce(NodeGreeting.Of(options, Identity));
     }
 
-    /// <summary>The set of nodes that gossip knows has changed.</summary>
+    /// <summary>The set of nodes known through gossip has changed.</summary>
     public void OnGossip(GossipPeersChanged message)
     {
         entry.OnGossip(message.Peers, connections.Connected, message.OtherClusters);
@@ -103,7 +105,8 @@ internal sealed class NodeBootstrap(
     }
 
     /// <summary>
-    /// Logs what the node is waiting for. Also asks other nodes again if their former answers prevent the cluster from forming.
+    /// Logs what the node is waiting for. If outdated greetings may be preventing the cluster from forming, also asks the other nodes to
+    /// introduce themselves again.
     /// </summary>
     public void Report()
     {
@@ -186,7 +189,7 @@ internal sealed class NodeBootstrap(
     }
 }
 
-/// <summary>The membership's actor tells itself: say again what the node is waiting for.</summary>
+/// <summary>The membership actor tells itself: log again what the node is waiting for.</summary>
 internal sealed record ReportDue
 {
     public static readonly ReportDue Instance = new();

@@ -4,36 +4,38 @@ using Keva.Raft.Membership;
 namespace Keva.Node.Membership;
 
 /// <summary>
-/// Knows whether this node is a member of its cluster. It is not enough that the node's own log names the node: an uncommitted entry can be
-/// overwritten, and then the other nodes have no record of this node.
+/// Knows whether this node is a member of its cluster. It is not enough that a configuration in the node's own log contains the node: an
+/// uncommitted entry can be overwritten, and then the other nodes have no record of this node.
 /// </summary>
 /// <param name="self">This node.</param>
-/// <param name="isToldToJoin">Whether the node was started to join a cluster.</param>
+/// <param name="isToldToJoin">Whether the node was started with <c>--join</c>.</param>
 internal sealed class OwnMembership(NodeId self, bool isToldToJoin)
 {
     private bool isCommitted;
     private bool wasNamed;
 
-    /// <summary>Whether a committed configuration has contained the node since it last asked to join.</summary>
+    /// <summary>Whether any committed Raft configuration has contained this node since the node last asked to join.</summary>
     public bool IsAdmitted { get; private set; }
 
     /// <summary>Whether the present configuration contains the node, committed or not.</summary>
     public bool IsNamed { get; private set; }
 
-    /// <summary>Whether the node was a member while it ran, and a committed configuration has removed it since.</summary>
+    /// <summary>
+    /// Whether the node has been a member at some time since it started, and a committed configuration has then removed it.
+    /// </summary>
     public bool HasEnded => IsAdmitted && wasNamed && !IsNamed && isCommitted;
 
     /// <summary>
-    /// Whether the node must stop if the leader says that it is not a member. A removed node gets no more entries, so its log may still
-    /// name it, or the node may have the removal in its log without knowing that the removal is committed. The node must also stop if it
-    /// left or was removed before its last start, unless it was started to join again.
+    /// Whether the node must stop if the leader says that it is not a member. A removed node gets no more entries. So its log may lack the
+    /// removal, or the node may not know that the removal is committed. A node that restarts after its removal must stop, too. The
+    /// exception is a restart with <c>--join</c>, which asks the cluster to add the node again.
     /// </summary>
     public bool CanHaveEndedUnseen => IsAdmitted && (IsNamed || (wasNamed ? !isCommitted : !isToldToJoin));
 
     /// <param name="isAdmitted">Whether the node was a member, as stored on its disk.</param>
     public void Begin(bool isAdmitted) => IsAdmitted = isAdmitted;
 
-    /// <summary>A new configuration is in force, or the present one has been committed.</summary>
+    /// <summary>Called when a new Raft configuration has taken effect, or when the current one has been committed.</summary>
     public void OnConfiguration(ClusterConfiguration configuration, bool committed)
     {
         isCommitted = committed;

@@ -9,8 +9,9 @@ using Keva.Raft.Membership;
 namespace Keva.Node.Membership;
 
 /// <summary>
-/// Connects this node to the nodes that it must reach: to the other founders while it belongs to no cluster, and later to all nodes of its
-/// cluster (<see cref="PeerDirectory"/>). Tells gossip where these nodes are, and tells each watcher which of them can be reached.
+/// Connects this node to the nodes that it must reach. While the node belongs to no cluster, these are the other founders. Later, they are
+/// all nodes of its cluster (<see cref="PeerDirectory"/>). This class also gives the addresses of these nodes to the gossip actor, and
+/// tells subscribed actors (watchers) which nodes are connected.
 /// </summary>
 internal sealed class PeerConnections
 {
@@ -20,14 +21,14 @@ internal sealed class PeerConnections
     private readonly PeerActors peers;
     private readonly PeerDirectory directory;
 
-    // The consensus of each Raft group on this node, and all other actors that send messages to other nodes.
+    // The consensus actor of each Raft group on this node, and all other actors that send messages to other nodes.
     private readonly List<IActorRef> watchers = [];
     private IReadOnlyList<string> gossipSeeds = [];
 
-    /// <param name="setup">The settings and dependencies of the membership's actor.</param>
+    /// <param name="setup">The settings and dependencies of the membership actor.</param>
     /// <param name="identity">This node's id.</param>
-    /// <param name="context">The context of the membership's actor, which is the parent of each peer's actor.</param>
-    /// <param name="serf">The actor of gossip.</param>
+    /// <param name="context">The context of the membership actor, which is the parent of each peer's actor.</param>
+    /// <param name="serf">The gossip actor.</param>
     public PeerConnections(MembershipActorSetup setup, NodeId identity, IActorContext context, IActorRef serf)
     {
         var options = setup.Options;
@@ -41,15 +42,15 @@ internal sealed class PeerConnections
     /// <summary>The nodes to which this node is connected.</summary>
     public IReadOnlyCollection<PeerHello> Connected => peers.Connected;
 
-    /// <summary>All nodes that gossip knows, including this one and nodes of other clusters.</summary>
+    /// <summary>All nodes known through gossip, including this node and nodes of other clusters.</summary>
     public IReadOnlyList<GossipPeer> Gossiped { get; set; } = [];
 
     /// <summary>How this node introduces itself on each new connection.</summary>
     public PeerHello Greeting { get; private set; } = null!;
 
     /// <summary>
-    /// From now on, this node introduces itself like this. Nodes that are connected already keep the former greeting until
-    /// <see cref="GreetAgain"/>.
+    /// Sets the greeting with which this node introduces itself on new connections. Nodes that are already connected do not see the new
+    /// greeting until <see cref="GreetAgain"/> is called.
     /// </summary>
     public void Introduce(PeerHello greeting)
     {
@@ -60,7 +61,7 @@ internal sealed class PeerConnections
     /// <summary>Opens all connections again, so that each node hears this node's greeting and answers with its own greeting.</summary>
     public void GreetAgain() => peers.Tell(new GreetingChanged(Greeting));
 
-    /// <summary>Connects to these nodes only, with which this node is to form a cluster.</summary>
+    /// <summary>Connects only to the given founders: the nodes with which this node is to form a cluster.</summary>
     public void KeepToFounders(IReadOnlyList<PeerTarget> founders)
     {
         peers.Keep(founders, Greeting);
@@ -78,7 +79,10 @@ internal sealed class PeerConnections
         }
     }
 
-    /// <summary>Gossips with the nodes at all known addresses: where a node accepts connections, it also gossips.</summary>
+    /// <summary>
+    /// Gives all known node addresses to the gossip actor as seeds. This works because a node uses the same address for Raft's connections
+    /// and for gossip.
+    /// </summary>
     public void JoinGossip()
     {
         var options = setup.Options;
@@ -98,10 +102,10 @@ internal sealed class PeerConnections
     /// <summary>Makes the next <see cref="JoinGossip"/> try all addresses again, because this node now looks for another cluster.</summary>
     public void ForgetGossipSeeds() => gossipSeeds = [];
 
-    /// <summary>Gossip knows these nodes of the cluster.</summary>
+    /// <summary>Called with the nodes of the cluster known through gossip.</summary>
     public void OnGossip(IReadOnlyList<GossipPeer> peersOfCluster) => directory.SetGossip(peersOfCluster);
 
-    /// <summary>The log names these members of the cluster.</summary>
+    /// <summary>Called with the Raft configuration, which lists the members of the cluster.</summary>
     public void OnConfiguration(ClusterConfiguration configuration) => directory.SetConfiguration(configuration);
 
     /// <summary>A node of the cluster has introduced itself.</summary>
@@ -110,7 +114,9 @@ internal sealed class PeerConnections
     /// <summary>A node has opened a connection to this one, so this node can probably reach it.</summary>
     public void OnSeen(PeerHello remote) => peers.Tell(remote.Name, PeerSeen.Instance);
 
-    /// <summary>A peer's actor has connected to its node. Returns false if that actor was stopped meanwhile.</summary>
+    /// <summary>
+    /// Called when the local actor for a peer has connected to that peer. Returns false if that actor was stopped meanwhile.
+    /// </summary>
     public bool OnUp(IActorRef peer, PeerUp message)
     {
         if (!peers.OnUp(peer, message.Remote))
@@ -123,7 +129,8 @@ internal sealed class PeerConnections
     }
 
     /// <summary>
-    /// A peer's actor has lost the connection to its node. Returns false if another actor is connected to the node by now.
+    /// Called when the local actor for a peer has lost its connection to that peer. Returns false if another actor is connected to the same
+    /// peer by now.
     /// </summary>
     public bool OnDown(IActorRef peer, PeerDown message)
     {
@@ -164,7 +171,10 @@ internal sealed class PeerConnections
     /// <summary>Removes a watcher that has stopped.</summary>
     public void RemoveWatcher(IActorRef watcher) => watchers.Remove(watcher);
 
-    /// <summary>Tells the watchers that the given peer is connected. The watchers must already know the peer's actor.</summary>
+    /// <summary>
+    /// Tells the watchers that the given peer is connected. The watchers must already know the local actor that sends messages to this
+    /// peer.
+    /// </summary>
     public void TellConnected(PeerHello remote)
     {
         TellWatchers(ConnectedTo(remote));

@@ -19,15 +19,16 @@ namespace Keva.Node.Offline;
 public sealed record RestoredNode(string Name, NodeId Node, ClusterId Cluster, DateTimeOffset Time);
 
 /// <summary>
-/// Creates the first node of a new cluster from a backup. The result is a working directory like that of a node whose cluster has just
-/// begun: it contains the state, and no log entry after it. The other nodes join this node and copy all data from it.
+/// Creates the first node of a new cluster from a backup. The result is a working directory that contains the restored state and an empty
+/// log. The other nodes join this node and copy all data from it.
 /// </summary>
 public sealed class ClusterRestore
 {
-    // The restored state counts as the state after log entry 1. No other node of this cluster has an entry with this index in its log.
+    // The restored state counts as the state after log entry 1. No node of the new cluster ever has an entry with this index in its log.
     private static readonly EntryId First = new(new LogIndex(1), new Term(1));
 
-    // Placeholder addresses. When the node leads, it replaces them with its own addresses, before another node can join.
+    // A placeholder for the node's addresses. Once the node is the leader, it replaces the placeholder with its real addresses. That
+    // happens before any other node can join.
     private const string AddressUntilStart = "127.0.0.1:3700";
     private const string HttpAddressUntilStart = "127.0.0.1:3800";
 
@@ -53,19 +54,19 @@ public sealed class ClusterRestore
     public long Revision { get; }
 
     /// <summary>
-    /// The prefixes of the keys that the restore leaves out. This helps if one node cannot hold all keys: the operator can later create
-    /// spaces for these prefixes in the new cluster, and copy the keys into them.
+    /// The restore skips all keys that begin with one of these prefixes. This helps if one node cannot hold all keys: the operator can
+    /// later give each prefix a space (a Raft group of its own) in the new cluster, and copy the skipped keys into those spaces.
     /// </summary>
     public IReadOnlyList<string> Without { get; init; } = [];
 
-    /// <summary>How many keys of users were restored.</summary>
+    /// <summary>The number of restored keys, not counting Keva's internal records.</summary>
     public long Keys { get; private set; }
 
     /// <summary>Called after each step, so that tests can simulate a crash there.</summary>
     internal Action? StepDone { get; init; }
 
     /// <param name="path">The directory. It must be new, empty, or left by an unfinished restore.</param>
-    /// <param name="progress">Called after each group of records; may be null.</param>
+    /// <param name="progress">Called after each batch of records; may be null.</param>
     /// <param name="cancellation">Cancels the restore. The directory is then left as it was before the restore.</param>
     /// <exception cref="IOException">
     /// The backup is incomplete or damaged, or the directory cannot be used or written. Nothing was created.
@@ -78,7 +79,8 @@ public sealed class ClusterRestore
         StepDone?.Invoke();
         await WriteJournalAsync(directory.JournalPath);
         StepDone?.Invoke();
-        directory.Complete(new NodeIdentity(self.Node, self.Name, self.Cluster.Value, ClusterConfigurationCodec.Encode(configuration), IsAdmitted: true));
+        directory.Complete(
+            new NodeIdentity(self.Node, self.Name, self.Cluster.Value, ClusterConfigurationCodec.Encode(configuration), IsAdmitted: true));
     }
 
     private async Task WriteCheckpointAsync(string path, Action? progress, CancellationToken cancellation)
@@ -98,7 +100,7 @@ public sealed class ClusterRestore
             throw new BackupException($"the backup has no keys that begin with '{prefix}', which should be left out. Nothing was restored");
         }
 
-        // Only now is it certain that the backup is complete.
+        // Install the state only now, after the whole backup has been read and verified.
         await restored.InstallAsync(First, Revision, configuration);
     }
 

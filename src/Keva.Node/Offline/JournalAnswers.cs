@@ -18,7 +18,7 @@ internal sealed class JournalAnswers : IJournalEvents
     /// <exception cref="StorageException">The journal has failed.</exception>
     public Task Written => UnlessFailedAsync(written.Task);
 
-    /// <summary>The events of a group that the journal has replayed.</summary>
+    /// <summary>Waits until the journal has replayed the log of a Raft group, and returns the log's events.</summary>
     /// <exception cref="StorageException">The journal has failed.</exception>
     public async Task<IReadOnlyList<LogEvent>> LogOfAsync(GroupId group)
     {
@@ -39,7 +39,7 @@ internal sealed class JournalAnswers : IJournalEvents
     {
     }
 
-    // A running node would let the journal retry. Here, fail at once: the operator can free space and run the command again.
+    // A running node would let the journal retry. Here, fail at once: the operator can free up disk space and run the command again.
     public void Stalled(StorageProblem problem) => failed.TrySetResult(new StorageException(problem));
 
     public void Resumed()
@@ -49,7 +49,8 @@ internal sealed class JournalAnswers : IJournalEvents
     public void Failed(StorageProblem problem, Exception cause) => failed.TrySetResult(new StorageException(problem, cause));
 
     private TaskCompletionSource<IReadOnlyList<LogEvent>> Of(GroupId group) =>
-        logs.GetOrAdd(group, static _ => new TaskCompletionSource<IReadOnlyList<LogEvent>>(TaskCreationOptions.RunContinuationsAsynchronously));
+        logs.GetOrAdd(
+            group, static _ => new TaskCompletionSource<IReadOnlyList<LogEvent>>(TaskCreationOptions.RunContinuationsAsynchronously));
 
     private async Task UnlessFailedAsync(Task answer)
     {

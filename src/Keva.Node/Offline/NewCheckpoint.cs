@@ -8,7 +8,8 @@ using Keva.Store;
 namespace Keva.Node.Offline;
 
 /// <summary>
-/// Writes a whole state into the checkpoint of a stopped node. The new state replaces the present one in one step, at the end.
+/// Writes a complete new checkpoint for a stopped node. The old checkpoint stays valid until <see cref="InstallAsync"/> replaces it
+/// atomically.
 /// </summary>
 internal sealed class NewCheckpoint : IDisposable
 {

@@ -6,12 +6,12 @@ using Keva.Store;
 namespace Keva.Node.Offline;
 
 /// <summary>
-/// A state in memory as a snapshot. So a backup reads the state of a stopped node like the checkpoint of a running one. The chunks can only be
-/// read one after the other.
+/// Presents a state in memory as a snapshot. This lets a backup read the state of a stopped node in the same way as the checkpoint of a
+/// running node. The chunks can only be read sequentially.
 /// </summary>
 internal sealed class StateSnapshot(StateMachine state) : ICheckpointSnapshot
 {
-    /// <summary>The size of a chunk, far below the maximum size of a part of a backup.</summary>
+    /// <summary>The size of a chunk, far below the limit for one part in the backup format.</summary>
     private const int ChunkBytes = 1 << 20;
 
     private readonly IEnumerator<KeyValueRecord> records = ((IEnumerable<KeyValueRecord>)state.From(default)).GetEnumerator();

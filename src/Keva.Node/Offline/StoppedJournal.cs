@@ -7,15 +7,16 @@ namespace Keva.Node.Offline;
 
 /// <summary>The journal of a stopped node.</summary>
 /// <param name="path">The journal's main file.</param>
-/// <param name="open">Opens the journal in this file.</param>
+/// <param name="open">Opens the journal, given the path of its file.</param>
 internal sealed class StoppedJournal(string path, Func<string, IJournalEvents, IJournal> open) : IDisposable
 {
     private readonly JournalAnswers answers = new();
     private readonly Dictionary<GroupId, GroupLedger> ledgers = [];
     private IJournal? journal;
 
-    /// <summary>Opens the journal for a short-lived command, without reserving disk space.</summary>
-    public static IJournal Open(string path, IJournalEvents events) => SqliteJournal.Open(path, events, new JournalOptions { ReserveBytes = 0 });
+    /// <summary>Opens the journal for a short-lived CLI command, without reserving disk space.</summary>
+    public static IJournal Open(string path, IJournalEvents events) =>
+        SqliteJournal.Open(path, events, new JournalOptions { ReserveBytes = 0 });
 
     /// <summary>Reads the log of a group. Call this once for each group.</summary>
     /// <exception cref="IOException">The journal is damaged, or cannot be read.</exception>
@@ -33,7 +34,7 @@ internal sealed class StoppedJournal(string path, Func<string, IJournalEvents, I
         return ledger.FinishReplay();
     }
 
-    /// <summary>Writes to the log of a group that was read. Call this only once.</summary>
+    /// <summary>Writes to the log of a group. The caller must have read that log first. Call this only once.</summary>
     /// <exception cref="StorageException">The journal cannot be written.</exception>
     public Task WriteAsync(JournalWrite write)
     {

@@ -12,14 +12,16 @@ namespace Keva.Node.Offline;
 /// <param name="Checkpoint">The last entry in the checkpoint.</param>
 /// <param name="CheckpointKeys">The number of keys in the checkpoint.</param>
 /// <param name="State">
-/// The state after all entries in the log. The node does not know whether the last ones are committed. If a majority is lost, they count as
-/// committed, because the cluster may have acknowledged them.
+/// The state after all entries in the log. The node does not know whether the last ones are committed. After the loss of a majority, these
+/// entries are treated as committed, because the cluster may have acknowledged them.
 /// </param>
 internal sealed record StoredGroup(RecoveredServer Server, EntryId Checkpoint, long CheckpointKeys, StateMachine State)
 {
     /// <param name="journal">The content of the journal.</param>
-    /// <param name="checkpoint">The content of the checkpoint. Its state becomes that of the group.</param>
-    /// <param name="first">The configuration with which the group began, if neither journal nor checkpoint contains one.</param>
+    /// <param name="checkpoint">The content of the checkpoint. Its state machine is not copied: the result takes it over.</param>
+    /// <param name="first">
+    /// The Raft configuration with which the group began. Used if neither the journal nor the checkpoint contains a configuration.
+    /// </param>
     /// <exception cref="ClusterRecoveryException">Journal and checkpoint do not match, or an entry cannot be read.</exception>
     public static StoredGroup Of(RecoveredLog journal, CheckpointLoaded checkpoint, ClusterConfiguration first)
     {

@@ -7,7 +7,7 @@ namespace Keva.Node.Offline;
 /// <summary>The role of a node in the latest configuration that it knows.</summary>
 public enum SurvivorRole
 {
-    /// <summary>The node votes. During a change of members, this includes a node that voted before the change.</summary>
+    /// <summary>The node votes. During a membership change, this includes a node that is a voter only in the old configuration.</summary>
     Voter,
 
     /// <summary>The node receives the log and has no vote.</summary>
@@ -49,6 +49,6 @@ public sealed record Survivor(
     /// <summary>Whether the node can serve without other nodes, so that there is nothing to recover.</summary>
     public bool IsOnlyVoter => Configuration is { IsJoint: false, Voters: [var only] } && only == Node;
 
-    /// <summary>The number of entries for which this node does not know whether they are committed.</summary>
+    /// <summary>The number of log entries after the checkpoint. This node does not know whether they are committed.</summary>
     public long EntriesBehindCheckpoint => LastEntry.Index - Checkpoint.Index;
 }

@@ -6,8 +6,8 @@ namespace Keva.Node.Remoting;
 /// <summary>
 /// A node's access to the network between nodes. A connection carries messages in one direction only, from the node that opened it to the
 /// node that accepted it. Only greetings go both ways. Messages on a connection arrive in order and at most once; some may get lost. No
-/// method blocks, except that <see cref="Listen"/> may resolve a name. Callbacks come on threads that the implementation chooses. They must
-/// not block and must not throw.
+/// method blocks, except that <see cref="Listen"/> may block to resolve a host name. Callbacks run on threads that the implementation
+/// chooses. Callbacks must not block and must not throw.
 /// </summary>
 public interface IPeerNetwork : IAsyncDisposable
 {
@@ -18,7 +18,7 @@ public interface IPeerNetwork : IAsyncDisposable
     /// <exception cref="IOException">The address cannot be bound. The message names the address and the reason.</exception>
     void Listen(string host, int port, IInboundPeers inbound);
 
-    /// <summary>Tries to connect once. Reports the outcome to <paramref name="events"/> in any case.</summary>
+    /// <summary>Tries to connect once. Reports both success and failure to <paramref name="events"/>.</summary>
     IPeerConnection Connect(string address, PeerLane lane, PeerHello greeting, IPeerConnectionEvents events);
 }
 
@@ -26,14 +26,14 @@ public interface IPeerNetwork : IAsyncDisposable
 public interface IInboundPeers
 {
     /// <summary>
-    /// Decides about a peer that has just sent its greeting. Returns null and the greeting to answer with, or the reason for a refusal, in
-    /// words that the peer's operator understands.
+    /// Decides whether to accept a peer that has just sent its greeting. To accept, returns null and sets <paramref name="answer"/> to this
+    /// node's greeting. To refuse, returns the reason, in words that the peer's operator understands.
     /// </summary>
     string? Accept(PeerHello remote, out PeerHello answer);
 
     /// <param name="from">The node that opened the connection.</param>
     /// <param name="group">The Raft group to which the message belongs.</param>
-    /// <param name="message">The message. Its payloads stay valid.</param>
+    /// <param name="message">The message. Its payloads stay valid after this call returns.</param>
     void OnMessage(NodeId from, GroupId group, RaftMessage message);
 
     /// <summary>This node refused a peer, or closed a connection because of unreadable input.</summary>
@@ -61,8 +61,8 @@ public interface IPeerConnection
 public interface IPeerConnectionEvents
 {
     /// <summary>
-    /// The peer has accepted the connection, and messages can be sent. The receiver of this event must check whether this is the expected
-    /// peer.
+    /// The peer has accepted the connection, and messages can be sent. The receiver of this event must check whether
+    /// <paramref name="remote"/> is the peer that it expected.
     /// </summary>
     void OnConnected(PeerHello remote);
 

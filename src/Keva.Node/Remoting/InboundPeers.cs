@@ -10,8 +10,8 @@ using Microsoft.Extensions.Logging;
 namespace Keva.Node.Remoting;
 
 /// <summary>
-/// Handles connections from other nodes, on threads of the network. Decides which peers to accept, and passes messages on to the actors
-/// that handle them. The state of this class is a few references, each of which is replaced as a whole.
+/// Handles connections from other nodes, on the network layer's threads. Decides which peers to accept, and passes messages on to the
+/// actors that handle them. This class keeps its state in a few immutable objects, and updates the state by replacing these objects.
 /// </summary>
 public sealed class InboundPeers(ILogger logger, TimeProvider clock) : IInboundPeers
 {
@@ -28,7 +28,10 @@ public sealed class InboundPeers(ILogger logger, TimeProvider clock) : IInboundP
     /// <summary>The number of refused peers, and of connections that were closed because of unreadable input.</summary>
     public long Rejected => Interlocked.Read(ref rejected);
 
-    /// <summary>From now on, this node answers greetings with its own, and passes them on to the membership's actor.</summary>
+    /// <summary>
+    /// From now on, this node answers each peer's greeting with its own greeting, and passes the peer's greeting on to the membership
+    /// actor.
+    /// </summary>
     public void Open(PeerHello own, IActorRef membershipActor)
     {
         membership = membershipActor;
@@ -36,22 +39,26 @@ public sealed class InboundPeers(ILogger logger, TimeProvider clock) : IInboundP
     }
 
     /// <summary>
-    /// Updates what the node knows about its cluster: the configuration, which is null if there is none, and the nodes that answer.
+    /// Updates what the node knows about its cluster: the Raft configuration (null if there is none), and the nodes to which this node is
+    /// connected.
     /// </summary>
     public void Know(ClusterConfiguration? configuration, IEnumerable<PeerHello> connected) =>
         known = new Known(configuration, connected.ToFrozenDictionary(peer => peer.Node, peer => peer.PeerAddress));
 
     /// <summary>
-    /// Why this node must send nothing to the given node, even though that node would accept the messages; null if there is no such reason.
-    /// Can be called from any thread.
+    /// If the peer's release is too old to read the cluster's log, returns the reason why this node must send it nothing. Otherwise returns
+    /// null. Can be called from any thread.
     /// </summary>
-    public string? WhyTooOld(PeerHello remote) => known.Configuration is { } configuration ? HelloPolicy.WhyTooOld(configuration, remote) : null;
+    public string? WhyTooOld(PeerHello remote) =>
+        known.Configuration is { } configuration ? HelloPolicy.WhyTooOld(configuration, remote) : null;
 
-    /// <summary>From now on, messages of this group go to its consensus. Only the membership's actor calls this.</summary>
+    /// <summary>From now on, messages for this Raft group go to the given actor. Only the membership actor calls this.</summary>
     public void Serve(GroupId group, IActorRef consensus) =>
         groups = groups.Where(served => served.Key != group).Append(KeyValuePair.Create(group, consensus)).ToFrozenDictionary();
 
-    /// <summary>From now on, the given actor answers requests for groups that are not served here.</summary>
+    /// <summary>
+    /// From now on, if a client request is for a Raft group that does not run on this node, the given actor refuses the request.
+    /// </summary>
     public void RefuseWith(IActorRef actor) => refusing = actor;
 
     public string? Accept(PeerHello remote, out PeerHello answer)
@@ -89,7 +96,8 @@ public sealed class InboundPeers(ILogger logger, TimeProvider clock) : IInboundP
 
     public void OnRejected(string remoteEndPoint, string reason)
     {
-        // Nodes do not all start at the same moment. A node that connects too early retries, so this is no problem to report.
+        // Nodes do not all start at the same moment. A node that connects too early retries, so there is no need to log or count this
+        // refusal.
         if (reason != StillLoading)
         {
             Interlocked.Increment(ref rejected);

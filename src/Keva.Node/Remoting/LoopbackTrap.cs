@@ -6,17 +6,21 @@ namespace Keva.Node.Remoting;
 
 /// <summary>
 /// Detects a common mistake. In many <c>/etc/hosts</c> files, a machine's own name stands for a loopback address. A node that listens on
-/// that name cannot be reached from other machines. Then all nodes wait for each other for ever.
+/// that name cannot be reached from other machines. Then all nodes wait for each other forever.
 /// </summary>
 internal static class LoopbackTrap
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
 
-    /// <summary>The problem, as part of a sentence; null if no problem is known.</summary>
+    /// <summary>
+    /// Checks whether this node listens only on loopback addresses although another node is on a different machine. If so, returns a clause
+    /// that describes the problem; otherwise null.
+    /// </summary>
     /// <param name="listening">The addresses on which this node listens for other nodes.</param>
     /// <param name="own">This node's address in its settings.</param>
-    /// <param name="others">The addresses of the other nodes, as far as the settings contain them.</param>
-    public static async Task<string?> FindProblemAsync(IReadOnlyList<IPEndPoint> listening, HostAndPort own, IEnumerable<HostAndPort> others)
+    /// <param name="others">The addresses of other nodes that are listed in the settings.</param>
+    public static async Task<string?> FindProblemAsync(
+        IReadOnlyList<IPEndPoint> listening, HostAndPort own, IEnumerable<HostAndPort> others)
     {
         if (!listening.All(local => IPAddress.IsLoopback(local.Address)))
         {

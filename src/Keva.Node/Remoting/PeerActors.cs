@@ -13,8 +13,8 @@ internal sealed class PeerActors(
     private readonly SortedDictionary<string, (PeerTarget Target, IActorRef Actor)> actors = new(StringComparer.Ordinal);
     private readonly SortedDictionary<NodeId, PeerHello> connected = [];
 
-    // The actor that is connected to each node. If a node moves, the actor for its new address may connect before the actor for its old
-    // address reports the end.
+    // For each node, the actor that is connected to it. If a node moves, the actor for the new address may connect before the actor for the
+    // old address reports that its connection has ended.
     private readonly Dictionary<NodeId, IActorRef> reachedBy = [];
     private int made;
 
@@ -25,7 +25,7 @@ internal sealed class PeerActors(
     public IReadOnlyDictionary<NodeId, IActorRef> ByNode =>
         actors.Values.Where(entry => !entry.Target.Node.IsNone).ToDictionary(entry => entry.Target.Node, entry => entry.Actor);
 
-    /// <summary>Connects to exactly these nodes and to no others. Returns true if this changes anything.</summary>
+    /// <summary>Connects to these nodes, and disconnects from all others. Returns true if this changes anything.</summary>
     public bool Keep(IReadOnlyList<PeerTarget> targets, PeerHello greeting)
     {
         var hasChanged = false;

@@ -15,10 +15,10 @@ namespace Keva.Node.Membership;
 internal sealed record PeerTarget(string Name, NodeId Node, MemberAddresses Addresses);
 
 /// <summary>
-/// Decides to which nodes this node connects, and at which addresses. These are the members in the configuration, and all nodes of this
-/// cluster that gossip or have connected to this node, because they may be about to join. A node's address comes from the first of these
-/// sources that has one: the node itself, by gossip or in its greeting; this node's settings; the configuration, which may be out of date.
-/// A node's identity is its id, not its address.
+/// Decides to which nodes this node connects, and at which addresses. This node connects to all members in the Raft configuration. It also
+/// connects to other nodes of this cluster that take part in gossip or have connected to this node, because those nodes may be about to
+/// become members. The address that a peer announces by gossip or in its greeting is the first choice. Next comes the address in this
+/// node's settings, and last the one in the Raft configuration, which may be out of date. A node's identity is its id, not its address.
 /// </summary>
 /// <param name="self">This node's id.</param>
 /// <param name="selfName">This node's name.</param>
@@ -44,7 +44,7 @@ internal sealed class PeerDirectory(
 
     public void SetConfiguration(ClusterConfiguration latest) => configuration = latest;
 
-    /// <summary>The nodes of this cluster that gossip knows, whatever their status.</summary>
+    /// <summary>Takes the nodes of this cluster known through gossip. Nodes that gossip does not report as alive are ignored.</summary>
     public void SetGossip(IEnumerable<GossipPeer> peers)
     {
         alive = [.. peers.Where(peer => peer.Status == GossipStatus.Alive && peer.Node != self && NodeName.ProblemWith(peer.Name) is null)];
@@ -59,13 +59,16 @@ internal sealed class PeerDirectory(
         }
     }
 
-    /// <summary>A node of this cluster has connected to this node, or answered it.</summary>
+    /// <summary>A node of this cluster has connected to this node, or has answered this node's greeting.</summary>
     public void OnMet(PeerHello remote)
     {
         told[remote.Node] = new MemberAddresses(remote.PeerAddress, remote.HttpAddress);
 
         // If a node has lost its data, it now has a new id. Forget the old id here, because nobody else reports that it is gone.
-        foreach (var former in callers.Where(caller => caller.Value == remote.Name && caller.Key != remote.Node).Select(caller => caller.Key).ToArray())
+        foreach (var former in callers
+            .Where(caller => caller.Value == remote.Name && caller.Key != remote.Node)
+            .Select(caller => caller.Key)
+            .ToArray())
         {
             callers.Remove(former);
         }
@@ -73,7 +76,7 @@ internal sealed class PeerDirectory(
         callers[remote.Node] = remote.Name;
     }
 
-    /// <summary>A node cannot be reached any more. It is forgotten, unless it is a member or gossip knows it.</summary>
+    /// <summary>Called when a node becomes unreachable. The directory forgets the node, unless it is a member or gossip knows it.</summary>
     public void OnLost(NodeId node) => callers.Remove(node);
 
     public MemberAddresses AddressesOf(RaftMember member) =>
@@ -83,8 +86,8 @@ internal sealed class PeerDirectory(
         ?? new MemberAddresses(member.PeerAddress, member.HttpAddress);
 
     /// <summary>
-    /// Returns one target for each name, ordered by name. If two nodes have the same name, the node that gossips or has connected is
-    /// chosen: the other id belongs to a node that has lost its data, or is about to be replaced.
+    /// Returns one target for each name, ordered by name. If two ids have the same name, this method chooses the id that takes part in
+    /// gossip or has connected. The other id belongs to a node that has lost its data, or is about to be replaced.
     /// </summary>
     public IReadOnlyList<PeerTarget> Targets()
     {
@@ -98,7 +101,7 @@ internal sealed class PeerDirectory(
 
         foreach (var (node, name) in callers.Concat(alive.Select(peer => KeyValuePair.Create(peer.Node, peer.Name))))
         {
-            // The name of an id never changes. If a node claims another name for a known id, ignore that node.
+            // A node with a given id never changes its name. If a node claims a different name for a known id, ignore that node.
             var isKnown = targets.ContainsKey(name);
             if ((isKnown || targets.Count < configuration.Members.Length + MostOthers) && (names.TryAdd(node, name) || names[node] == name))
             {

@@ -12,12 +12,14 @@ internal sealed record PeerNetworkOptions(TransportSettings Settings)
     public int MaxGreetingBytes { get; init; } = 64 * 1024;
 
     /// <summary>
-    /// How many incoming connections may be open without a greeting. Beyond this, the node closes the one that has waited longest, so that
-    /// idle connections of unknown programs cannot keep peers out. If the process may have only few files open, the limit is lower: the
-    /// node needs its file descriptors for other work.
+    /// How many incoming connections may be waiting for the other side's greeting. Beyond this limit, the node closes the one that has
+    /// waited longest, so that idle connections from unknown programs cannot keep peers out. If the process has few file descriptors, the
+    /// limit is lower, because the node needs its descriptors for other work.
     /// </summary>
-    public int MaxPendingConnections { get; init; } = OpenFiles.Limit is { } files ? Math.Clamp(files / FilesForAStranger, FewestStrangers, MostStrangers) : MostStrangers;
+    public int MaxPendingConnections { get; init; } = OpenFiles.Limit is { } files
+        ? Math.Clamp(files / FilesForAStranger, FewestStrangers, MostStrangers)
+        : MostStrangers;
 
-    /// <summary>How many incoming connections may be open after the greeting.</summary>
+    /// <summary>How many incoming connections that have completed the greeting may be open at a time.</summary>
     public int MaxConnections { get; init; } = 1024;
 }

@@ -5,8 +5,8 @@ namespace Keva.Node.Remoting;
 /// <summary>Counts the traffic with each peer. Thread-safe.</summary>
 public sealed class PeerTraffic
 {
-    // The maximum number of peers that are counted, more than any cluster has. The names come from other nodes and may be wrong, so there
-    // must be a limit.
+    // The maximum number of peers that get counters. No cluster has this many nodes. Peer names come from other nodes and may be wrong, so
+    // there must be a limit.
     private const int MostPeers = 256;
 
     private readonly ConcurrentDictionary<string, PeerCounters> peers = new(StringComparer.Ordinal);

@@ -1,8 +1,8 @@
 namespace Keva.Node.Remoting;
 
 /// <summary>
-/// The first eight bytes that each side sends. They never change between versions: <c>KEVA</c>, the lowest and the highest protocol version
-/// that the side speaks, and two zero bytes that a reader ignores. Both sides then use the highest version that both speak.
+/// The first eight bytes that each side sends. Their layout is the same in all versions: <c>KEVA</c>, the lowest and the highest protocol
+/// version that the side speaks, and two zero bytes that a reader ignores. Both sides then use the highest version that both speak.
 /// </summary>
 public readonly record struct Preface(byte LowestVersion, byte HighestVersion)
 {
@@ -11,8 +11,8 @@ public readonly record struct Preface(byte LowestVersion, byte HighestVersion)
     /// <summary>The protocol versions that this program speaks.</summary>
     public static readonly Preface Own = new(2, 3);
 
-    // The protocol version of Keva's first release, which did not use Akka.Remote. Each later release also speaks the version before its
-    // own.
+    // The protocol version of Keva's first release, which did not use Akka.Remote. Later releases cannot talk to that release. With this
+    // one exception, each release speaks the previous protocol version as well as its own.
     private const byte LastWithoutAkka = 1;
 
     private static ReadOnlySpan<byte> Magic => "KEVA"u8;
@@ -26,7 +26,7 @@ public readonly record struct Preface(byte LowestVersion, byte HighestVersion)
     }
 
     /// <summary>
-    /// Returns false with the reason if <paramref name="bytes"/> are not a preface. There must be <see cref="Size"/> of them.
+    /// Returns false with the reason if <paramref name="bytes"/> are not a preface. The caller must pass <see cref="Size"/> bytes.
     /// </summary>
     public static bool TryRead(ReadOnlySpan<byte> bytes, out Preface preface, out string problem)
     {

@@ -18,7 +18,8 @@ internal sealed class RemotePeerNetwork : IPeerNetwork
     // The maximum number of bytes that Akka adds to a message: paths, a manifest, lengths.
     private const int EnvelopeBytes = 4096;
 
-    // The maximum size of a message between actor systems, more than applications usually send. The limit protects a node's memory.
+    // The maximum size of a message between actor systems. Applications usually send much less. The limit keeps a message from exhausting a
+    // node's memory.
     private const int MaxActorMessageBytes = 128 * 1024 * 1024;
 
     private readonly PeerNetworkOptions options;
@@ -62,8 +63,9 @@ internal sealed class RemotePeerNetwork : IPeerNetwork
     public IReadOnlyList<IPEndPoint> LocalEndPoints => listener?.LocalEndPoints ?? [];
 
     /// <summary>
-    /// Takes over a connection that speaks the gossip protocol, together with the bytes already read. Returns false if it does not take the
-    /// connection. If this is null, the node refuses such connections. Set it before <see cref="Listen"/>.
+    /// Takes over a connection that speaks the gossip protocol, together with the bytes already read. The function returns false if it
+    /// declines the connection. If this property is null, the node refuses gossip connections. Set the property before calling
+    /// <see cref="Listen"/>.
     /// </summary>
     public Func<Socket, ReadOnlyMemory<byte>, bool>? AdoptGossip { get; set; }
 
@@ -71,8 +73,8 @@ internal sealed class RemotePeerNetwork : IPeerNetwork
     public PeerTraffic Traffic { get; } = new();
 
     /// <summary>
-    /// The number of connections, in both directions, that hold a socket or a task. Includes connections that cannot be used yet, or cannot
-    /// be used any more.
+    /// The number of connections, in both directions, that hold a socket or a task. Includes connections that are still opening or already
+    /// closing.
     /// </summary>
     internal int HeldConnections
     {

@@ -26,8 +26,8 @@ public sealed record TransportSettings
     public required int MaxFrameBytes { get; init; }
 
     /// <summary>
-    /// The maximum number of bytes that may wait to be sent on one connection. Messages beyond it are dropped. 128 KiB to 1 GiB, at least
-    /// one frame.
+    /// The maximum number of bytes that may wait to be sent on one connection. Messages that would exceed this limit are dropped. 128 KiB
+    /// to 1 GiB, and at least 64 KiB more than <see cref="MaxFrameBytes"/>.
     /// </summary>
     public required long SendBufferBytes { get; init; }
 

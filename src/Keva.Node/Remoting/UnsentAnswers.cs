@@ -3,11 +3,11 @@ using Keva.Raft.Messages;
 namespace Keva.Node.Remoting;
 
 /// <summary>
-/// Holds answers for the clients of another node until this node has connected to that node. Each direction has its own connections, so the
-/// requests of a restarted node can arrive before this node has a connection for the answers. Raft repeats its own messages, but nobody
-/// repeats an answer.
+/// Holds the answers to client requests that a peer has forwarded, until this node has connected to that peer. Each direction has its own
+/// connections, so the requests of a restarted node can arrive before this node has a connection for the answers. Raft repeats its own
+/// messages, but nobody repeats an answer.
 /// </summary>
-/// <param name="mostBytes">If the answers together have more bytes, the oldest ones are dropped.</param>
+/// <param name="mostBytes">The limit on the total size of the answers. Above this limit, the oldest answers are dropped.</param>
 internal sealed class UnsentAnswers(long mostBytes)
 {
     // The approximate memory that an answer needs besides its content.

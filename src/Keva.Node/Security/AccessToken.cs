@@ -6,17 +6,18 @@ using Keva.Store;
 
 namespace Keva.Node.Access;
 
-/// <summary>A token as the cluster stores it, which is without its secret.</summary>
+/// <summary>A token as the cluster stores it. The cluster stores only a hash of the token's secret.</summary>
 /// <param name="Name">The name, for people and logs.</param>
 /// <param name="Hash">The hash of the secret (<see cref="TokenSecret.HashOf"/>).</param>
 /// <param name="EndsAt">When the token expires; null if it is valid until it is revoked.</param>
 /// <param name="CreatedBy">The name of the token that created this one; null for the first token.</param>
-internal sealed record AccessToken(string Name, string Hash, AccessRights Rights, DateTimeOffset CreatedAt, string? CreatedBy, DateTimeOffset? EndsAt)
+internal sealed record AccessToken(
+    string Name, string Hash, AccessRights Rights, DateTimeOffset CreatedAt, string? CreatedBy, DateTimeOffset? EndsAt)
 {
     private readonly CancellationTokenSource revocation = new();
 
     /// <summary>
-    /// Whether this object stands for all requests without a token. Only the missing secret decides this; the name is irrelevant.
+    /// Whether this object stands for all requests without a token. That object is recognized by its empty hash, not by its name.
     /// </summary>
     public bool IsAnonymous => Hash.Length == 0;
 
@@ -28,7 +29,7 @@ internal sealed record AccessToken(string Name, string Hash, AccessRights Rights
         new(Name: "", Hash: "", rights, createdAt, createdBy, EndsAt: null);
 
     /// <summary>
-    /// Reads the record of a token. Returns null if this release does not understand the record; such a token admits nobody.
+    /// Reads the record of a token. Returns null if this release does not understand the record; requests with such a token are refused.
     /// </summary>
     public static AccessToken? Read(in ListedKey record)
     {
@@ -39,7 +40,8 @@ internal sealed record AccessToken(string Name, string Hash, AccessRights Rights
 
         try
         {
-            // Only the record with an empty name, which stands for requests without a token, has no secret.
+            // The record with an empty name stands for requests without a token, and must have no hash. Every other record must have a
+            // hash.
             var name = Encoding.UTF8.GetString(record.Key.Span[SystemKeys.Tokens.Length..]);
             if (JsonSerializer.Deserialize(record.Value.Span, TokenJson.Default.TokenRecord) is not { Allow: { } allow } kept
                 || (name.Length == 0) != (kept.Hash is null))
@@ -56,7 +58,10 @@ internal sealed record AccessToken(string Name, string Hash, AccessRights Rights
         }
     }
 
-    /// <summary>The value of the token's record. The store keeps the time at which the record expires.</summary>
+    /// <summary>
+    /// Serializes the token into the value of its record. The value does not contain the token's expiry time, because the record itself
+    /// expires at that time.
+    /// </summary>
     public byte[] Write() => JsonSerializer.SerializeToUtf8Bytes(
         new TokenRecord(IsAnonymous ? null : Hash, [.. Rights.Texts], CreatedAt.ToUnixTimeMilliseconds(), CreatedBy),
         TokenJson.Default.TokenRecord);

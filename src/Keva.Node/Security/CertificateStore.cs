@@ -4,9 +4,9 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Keva.Node.Security.Tls;
 
 /// <summary>
-/// The node's certificate. This class reads the certificate again when its files change. If the files cannot be used, the present
-/// certificate stays in use, because a renewal writes the files one after the other. Open connections keep their certificate.
-/// <see cref="Current"/> and <see cref="Problem"/> are thread-safe.
+/// The node's certificate. This class reads the certificate again when its files change. A renewal writes the files one after the other, so
+/// they may not match for a moment. As long as the files cannot be used, the previous certificate stays in use. Connections that are
+/// already open are not affected by a new certificate. <see cref="Current"/> and <see cref="Problem"/> are thread-safe.
 /// </summary>
 internal sealed class CertificateStore : IDisposable
 {
@@ -66,7 +66,7 @@ internal sealed class CertificateStore : IDisposable
             found = exception.Message;
         }
 
-        // A file may be only half written now, so report a problem only if the next check finds the same problem.
+        // A file may be only half written now, so report a problem only after two checks in a row have found it.
         problem = string.Equals(found, lastProblem, StringComparison.Ordinal) ? found : null;
         lastProblem = found;
     }
@@ -102,7 +102,11 @@ internal sealed class CertificateStore : IDisposable
         if (IsChanged(from[2], to[2]))
         {
             NodeLog.AuthoritiesChanged(
-                logger, settings.Ca, PrintableText.Sentence(string.Join(", ", current.Authorities.Select(authority => $"{authority.Subject} until {CertificateText.TimeOf(authority.NotAfter)}"))));
+                logger,
+                settings.Ca,
+                PrintableText.Sentence(string.Join(
+                    ", ",
+                    current.Authorities.Select(authority => $"{authority.Subject} until {CertificateText.TimeOf(authority.NotAfter)}"))));
         }
     }
 

@@ -2,7 +2,9 @@ using System.Text;
 
 namespace Keva.Node.Access;
 
-/// <summary>The keys for which a right holds: one key, or with a star at the end, all keys with this prefix.</summary>
+/// <summary>
+/// The keys to which a right applies. A pattern that ends with a star matches all keys with that prefix; any other pattern matches one key.
+/// </summary>
 internal readonly struct KeyPattern
 {
     private const byte Star = (byte)'*';

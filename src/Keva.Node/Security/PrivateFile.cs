@@ -1,6 +1,6 @@
 namespace Keva.Node.Security;
 
-/// <summary>Creates files for secrets. From the first moment on, only the owner can read such a file.</summary>
+/// <summary>Creates files for secrets. Such a file is readable only by its owner from the moment it is created.</summary>
 internal static class PrivateFile
 {
     /// <exception cref="IOException">A file with this name exists already, or no file can be created.</exception>

@@ -3,8 +3,8 @@ using Keva.Node.Configuration;
 namespace Keva.Node.Security.Tls;
 
 /// <summary>
-/// The settings under <c>security</c>: the three files that switch on TLS for users and between nodes (all or none must be set), and
-/// whether requests need a token from the beginning.
+/// The settings under <c>security</c>. Three of them name the files that enable TLS, both for users and between nodes. Set either all three
+/// or none of them. Another setting says whether requests need a token even before the first token exists.
 /// </summary>
 public sealed record SecuritySettings
 {
@@ -22,16 +22,17 @@ public sealed record SecuritySettings
     public required string Ca { get; init; }
 
     /// <summary>
-    /// The current step of a running cluster's migration to TLS. <see cref="TlsMode.Required"/> if no such change is under way.
+    /// The current step of a running cluster's migration to TLS. <see cref="TlsMode.Required"/> if no migration is in progress.
     /// </summary>
     public required TlsMode Transition { get; init; }
 
     /// <summary>
-    /// Whether requests need a token even before the first token exists. Then only the request that creates the first token is admitted.
+    /// Whether requests need a token even before the first token exists. If so, the routes that need a token refuse all requests until
+    /// then, except the request that creates the first token.
     /// </summary>
     public required bool Tokens { get; init; }
 
-    /// <summary>Which connections the node accepts and opens.</summary>
+    /// <summary>Whether the node accepts and opens plain connections, TLS connections, or both.</summary>
     internal TlsMode Mode => Certificate.Length == 0 ? TlsMode.Off : Transition;
 
     internal static SecuritySettings Bind(SettingsSection section) => new()

@@ -11,7 +11,7 @@ namespace Keva.Node.Access;
 /// </summary>
 internal static class TokenSecret
 {
-    /// <summary>All secrets begin with this text, so that programs that search files for secrets can find them.</summary>
+    /// <summary>All secrets begin with this text, so that secret scanners can recognize them.</summary>
     public const string Beginning = "keva_";
 
     private const string Bearer = "Bearer ";
@@ -24,11 +24,12 @@ internal static class TokenSecret
     public static string HashOf(string secret) => Convert.ToBase64String(SHA256.HashData(Encoding.UTF8.GetBytes(secret)));
 
     /// <summary>Compares two secrets in constant time, so that the duration does not tell where they differ.</summary>
-    public static bool AreSame(string one, string other) => CryptographicOperations.FixedTimeEquals(Encoding.UTF8.GetBytes(one), Encoding.UTF8.GetBytes(other));
+    public static bool AreSame(string one, string other) =>
+        CryptographicOperations.FixedTimeEquals(Encoding.UTF8.GetBytes(one), Encoding.UTF8.GetBytes(other));
 
     /// <summary>
-    /// Reads the secret from an <c>Authorization</c> header with the scheme Bearer (RFC 6750), or from the password of the scheme Basic
-    /// (RFC 7617).
+    /// Reads the secret from an <c>Authorization</c> header. With the Bearer scheme (RFC 6750), the secret is the bearer token. With the
+    /// Basic scheme (RFC 7617), the secret is the password.
     /// </summary>
     public static bool TryRead(string header, [NotNullWhen(true)] out string? secret)
     {
@@ -45,7 +46,9 @@ internal static class TokenSecret
         else if (header.StartsWith(Basic, StringComparison.OrdinalIgnoreCase))
         {
             Span<byte> bytes = stackalloc byte[MostCharacters];
-            var pair = Convert.TryFromBase64String(header[Basic.Length..].Trim(), bytes, out var length) ? Encoding.UTF8.GetString(bytes[..length]) : "";
+            var pair = Convert.TryFromBase64String(header[Basic.Length..].Trim(), bytes, out var length)
+                ? Encoding.UTF8.GetString(bytes[..length])
+                : "";
             var colon = pair.IndexOf(':', StringComparison.Ordinal);
             secret = colon < 0 ? null : pair[(colon + 1)..];
         }

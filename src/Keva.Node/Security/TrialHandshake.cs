@@ -5,21 +5,24 @@ using System.Security.Authentication;
 namespace Keva.Node.Security.Tls;
 
 /// <summary>
-/// Makes a TLS handshake in memory, with the certificate at both ends. The operating system decides which key lengths, curves and
-/// signatures are allowed, and only a handshake shows whether it accepts the certificate and its key.
+/// Performs a TLS handshake in memory, in which client and server both present the same certificate. The operating system decides which key
+/// lengths, curves and signatures are allowed, and only a handshake shows whether it accepts the certificate and its key.
 /// </summary>
 internal static class TrialHandshake
 {
-    private static readonly PipeOptions Inline = new(readerScheduler: PipeScheduler.Inline, writerScheduler: PipeScheduler.Inline, useSynchronizationContext: false);
+    private static readonly PipeOptions Inline = new(
+        readerScheduler: PipeScheduler.Inline, writerScheduler: PipeScheduler.Inline, useSynchronizationContext: false);
 
     /// <summary>Why TLS connections with the certificate fail; null if they work.</summary>
     public static string? FindProblem(SslStreamCertificateContext certificate)
     {
         var (up, down) = (new Pipe(Inline), new Pipe(Inline));
         using var server = new SslStream(new TwoWayStream(up.Reader.AsStream(), down.Writer.AsStream()));
-        using var client = new SslStream(new TwoWayStream(down.Reader.AsStream(), up.Writer.AsStream()), leaveInnerStreamOpen: false, static (_, _, _, _) => true);
+        using var client = new SslStream(
+            new TwoWayStream(down.Reader.AsStream(), up.Writer.AsStream()), leaveInnerStreamOpen: false, static (_, _, _, _) => true);
         var problems = Task.WhenAll(
-            TryAsync(server, server.AuthenticateAsServerAsync(new SslServerAuthenticationOptions { ServerCertificateContext = certificate })),
+            TryAsync(
+                server, server.AuthenticateAsServerAsync(new SslServerAuthenticationOptions { ServerCertificateContext = certificate })),
             TryAsync(client, client.AuthenticateAsClientAsync("localhost"))).GetAwaiter().GetResult();
         return problems[0] ?? problems[1];
     }
@@ -39,7 +42,7 @@ internal static class TrialHandshake
         {
             if (!handshake.IsCompletedSuccessfully)
             {
-                // Otherwise the other side would wait for ever.
+                // Close the stream, or the other end of the handshake would wait forever.
                 await stream.DisposeAsync();
             }
         }
@@ -59,11 +62,13 @@ internal static class TrialHandshake
 
         public override int Read(byte[] buffer, int offset, int count) => input.Read(buffer, offset, count);
 
-        public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) => input.ReadAsync(buffer, cancellationToken);
+        public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>
+            input.ReadAsync(buffer, cancellationToken);
 
         public override void Write(byte[] buffer, int offset, int count) => output.Write(buffer, offset, count);
 
-        public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default) => output.WriteAsync(buffer, cancellationToken);
+        public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default) =>
+            output.WriteAsync(buffer, cancellationToken);
 
         public override void Flush() => output.Flush();
 

@@ -14,7 +14,7 @@ internal sealed class NumberedWrites(TimeProvider clock)
 
     private readonly ConcurrentDictionary<uint, (long First, long Last)> groups = new();
 
-    /// <summary>The Raft groups of those spaces that may still store answers to writes that this node has sent.</summary>
+    /// <summary>The Raft groups of spaces in which the answers to this node's writes may still be stored.</summary>
     public IEnumerable<uint> Groups
     {
         get
@@ -35,11 +35,12 @@ internal sealed class NumberedWrites(TimeProvider clock)
 
     /// <summary>Whether the transaction only deletes stored answers that their client no longer needs.</summary>
     public static bool OnlyForgets(Transaction transaction) =>
-        transaction is { If.IsEmpty: true, Then.IsEmpty: false } && transaction.Then.All(step => step.Kind == StepKind.Delete && SystemKeys.IsAnswer(step.Key.Span));
+        transaction is { If.IsEmpty: true, Then.IsEmpty: false }
+        && transaction.Then.All(step => step.Kind == StepKind.Delete && SystemKeys.IsAnswer(step.Key.Span));
 
     /// <summary>
-    /// Notes that this node sends a write with an idempotency key to the space. Returns whether group 0 may have applied the same write
-    /// before the space existed.
+    /// Notes that this node sends a write with an idempotency key to the space. Returns whether the cluster's main Raft group (group 0) may
+    /// have applied the same write before the space existed.
     /// </summary>
     public bool Note(Space space)
     {

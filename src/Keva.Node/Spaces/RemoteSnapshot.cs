@@ -17,8 +17,8 @@ namespace Keva.Node.Spaces;
 /// </summary>
 internal sealed class RemoteSnapshot : ICheckpointSnapshot
 {
-    // The time between two keep-alive messages. A member closes a snapshot only after a minute of silence, so a few lost messages do no
-    // harm.
+    // The time between two keep-alive messages. A member closes a snapshot only after a minute without any message from this node, so a few
+    // lost messages do no harm.
     private static readonly TimeSpan BetweenSigns = TimeSpan.FromSeconds(10);
 
     private static readonly KevaFailure NoAnswer = new(KevaError.NotReady, "this node did not answer in time");
@@ -47,7 +47,7 @@ internal sealed class RemoteSnapshot : ICheckpointSnapshot
     /// <param name="members">The actor that asks the members of the space (<see cref="RemoteSpaceActor"/>).</param>
     /// <param name="space">The name of the space.</param>
     /// <param name="patience">The longest time to wait for the actor's answer.</param>
-    /// <param name="clock">Times the keep-alive messages to the member.</param>
+    /// <param name="clock">Schedules the keep-alive messages to the member.</param>
     /// <param name="cancellation">Cancels the wait while the member brings its checkpoint up to date.</param>
     public static async Task<BackupOpening> OpenAsync(
         IActorRef members, string space, TimeSpan patience, TimeProvider clock, CancellationToken cancellation)

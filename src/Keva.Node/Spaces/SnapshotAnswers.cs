@@ -28,7 +28,8 @@ internal static class SnapshotAnswers
             return new Wire.Answer { Failure = failure };
         }
 
-        // The size of the chunk was limited when it was read. So all of its records go into one message.
+        // The size of the chunk was limited when it was read. So the writer needs no limit of its own, and puts all of the chunk's records
+        // into one message.
         var writer = new SnapshotChunkWriter(int.MaxValue);
         foreach (ref readonly var record in chunk.Records.AsSpan())
         {
@@ -51,7 +52,9 @@ internal static class SnapshotAnswers
         }
 
         var state = new SpaceSnapshotState(null, new NodeId(snapshot.Member), snapshot.Number, null);
-        return header.IsEmpty ? state : SnapshotChunkCodec.TryReadHeader(header.Span, out var content) ? state with { Content = content } : null;
+        return header.IsEmpty ? state
+            : SnapshotChunkCodec.TryReadHeader(header.Span, out var content) ? state with { Content = content }
+            : null;
     }
 
     public static SpaceSnapshotChunk? DecodeChunk(Wire.Answer wire, KevaFailure? failure, long number)

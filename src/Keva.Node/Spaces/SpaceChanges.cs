@@ -21,15 +21,16 @@ internal static class SpaceChanges
     public static Transaction BeginEnd(Space space) => Replace(space, space with { IsEnding = true });
 
     /// <summary>
-    /// Removes the space from the table, after its Raft group has ended at the given revision. The space's prefix then belongs to group 0
-    /// again.
+    /// Removes the space from the table of spaces, once the space's Raft group has stopped serving requests. The space's prefix then
+    /// belongs to group 0 again. <paramref name="lastRevision"/> must be at least the highest revision that the space has used.
     /// </summary>
     public static Transaction Drop(Space space, long lastRevision) =>
         new([IfUnchanged(space)], [TransactionStep.DropSpace(space.Prefix, lastRevision)], []);
 
     /// <summary>
-    /// The last transaction in the space's own Raft group. From then on, that group refuses requests with the error that the keys are in
-    /// another group. Group 0 refuses requests for keys of spaces in the same way.
+    /// The last transaction in the space's own Raft group. It copies the space's record from the table of spaces into that group. If a Raft
+    /// group stores the record of a space, it refuses requests for that space's keys. This rule applies to group 0 and to the groups of
+    /// spaces alike. So after this transaction, the space's own group answers that the keys are in another group.
     /// </summary>
     public static Transaction End(Space space) => Transaction.Of(TransactionStep.Set(SystemKeys.Space(space.Prefix.Span), space.Encode()));
 

@@ -21,7 +21,7 @@ internal sealed record SpaceRoute(IActorRef Gateway, ClusterViewHolder Views, Sp
 /// <param name="Checkpoints">The space's checkpoint.</param>
 internal sealed record SpaceReplica(StoreStatistics Statistics, IActorRef Store, ICheckpointStore Checkpoints);
 
-/// <summary>Which spaces there are, and how this node reaches them. Any thread may read it.</summary>
+/// <summary>Knows which spaces exist, and how this node reaches them. Any thread may read the directory.</summary>
 internal sealed class SpaceDirectory
 {
     private readonly Lock gate = new();
@@ -60,7 +60,8 @@ internal sealed class SpaceDirectory
         .. table.All
             .Select(space => (space.Prefix, Route: Find(space)))
             .Where(space => space.Route?.Replica is not null)
-            .Select(space => new SpaceSigns(Encoding.UTF8.GetString(space.Prefix.Span), space.Route!.Views.Current, space.Route.Replica!.Statistics)),
+            .Select(space =>
+                new SpaceSigns(Encoding.UTF8.GetString(space.Prefix.Span), space.Route!.Views.Current, space.Route.Replica!.Statistics)),
     ];
 
     /// <summary>Sets the route that requests take to the space. Can be called from any thread.</summary>

@@ -10,14 +10,15 @@ namespace Keva.Node.Spaces;
 /// <param name="Space">The space's record in the table of spaces.</param>
 /// <param name="Configuration">The current Raft configuration of the space.</param>
 /// <param name="IsCommitted">Whether this configuration is committed.</param>
-/// <param name="Serves">Whether a member has all recent entries and stores new ones.</param>
-/// <param name="PreferredLeader">The member that should lead, so that each node leads equally many spaces.</param>
+/// <param name="Serves">Whether a member has caught up with the log and can store new entries.</param>
+/// <param name="PreferredLeader">The member that should lead, so that all nodes lead about the same number of spaces.</param>
 internal sealed record SpacePicture(
     NodeId Self, Space Space, ClusterConfiguration Configuration, bool IsCommitted, Func<NodeId, bool> Serves, NodeId PreferredLeader)
 {
     /// <summary>
-    /// The members that this leader has removed. If this leader added one of them again, that member's return would end the leader's term.
-    /// So the leader first tries to transfer its leadership.
+    /// The members that this leader has removed. A removed member increments its term when it deletes its log. If this leader added that
+    /// member again, the member's higher term would force the leader to step down. So if a removed member is needed again, the leader tries
+    /// to transfer its leadership, and the next leader adds the member.
     /// </summary>
     public required IReadOnlySet<NodeId> Removed { get; init; }
 }
@@ -34,7 +35,7 @@ internal abstract record SpaceDuty
     /// <summary>Records in the table of spaces that the space's Raft group has the wanted members.</summary>
     public sealed record Settle : SpaceDuty;
 
-    /// <summary>Ends the space's Raft group, and then removes the space from the table of spaces.</summary>
+    /// <summary>Makes the space's Raft group refuse all further requests, and then removes the space from the table of spaces.</summary>
     public sealed record End : SpaceDuty;
 }
 
@@ -67,7 +68,9 @@ internal static class SpaceDuties
         if (current.Members.Length == wanted.Voters.Length && wanted.Voters.All(current.IsVoter))
         {
             return !picture.Space.IsSettled ? new SpaceDuty.Settle()
-                : picture.PreferredLeader != picture.Self && current.IsVoter(picture.PreferredLeader) && picture.Serves(picture.PreferredLeader)
+                : picture.PreferredLeader != picture.Self
+                    && current.IsVoter(picture.PreferredLeader)
+                    && picture.Serves(picture.PreferredLeader)
                     ? new SpaceDuty.HandOver(picture.PreferredLeader)
                 : null;
         }
@@ -76,10 +79,14 @@ internal static class SpaceDuties
 
         // A node that came back without its data has a new id, but the same name as the member that it replaces.
         var unwanted = current.Members
-            .Where(member => wanted.Find(member.Id) is null && (!current.IsVoter(member.Id) || missing.Any(other => other.Name == member.Name)))
+            .Where(member =>
+                wanted.Find(member.Id) is null && (!current.IsVoter(member.Id) || missing.Any(other => other.Name == member.Name)))
             .Select(member => member.Id)
             .ToImmutableArray();
-        var successor = current.Voters.Where(voter => voter != picture.Self && picture.Serves(voter)).OrderBy(voter => wanted.Find(voter) is null).FirstOrDefault();
+        var successor = current.Voters
+            .Where(voter => voter != picture.Self && picture.Serves(voter))
+            .OrderBy(voter => wanted.Find(voter) is null)
+            .FirstOrDefault();
         if (!missing.IsEmpty || !unwanted.IsEmpty)
         {
             return missing.Any(member => picture.Removed.Contains(member.Id)) && !successor.IsNone
@@ -96,6 +103,8 @@ internal static class SpaceDuties
         return wanted.Find(picture.Self) is null && wanted.Find(successor) is not null
             ? new SpaceDuty.HandOver(successor)
             : new SpaceDuty.Change(new ConfigurationChange(
-                [], [.. wanted.Voters.Where(voter => !current.IsVoter(voter))], [.. current.Voters.Where(voter => wanted.Find(voter) is null)]));
+                [],
+                [.. wanted.Voters.Where(voter => !current.IsVoter(voter))],
+                [.. current.Voters.Where(voter => wanted.Find(voter) is null)]));
     }
 }

@@ -7,10 +7,10 @@ namespace Keva.Node.Spaces;
 /// <summary>Reads from the table of spaces which nodes have a replica of a space, and which nodes should have one.</summary>
 internal static class SpaceMembers
 {
-    /// <summary>The most replicas of a space. With three, the space survives the loss of one node.</summary>
+    /// <summary>The maximum number of replicas of a space. With three, the space survives the loss of one node.</summary>
     public const int Most = 3;
 
-    /// <summary>The last configuration that the space's Raft group is known to have had.</summary>
+    /// <summary>The last known configuration of the space's Raft group.</summary>
     public static ClusterConfiguration Known(Space space) => Decode(space.Configuration);
 
     /// <summary>The configuration that the space's Raft group should have.</summary>

@@ -24,10 +24,11 @@ internal static class SpacePages
         var names = one.Keys.Concat(other.Keys).Select(key => (Name: key.Key, Key: (ListedKey?)key))
             .Concat(one.Prefixes.Concat(other.Prefixes).Select(prefix => (Name: prefix, Key: (ListedKey?)null)))
             .Where(entry => end is null || entry.Name.Span.SequenceCompareTo(end.Value.Span) <= 0)
-            .Order(Comparer<(ReadOnlyMemory<byte> Name, ListedKey? Key)>.Create((left, right) => left.Name.Span.SequenceCompareTo(right.Name.Span)))
+            .Order(Comparer<(ReadOnlyMemory<byte> Name, ListedKey? Key)>.Create((left, right) =>
+                left.Name.Span.SequenceCompareTo(right.Name.Span)))
             .ToList();
 
-        // Both groups can have keys below one folded prefix.
+        // Remove duplicates: both Raft groups can have keys below the same folded prefix.
         for (var i = names.Count - 1; i > 0; i--)
         {
             if (names[i].Key is null && names[i - 1].Key is null && names[i].Name.Span.SequenceEqual(names[i - 1].Name.Span))

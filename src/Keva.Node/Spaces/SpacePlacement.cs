@@ -9,9 +9,9 @@ namespace Keva.Node.Spaces;
 
 /// <summary>
 /// Decides which nodes should have a replica of which space. The leader of the cluster's main Raft group (group 0) starts one change at a
-/// time. It starts the next change when the space has the wanted members. The decisions are stored in the table of spaces. Compared with
-/// placement by a hash of the nodes' names, this spreads replicas more evenly and moves fewer of them. Putting the replicas of a space into
-/// different zones takes priority over an even load.
+/// time. It starts the next change only after the previous change is complete. The decisions are stored in the table of spaces. Compared
+/// with placement by a hash of the nodes' names, this approach spreads replicas more evenly and moves fewer of them. Putting the replicas
+/// of a space into different zones takes priority over an even load.
 /// </summary>
 /// <param name="replaceAfter">A node that has been silent for this long loses its replicas, if another node can take them.</param>
 internal sealed class SpacePlacement(TimeSpan replaceAfter)
@@ -22,8 +22,8 @@ internal sealed class SpacePlacement(TimeSpan replaceAfter)
     public void Forget() => silentSince.Clear();
 
     /// <summary>
-    /// Chooses the members of a new space. Returns null if too few nodes are available for all replicas that the space should have. With a
-    /// single replica, the loss of one node would destroy the space.
+    /// Chooses the members of a new space. Returns null if too few nodes are available for all the replicas that the space needs. A space
+    /// must not start with fewer replicas: if it had only one, the loss of one node would destroy it.
     /// </summary>
     public static ClusterConfiguration? Choose(ClusterView view, SpaceTable spaces)
     {
@@ -37,8 +37,8 @@ internal sealed class SpacePlacement(TimeSpan replaceAfter)
     }
 
     /// <summary>
-    /// The member that should lead each space, so that each node leads about equally many. All nodes compute the same result from the same
-    /// table.
+    /// The member that should lead each space, so that all nodes lead about the same number of spaces. All nodes compute the same result
+    /// from the same table.
     /// </summary>
     public static IReadOnlyDictionary<uint, NodeId> PreferredLeaders(SpaceTable spaces)
     {
@@ -48,7 +48,10 @@ internal sealed class SpacePlacement(TimeSpan replaceAfter)
         {
             // Break ties differently for each space. Otherwise the nodes with the lowest ids would lead more spaces.
             var voters = SpaceMembers.Wanted(space).Voters;
-            var leader = voters.OrderBy(id => led.GetValueOrDefault(id)).ThenBy(id => (voters.IndexOf(id) + space.Group) % voters.Length).FirstOrDefault();
+            var leader = voters
+                .OrderBy(id => led.GetValueOrDefault(id))
+                .ThenBy(id => (voters.IndexOf(id) + space.Group) % voters.Length)
+                .FirstOrDefault();
             led[leader] = led.GetValueOrDefault(leader) + 1;
             preferred[space.Group] = leader;
         }
@@ -61,13 +64,15 @@ internal sealed class SpacePlacement(TimeSpan replaceAfter)
         Configure(view, SpaceMembers.Wanted(space).Voters.Where(id => id != from).Append(to), SpaceMembers.Wanted(space));
 
     /// <summary>Whether a member can get a replica now.</summary>
-    public static bool CanTake(ClusterView view, SpaceTable spaces, NodeId member) => Candidates(view, spaces).Any(candidate => candidate.Id == member);
+    public static bool CanTake(ClusterView view, SpaceTable spaces, NodeId member) =>
+        Candidates(view, spaces).Any(candidate => candidate.Id == member);
 
     /// <summary>Whether other nodes can take all replicas of this member.</summary>
     public static bool CanEmpty(ClusterView view, SpaceTable spaces, NodeId member)
     {
         var others = Candidates(view, spaces).Where(other => other.Id != member).ToArray();
-        return spaces.All.Select(SpaceMembers.Wanted).All(wanted => !wanted.IsVoter(member) || others.Any(other => !wanted.IsVoter(other.Id)));
+        return spaces.All.Select(SpaceMembers.Wanted)
+            .All(wanted => !wanted.IsVoter(member) || others.Any(other => !wanted.IsVoter(other.Id)));
     }
 
     /// <summary>
@@ -77,23 +82,29 @@ internal sealed class SpacePlacement(TimeSpan replaceAfter)
     {
         NoteSilence(view, now);
         return Repair(view, spaces, now)
-            ?? (spaces.All.All(space => space.IsSettled && !space.IsEnding) ? SpreadOverZones(view, spaces) ?? Balance(view, spaces) : null);
+            ?? (spaces.All.All(space => space.IsSettled && !space.IsEnding)
+                ? SpreadOverZones(view, spaces) ?? Balance(view, spaces)
+                : null);
     }
 
     private static MemberView[] Candidates(ClusterView view, SpaceTable spaces) =>
-        [.. view.Members.Where(member => member is { Status: MemberStatus.Up, Standing: MemberStanding.Serves } && !IsLeaving(spaces, member.Id))];
+        [.. view.Members.Where(member =>
+            member is { Status: MemberStatus.Up, Standing: MemberStanding.Serves } && !IsLeaving(spaces, member.Id))];
 
     private static bool IsLeaving(SpaceTable spaces, NodeId member) => spaces.Leaving.Contains(member.Value);
 
     private static NodeId[] ByLoad(IEnumerable<MemberView> members, SpaceTable spaces)
     {
         var loads = LoadsOf(spaces);
-        return [.. members.OrderBy(member => loads.GetValueOrDefault(member.Id)).ThenBy(member => member.Name, StringComparer.Ordinal).Select(member => member.Id)];
+        return [.. members
+            .OrderBy(member => loads.GetValueOrDefault(member.Id))
+            .ThenBy(member => member.Name, StringComparer.Ordinal)
+            .Select(member => member.Id)];
     }
 
     /// <summary>
-    /// The candidate that shares its zone with the fewest members of the space; in a tie, the first one. None if all candidates are already
-    /// members of the space.
+    /// Returns the candidate whose zone contains the fewest members of the space. In a tie, the earlier candidate wins. Returns NodeId.None
+    /// if all candidates are already members of the space.
     /// </summary>
     private static NodeId BestBeside(ClusterView view, IReadOnlyList<NodeId> members, IEnumerable<NodeId> candidates) =>
         candidates.Except(members).OrderBy(id => InZoneOf(view, id, members)).FirstOrDefault();
@@ -136,8 +147,8 @@ internal sealed class SpacePlacement(TimeSpan replaceAfter)
 
             if (!removed.IsNone && voters.Length > 1)
             {
-                // A node that was removed from the cluster never answers again. Drop it, so that the majority is counted among fewer
-                // voters.
+                // A node that was removed from the cluster never answers again. Remove it from the space's voters, so that it no longer
+                // counts when a majority is computed.
                 return (space, Configure(view, voters.Where(id => id != removed), SpaceMembers.Wanted(space)));
             }
 
@@ -172,7 +183,10 @@ internal sealed class SpacePlacement(TimeSpan replaceAfter)
         return null;
     }
 
-    /// <summary>Moves a replica from the node with the most replicas to the node with the fewest, as far as the zones allow.</summary>
+    /// <summary>
+    /// Moves a replica from the node with the most replicas to the node with the fewest, unless the move would put more replicas of a space
+    /// into the same zone.
+    /// </summary>
     private static (Space Space, ClusterConfiguration Wanted)? Balance(ClusterView view, SpaceTable spaces)
     {
         var (loads, order) = (LoadsOf(spaces), ByLoad(Candidates(view, spaces), spaces));

@@ -26,8 +26,8 @@ namespace Keva.Node.Spaces;
 internal sealed class SpaceReplicaActor : ReceiveActor
 {
     /// <summary>
-    /// The most bytes of changes in one answer to a watch on a node without a replica. With this limit, clients that read slowly cost that
-    /// node little memory.
+    /// A node without a replica fetches the changes for its clients' watches in pages of at most this many bytes. With this limit, clients
+    /// that read slowly cost that node little memory.
     /// </summary>
     private const int MostBytesOfPage = 64 * 1024;
 
@@ -60,7 +60,9 @@ internal sealed class SpaceReplicaActor : ReceiveActor
         views = new ClusterViewHolder(setup.InitialView);
         var options = setup.Gateway with { Spaces = () => Volatile.Read(ref moved), IsOfSpace = true };
         gateway = Context.ActorOf(
-            ActorProps.Of(() => new HttpGatewayActor(options, views, setup.Now, setup.Clock.GetUtcNow, statistics.Gateway, statistics.TracedWrites)), "gateway");
+            ActorProps.Of(() =>
+                new HttpGatewayActor(options, views, setup.Now, setup.Clock.GetUtcNow, statistics.Gateway, statistics.TracedWrites)),
+            "gateway");
         stewardship = new SpaceStewardship(setup, first, views, gateway);
         Receive<JournalRecovered>(message => OnLoaded(() => log = message.Log));
         Receive<CheckpointLoaded>(message => OnLoaded(() => checkpoint = message));
@@ -69,7 +71,10 @@ internal sealed class SpaceReplicaActor : ReceiveActor
         Receive<PrepareToStop>(OnPrepareToStop);
         Receive<GatewayClosing>(OnClosing);
         Receive<PeerMessageReceived>(OnRemoteRequest);
-        Receive<RemoteAnswer>(message => Send(message.To, new ClientAnswer(message.Number, SpaceRequests.EncodeShortAnswer(message.Answer, setup.Clock.GetUtcNow(), setup.MostAnswerBytes))));
+        Receive<RemoteAnswer>(message => Send(
+            message.To,
+            new ClientAnswer(
+                message.Number, SpaceRequests.EncodeShortAnswer(message.Answer, setup.Clock.GetUtcNow(), setup.MostAnswerBytes))));
         Receive<SpaceChanged>(stewardship.OnSpace);
         Receive<SpaceDropped>(_ =>
         {
@@ -112,18 +117,35 @@ internal sealed class SpaceReplicaActor : ReceiveActor
         var (server, configuration) = GroupActors.Recover(log, stored.Checkpoint, () => stored.First, setup.Logger);
         var observer = setup.Observer?.OnReplica(group);
         var raft = new RaftActorSetup(
-            setup.Identity, setup.Raft with { SharesHeartbeats = true }, setup.Membership, server, new Random(setup.Random.Next()), setup.Now, setup.Clock, setup.Logger, TimeSpan.Zero)
+            setup.Identity,
+            setup.Raft with { SharesHeartbeats = true },
+            setup.Membership,
+            server,
+            new Random(setup.Random.Next()),
+            setup.Now,
+            setup.Clock,
+            setup.Logger,
+            TimeSpan.Zero)
         {
             Group = group,
             Observer = observer,
             JournalBusyFor = setup.JournalBusyFor,
         };
         var state = new StoreActorSetup(
-            stored.Checkpoint.State, setup.Gateway.Session, configuration, checkpoints, setup.Journal, setup.Store.HistoryBytes, setup.Clock, setup.Logger, statistics.Store)
+            stored.Checkpoint.State,
+            setup.Gateway.Session,
+            configuration,
+            checkpoints,
+            setup.Journal,
+            setup.Store.HistoryBytes,
+            setup.Clock,
+            setup.Logger,
+            statistics.Store)
         {
             Observer = observer,
 
-            // Once the space is being deleted and its Raft group has ended, the state machine answers that the keys are in another group.
+            // In the space's own Raft group, this table is empty until the space is deleted (see SpaceChanges.End). From then on, the table
+            // makes the replica answer that the keys are in another group.
             ShowSpaces = table => Volatile.Write(ref moved, table),
         };
         if (stored.IsFounder)
@@ -133,11 +155,12 @@ internal sealed class SpaceReplicaActor : ReceiveActor
 
         actors = GroupActors.Start(Context, raft, state, setup.SnapshotChunkBytes, setup.JournalActor, gateway, Self);
         stewardship.Consensus = actors.Consensus;
-        Context.Parent.Tell(new ReplicaLoaded(new SpaceRoute(gateway, views, new SpaceReplica(statistics.Store, actors.Store, checkpoints)), stored.IsComplete));
+        Context.Parent.Tell(new ReplicaLoaded(
+            new SpaceRoute(gateway, views, new SpaceReplica(statistics.Store, actors.Store, checkpoints)), stored.IsComplete));
         if (stored.IsFounder && SpaceMembers.Known(space).Voters[0] == setup.Identity.Self)
         {
-            // All founders begin with the same empty log. If one founder starts an election at once, the space need not wait for an
-            // election timeout.
+            // All initial members of the space begin with the same empty log. If one of them starts an election at once, the space need not
+            // wait for an election timeout.
             actors.Consensus.Tell(Campaign.Instance);
         }
 
@@ -163,9 +186,9 @@ internal sealed class SpaceReplicaActor : ReceiveActor
                 return;
             }
 
-            // If the table of spaces no longer assigns a replica to this node, the Raft group may have removed the node already. The
-            // replica then learns of no commits. A replica without a leader learns of no changes either. Another member may be able to
-            // serve the request.
+            // If this replica might no longer learn of new commits, refuse the request, so that the sender asks another member. That is the
+            // case if the table of spaces no longer assigns a replica to this node: the Raft group may have removed the node already. A
+            // watch is also refused while the replica is not ready, because without a leader the replica learns of no changes.
             var isFromClient = decoded is ClientWrite or ClientRead or ClientReadSeveral or ClientListing;
             if (isLeaving || (isFromClient && !stewardship.IsWanted) || (decoded is ReadWatch && !views.Current.IsReady))
             {
@@ -182,7 +205,8 @@ internal sealed class SpaceReplicaActor : ReceiveActor
                 _ => gateway,
             };
             receiver.Tell(decoded, new ReplyRef(
-                ((IInternalActorRef)self).Provider, answer => self.Tell(new RemoteAnswer(message.From, request.Number, answer), ActorRefs.NoSender)));
+                ((IInternalActorRef)self).Provider,
+                answer => self.Tell(new RemoteAnswer(message.From, request.Number, answer), ActorRefs.NoSender)));
         }
     }
 
@@ -201,7 +225,8 @@ internal sealed class SpaceReplicaActor : ReceiveActor
         return snapshots;
     }
 
-    private IActorRef StartWatches() => Context.ActorOf(ActorProps.Of(() => new WatchPagesActor(gateway, MostBytesOfPage, setup.Now)), "watches");
+    private IActorRef StartWatches() =>
+        Context.ActorOf(ActorProps.Of(() => new WatchPagesActor(gateway, MostBytesOfPage, setup.Now)), "watches");
 
     private void OnPrepareToStop(PrepareToStop message)
     {
@@ -251,7 +276,7 @@ internal sealed class SpaceReplicaActor : ReceiveActor
 
     private void StopActors()
     {
-        // The gateway may report more than once that it has no pending requests.
+        // Stop the actors only once, even if the gateway reports several times that it has no pending requests.
         if (stopping == 0)
         {
             foreach (var actor in Context.GetChildren())
@@ -273,8 +298,8 @@ internal sealed class SpaceReplicaActor : ReceiveActor
 
     private void ClearCheckpoint()
     {
-        // Replace the checkpoint with an empty one. If the node stops before the replacement is done, the journal shows that the old
-        // checkpoint is obsolete.
+        // Replace the checkpoint with an empty one. It is safe for the node to stop before the replacement is done, because the journal
+        // already records that the old checkpoint is obsolete.
         var self = Self;
         void Tell(Keva.Journal.StorageProblem? problem) => self.Tell(new CheckpointCleared(problem), ActorRefs.NoSender);
         checkpoints.BeginReceive(opening =>

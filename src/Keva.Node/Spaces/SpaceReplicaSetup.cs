@@ -20,7 +20,7 @@ namespace Keva.Node.Spaces;
 /// <param name="Journal">The settings of journal and checkpoint.</param>
 /// <param name="Gateway">The settings of the gateway.</param>
 /// <param name="SnapshotChunkBytes">The size of a snapshot's chunks.</param>
-/// <param name="OpenCheckpoints">Opens the file with the checkpoint of a group.</param>
+/// <param name="OpenCheckpoints">Opens the checkpoint file of a Raft group.</param>
 /// <param name="JournalActor">The actor that keeps the logs of all groups.</param>
 /// <param name="MembershipActor">The actor that knows which nodes are connected.</param>
 /// <param name="Cluster">The gateway of the cluster's main Raft group (group 0), which keeps the table of spaces.</param>
@@ -57,10 +57,10 @@ internal sealed record SpaceReplicaSetup(
     /// <summary>A node that has been silent for this long loses its replicas, if another node can take them.</summary>
     public TimeSpan ReplaceAfter { get; init; } = TimeSpan.FromMinutes(10);
 
-    /// <summary>Whether this node has the file with the checkpoint of a group.</summary>
+    /// <summary>Returns whether this node has a checkpoint file for the given Raft group.</summary>
     public Func<GroupId, bool> HasCheckpoint { get; init; } = static _ => false;
 
-    /// <summary>Closes and deletes the file with the checkpoint of a group that no longer exists.</summary>
+    /// <summary>Closes and deletes the checkpoint file of a Raft group that no longer exists.</summary>
     public Action<GroupId> DeleteCheckpoints { get; init; } = static _ => { };
 
     /// <summary>The size of the largest answer that this node sends to another node.</summary>

@@ -14,7 +14,7 @@ internal sealed record OpenSpaceSnapshot
 /// <summary>A keep-alive message: tells the member to keep the snapshot open. The answer is a <see cref="SpaceSnapshotState"/>.</summary>
 internal sealed record KeepSpaceSnapshot(long Number);
 
-/// <summary>Asks for a chunk of the snapshot, counted from 0. The answer is a <see cref="SpaceSnapshotChunk"/>.</summary>
+/// <summary>Asks for a chunk of the snapshot. Chunks are numbered from 0. The answer is a <see cref="SpaceSnapshotChunk"/>.</summary>
 internal sealed record ReadSpaceSnapshot(long Number, long Chunk);
 
 /// <summary>Tells the member to close the snapshot. The answer is a <see cref="SpaceSnapshotState"/>.</summary>
@@ -26,7 +26,7 @@ internal sealed record AskMember(NodeId Member, object Request);
 /// <summary>The state of a snapshot that a member of a space keeps open for another node.</summary>
 /// <param name="Error">Why the snapshot is not open; null if it is.</param>
 /// <param name="Member">The member.</param>
-/// <param name="Number">The member's number for the snapshot.</param>
+/// <param name="Number">The number that the member has assigned to the snapshot.</param>
 /// <param name="Content">Describes the content. Null while the member is still bringing its checkpoint up to date.</param>
 internal sealed record SpaceSnapshotState(KevaFailure? Error, NodeId Member, long Number, StoreMetadata? Content)
 {

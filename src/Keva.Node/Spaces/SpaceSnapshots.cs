@@ -9,8 +9,8 @@ namespace Keva.Node.Spaces;
 /// Opens snapshots of the spaces for a backup: from this node's replica if the node has one, and otherwise from a member of the space.
 /// </summary>
 /// <param name="directory">The spaces, and the routes to them.</param>
-/// <param name="patience">How long a request to a space takes at most.</param>
-/// <param name="clock">Times the keep-alive messages to a member that holds a snapshot open.</param>
+/// <param name="patience">The timeout for a request to a space.</param>
+/// <param name="clock">Schedules the keep-alive messages to a member that holds a snapshot open.</param>
 internal sealed class SpaceSnapshots(SpaceDirectory directory, TimeSpan patience, TimeProvider clock)
 {
     /// <summary>All spaces, in the order of their prefixes.</summary>
@@ -30,7 +30,8 @@ internal sealed class SpaceSnapshots(SpaceDirectory directory, TimeSpan patience
             { Gateway: var members } => await RemoteSnapshot.OpenAsync(members, name, patience, clock, cancellation),
         };
         return opening.Failure is { } failure
-            ? new BackupOpening(null, failure with { Message = $"The backup failed, because it needs the space '{name}': {failure.Message}" })
+            ? new BackupOpening(
+                null, failure with { Message = $"The backup failed, because it needs the space '{name}': {failure.Message}" })
             : opening;
     }
 }

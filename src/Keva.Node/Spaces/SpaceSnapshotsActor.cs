@@ -14,7 +14,7 @@ namespace Keva.Node.Spaces;
 internal sealed class SpaceSnapshotsActor : ReceiveActor, IWithTimers
 {
     /// <summary>
-    /// The most snapshots that can be open. Each one occupies a thread, and keeps the checkpoint's write-ahead log from shrinking.
+    /// The maximum number of open snapshots. Each one occupies a thread, and keeps the checkpoint's write-ahead log from shrinking.
     /// </summary>
     public const int MostOpen = 4;
 
@@ -23,8 +23,8 @@ internal sealed class SpaceSnapshotsActor : ReceiveActor, IWithTimers
     /// </summary>
     public static readonly TimeSpan LongestSilence = TimeSpan.FromMinutes(1);
 
-    // A node waits only a few seconds for an answer. So until the checkpoint is up to date, the member answers that it is still preparing
-    // the snapshot.
+    // The asking node waits only a few seconds for an answer, and bringing the checkpoint up to date may take longer. So this actor checks
+    // its snapshots at this interval, and tells waiting nodes that their snapshot is still being prepared.
     private static readonly TimeSpan BetweenLooks = TimeSpan.FromMilliseconds(250);
 
     private static readonly KevaFailure TooMany = new(KevaError.NotReady, $"the member has {MostOpen} snapshots open for other backups");
@@ -95,7 +95,7 @@ internal sealed class SpaceSnapshotsActor : ReceiveActor, IWithTimers
         }
         catch (Exception exception)
         {
-            // Whatever went wrong, the other node must hear of it.
+            // Whatever went wrong, the other node must get an error.
             opening = new BackupOpening(null, new KevaFailure(KevaError.NotReady, exception.Message));
         }
 

@@ -14,7 +14,7 @@ internal sealed record AskSpaceStatus
 /// <param name="Error">Why the status is unknown; null if it is known.</param>
 /// <param name="Leader">The name of the member that leads the space's group; null if there is none.</param>
 /// <param name="Keys">How many keys the space has.</param>
-/// <param name="Bytes">Bytes of its keys and values.</param>
+/// <param name="Bytes">The size of the space's keys and values in bytes.</param>
 /// <param name="Health">The health of the members.</param>
 internal sealed record SpaceStatus(KevaFailure? Error, string? Leader, long Keys, long Bytes, ClusterHealth Health)
 {

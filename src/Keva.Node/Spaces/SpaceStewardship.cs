@@ -12,8 +12,9 @@ namespace Keva.Node.Spaces;
 
 /// <summary>
 /// Makes a space's Raft group match the table of spaces, which the cluster's main Raft group (group 0) stores. If this replica leads, it
-/// changes the members, and ends the group when the space is deleted. If the table no longer assigns a replica to this node, the replica
-/// finds out whether it may delete itself. The replica's actor owns this object and passes the relevant messages on to it.
+/// changes the group's members. When the space is deleted, the leader also ends the group. If the table no longer assigns a replica to this
+/// node, the replica finds out whether it may delete itself. The replica's actor owns this object and passes the relevant messages on to
+/// it.
 /// </summary>
 /// <param name="setup">What all replicas have in common.</param>
 /// <param name="first">The space's record in the table of spaces when the replica starts.</param>
@@ -22,14 +23,14 @@ namespace Keva.Node.Spaces;
 internal sealed class SpaceStewardship(SpaceReplicaSetup setup, SpaceChanged first, ClusterViewHolder views, IActorRef gateway)
 {
     /// <summary>
-    /// After the table has changed, the leader waits for this many calls of <see cref="Look"/> before it removes a member. Meanwhile, a
-    /// node that loses its replica stops sending client requests to that replica.
+    /// After the table has changed, the leader waits for this many calls of <see cref="Look"/> before it removes a member. The delay gives
+    /// the node that loses its replica time to stop sending client requests to that replica.
     /// </summary>
     private const int LooksBeforeRemoval = 3;
 
     /// <summary>
-    /// After a space is deleted, the revisions of group 0 continue this far above the space's last revision. So no revision that a client
-    /// got from the space matches a later change.
+    /// After a space is deleted, group 0 takes over its prefix, and continues with revisions this far above the space's last revision. So a
+    /// later change never gets a revision that a client has already seen in the space.
     /// </summary>
     private const long RevisionsAfterEnd = 1_000_000;
 
@@ -76,13 +77,17 @@ internal sealed class SpaceStewardship(SpaceReplicaSetup setup, SpaceChanged fir
     public void OnConfiguration(ConfigurationInForce message)
     {
         inForce = message;
-        isOut = message is { IsCommitted: true, Configuration: { IsJoint: false, Members.IsEmpty: false } } && message.Configuration.Find(self) is null;
+        isOut = message is { IsCommitted: true, Configuration: { IsJoint: false, Members.IsEmpty: false } }
+            && message.Configuration.Find(self) is null;
     }
 
     /// <summary>Called when the space's leader says that this node is not a member.</summary>
     public void OnMembershipEnded() => isOut = true;
 
-    /// <summary>The periodic check. A leader takes the next step; a replica that is no longer wanted asks whether it was removed.</summary>
+    /// <summary>
+    /// The periodic check. A leader starts the next action that <see cref="SpaceDuties"/> chooses. If the table of spaces no longer assigns
+    /// a replica to this node, the replica asks whether the Raft group has removed it.
+    /// </summary>
     public void Look()
     {
         looksSinceChange++;
@@ -95,11 +100,12 @@ internal sealed class SpaceStewardship(SpaceReplicaSetup setup, SpaceChanged fir
         removed.Clear();
         if (!IsWanted)
         {
-            // The group may have removed this node while it was down. If so, the leader answers this report by saying that the node is not
-            // a member.
+            // The group may have removed this node while the node was down. To find out, send a ConditionReport to all wanted members. If
+            // this node was removed, the leader answers that the node is not a member.
             foreach (var member in SpaceMembers.Wanted(Space).Voters)
             {
-                Consensus.Tell(new SendToPeer(member, new GroupId(Space.Group), new ConditionReport(views.Current.Term, JournalCondition.TakesWrites, [])));
+                Consensus.Tell(new SendToPeer(
+                    member, new GroupId(Space.Group), new ConditionReport(views.Current.Term, JournalCondition.TakesWrites, [])));
             }
         }
     }
@@ -110,14 +116,16 @@ internal sealed class SpaceStewardship(SpaceReplicaSetup setup, SpaceChanged fir
         isWriting = false;
         if (writer.Equals(gateway) && outcome.Error is null && Space.IsEnding)
         {
-            // Leave a gap in the revisions: keys still expire in the group that has ended, and each expiry uses up a revision.
+            // Leave a gap in the revisions: the space's group refuses requests now, but its keys still expire, and each expiry uses up a
+            // revision.
             WriteToCluster(SpaceChanges.Drop(Space, outcome.Revision + RevisionsAfterEnd));
         }
     }
 
     private void Lead()
     {
-        var picture = new SpacePicture(self, Space, inForce.Configuration, inForce.IsCommitted, Serves, seen.PreferredLeader) { Removed = removed };
+        var picture =
+            new SpacePicture(self, Space, inForce.Configuration, inForce.IsCommitted, Serves, seen.PreferredLeader) { Removed = removed };
         var duty = isWriting ? null : SpaceDuties.Next(picture);
         looksInOrder = duty is SpaceDuty.HandOver && Space.IsSettled ? looksInOrder + 1 : 0;
         switch (duty)

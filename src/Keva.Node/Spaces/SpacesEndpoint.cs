@@ -11,7 +11,8 @@ using Microsoft.AspNetCore.Http;
 namespace Keva.Node.Spaces;
 
 /// <summary>
-/// <c>/v1/spaces</c>: GET lists the spaces. <c>PUT /v1/spaces/cache/</c> creates one, DELETE deletes it with its keys, and POST moves a replica.
+/// Serves <c>/v1/spaces</c>. GET lists the spaces. On a path such as <c>/v1/spaces/cache/</c>, PUT creates the space with that prefix,
+/// DELETE deletes the space and its keys, and POST moves one of its replicas.
 /// </summary>
 internal sealed class SpacesEndpoint(SpaceDirectory directory, SpaceOperations operations)
 {
@@ -34,7 +35,8 @@ internal sealed class SpacesEndpoint(SpaceDirectory directory, SpaceOperations o
     public IEnumerable<HttpRoute> Routes =>
     [
         new(Path, RouteAccess.Clients, ("GET", ListAsync)),
-        one ??= new HttpRoute(Path + "/{prefix}", RouteAccess.Operators, ("PUT", CreateAsync), ("POST", MoveAsync), ("DELETE", DeleteAsync)),
+        one ??= new HttpRoute(
+            Path + "/{prefix}", RouteAccess.Operators, ("PUT", CreateAsync), ("POST", MoveAsync), ("DELETE", DeleteAsync)),
     ];
 
     private async ValueTask ListAsync(HttpExchange exchange)
@@ -92,7 +94,8 @@ internal sealed class SpacesEndpoint(SpaceDirectory directory, SpaceOperations o
     {
         var refusal = takesParameters ? null : ReadParameters.RefuseAny(exchange.Target.Query);
         byte[]? prefix = null;
-        if (refusal is null && KeyDecoder.TryDecode(one!.NameIn(exchange.Target.Path), SpaceOperations.MostPrefixBytes, out prefix, out refusal))
+        if (refusal is null
+            && KeyDecoder.TryDecode(one!.NameIn(exchange.Target.Path), SpaceOperations.MostPrefixBytes, out prefix, out refusal))
         {
             refusal = exchange.Token is { } token && !token.Rights.MayWriteAllBelow(prefix)
                 ? AccessGuard.LacksRight(token, $"write:{Encoding.UTF8.GetString(prefix)}*")
@@ -193,6 +196,7 @@ internal sealed record SpaceRequest(RequestedMove? Move);
 /// <summary>The names of the member that loses its replica, and of the one that gets it.</summary>
 internal sealed record RequestedMove(string? From, string? To);
 
-[JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower, UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow)]
+[JsonSourceGenerationOptions(
+    PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower, UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow)]
 [JsonSerializable(typeof(SpaceRequest))]
 internal sealed partial class SpacesJson : JsonSerializerContext;

@@ -21,7 +21,8 @@ internal sealed record StoredReplica(CheckpointLoaded Checkpoint, ClusterConfigu
 
         // Before the first checkpoint, a founder starts from the initial state of the space.
         var loaded = !isComplete ? new CheckpointLoaded(new StateMachine(), Configuration: null)
-            : checkpoint.Configuration is null or { Members.IsEmpty: true } ? new CheckpointLoaded(new StateMachine(space.Start), Configuration: null)
+            : checkpoint.Configuration is null or { Members.IsEmpty: true }
+                ? new CheckpointLoaded(new StateMachine(space.Start), Configuration: null)
             : checkpoint;
         return new StoredReplica(loaded, isFounder ? SpaceMembers.Known(space) : ClusterConfiguration.Empty, isFounder, isComplete);
     }

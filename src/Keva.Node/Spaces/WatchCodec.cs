@@ -11,7 +11,11 @@ internal static class WatchCodec
     {
         var request = new Wire.Request
         {
-            Kind = kind, Watch = read.Watch, Keys = { Bytes(read.Prefix) }, Known = read.From.Known, Patience = (int)read.Patience.TotalMilliseconds,
+            Kind = kind,
+            Watch = read.Watch,
+            Keys = { Bytes(read.Prefix) },
+            Known = read.From.Known,
+            Patience = (int)read.Patience.TotalMilliseconds,
         };
         if (read.From.Since is { } since)
         {
@@ -24,7 +28,10 @@ internal static class WatchCodec
     public static ReadWatch? Decode(Wire.Request wire) =>
         wire is { Keys: [var prefix], Known: >= 0, Patience: >= 0, Since: >= 0 }
             ? new ReadWatch(
-                wire.Watch, prefix.Memory, new WatchPosition(wire.HasSince ? wire.Since : null, wire.Known), TimeSpan.FromMilliseconds(wire.Patience))
+                wire.Watch,
+                prefix.Memory,
+                new WatchPosition(wire.HasSince ? wire.Since : null, wire.Known),
+                TimeSpan.FromMilliseconds(wire.Patience))
             : null;
 
     public static Wire.Answer Encode(WatchPage page, Wire.Failure? failure) => new()
@@ -35,7 +42,10 @@ internal static class WatchCodec
         {
             page.Changes.Select(change => new Wire.Record
             {
-                Key = Bytes(change.Record.Key), Value = Bytes(change.Record.Value), Changed = change.Revision, Change = (uint)change.Kind + 1,
+                Key = Bytes(change.Record.Key),
+                Value = Bytes(change.Record.Value),
+                Changed = change.Revision,
+                Change = (uint)change.Kind + 1,
             }),
         },
     };

@@ -5,7 +5,7 @@ using Keva.Store;
 namespace Keva.Node.Spaces;
 
 /// <summary>
-/// Asks a member of a space for the next changes of keys. If there are none, the member waits for some. The answer is a
+/// Asks a member of a space for the next changes of keys. If there are no new changes, the member waits for one. The answer is a
 /// <see cref="WatchPage"/>. Any member can answer, so a watch can go on at another member at any time.
 /// </summary>
 /// <param name="Watch">The number of the watch. Each watch has only one such request at a time.</param>
@@ -42,7 +42,7 @@ internal sealed record WatchPage(KevaFailure? Error, IReadOnlyList<KeyChange> Ch
     /// <summary>Returns as many of the changes as fit into one page. If there are any changes, the page contains at least one.</summary>
     /// <param name="changes">The changes that the member knows, in order.</param>
     /// <param name="from">The position of the watch. Earlier changes are left out.</param>
-    /// <param name="mostBytes">The most bytes of keys and values.</param>
+    /// <param name="mostBytes">The maximum size of the page's keys and values in bytes.</param>
     public static WatchPage Of(KeyChanges changes, WatchPosition from, int mostBytes)
     {
         var since = from.Since ?? 0;

@@ -8,7 +8,7 @@ namespace Keva.Node.Spaces;
 
 /// <summary>
 /// Sends the changes of a space's keys to nodes that have no replica but whose clients watch these keys. Each request starts a local watch,
-/// which ends when the request is answered. So if the other node dies, its watches end within a few seconds.
+/// which ends when the request is answered. So if the requesting node dies, the local watches for that node end within a few seconds.
 /// </summary>
 internal sealed class WatchPagesActor : ReceiveActor, IWithTimers
 {
@@ -22,7 +22,7 @@ internal sealed class WatchPagesActor : ReceiveActor, IWithTimers
     private readonly Dictionary<ulong, Waiting> waiting = [];
 
     /// <param name="gateway">The gateway of the replica.</param>
-    /// <param name="mostBytes">The most bytes of keys and values in an answer.</param>
+    /// <param name="mostBytes">The maximum size of the keys and values in an answer, in bytes.</param>
     /// <param name="now">Monotonic time since some fixed moment.</param>
     public WatchPagesActor(IActorRef gateway, int mostBytes, Func<TimeSpan> now)
     {
@@ -44,7 +44,7 @@ internal sealed class WatchPagesActor : ReceiveActor, IWithTimers
 
     private void OnRead(ReadWatch message)
     {
-        // A node asks twice if its first request or the answer was lost.
+        // An earlier request of the same watch may still be waiting, because a node asks again if it gets no answer.
         AnswerIfWaiting(message.Watch);
         var (self, reader) = (Self, new Waiting(Self, message, Sender, now() + message.Patience));
         waiting.Add(message.Watch, reader);
@@ -99,7 +99,8 @@ internal sealed class WatchPagesActor : ReceiveActor, IWithTimers
 
     private void Answer(Waiting reader, WatchPage page)
     {
-        // Changes may arrive after the answer. The next request asks for them again.
+        // Changes may arrive after the request has been answered. They can be dropped, because the watch's next request asks for them
+        // again.
         if (!waiting.TryGetValue(reader.Request.Watch, out var current) || current != reader)
         {
             return;
@@ -124,7 +125,9 @@ internal sealed class WatchPagesActor : ReceiveActor, IWithTimers
         public TimeSpan Deadline => deadline;
 
         /// <summary>The answer if there is no change.</summary>
-        public WatchPage Latest { get; set; } = request.From.Since is { } since ? new WatchPage(null, [], since) : WatchPage.Failed(NotBegun);
+        public WatchPage Latest { get; set; } = request.From.Since is { } since
+            ? new WatchPage(null, [], since)
+            : WatchPage.Failed(NotBegun);
 
         public override bool TryWrite(KeyChanges item)
         {

@@ -13,7 +13,8 @@ public sealed record TelemetrySettings
 
     /// <summary>
     /// The fraction of requests that are traced, from 0 to 1. If the client has already decided whether to trace a request, the client's
-    /// decision applies. Without an endpoint, nothing is traced unless the host listens to traces.
+    /// decision applies. Without <see cref="OtlpEndpoint"/>, nothing is traced unless the application that embeds the node listens to
+    /// traces.
     /// </summary>
     public required double TraceFraction { get; init; }
 

@@ -5,8 +5,8 @@ using Keva.Raft.Roles;
 namespace Keva.Raft.Driver;
 
 /// <summary>
-/// The changes of the configuration that were requested on this server and are not complete yet. Any server accepts requests, but only the
-/// leader can begin a change, and only one at a time. So this server sends each request to the present leader again and again, until the
+/// Tracks the Raft configuration changes that were requested on this server and are not complete yet. Any server accepts requests, but only
+/// the leader can begin a change, and only one at a time. So this server keeps resending each request to the current leader until the
 /// change is complete or invalid, or the request times out.
 /// </summary>
 internal sealed class ConfigurationRequests(RaftCore core, RaftOptions options, Action<NodeId, RaftMessage> send, IMembershipPort? port)
@@ -15,7 +15,10 @@ internal sealed class ConfigurationRequests(RaftCore core, RaftOptions options, 
 
     private int TicksBetweenAttempts => options.HeartbeatTicks * 2;
 
-    /// <summary>Enough time for an election, for another change that is under way, and for this change.</summary>
+    /// <summary>
+    /// A request times out after this many ticks. That leaves time for an election, for an earlier change to finish, and for the requested
+    /// change.
+    /// </summary>
     private int MaximumTicks => options.ElectionTicks * 10;
 
     public bool IsEmpty => pending.Count == 0;
@@ -23,7 +26,9 @@ internal sealed class ConfigurationRequests(RaftCore core, RaftOptions options, 
     public void Begin(long requestId, ConfigurationChange change)
     {
         Invariant.Check(!pending.ContainsKey(requestId), "each request has a number of its own");
-        Invariant.Check(change is { Actors: null, CommandVersion: null }, "only the leader itself changes the decisions about Akka.Cluster and the version of the commands");
+        Invariant.Check(
+            change is { Actors: null, CommandVersion: null },
+            "only the leader itself changes the decisions about Akka.Cluster and the version of the commands");
         pending[requestId] = new Request(change);
         Attempt(requestId);
     }
@@ -86,7 +91,7 @@ internal sealed class ConfigurationRequests(RaftCore core, RaftOptions options, 
         }
     }
 
-    // If the configuration already contains the change, somebody has requested it twice. That is not an error.
+    // If the committed configuration already contains the change, the request is a duplicate. It succeeds without a new log entry.
     private ConfigurationRefusal BeginHere(ConfigurationChange change, out string problem, out bool isComplete)
     {
         problem = "";

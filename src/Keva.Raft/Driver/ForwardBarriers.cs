@@ -3,8 +3,9 @@ using Keva.Raft.Messages;
 namespace Keva.Raft.Driver;
 
 /// <summary>
-/// The forwarded proposals that a leader no longer accepts, because it has promised their sender to drop them. A proposal can be delayed
-/// for a long time, and its sender may have made the same proposal again in the meantime.
+/// Tracks which forwarded proposals the leader must drop if they still arrive. A proposal can be delayed for a long time, so its sender may
+/// give up on it and propose the same command again. Before doing so, the sender asks the leader to drop the original (see
+/// <see cref="ForwardBarrier"/>).
 /// </summary>
 internal sealed class ForwardBarriers
 {
@@ -12,14 +13,14 @@ internal sealed class ForwardBarriers
     private Term term;
 
     /// <summary>
-    /// From now on, the leader drops this term's proposals that have the session of <paramref name="last"/> and the same or a lower
-    /// sequence.
+    /// Sets a barrier for the current term. From now on, the leader drops the proposal <paramref name="last"/> and all earlier proposals
+    /// from the same run of the sender's process (<see cref="ProposalId.Session"/>).
     /// </summary>
     public void Set(Term current, ProposalId last)
     {
         if (term != current)
         {
-            // Proposals for an earlier term are refused anyway.
+            // Forget the barriers of the earlier term: proposals for that term are refused anyway.
             lastOf.Clear();
             term = current;
         }
@@ -27,7 +28,7 @@ internal sealed class ForwardBarriers
         lastOf[last.Session] = Math.Max(last.Sequence, lastOf.GetValueOrDefault(last.Session));
     }
 
-    /// <summary>The proposals that the leader of this term may accept.</summary>
+    /// <summary>Returns the proposals that no barrier of this term blocks.</summary>
     public IReadOnlyList<Proposal> Pass(Term current, IReadOnlyList<Proposal> proposals) =>
         term != current || proposals.All(IsLater) ? proposals : proposals.Where(IsLater).ToArray();
 

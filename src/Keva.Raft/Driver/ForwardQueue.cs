@@ -4,14 +4,14 @@ using Keva.Raft.Messages;
 namespace Keva.Raft.Driver;
 
 /// <summary>
-/// Proposals of this server's clients that go to the leader. They leave with the next flush, but only if this server's
-/// term and vote are durable by then.
+/// Holds proposals from this server's clients until they are forwarded to the leader. The driver's next flush sends them, but only if this
+/// server's term and vote are durable by then.
 /// </summary>
 /// <param name="core">The core, which knows the leader.</param>
 /// <param name="options">The core's options.</param>
-/// <param name="isHardStateDurable">Whether the hard state is durable, so that a message leaves at once.</param>
+/// <param name="isHardStateDurable">Returns whether the term and vote are durable. If they are, a message is sent without delay.</param>
 /// <param name="send">Sends a message once the hard state is durable.</param>
-/// <param name="refuse">Tells the clients that their proposals for this term were refused.</param>
+/// <param name="refuse">Tells the clients that their proposals for the given term were refused.</param>
 internal sealed class ForwardQueue(
     RaftCore core,
     RaftOptions options,
@@ -19,7 +19,9 @@ internal sealed class ForwardQueue(
     Action<NodeId, RaftMessage> send,
     Action<Term, IReadOnlyList<ProposalId>> refuse)
 {
-    /// <summary>Limits a message with very many small proposals to what a receiver accepts.</summary>
+    /// <summary>
+    /// The maximum number of proposals in one message. A receiver refuses a message with too many proposals, even if they are small.
+    /// </summary>
     public const int MaxProposals = 10_000;
 
     private readonly List<Proposal> waiting = [];
@@ -32,7 +34,7 @@ internal sealed class ForwardQueue(
     {
         if (madeFor != term)
         {
-            // Proposals for an earlier term are valid only in that term.
+            // The waiting proposals were made for an earlier term, and are valid only in that term.
             Refuse();
             madeFor = term;
         }
@@ -64,8 +66,9 @@ internal sealed class ForwardQueue(
             Send();
         }
 
-        // Otherwise, the proposals wait here and not among the held messages. If the disk is slow, a held proposal could take effect long
-        // after its client has given up, read the key, and written something else.
+        // If the hard state is not durable yet, the proposals stay in this queue, where they time out. If they were sent now, HeldMessages
+        // would hold them until the disk catches up, with no time limit. With a slow disk, a proposal could then take effect long after its
+        // client has given up, read the key, and written something else.
     }
 
     private void Refuse()

@@ -3,8 +3,8 @@ using Keva.Raft.Messages;
 namespace Keva.Raft.Driver;
 
 /// <summary>
-/// Messages that must not leave before a write is durable, in the order in which they were created. If the disk accepts no writes for a
-/// long time, the oldest ones are dropped. That is safe, because a network may also drop any message.
+/// Holds back messages until the journal writes on which they depend are durable. The messages keep their order. If the disk accepts no
+/// writes for a long time, the oldest messages are dropped. That is safe, because a network may also drop any message.
 /// </summary>
 internal sealed class HeldMessages
 {
@@ -22,7 +22,7 @@ internal sealed class HeldMessages
         held.Add((sequence, to, message));
     }
 
-    /// <summary>Sends the messages that waited only for writes up to <paramref name="persisted"/>.</summary>
+    /// <summary>Sends the messages that depend on no journal write with a higher number than <paramref name="persisted"/>.</summary>
     public void Release(long persisted, Action<NodeId, RaftMessage> send)
     {
         var kept = 0;

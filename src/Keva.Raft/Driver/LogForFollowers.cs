@@ -3,12 +3,12 @@ using Keva.Raft.Progress;
 namespace Keva.Raft.Driver;
 
 /// <summary>
-/// Decides how much of the log a leader keeps for followers that still need it, although a checkpoint contains it. If the leader kept less,
-/// a follower that is catching up or receiving a snapshot would need one snapshot after the other.
+/// Decides how far a leader trims its log. The leader keeps entries that its checkpoint already covers if followers still need them.
+/// Otherwise, a follower that is catching up or receiving a snapshot would need snapshot after snapshot.
 /// </summary>
 internal sealed class LogForFollowers(RaftCore core, RaftOptions options)
 {
-    // Followers that have installed a snapshot but not reached the end of the log yet, with the size of the snapshot.
+    // Maps each follower that has installed a snapshot, but has not caught up with the log yet, to the size of that snapshot.
     private readonly Dictionary<NodeId, long> catchingUp = [];
 
     public void OnSnapshotInstalled(SnapshotSending sending) => catchingUp[sending.Peer] = sending.Bytes;
@@ -22,8 +22,9 @@ internal sealed class LogForFollowers(RaftCore core, RaftOptions options)
             catchingUp.Remove(id);
         }
 
-        // Clients continue to write while a snapshot is being sent and installed. The longer that takes, the more log the follower needs
-        // afterwards. If the follower receives data faster than clients write, that log is no larger than the snapshot.
+        // Clients continue to write while a snapshot is being sent and installed. The longer that takes, the more entries the follower
+        // needs afterwards. If the follower receives data faster than clients write, these entries together are no larger than the
+        // snapshot. So let the log grow to the size of the snapshot, even if that exceeds the configured limit.
         var most = options.RetainedLogBytesForFollowers;
         most = Math.Max(most, sendings.Select(sending => sending.Bytes).Concat(catchingUp.Values).DefaultIfEmpty().Max());
         return core.Log.RetainedBytes <= most ? LogIndex.Min(to, NeededByFollowers(sendings)) : to;
@@ -32,7 +33,7 @@ internal sealed class LogForFollowers(RaftCore core, RaftOptions options)
     private bool IsCatchingUp(NodeId id, LogIndex trimPoint) =>
         core.Followers.FirstOrDefault(follower => follower.Id == id) is { IsActive: true } follower && follower.MatchIndex < trimPoint;
 
-    // Returns the index up to which no follower needs entries any more, as far as the leader knows.
+    // Returns the highest index up to which the log can be trimmed without removing an entry that a follower is known to need.
     private LogIndex NeededByFollowers(IReadOnlyCollection<SnapshotSending> sendings)
     {
         var needed = core.Log.LastIndex;

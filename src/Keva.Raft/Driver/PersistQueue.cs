@@ -4,8 +4,7 @@ using Keva.Raft.Messages;
 namespace Keva.Raft.Driver;
 
 /// <summary>
-/// The numbered writes of a server to its journal, and the messages that must not leave before some of these writes are
-/// durable.
+/// Numbers a server's writes to its journal. It also holds back each message until the writes on which the message depends are durable.
 /// </summary>
 internal sealed class PersistQueue(GroupId group, HardState hardState, IJournalPort journal, Action<NodeId, RaftMessage> send)
 {
@@ -19,10 +18,10 @@ internal sealed class PersistQueue(GroupId group, HardState hardState, IJournalP
     /// <summary>The hard state that is on disk.</summary>
     public HardState DurableHardState { get; private set; } = hardState;
 
-    /// <summary>Whether <paramref name="current"/> is on disk, and no other hard state is on its way there.</summary>
+    /// <summary>Whether <paramref name="current"/> is on disk, and no write of another hard state is pending.</summary>
     public bool IsHardStateDurable(HardState current) => hardStateWrites.Count == 0 && DurableHardState == current;
 
-    /// <summary>Collects a write for <see cref="HandOver"/>.</summary>
+    /// <summary>Queues a write until the next call of <see cref="HandOver"/>.</summary>
     /// <returns>The number of the write.</returns>
     public long Write(HardState? changed, LogReset? reset, EntryBatch? entries)
     {
@@ -37,7 +36,7 @@ internal sealed class PersistQueue(GroupId group, HardState hardState, IJournalP
         return lastSequence;
     }
 
-    /// <summary>Passes the collected writes to the journal.</summary>
+    /// <summary>Passes the queued writes to the journal.</summary>
     public void HandOver()
     {
         foreach (var write in collected)
@@ -48,7 +47,7 @@ internal sealed class PersistQueue(GroupId group, HardState hardState, IJournalP
         collected.Clear();
     }
 
-    /// <summary>Sends a message, or holds it until all state that the message vouches for is durable.</summary>
+    /// <summary>Sends a message, or holds it until all state that the message reports or depends on is durable.</summary>
     public void Deliver(OutgoingMessage outgoing)
     {
         var after = outgoing.After == Durability.Log ? lastSequence : lastHardStateSequence;
@@ -62,7 +61,7 @@ internal sealed class PersistQueue(GroupId group, HardState hardState, IJournalP
         }
     }
 
-    /// <summary>The writes up to <paramref name="sequence"/> are durable.</summary>
+    /// <summary>Called when the writes up to <paramref name="sequence"/> have become durable.</summary>
     public void OnPersisted(long sequence)
     {
         Invariant.Check(sequence > persistedSequence && sequence <= lastSequence, "each write becomes durable once, and all in order");

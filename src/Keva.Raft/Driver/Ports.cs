@@ -5,8 +5,8 @@ using Keva.Raft.Messages;
 namespace Keva.Raft.Driver;
 
 /// <summary>
-/// Everything that the driver uses outside of itself. No method waits for a result. Instead, the driver's owner passes each result to the
-/// driver. The documentation of each port method names the driver method to call.
+/// The driver's interfaces to the outside world. No method waits for a result. Instead, the driver's owner passes each result to the
+/// driver. The documentation of each port method names the driver method that the owner must call with the result.
 /// </summary>
 public sealed record RaftPorts(
     IJournalPort Journal,
@@ -40,16 +40,19 @@ public interface IPeerPort
 
 public interface IStateMachinePort
 {
-    /// <summary>Applies entries, which directly follow those of the last call. Then call <see cref="RaftDriver.OnApplied"/>.</summary>
+    /// <summary>
+    /// Applies entries to the state machine. They directly follow the entries of the previous call. Then call
+    /// <see cref="RaftDriver.OnApplied"/>.
+    /// </summary>
     void Apply(EntryBatch entries);
 }
 
-/// <summary>Reads and writes snapshots, which are made from checkpoints. The driver decides which chunk goes where.</summary>
+/// <summary>Reads and writes snapshots, which are made from checkpoints. The driver decides which chunk is sent to which server.</summary>
 public interface ISnapshotPort
 {
     /// <summary>
-    /// Opens a consistent view of the state for <paramref name="peer"/>, and closes an earlier one for the same peer.
-    /// Then call <see cref="RaftDriver.OnSnapshotOpened"/> or <see cref="RaftDriver.OnSnapshotFailed"/>.
+    /// Opens a consistent view of the state for <paramref name="peer"/>, and closes any earlier view for the same peer. Then call
+    /// <see cref="RaftDriver.OnSnapshotOpened"/> or <see cref="RaftDriver.OnSnapshotFailed"/>.
     /// </summary>
     void Open(NodeId peer);
 
@@ -58,10 +61,10 @@ public interface ISnapshotPort
 
     void Close(NodeId peer);
 
-    /// <summary>Begins to receive a snapshot, and forgets what was received of an earlier one.</summary>
+    /// <summary>Begins to receive a snapshot, and discards any chunks of an earlier snapshot.</summary>
     void BeginReceive(SnapshotDescription snapshot);
 
-    /// <summary>Forgets the received chunks. At this moment no chunk is being written. The driver expects no answer.</summary>
+    /// <summary>Discards the received chunks. The driver never calls this while a chunk is being written, and expects no result.</summary>
     void GiveUpReceive();
 
     /// <summary>
@@ -71,8 +74,8 @@ public interface ISnapshotPort
     void WriteChunk(long chunkNumber, ReadOnlyMemory<byte> data);
 
     /// <summary>
-    /// All chunks are stored: durably replaces the state by the snapshot. Then call
-    /// <see cref="RaftDriver.OnSnapshotInstalled"/>. If the old state is still in place, call
+    /// Called once all chunks are stored. Durably replaces the state with the snapshot. Then call
+    /// <see cref="RaftDriver.OnSnapshotInstalled"/>. If the installation fails and leaves the old state in place, call
     /// <see cref="RaftDriver.OnSnapshotReceiveFailed"/>.
     /// </summary>
     void Install(SnapshotDescription snapshot);
@@ -80,19 +83,23 @@ public interface ISnapshotPort
 
 public interface IClientPort
 {
-    /// <summary>Reads with this id may be served once the state machine has applied the log up to the read index.</summary>
+    /// <summary>
+    /// Reports that a leader has confirmed a read. Once the state machine has applied the log up to the read index, this server may answer
+    /// the client requests that are waiting for this read id.
+    /// </summary>
     void ReadConfirmed(ConfirmedRead read);
 
     /// <summary>
-    /// These proposals of this server's clients for the term <paramref name="proposedFor"/> are not in the log and
-    /// never will be.
+    /// This server's clients made these proposals for the term <paramref name="proposedFor"/>. The proposals were refused: they are not in
+    /// the log and never will be.
     /// </summary>
     void ProposalsRefused(Term proposedFor, IReadOnlyList<ProposalId> proposals, ProposalRefusal reason);
 
     /// <summary>
-    /// This concerns the proposals up to <paramref name="last"/> that this server's clients made for the term
-    /// <paramref name="proposedFor"/>. The log contains none of them after <paramref name="index"/>. So each of them that was not applied
-    /// up to that index is lost.
+    /// The leader has answered <see cref="RaftDriver.RequestBarrier"/>. The answer covers the proposals up to <paramref name="last"/> that
+    /// this server's clients made for the term <paramref name="proposedFor"/>. None of these proposals can have a log index above
+    /// <paramref name="index"/>. So if a proposal has not been applied by the time the log is applied up to that index, the proposal is
+    /// lost.
     /// </summary>
     void BarrierSet(Term proposedFor, ProposalId last, LogIndex index);
 
@@ -106,24 +113,27 @@ public sealed record SnapshotDescription(EntryId LastEntry, ClusterConfiguration
 /// <summary>The leader of a term, as far as this server knows; <see cref="NodeId.None"/> if it does not know one.</summary>
 public readonly record struct Leadership(Term Term, NodeId Leader);
 
-/// <summary>Receives news about the configuration.</summary>
+/// <summary>Receives reports about changes of the Raft configuration.</summary>
 public interface IMembershipPort
 {
     /// <summary>
-    /// Another configuration is in force, or the present one was committed. Also called after the start. A
-    /// configuration that is not committed may still be undone.
+    /// A new Raft configuration has taken effect, or the present one was committed. Also called when the driver starts. A configuration
+    /// that is not committed may still be undone.
     /// </summary>
     void ConfigurationChanged(ClusterConfiguration configuration, bool isCommitted);
 
-    /// <summary>A leader says that this server is no longer a member, and this server's log does not contradict it.</summary>
+    /// <summary>
+    /// Called when a leader says that this server is no longer a member. Not called if this server's log contains a configuration that is
+    /// newer than the leader's last committed entry.
+    /// </summary>
     void MembershipEnded();
 
     /// <summary>
-    /// A requested change is complete (<see cref="ConfigurationRefusal.None"/>), or this server no longer tries to make
-    /// it.
+    /// Called when a requested change is complete (the refusal is then <see cref="ConfigurationRefusal.None"/>), or when this server has
+    /// given up on the change.
     /// </summary>
     /// <param name="requestId">The number of the request.</param>
-    /// <param name="refusal">The last reason for a refusal.</param>
-    /// <param name="problem">For <see cref="ConfigurationRefusal.Invalid"/>: the reason in words.</param>
+    /// <param name="refusal">Why the most recent attempt was refused.</param>
+    /// <param name="problem">An error message if the refusal is <see cref="ConfigurationRefusal.Invalid"/>.</param>
     void ChangeEnded(long requestId, ConfigurationRefusal refusal, string problem);
 }

@@ -3,8 +3,9 @@ using Keva.Raft.Messages;
 namespace Keva.Raft.Driver;
 
 /// <summary>
-/// The proposals that arrived since the last flush, so that they enter the log as one batch. A proposal is valid in one term only. If its
-/// sender has applied an entry of a later term but not the proposal, the sender knows that the proposal will never be applied.
+/// Collects the proposals that arrive between two flushes of the driver, so that they enter the log as one batch. A proposal is valid in
+/// one term only. So if the proposing server applies an entry of a later term without having applied the proposal, that server knows that
+/// the proposal will never be applied.
 /// </summary>
 internal sealed class ProposalInbox
 {
@@ -38,7 +39,7 @@ internal sealed class ProposalInbox
     }
 
     /// <summary>
-    /// Passes all proposals to the core. Reports the refused ones to <paramref name="refuse"/>, by origin and reason.
+    /// Passes all proposals to the core. Reports the refused ones to <paramref name="refuse"/>, grouped by origin and reason.
     /// </summary>
     public void ProposeTo(RaftCore core, bool stopping, Action<NodeId, Term, ProposalRefusal, IReadOnlyList<ProposalId>> refuse)
     {

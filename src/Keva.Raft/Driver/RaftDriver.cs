@@ -6,10 +6,10 @@ using Keva.Raft.Roles;
 namespace Keva.Raft.Driver;
 
 /// <summary>
-/// Runs a <see cref="RaftCore"/> and carries out its outputs in the only safe order: it writes to the journal, sends
-/// the messages that depend on these writes, and applies committed entries. Inputs are only collected until
-/// <see cref="Flush"/>. So everything that has arrived together becomes one write, one message per server, and one
-/// batch to apply. No method waits: the results of all operations return as inputs.
+/// Runs a <see cref="RaftCore"/> and carries out its outputs in the only safe order: it writes to the journal, sends the messages that
+/// depend on these writes, and applies committed entries. The effects of the inputs are collected, and carried out at the next
+/// <see cref="Flush"/>. So all inputs between two flushes together result in one write, one message per server, and one batch of entries to
+/// apply. No method blocks. The result of each operation is passed to the driver later, as another input.
 /// </summary>
 public sealed class RaftDriver
 {
@@ -36,9 +36,10 @@ public sealed class RaftDriver
     /// <param name="group">The group that the driver runs.</param>
     /// <param name="options">The core's options.</param>
     /// <param name="core">A new core.</param>
-    /// <param name="ports">Everything that the driver uses outside of itself.</param>
+    /// <param name="ports">The driver's interfaces to the outside world.</param>
     /// <param name="reset">
-    /// The reset from <see cref="Recovery"/> that the journal needs before anything else; null if there is none.
+    /// A log reset that must be the first write to the journal, because the checkpoint is ahead of the journal (see
+    /// <see cref="Recovery"/>). Null if no reset is needed.
     /// </param>
     public RaftDriver(GroupId group, RaftOptions options, RaftCore core, RaftPorts ports, LogReset? reset = null)
     {
@@ -76,13 +77,14 @@ public sealed class RaftDriver
     /// <summary>The highest index that the state machine has reported as applied.</summary>
     public LogIndex AppliedIndex => core.ReportedApplied;
 
-    /// <summary>The latest hash that the state machine has reported.</summary>
+    /// <summary>The latest state hash that the state machine has reported.</summary>
     public StateHashMark LatestMark => core.LatestStateHash;
 
     /// <summary>See <see cref="RaftCore.TicksUntilDue"/>.</summary>
     public int TicksUntilDue => !MustGiveWay && sendings.Count == 0 && forwards.IsEmpty && changes.IsEmpty ? core.TicksUntilDue : 1;
 
-    // Whether another server should lead. A leader must be able to write, and to send its checkpoint to followers that lag far behind.
+    // Whether this server should hand over its leadership. A leader must be able to write to its disk, and to send its checkpoint to
+    // followers that lag far behind.
     private bool MustGiveWay => !CanPersist || IsStopping || hasDamagedCheckpoint;
 
     public void Tick(TimeSpan now)
@@ -98,7 +100,7 @@ public sealed class RaftDriver
         forwards.Tick();
         if (IsLeader && MustGiveWay && --ticksUntilHandover <= 0)
         {
-            // Hand over to a server that can write and send its checkpoint, if there is one. Otherwise, keep leading as well as possible.
+            // Hand the leadership to another server if one can take it. Otherwise, this server keeps leading as best it can.
             TryHandOver();
         }
     }
@@ -141,9 +143,9 @@ public sealed class RaftDriver
     }
 
     /// <summary>
-    /// Accepts proposals of this server's clients for <paramref name="term"/>. Each proposal is refused, or is applied at most once and
-    /// before any entry of a later term. If its message gets lost, the proposal is neither refused nor applied: see
-    /// <see cref="RequestBarrier"/>.
+    /// Accepts proposals of this server's clients for <paramref name="term"/>. A refused proposal is never applied. Any other proposal is
+    /// applied at most once, and never after an entry of a later term. If the message that forwards a proposal to the leader gets lost, the
+    /// proposal is neither refused nor applied: see <see cref="RequestBarrier"/>.
     /// </summary>
     public void Propose(Term term, IReadOnlyList<Proposal> proposals)
     {
@@ -164,8 +166,9 @@ public sealed class RaftDriver
     }
 
     /// <summary>
-    /// Finds out which of the proposals for <paramref name="term"/> up to <paramref name="last"/> were lost on their way to the leader.
-    /// <see cref="IClientPort.BarrierSet"/> receives the answer. If no answer arrives, call this method again.
+    /// Finds out which forwarded proposals were lost on their way to the leader. The question covers <paramref name="last"/> and all
+    /// earlier proposals that were made for <paramref name="term"/>. <see cref="IClientPort.BarrierSet"/> receives the answer. If no answer
+    /// arrives, call this method again.
     /// </summary>
     public void RequestBarrier(Term term, ProposalId last)
     {
@@ -182,7 +185,7 @@ public sealed class RaftDriver
         core.RequestRead(readId, lease);
     }
 
-    /// <summary>The journal's writes up to <paramref name="sequence"/> are durable.</summary>
+    /// <summary>Called when the journal's writes up to <paramref name="sequence"/> have become durable.</summary>
     public void OnPersisted(long sequence)
     {
         writes.OnPersisted(sequence);
@@ -198,16 +201,15 @@ public sealed class RaftDriver
     }
 
     /// <summary>
-    /// Requests a change of the configuration from the present leader. <see cref="IMembershipPort.ChangeEnded"/> always
-    /// receives the result.
+    /// Asks the current leader to change the Raft configuration. <see cref="IMembershipPort.ChangeEnded"/> always receives the result.
     /// </summary>
     /// <param name="requestId">A number that no other request has.</param>
-    /// <param name="change">The wanted change.</param>
+    /// <param name="change">The requested change.</param>
     public void RequestChange(long requestId, ConfigurationChange change) => changes.Begin(requestId, change);
 
     /// <summary>
-    /// Asks the leader to hand its leadership to <paramref name="target"/>. If the target is none, the most advanced
-    /// follower gets it. Returns false if no leader is known or the leadership cannot be handed over.
+    /// Asks the leader to hand its leadership to <paramref name="target"/>. If the target is <see cref="NodeId.None"/>, the follower with
+    /// the most entries becomes the leader. Returns false if no leader is known or the leadership cannot be handed over.
     /// </summary>
     public bool RequestTransfer(NodeId target)
     {
@@ -225,19 +227,19 @@ public sealed class RaftDriver
     }
 
     /// <summary>
-    /// Tells a server that it is no longer a member, although the server believes that it is. Only a leader with a committed configuration
-    /// may say this.
+    /// Notifies a server that it has been removed from the group. Use this if the removed server still believes that it is a member. Only a
+    /// leader whose configuration is committed may call this.
     /// </summary>
     public void TellMembershipEnded(NodeId server) =>
         SendWhenHardStateIsDurable(server, new MembershipEnded(core.Term, core.Log.IdAt(core.Log.CommitIndex)));
 
     /// <summary>
-    /// Whether other servers receive this server's answers. No answer leaves if the disk accepts no writes and the server has a new term
-    /// that is not durable yet.
+    /// Whether this server can send answers to other servers. An answer must wait until the term and vote are durable. So this is false if
+    /// the term or vote is not durable yet and the disk accepts no writes.
     /// </summary>
     public bool IsHeard => CanPersist || writes.IsHardStateDurable(core.HardState);
 
-    /// <summary>The latest term that is on disk. No message names a later one.</summary>
+    /// <summary>The latest term that is on disk. This server sends no message with a later term.</summary>
     public Term DurableTerm => writes.DurableHardState.Term;
 
     public void OnJournalStalled()
@@ -254,7 +256,7 @@ public sealed class RaftDriver
     }
 
     /// <summary>
-    /// The state machine has applied the log up to <paramref name="index"/>. Its latest hash is
+    /// Called when the state machine has applied the log up to <paramref name="index"/>. The latest state hash is
     /// <paramref name="latest"/>.
     /// </summary>
     public void OnApplied(LogIndex index, StateHashMark latest)
@@ -269,7 +271,7 @@ public sealed class RaftDriver
     }
 
     /// <summary>
-    /// A checkpoint is durable. The log that it contains can be deleted, except for a part that slow followers still
+    /// Called when a checkpoint has become durable. The entries that it covers can be deleted, except for those that slow followers still
     /// need.
     /// </summary>
     public void OnCheckpoint(LogIndex checkpoint)
@@ -286,8 +288,8 @@ public sealed class RaftDriver
     public void OnPeerUnreachable(NodeId peer) => core.OnPeerUnreachable(peer);
 
     /// <summary>
-    /// Hands over the leadership if another server can take it. As long as this server leads, it refuses new proposals. Afterwards it
-    /// forwards the proposals of its clients to the new leader.
+    /// Prepares this server to stop: hands over the leadership if another server can take it. Until the handover, this server refuses new
+    /// proposals. After the handover, it forwards the proposals of its clients to the new leader.
     /// </summary>
     public void BeginStop()
     {
@@ -310,8 +312,10 @@ public sealed class RaftDriver
 
     public void OnSnapshotChunkRead(NodeId peer, long chunkNumber, ReadOnlyMemory<byte> data, bool isLast)
     {
-        // This server may have lost its leadership while the chunk was being read. Only a leader may send it.
-        if (IsLeader && sendings.TryGetValue(peer, out var sending) && sending.OnChunkRead(core.Term, chunkNumber, data, isLast) is { } message)
+        // This server may have lost its leadership while the chunk was being read. Only a leader may send chunks.
+        if (IsLeader
+            && sendings.TryGetValue(peer, out var sending)
+            && sending.OnChunkRead(core.Term, chunkNumber, data, isLast) is { } message)
         {
             Send(peer, message);
         }
@@ -334,7 +338,8 @@ public sealed class RaftDriver
     {
         if (receiving.LastEntry is { } lastEntry && HoldsAllOf(lastEntry))
         {
-            // The entries themselves have arrived in the meantime, for example from a later leader.
+            // The snapshot is no longer needed. In the meantime, the log has received the entries that the snapshot covers, for example
+            // from a later leader.
             AnswerInstalled(receiving.GiveUp(), lastEntry);
         }
         else if (receiving.OnChunkWritten(core.Term) is { } answer)
@@ -356,7 +361,8 @@ public sealed class RaftDriver
         unappliedBytes = 0;
         writes.Write(core.HardState, reset, null);
         writes.HandOver();
-        writes.Deliver(new OutgoingMessage(sender, new InstallSnapshotResponse(core.Term, snapshot.LastEntry, 0, Installed: true), Durability.Log));
+        writes.Deliver(
+            new OutgoingMessage(sender, new InstallSnapshotResponse(core.Term, snapshot.LastEntry, 0, Installed: true), Durability.Log));
     }
 
     /// <summary>The snapshot could not be stored or installed. The old state is still in place.</summary>
@@ -370,7 +376,7 @@ public sealed class RaftDriver
         receiving.Forget();
     }
 
-    /// <summary>Processes everything that was collected since the last call.</summary>
+    /// <summary>Acts on all inputs since the last call: writes to the journal, sends messages, and applies committed entries.</summary>
     public void Flush()
     {
         ProposeFromInbox();
@@ -421,7 +427,8 @@ public sealed class RaftDriver
         }
     }
 
-    // The message may contain a newer term than the journal has received. So it is delivered only after the next write.
+    // The message may contain a term that has not been passed to the journal yet. So the message is queued until the next flush has created
+    // the journal write that stores this term.
     private void SendWhenHardStateIsDurable(NodeId to, RaftMessage message) =>
         answers.Add(new OutgoingMessage(to, message, Durability.HardState));
 
@@ -452,14 +459,15 @@ public sealed class RaftDriver
 
     private void SetBarrier(NodeId from, ProposalId last)
     {
-        // The proposals that have arrived so far enter the log in front of the barrier.
+        // The proposals that have arrived so far are appended to the log before the barrier takes effect.
         ProposeFromInbox();
         barriers.Set(core.Term, last);
         core.TellOfCommit(from);
         SendWhenHardStateIsDurable(from, new ForwardBarrierSet(core.Term, last, core.Log.LastIndex));
     }
 
-    // The term may have changed since the last flush. The inbox then refuses the proposals for the earlier term.
+    // The term may have changed since the last flush. The inbox holds proposals for one term only, so empty it first. Any proposals for the
+    // earlier term are refused in the process.
     private void SettleInboxBefore(Term term)
     {
         if (inbox.Term != term)
@@ -503,7 +511,9 @@ public sealed class RaftDriver
         {
             if (request.Term != core.Term || !request.Snapshot.IsAtLeastAsUpToDateAs(core.Log.Forgotten))
             {
-                // Dropping the chunk is safe: the leader sends an unanswered snapshot again, and later has a newer snapshot.
+                // The chunk is from another term, or the snapshot is older than the log that this server deleted when it was removed from
+                // the group. Dropping the chunk is safe: the leader retries a transfer that gets no answer, and will eventually have a
+                // newer snapshot.
                 continue;
             }
 
@@ -525,13 +535,15 @@ public sealed class RaftDriver
     }
 
     /// <summary>
-    /// Whether the log makes a snapshot unnecessary. Committed entries are equal on all servers. And if the log shares
-    /// an entry with the snapshot, all entries before it are equal, too. The entries behind it must stay, because this
-    /// server may have acknowledged them (figure 5.3, step 6).
+    /// Whether the log already has everything that the snapshot contains. That is true if the snapshot ends at or before the commit index,
+    /// because committed entries are equal on all servers. It is also true if the log contains the snapshot's last entry, because all
+    /// earlier entries then match the leader's, too. The log's later entries must stay, because this server may have acknowledged them
+    /// (figure 5.3, step 6).
     /// </summary>
     private bool HoldsAllOf(EntryId snapshot) => snapshot.Index <= core.Log.CommitIndex || core.Log.Contains(snapshot);
 
-    // From now on, the sender relies on this server's disk. So the log must be durable before the answer leaves.
+    // After this answer, the leader assumes that this server has everything up to the end of the snapshot on disk. So the log must be
+    // durable before the answer leaves.
     private void AnswerInstalled(NodeId sender, EntryId snapshot) =>
         answers.Add(new OutgoingMessage(sender, new InstallSnapshotResponse(core.Term, snapshot, 0, Installed: true), Durability.Log));
 

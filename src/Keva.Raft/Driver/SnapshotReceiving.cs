@@ -3,8 +3,8 @@ using Keva.Raft.Messages;
 namespace Keva.Raft.Driver;
 
 /// <summary>
-/// A snapshot that this follower receives. Chunks arrive in order. The follower answers each chunk once it has stored
-/// the chunk, and the last one once the whole snapshot is installed.
+/// Tracks the snapshot that this follower is receiving. Chunks arrive in order. The follower answers each chunk once it has stored the
+/// chunk, but it answers the last chunk only once the whole snapshot is installed.
 /// </summary>
 internal sealed class SnapshotReceiving(ISnapshotPort port)
 {
@@ -27,12 +27,12 @@ internal sealed class SnapshotReceiving(ISnapshotPort port)
     /// <summary>Returns the answer to send at once; null if the answer comes later or none is needed.</summary>
     public InstallSnapshotResponse? OnChunk(NodeId from, InstallSnapshotRequest request)
     {
-        // In one term, a leader always divides the same snapshot into the same chunks. Another leader may divide it
-        // differently, and the chunks of the two must not be mixed.
+        // In one term, a leader always divides the same snapshot into the same chunks. Another leader may divide it differently, and the
+        // chunks of two leaders must not be mixed.
         var isSame = snapshot?.LastEntry == request.Snapshot && sender == from && term == request.Term;
         if (IsInstalling)
         {
-            // This answer tells the sender that all chunks have arrived. So the sender does not give up, however long the installation
+            // This answer tells the sender that all chunks have arrived. The sender then keeps waiting, no matter how long the installation
             // takes.
             return isSame ? Answer(nextChunk) : null;
         }
@@ -44,7 +44,7 @@ internal sealed class SnapshotReceiving(ISnapshotPort port)
 
         if (request.ChunkNumber == 0)
         {
-            // Begin again even if some chunks are here, because the sender no longer knows about them.
+            // The sender has started over and no longer knows which chunks are stored here. So discard them and start over, too.
             Begin(from, request);
         }
         else if (!isSame)
@@ -67,7 +67,7 @@ internal sealed class SnapshotReceiving(ISnapshotPort port)
     }
 
     /// <summary>
-    /// A chunk was stored. Returns the answer for the sender. After the last chunk, returns null and begins the
+    /// Called when a chunk has been stored. Returns the answer for the snapshot's sender. After the last chunk, returns null and begins the
     /// installation.
     /// </summary>
     public (NodeId To, InstallSnapshotResponse Response)? OnChunkWritten(Term currentTerm)
@@ -90,8 +90,8 @@ internal sealed class SnapshotReceiving(ISnapshotPort port)
     }
 
     /// <summary>
-    /// Abandons the snapshot, because the log now contains everything that is in it. No chunk may be in the middle of
-    /// being written. Returns the sender of the snapshot.
+    /// Abandons the snapshot, because the log now contains every entry that the snapshot covers. Do not call this while a chunk is being
+    /// written. Returns the sender of the snapshot.
     /// </summary>
     public NodeId GiveUp()
     {
@@ -101,7 +101,9 @@ internal sealed class SnapshotReceiving(ISnapshotPort port)
         return sender;
     }
 
-    /// <summary>The snapshot is installed. Returns its description, and the sender that expects an answer.</summary>
+    /// <summary>
+    /// Called when the snapshot has been installed. Returns the snapshot's description, and the sender that expects an answer.
+    /// </summary>
     public (NodeId To, SnapshotDescription Snapshot) OnInstalled()
     {
         Invariant.Check(IsInstalling && snapshot is not null, "an installation ends only after it has begun");

@@ -3,8 +3,9 @@ using Keva.Raft.Messages;
 namespace Keva.Raft.Driver;
 
 /// <summary>
-/// A snapshot that is being sent to a follower, one chunk at a time. The next chunk leaves when the follower has stored the previous chunk.
-/// If a chunk gets no answer, it is sent again, even over a new connection. The follower says where to continue.
+/// A snapshot that is being sent to a follower, one chunk at a time. The next chunk is sent when the follower has stored the previous
+/// chunk. If a chunk gets no answer, it is sent again. The transfer survives the loss of a connection. The follower's answer names the
+/// chunk to continue with.
 /// </summary>
 internal sealed class SnapshotSending(NodeId peer, RaftOptions options)
 {
@@ -17,16 +18,16 @@ internal sealed class SnapshotSending(NodeId peer, RaftOptions options)
 
     public NodeId Peer { get; } = peer;
 
-    /// <summary>The bytes of the snapshot that were sent so far.</summary>
+    /// <summary>How many bytes of the snapshot have been sent so far.</summary>
     public long Bytes { get; private set; }
 
-    /// <summary>The last index that the snapshot contains; null before it is open.</summary>
+    /// <summary>The last index that the snapshot contains; null until the snapshot has been opened.</summary>
     public LogIndex? LastIndex => snapshot?.LastEntry.Index;
 
     /// <summary>Whether there was no progress for so long that the transfer must be abandoned.</summary>
     public bool IsTimedOut => ticksSinceProgress >= options.SnapshotTimeoutTicks;
 
-    /// <summary>The snapshot is open. Returns the first chunk to read.</summary>
+    /// <summary>Called when the snapshot has been opened. Returns the number of the first chunk to read.</summary>
     public long OnOpened(SnapshotDescription opened)
     {
         snapshot = opened;
@@ -34,7 +35,10 @@ internal sealed class SnapshotSending(NodeId peer, RaftOptions options)
         return requested = 0;
     }
 
-    /// <summary>A chunk was read. Returns the message that contains it; null if the chunk is no longer needed.</summary>
+    /// <summary>
+    /// Called when a chunk has been read. Returns the message that carries the chunk to the follower; null if the chunk is no longer
+    /// needed.
+    /// </summary>
     public InstallSnapshotRequest? OnChunkRead(Term term, long chunkNumber, ReadOnlyMemory<byte> data, bool isLast)
     {
         if (snapshot is null || chunkNumber != requested)
@@ -54,8 +58,8 @@ internal sealed class SnapshotSending(NodeId peer, RaftOptions options)
     }
 
     /// <summary>
-    /// Returns whether the answer belongs to this transfer. If so, <paramref name="read"/> is the next chunk to read;
-    /// null if there is none.
+    /// Returns whether the answer belongs to this transfer. If so, <paramref name="read"/> is the next chunk to read, or null if no chunk
+    /// needs to be read.
     /// </summary>
     public bool OnResponse(InstallSnapshotResponse response, out long? read)
     {
@@ -67,8 +71,8 @@ internal sealed class SnapshotSending(NodeId peer, RaftOptions options)
 
         if (response.Installed || requested >= 0 || current is null || response.NextChunk == current.ChunkNumber)
         {
-            // There is nothing to read. The follower has everything, or the next chunk is being read, or the follower has not received the
-            // chunk that was sent last.
+            // There is nothing to read. Either the follower has installed the snapshot, or the next chunk is already being read, or the
+            // follower has not yet received the chunk that was sent last.
             return true;
         }
 

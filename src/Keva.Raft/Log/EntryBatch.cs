@@ -10,8 +10,8 @@ public sealed class EntryBatch
 
     private readonly LogEntry[] entries;
 
-    // The journal and the connections use a batch on threads of their own. A reference can be replaced atomically, but
-    // a ReadOnlyMemory cannot. At worst, two threads encode the same entries.
+    // The journal and the network connections use the same batch from different threads. So the encoded bytes are wrapped in a class: a
+    // reference can be replaced atomically, but a ReadOnlyMemory cannot. At worst, two threads encode the same entries.
     private EncodedForm? encoded;
 
     /// <param name="entries">The array belongs to the batch from now on. Indexes must be consecutive, and terms must not decrease.</param>
@@ -51,10 +51,10 @@ public sealed class EntryBatch
     /// <summary>The sum of <see cref="LogEntry.Size"/> over all entries.</summary>
     public long Size { get; }
 
-    /// <summary>The entries in the form of <see cref="EntryBatchCodec"/>.</summary>
+    /// <summary>The entries as encoded by <see cref="EntryBatchCodec"/>.</summary>
     public ReadOnlyMemory<byte> Encoded => (encoded ??= new EncodedForm(EntryBatchCodec.Encode(entries))).Bytes;
 
-    /// <summary>Reads a batch that comes from outside. Returns false unless the bytes are exactly one well-formed batch.</summary>
+    /// <summary>Reads a batch from bytes that may be malformed. Returns false unless the bytes are exactly one well-formed batch.</summary>
     public static bool TryDecode(ReadOnlyMemory<byte> bytes, out EntryBatch batch)
     {
         if (!EntryBatchCodec.TryDecode(bytes, out var decoded))

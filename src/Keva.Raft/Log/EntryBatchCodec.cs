@@ -3,11 +3,11 @@ using System.Buffers.Binary;
 namespace Keva.Raft.Log;
 
 /// <summary>
-/// The bytes of consecutive entries. The journal and the messages between nodes use the same form. Little endian:
+/// Encodes and decodes a batch of consecutive entries. The journal and the messages between nodes use the same form. Little endian:
 /// <code>
 /// count : uint32 | first index : int64 | then per entry:  term : int64 | kind : byte | length : uint32 | payload
 /// </code>
-/// It contains no version and no checksum, because the journal's row or the message's frame around it has both.
+/// The encoding has no version and no checksum, because the enclosing journal row or message frame has both.
 /// </summary>
 public static class EntryBatchCodec
 {
@@ -40,9 +40,8 @@ public static class EntryBatchCodec
     }
 
     /// <summary>
-    /// Reads a batch. The payloads point into <paramref name="bytes"/>. Returns false unless the bytes are exactly one
-    /// batch with ascending indexes, positive terms that do not decrease, and known kinds. Wrong input causes no large
-    /// allocations.
+    /// Reads a batch. The payloads point into <paramref name="bytes"/>. Returns false unless the bytes are exactly one batch with ascending
+    /// indexes, positive terms that do not decrease, and only known kinds of entry. Malformed input causes no large allocations.
     /// </summary>
     public static bool TryDecode(ReadOnlyMemory<byte> bytes, out LogEntry[] entries)
     {

@@ -3,7 +3,7 @@ namespace Keva.Raft.Log;
 /// <summary>The purpose of an entry.</summary>
 public enum EntryKind : byte
 {
-    /// <summary>Does nothing. A new leader commits such an entry, and with it all entries before it (§3.6.2, §6.4).</summary>
+    /// <summary>Does nothing. A new leader commits such an entry in order to commit all earlier entries, too (§3.6.2, §6.4).</summary>
     NoOperation = 0,
 
     /// <summary>A command for the state machine. Raft does not look at the payload.</summary>
@@ -13,11 +13,11 @@ public enum EntryKind : byte
     Configuration = 2,
 }
 
-/// <summary>An entry of the replicated log. Nobody may change the payload after the entry was created.</summary>
+/// <summary>An entry of the replicated log. The payload must not be modified after the entry has been created.</summary>
 public readonly record struct LogEntry(LogIndex Index, Term Term, EntryKind Kind, ReadOnlyMemory<byte> Payload)
 {
     public EntryId Id => new(Index, Term);
 
-    /// <summary>How many bytes the entry counts in limits: its payload and the fixed size of an entry in a batch.</summary>
+    /// <summary>The size that counts towards byte limits: the payload plus the header that each entry has in a batch.</summary>
     public long Size => Payload.Length + EntryBatchCodec.EntryOverhead;
 }

@@ -1,8 +1,8 @@
 namespace Keva.Raft.Log;
 
 /// <summary>
-/// The log from the last trim to its end. All of it is in memory, so that the core never waits for a disk. This class
-/// also tracks which entries the journal has, and which of them are durable.
+/// The log entries that have not been trimmed. They are all in memory, so that the core never waits for a disk. This class also tracks
+/// which entries have been passed to the journal, and which of them are durable.
 /// <para>
 /// Invariants: Start.Index ≤ AppliedIndex ≤ CommitIndex ≤ LastIndex; DurableIndex ≤ LastIndex; committed entries never
 /// change.
@@ -10,7 +10,8 @@ namespace Keva.Raft.Log;
 /// </summary>
 public sealed class RaftLog
 {
-    // Enough for followers that keep up with the leader. For a follower that lags further behind, the entries are put into a new batch.
+    // The log remembers this many recent batches, so that it can send them without encoding their entries again. That is enough for
+    // followers that keep up with the leader. For a follower that lags further behind, the log builds a new batch.
     private const int RememberedBatches = 8;
 
     private readonly List<LogEntry> entries = [];
@@ -19,9 +20,9 @@ public sealed class RaftLog
     private int head;
 
     /// <param name="start">The entry directly before the first recovered one.</param>
-    /// <param name="recovered">The entries that the journal contains behind <paramref name="start"/>. All of them are durable.</param>
+    /// <param name="recovered">The entries that the journal contains after <paramref name="start"/>. All of them are durable.</param>
     /// <param name="applied">
-    /// The last index that the recovered state machine has applied. The log is committed at least up to there.
+    /// The last index that the recovered state machine has applied. The log is committed at least up to that index.
     /// </param>
     public RaftLog(EntryId start, IEnumerable<LogEntry> recovered, LogIndex applied)
     {
@@ -44,8 +45,8 @@ public sealed class RaftLog
     public EntryId Start { get; private set; }
 
     /// <summary>
-    /// The last entry of an earlier log of this server, which the server deleted when it was removed from the group. Zero if there was
-    /// none.
+    /// A server deletes its log when it is removed from the group. This is the id of the last entry in that deleted log; zero if this
+    /// server has never deleted its log.
     /// </summary>
     public EntryId Forgotten { get; init; }
 
@@ -61,23 +62,23 @@ public sealed class RaftLog
     /// <summary>All entries up to this index are on this server's disk.</summary>
     public LogIndex DurableIndex { get; private set; }
 
-    /// <summary>Bytes of all entries in this log, by <see cref="LogEntry.Size"/>.</summary>
+    /// <summary>The total size of all entries in this log, as measured by <see cref="LogEntry.Size"/>.</summary>
     public long RetainedBytes { get; private set; }
 
-    /// <summary>Bytes of the entries that were not passed to the state machine yet.</summary>
+    /// <summary>The total size of the entries that have not been passed to the state machine yet.</summary>
     public long UnappliedBytes { get; private set; }
 
     /// <summary>Whether the log contains batches that the journal has not received yet.</summary>
     public bool HasUnwritten => pending.Count > 0 && pending[^1].Sequence == 0;
 
-    /// <summary>Bytes of appended batches that are not durable yet.</summary>
+    /// <summary>The total size of the appended batches that are not durable yet.</summary>
     public long PendingBytes { get; private set; }
 
     private int Count => entries.Count - head;
 
     /// <summary>
-    /// Whether a server whose log ends with this entry has everything that this server may have acknowledged (§3.6.1). That includes the
-    /// entries of a log that this server has deleted (<see cref="Forgotten"/>).
+    /// Whether a server whose log ends with <paramref name="last"/> has everything that this server may have acknowledged (§3.6.1). That
+    /// includes the entries of a log that this server has deleted (<see cref="Forgotten"/>).
     /// </summary>
     public bool IsCoveredBy(EntryId last) => last.IsAtLeastAsUpToDateAs(LastEntry) && last.IsAtLeastAsUpToDateAs(Forgotten);
 
@@ -112,10 +113,10 @@ public sealed class RaftLog
     }
 
     /// <summary>
-    /// Appends a batch. The log must contain the entry before it. First removes all existing entries that conflict with
-    /// the batch. Entries that are already in the log stay: a delayed request must not shorten the log (§3.5).
+    /// Appends a batch. The log must already contain the entry that precedes the batch. Existing entries that conflict with the batch are
+    /// removed first. If there is no conflict, all existing entries stay, because a delayed request must not shorten the log (§3.5).
     /// </summary>
-    /// <returns>The new entries. They have replaced everything from the index of the first one on.</returns>
+    /// <returns>The entries that were added. Any old entries at or after the index of the first added entry have been removed.</returns>
     public EntryBatch Append(EntryBatch batch)
     {
         Invariant.Check(!batch.IsEmpty && batch.First.Index <= LastIndex.Next(), "there is no gap between the log and a new batch");
@@ -154,8 +155,8 @@ public sealed class RaftLog
     }
 
     /// <summary>
-    /// Passes the batches that the journal has not received yet to <paramref name="write"/>, which returns the number
-    /// of the write.
+    /// Calls <paramref name="write"/> for each batch that the journal has not received yet. The callback returns the sequence number of the
+    /// journal write.
     /// </summary>
     public void TakeUnwritten(Func<EntryBatch, long> write)
     {
@@ -168,7 +169,7 @@ public sealed class RaftLog
         }
     }
 
-    /// <summary>The journal has made its writes up to <paramref name="sequence"/> durable.</summary>
+    /// <summary>Called when the journal has made its writes up to <paramref name="sequence"/> durable.</summary>
     public void OnPersisted(long sequence)
     {
         var done = 0;
@@ -197,8 +198,8 @@ public sealed class RaftLog
     /// <summary>Returns the next entries to apply; null if there are none.</summary>
     /// <param name="maxBytes">About how many bytes of entries to return.</param>
     /// <param name="durableOnly">
-    /// Whether to return only entries that are durable on this server. For safety it is enough that they are committed, because a majority
-    /// has them. But as long as the disk works, the checkpoint must not get ahead of the journal, so entries must also be durable here.
+    /// Whether to return only entries that are durable on this server. Applying a committed entry is always safe, because a majority has
+    /// the entry. But as long as the disk works, the checkpoint must not get ahead of the journal, so the caller sets this flag.
     /// </param>
     public EntryBatch? TakeCommitted(long maxBytes, bool durableOnly)
     {
@@ -215,8 +216,8 @@ public sealed class RaftLog
     }
 
     /// <summary>
-    /// Returns the entries from <paramref name="from"/> on: about <paramref name="maxBytes"/> at most, but at least one
-    /// entry.
+    /// Returns consecutive entries, starting at <paramref name="from"/>. Their total size is limited to about <paramref name="maxBytes"/>,
+    /// but the result always has at least one entry.
     /// </summary>
     public EntryBatch Slice(LogIndex from, LogIndex to, long maxBytes)
     {
@@ -243,9 +244,9 @@ public sealed class RaftLog
     }
 
     /// <summary>
-    /// Returns the last entry at or before <paramref name="index"/> whose term is not above <paramref name="term"/>. If
-    /// another log has <paramref name="term"/> at <paramref name="index"/>, the two logs can share this entry but no
-    /// later one (fast backtracking).
+    /// Returns the last entry at or before <paramref name="index"/> whose term is not above <paramref name="term"/>. This is used for fast
+    /// backtracking. Suppose that another server's log has an entry with the given index and term. Up to that index, the returned entry is
+    /// then the last one that the two logs can have in common.
     /// </summary>
     public EntryId LastEntryNotAbove(LogIndex index, Term term)
     {
@@ -290,9 +291,8 @@ public sealed class RaftLog
     }
 
     /// <summary>
-    /// Returns the index up to which the log can be trimmed after a checkpoint at <paramref name="checkpoint"/>. The
-    /// last <paramref name="retainedEntries"/> entries stay, or fewer if these have more than
-    /// <paramref name="retainedBytes"/>.
+    /// Returns the index up to which the log can be trimmed after a checkpoint at <paramref name="checkpoint"/>. The last
+    /// <paramref name="retainedEntries"/> entries stay, or fewer if their size exceeds <paramref name="retainedBytes"/>.
     /// </summary>
     public LogIndex TrimPoint(LogIndex checkpoint, long retainedEntries, long retainedBytes)
     {
@@ -308,7 +308,7 @@ public sealed class RaftLog
         return index;
     }
 
-    /// <summary>A snapshot replaces the whole log (§5, figure 5.3).</summary>
+    /// <summary>Discards the whole log, because a snapshot has replaced it (§5, figure 5.3).</summary>
     public void ResetTo(EntryId snapshot)
     {
         Invariant.Check(snapshot.Index > CommitIndex, "a snapshot replaces only a log that lags behind it");
@@ -340,8 +340,8 @@ public sealed class RaftLog
         DurableIndex = LogIndex.Min(DurableIndex, index.Previous());
         foreach (var batch in pending)
         {
-            // The writes of these batches may still complete. But the removed entries no longer count as durable, even
-            // if the same entries return later, because a write that overrides them is on its way.
+            // The writes of these batches may still complete. But these writes must not make the removed entries count as durable, because
+            // a later write will overwrite those entries on disk. This holds even if the same entries are appended again later.
             batch.DurableTo = LogIndex.Min(batch.DurableTo, index.Previous());
         }
     }
@@ -364,10 +364,14 @@ public sealed class RaftLog
     {
         public required EntryBatch Batch { get; init; }
 
-        /// <summary>The number of the write; zero if the journal has not received the batch yet.</summary>
+        /// <summary>
+        /// The sequence number of the journal write that stores the batch; zero if the journal has not received the batch yet.
+        /// </summary>
         public long Sequence { get; set; }
 
-        /// <summary>The highest index that becomes durable with this batch. It becomes lower if entries are removed.</summary>
+        /// <summary>
+        /// The highest index that becomes durable with this batch. This index is lowered if entries of the batch are removed from the log.
+        /// </summary>
         public LogIndex DurableTo { get; set; }
     }
 }

@@ -3,19 +3,21 @@ using System.Collections.Immutable;
 namespace Keva.Raft.Membership;
 
 /// <summary>
-/// A member in the configuration. The addresses have the form <c>host:port</c>. They are the last known ones and do not
-/// identify the member.
+/// A member in the configuration. The addresses have the form <c>host:port</c>. They are only the last known addresses; a member is
+/// identified by its id.
 /// </summary>
 public sealed record RaftMember(NodeId Id, string Name, string PeerAddress, string HttpAddress);
 
 /// <summary>
-/// Says which members vote and which ones only learn (dissertation chapter 4). While two configurations overlap (joint
-/// consensus, §4.3), <see cref="OutgoingVoters"/> contains the voters of the old one. A configuration never changes.
-/// Its members are in the order of their ids.
+/// Says which members vote and which ones are non-voting learners (dissertation chapter 4). During joint consensus (§4.3),
+/// <see cref="OutgoingVoters"/> contains the voters of the old configuration. A configuration is immutable. Its members are sorted by id.
 /// </summary>
 public sealed class ClusterConfiguration : IEquatable<ClusterConfiguration>
 {
-    /// <summary>The version of state machine commands with which a cluster begins, unless all its founders can read a later one.</summary>
+    /// <summary>
+    /// The oldest format version of the commands in the log. A new cluster uses this version unless all founding nodes can read a later
+    /// version.
+    /// </summary>
     public const int FirstCommandVersion = 1;
 
     public static readonly ClusterConfiguration Empty = new([], [], [], [], ActorCluster.None, FirstCommandVersion);
@@ -39,27 +41,27 @@ public sealed class ClusterConfiguration : IEquatable<ClusterConfiguration>
     /// <summary>All members, voters and learners, in ascending order of their ids.</summary>
     public ImmutableArray<RaftMember> Members { get; }
 
-    /// <summary>The voters of this configuration, ascending. If it is joint, these are the voters of the new one.</summary>
+    /// <summary>The voters of this configuration, ascending. In a joint configuration, these are the new voters.</summary>
     public ImmutableArray<NodeId> Voters { get; }
 
-    /// <summary>The voters of the old configuration while the two overlap; otherwise empty.</summary>
+    /// <summary>During joint consensus, the voters of the old configuration; otherwise empty.</summary>
     public ImmutableArray<NodeId> OutgoingVoters { get; }
 
     /// <summary>The members that receive the log but never count in a quorum (§4.2.1), ascending.</summary>
     public ImmutableArray<NodeId> Learners { get; }
 
-    /// <summary>What the log decides about Akka.Cluster.</summary>
+    /// <summary>Records which process founded the Akka cluster, and which processes were removed from it.</summary>
     public ActorCluster Actors { get; }
 
     /// <summary>
     /// The highest version of state machine commands that the log may contain. All members can read commands of this version, and a node
-    /// that cannot read them is not admitted. The version never becomes lower.
+    /// that cannot read them is not admitted. The version never decreases.
     /// </summary>
     public int CommandVersion { get; }
 
     public bool IsJoint => OutgoingVoters.Length > 0;
 
-    /// <exception cref="ArgumentException">An id is zero or occurs twice, or a role contains an id that is not a member.</exception>
+    /// <exception cref="ArgumentException">An id is zero or occurs twice, or a voter or learner is not among the members.</exception>
     public static ClusterConfiguration Create(
         IEnumerable<RaftMember> members,
         IEnumerable<NodeId> voters,
@@ -90,8 +92,8 @@ public sealed class ClusterConfiguration : IEquatable<ClusterConfiguration>
     }
 
     /// <summary>
-    /// Returns the joint configuration of this one and <paramref name="old"/>. Each decision then needs a majority in both configurations
-    /// (§4.3).
+    /// Returns the joint configuration that combines this configuration with <paramref name="old"/>. Each decision then needs a majority in
+    /// both configurations (§4.3).
     /// </summary>
     public ClusterConfiguration JointlyWith(ClusterConfiguration old)
     {
@@ -101,11 +103,16 @@ public sealed class ClusterConfiguration : IEquatable<ClusterConfiguration>
     }
 
     /// <summary>
-    /// Returns the new configuration of a joint one. Voters of the old configuration that have no role in the new one
-    /// are removed.
+    /// Ends joint consensus: returns the new configuration without the old one. Old voters that are neither voters nor learners in the new
+    /// configuration are removed.
     /// </summary>
     public ClusterConfiguration WithoutOutgoing() =>
-        Create(Members.Where(member => Voters.Contains(member.Id) || Learners.Contains(member.Id)), Voters, learners: Learners, actors: Actors, commandVersion: CommandVersion);
+        Create(
+            Members.Where(member => Voters.Contains(member.Id) || Learners.Contains(member.Id)),
+            Voters,
+            learners: Learners,
+            actors: Actors,
+            commandVersion: CommandVersion);
 
     public RaftMember? Find(NodeId id)
     {
@@ -129,8 +136,7 @@ public sealed class ClusterConfiguration : IEquatable<ClusterConfiguration>
     public bool IsVoter(NodeId id) => Has(Voters, id) || Has(OutgoingVoters, id);
 
     /// <summary>
-    /// Whether this role contains the id. A peer may send tens of thousands of members, so this must not search the
-    /// whole list.
+    /// Uses binary search, because a configuration from another server may list tens of thousands of members.
     /// </summary>
     internal static bool Has(ImmutableArray<NodeId> role, NodeId id) => role.BinarySearch(id) >= 0;
 

@@ -5,12 +5,13 @@ using System.Text;
 namespace Keva.Raft.Membership;
 
 /// <summary>
-/// The bytes of a configuration in log entries, checkpoints and messages. Little endian:
+/// Encodes and decodes a Raft configuration for log entries, checkpoints and messages. Little endian:
 /// <code>
 /// version : byte | member count : uint16 | per member: id : uint64 | roles : byte | name | peer address | HTTP address
 /// </code>
-/// In format version 3, the version of the commands follows as a uint16. In the other versions, the version of the commands is 1. The last
-/// part is about Akka.Cluster. Format version 2 always has this part. Format version 3 has it if any bytes are left:
+/// In format version 3, <see cref="ClusterConfiguration.CommandVersion"/> follows as a uint16. The other format versions imply command
+/// version 1. The last part describes the Akka cluster (<see cref="ActorCluster"/>). Format version 2 always has this part. Format version
+/// 3 has it if any bytes follow the command version:
 /// <code>
 /// seed | run count : uint16 | runs that are down; a run is id : uint64 | number : int32
 /// </code>
@@ -144,7 +145,10 @@ public static class ClusterConfigurationCodec
         var id = new NodeId(BinaryPrimitives.ReadUInt64LittleEndian(bytes));
         roles = bytes[8];
         bytes = bytes[9..];
-        if (roles > 7 || !TryReadText(ref bytes, out var name) || !TryReadText(ref bytes, out var peer) || !TryReadText(ref bytes, out var http))
+        if (roles > 7
+            || !TryReadText(ref bytes, out var name)
+            || !TryReadText(ref bytes, out var peer)
+            || !TryReadText(ref bytes, out var http))
         {
             return false;
         }
@@ -201,7 +205,8 @@ public static class ClusterConfigurationCodec
 
     private static NodeRun ReadRun(ref ReadOnlySpan<byte> bytes)
     {
-        var run = new NodeRun(new NodeId(BinaryPrimitives.ReadUInt64LittleEndian(bytes)), BinaryPrimitives.ReadInt32LittleEndian(bytes[sizeof(ulong)..]));
+        var run = new NodeRun(
+            new NodeId(BinaryPrimitives.ReadUInt64LittleEndian(bytes)), BinaryPrimitives.ReadInt32LittleEndian(bytes[sizeof(ulong)..]));
         bytes = bytes[RunBytes..];
         return run;
     }

@@ -3,19 +3,21 @@ using System.Collections.Immutable;
 namespace Keva.Raft.Membership;
 
 /// <summary>
-/// A wanted change of the configuration. One change may do several things at once. If the set of voters changes, the change goes through a
-/// joint configuration (§4.3). Otherwise it takes a single entry.
+/// A requested change of the Raft configuration. One change may do several things at once. If the set of voters changes, the change goes
+/// through a joint configuration (§4.3). Otherwise the change needs only a single log entry.
 /// </summary>
 /// <param name="Put">Members to add as learners (§4.2.1), or members that get another name or other addresses.</param>
 /// <param name="Promote">Learners that become voters.</param>
 /// <param name="Remove">Members to remove.</param>
-/// <param name="Actors">The new decisions about Akka.Cluster; null for no change. Followers cannot request this change.</param>
+/// <param name="Actors">
+/// The new record of the Akka cluster's founder and removed processes; null for no change. Followers cannot request this change.
+/// </param>
 public sealed record ConfigurationChange(
     ImmutableArray<RaftMember> Put, ImmutableArray<NodeId> Promote, ImmutableArray<NodeId> Remove, ActorCluster? Actors = null)
 {
     /// <summary>
-    /// Changes nothing, but writes the configuration into the log if it is not there yet. A node that joins knows only
-    /// what the log contains.
+    /// Changes nothing, but writes the current configuration into the log if it is not there yet. This is needed because a joining node
+    /// learns configurations only from the log, and a cluster's first configuration is not a log entry.
     /// </summary>
     public static readonly ConfigurationChange ToWriteDown = new([], [], []);
 
@@ -25,7 +27,7 @@ public sealed record ConfigurationChange(
 
     public static ConfigurationChange ToRemove(NodeId member) => new([], [], [member]);
 
-    /// <summary>The new version of the commands; null for no change. Followers cannot request this change.</summary>
+    /// <summary>The new format version of the commands in the log; null for no change. Followers cannot request this change.</summary>
     public int? CommandVersion { get; init; }
 
     public static ConfigurationChange ToHaveCommands(int version) => new([], [], []) { CommandVersion = version };
@@ -41,7 +43,10 @@ public sealed record ConfigurationChange(
         && (Actors is null || Actors.Equals(configuration.Actors))
         && (CommandVersion is null || CommandVersion == configuration.CommandVersion);
 
-    /// <summary>Returns the configuration after the change; null if the change is invalid, with the reason.</summary>
+    /// <summary>
+    /// Returns the configuration after the change. If the change is invalid, returns null and puts the reason in
+    /// <paramref name="problem"/>.
+    /// </summary>
     public ClusterConfiguration? ApplyTo(ClusterConfiguration current, out string problem)
     {
         Invariant.Check(!current.IsJoint, "a change begins from a configuration that is not joint");
@@ -64,7 +69,11 @@ public sealed record ConfigurationChange(
         }
 
         return ClusterConfiguration.Create(
-            members, voters, learners: members.Select(member => member.Id).Except(voters), actors: Actors ?? current.Actors, commandVersion: CommandVersion ?? current.CommandVersion);
+            members,
+            voters,
+            learners: members.Select(member => member.Id).Except(voters),
+            actors: Actors ?? current.Actors,
+            commandVersion: CommandVersion ?? current.CommandVersion);
     }
 
     private string WhyNot(ClusterConfiguration current)
@@ -77,7 +86,8 @@ public sealed record ConfigurationChange(
             }
         }
 
-        return Put.FirstOrDefault(member => current.Members.Any(other => other.Name == member.Name && other.Id != member.Id && !Remove.Contains(other.Id))) is { } doubled
+        return Put.FirstOrDefault(member =>
+            current.Members.Any(other => other.Name == member.Name && other.Id != member.Id && !Remove.Contains(other.Id))) is { } doubled
             ? $"another member already has the name '{doubled.Name}'"
             : "";
     }
@@ -92,8 +102,8 @@ public enum ConfigurationRefusal
     NotLeader,
 
     /// <summary>
-    /// Another change is not complete yet, or the leader has committed no entry in its term yet and so cannot rule that out. Try again in a
-    /// moment.
+    /// Another change is not complete yet. A new leader also gives this answer until it has committed an entry of its own term, because
+    /// until then it cannot know whether an earlier change is complete. Try again in a moment.
     /// </summary>
     ChangeUnderWay,
 
@@ -103,7 +113,7 @@ public enum ConfigurationRefusal
     /// <summary>The leader's disk accepts no writes.</summary>
     DiskFull,
 
-    /// <summary>The change is invalid in the present configuration. The text says why.</summary>
+    /// <summary>The change is invalid in the present configuration. The accompanying error message says why.</summary>
     Invalid,
 
     /// <summary>The change was not completed in time. It may have begun, and it may still take effect.</summary>

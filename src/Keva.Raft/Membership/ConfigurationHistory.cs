@@ -8,11 +8,12 @@ namespace Keva.Raft.Membership;
 /// </summary>
 internal sealed class ConfigurationHistory
 {
-    // The first one was in force at the start of the log. The others are entries of the log, in ascending order.
+    // The first element is the configuration that was in effect at the start of the log. The other elements are log entries, sorted by
+    // index.
     private readonly List<(LogIndex Index, ClusterConfiguration Configuration)> configurations = [];
 
     /// <param name="start">The start of the log.</param>
-    /// <param name="atStart">The configuration that was in force there.</param>
+    /// <param name="atStart">The configuration that was in effect at the start of the log.</param>
     public ConfigurationHistory(LogIndex start, ClusterConfiguration atStart) => configurations.Add((start, atStart));
 
     public ClusterConfiguration Latest => configurations[^1].Configuration;
@@ -20,15 +21,18 @@ internal sealed class ConfigurationHistory
     /// <summary>The configuration before the latest one; the latest one itself if no other is known.</summary>
     public ClusterConfiguration BeforeLatest => configurations[Math.Max(0, configurations.Count - 2)].Configuration;
 
-    /// <summary>The index of the latest configuration; the start of the log if the configuration was in force there.</summary>
+    /// <summary>
+    /// The log index of the latest configuration. If that configuration is older than all entries in the log, this is the start of the log.
+    /// </summary>
     public LogIndex LatestIndex => configurations[^1].Index;
 
-    /// <summary>The configuration that was in force when the entry at <paramref name="index"/> was written.</summary>
-    public ClusterConfiguration AsOf(LogIndex index) => configurations.FindLast(known => known.Index <= index).Configuration ?? configurations[0].Configuration;
+    /// <summary>The configuration that was in effect when the entry at <paramref name="index"/> was written.</summary>
+    public ClusterConfiguration AsOf(LogIndex index) =>
+        configurations.FindLast(known => known.Index <= index).Configuration ?? configurations[0].Configuration;
 
     /// <summary>
-    /// Adds the configurations in new entries of the log. The entries have replaced everything from the index of the
-    /// first one on. Returns whether the latest configuration has changed.
+    /// Records the configurations among newly appended entries. Any old entries at or after the index of the first new entry have been
+    /// removed from the log. Returns whether the latest configuration has changed.
     /// </summary>
     public bool Append(ReadOnlySpan<LogEntry> entries)
     {
@@ -52,7 +56,7 @@ internal sealed class ConfigurationHistory
         return configurations[^1] != before;
     }
 
-    /// <summary>The log now starts at <paramref name="start"/>.</summary>
+    /// <summary>Called when the log has been trimmed, so that it now starts at <paramref name="start"/>.</summary>
     public void TrimTo(LogIndex start)
     {
         while (configurations.Count > 1 && configurations[1].Index <= start)

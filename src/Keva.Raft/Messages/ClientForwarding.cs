@@ -4,7 +4,7 @@ namespace Keva.Raft.Messages;
 /// A node that is not a member of a group forwards a client's request to a member. Consensus does not use this message, and it belongs to
 /// no term.
 /// </summary>
-/// <param name="Number">A number that the sender has chosen. The answer contains it, too.</param>
+/// <param name="Number">A number that the sender has chosen. The answer repeats this number.</param>
 /// <param name="Content">The request. It is opaque to Raft.</param>
 public sealed record ClientRequest(long Number, ReadOnlyMemory<byte> Content) : RaftMessage(Term.Zero);
 

@@ -1,20 +1,20 @@
 namespace Keva.Raft.Messages;
 
 /// <summary>
-/// Asks another server whether it would vote for the sender (§9.6). <see cref="RaftMessage.Term"/> is the term in which
-/// the sender would stand, one above its own. The question changes no server's term.
+/// Asks another server whether it would vote for the sender (§9.6). <see cref="RaftMessage.Term"/> is the term in which the sender would
+/// stand for election: its current term plus one. The question changes no server's term.
 /// </summary>
 public sealed record PreVoteRequest(Term Term, EntryId LastEntry) : RaftMessage(Term);
 
 /// <summary>
-/// The answer to a <see cref="PreVoteRequest"/>. If it is granted, <see cref="RaftMessage.Term"/> is the term in the
-/// question. If it is refused, this is the term of the answering server.
+/// The answer to a <see cref="PreVoteRequest"/>. If the pre-vote is granted, <see cref="RaftMessage.Term"/> is the term from the request.
+/// If the pre-vote is refused, the term is the answering server's own term.
 /// </summary>
 public sealed record PreVoteResponse(Term Term, bool Granted) : RaftMessage(Term);
 
 /// <summary>
 /// RequestVote (§3.4). <paramref name="LeadershipTransfer"/> is true if the leader has asked the candidate to stand (§3.10). Servers then
-/// consider the request even though they have heard from that leader recently.
+/// consider voting for the candidate even if they have heard from that leader recently.
 /// </summary>
 public sealed record VoteRequest(Term Term, EntryId LastEntry, bool LeadershipTransfer) : RaftMessage(Term);
 

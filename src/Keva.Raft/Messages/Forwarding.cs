@@ -2,7 +2,7 @@ namespace Keva.Raft.Messages;
 
 /// <summary>
 /// Identifies a proposal. <paramref name="Session"/> is a random number that a process chooses when it starts, and
-/// <paramref name="Sequence"/> counts its proposals. No two proposals have the same id.
+/// <paramref name="Sequence"/> numbers the proposals of that process. No two proposals have the same id.
 /// </summary>
 public readonly record struct ProposalId(ulong Session, ulong Sequence);
 
@@ -10,18 +10,19 @@ public readonly record struct ProposalId(ulong Session, ulong Sequence);
 public sealed record Proposal(ProposalId Id, ReadOnlyMemory<byte> Payload);
 
 /// <summary>
-/// Proposals of a follower's clients. Only the leader of exactly <see cref="RaftMessage.Term"/> accepts them. So once the sender has
-/// applied an entry of a later term, it knows that each proposal that it has not applied by then will never be applied.
+/// A follower forwards its clients' proposals to the leader. The receiver accepts them only if it is the leader in this message's
+/// <see cref="RaftMessage.Term"/>. So once the sender has applied an entry of a later term, it knows that any of these proposals that it
+/// has not applied yet will never be applied.
 /// </summary>
 public sealed record ForwardProposals(Term Term, IReadOnlyList<Proposal> Proposals) : RaftMessage(Term);
 
-/// <summary>Why a proposal was not put into the log. After each of these refusals it is certain that nothing was done.</summary>
+/// <summary>Why a proposal was not put into the log. Each of these refusals guarantees that the proposal had no effect.</summary>
 public enum ProposalRefusal : byte
 {
     /// <summary>The server is not the leader of the term for which the proposal was made.</summary>
     NotLeader = 1,
 
-    /// <summary>Too many bytes are waiting to be committed or applied.</summary>
+    /// <summary>The entries that are waiting to be committed or applied already take up too many bytes.</summary>
     Busy = 2,
 
     /// <summary>The leader's disk accepts no writes.</summary>
@@ -32,31 +33,32 @@ public enum ProposalRefusal : byte
 }
 
 /// <summary>
-/// The leader has refused forwarded proposals. <paramref name="ProposedFor"/> is the term of the request, so that the
-/// sender does not mistake a late refusal for the answer to a later attempt.
+/// The leader has refused forwarded proposals. <paramref name="ProposedFor"/> is the term for which the proposals were made, so that the
+/// forwarding server does not mistake a late refusal for the answer to a later attempt.
 /// </summary>
 public sealed record ForwardRefused(Term Term, Term ProposedFor, IReadOnlyList<ProposalId> Proposals, ProposalRefusal Reason)
     : RaftMessage(Term);
 
 /// <summary>
-/// A follower has not heard for a while what became of its forwarded proposals, so their message may be lost. From now on, the
-/// leader drops the proposal <paramref name="Last"/> and all earlier ones of the same session, should they still arrive.
+/// A follower sends this message if it has waited a while for the outcome of its forwarded proposals and suspects that they were lost.
+/// After receiving this message, the leader drops the proposal <paramref name="Last"/> and all earlier proposals with the same
+/// <see cref="ProposalId.Session"/>, if they still arrive.
 /// </summary>
 public sealed record ForwardBarrier(Term Term, ProposalId Last) : RaftMessage(Term);
 
 /// <summary>
-/// The answer to a <see cref="ForwardBarrier"/>. After <paramref name="Index"/>, the leader's log contains none of the proposals up to
-/// <paramref name="Last"/>. So a follower that has applied the log up to that index knows that any of these proposals that it has not
-/// applied is lost.
+/// The answer to a <see cref="ForwardBarrier"/>. Neither the proposal <paramref name="Last"/> nor any earlier proposal of the same process
+/// can have a log index above <paramref name="Index"/>. So once the follower has applied the log up to that index, it knows which of the
+/// proposals are lost: those that it has not applied.
 /// </summary>
 public sealed record ForwardBarrierSet(Term Term, ProposalId Last, LogIndex Index) : RaftMessage(Term);
 
-/// <summary>A follower asks the leader for a read index for its clients (§6.4).</summary>
+/// <summary>A follower asks the leader for a read index, so that the follower can serve its clients' reads (§6.4).</summary>
 public sealed record ReadIndexRequest(Term Term, long ReadId) : RaftMessage(Term);
 
 /// <summary>
-/// The answer to a <see cref="ReadIndexRequest"/>. Once the follower has applied the log up to
-/// <paramref name="ReadIndex"/>, it may answer the reads of <paramref name="ReadId"/>. If <paramref name="Confirmed"/>
-/// is false, the answering server is not the leader or could not prove that it is.
+/// The answer to a <see cref="ReadIndexRequest"/>. Once the follower has applied the log up to <paramref name="ReadIndex"/>, it may answer
+/// the client reads for which it sent the request <paramref name="ReadId"/>. If <paramref name="Confirmed"/> is false, the answering server
+/// is not the leader or could not prove that it is.
 /// </summary>
 public sealed record ReadIndexResponse(Term Term, long ReadId, LogIndex ReadIndex, bool Confirmed) : RaftMessage(Term);

@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 
 namespace Keva.Raft.Messages;
 
-/// <summary>Whether a server's journal takes writes.</summary>
+/// <summary>Whether a server's journal accepts writes.</summary>
 public enum JournalCondition : byte
 {
     TakesWrites = 1,
@@ -10,17 +10,18 @@ public enum JournalCondition : byte
     /// <summary>The disk is full or read-only.</summary>
     DiskFull = 2,
 
-    /// <summary>The disk, or the database, does not finish a write.</summary>
+    /// <summary>A write to the disk or the database hangs.</summary>
     DiskStalls = 3,
 }
 
 /// <summary>
-/// A follower reports the state of its journal and of its connections to the leader. Consensus does not use the message.
+/// A follower tells the leader whether its journal accepts writes and which members it cannot reach. Consensus does not use the message.
 /// </summary>
 /// <param name="Term">
-/// The latest term on the sender's disk. So a server can send this message even while its disk takes no writes.
+/// The latest term on the sender's disk. A message with a newer term could not be sent until that term was on disk. Using the stored term
+/// lets a server send the report even while its disk accepts no writes.
 /// </param>
-/// <param name="Journal">Whether the sender's journal takes writes.</param>
+/// <param name="Journal">Whether the sender's journal accepts writes.</param>
 /// <param name="OutOfReach">The members to which the sender has no connection, ascending.</param>
 public sealed record ConditionReport(Term Term, JournalCondition Journal, ImmutableArray<NodeId> OutOfReach) : RaftMessage(Term);
 
@@ -30,7 +31,7 @@ public enum MemberStanding : byte
     /// <summary>The member's health could not be determined.</summary>
     Unknown = 0,
 
-    /// <summary>The member has acknowledged the latest entries, and its journal takes writes.</summary>
+    /// <summary>The member has acknowledged the latest entries, and its journal accepts writes.</summary>
     Serves = 1,
 
     /// <summary>The member does not answer.</summary>
@@ -39,10 +40,10 @@ public enum MemberStanding : byte
     /// <summary>The member answers, but its disk is full or read-only.</summary>
     DiskFull = 3,
 
-    /// <summary>The member answers, but stores nothing.</summary>
+    /// <summary>The member answers, but its writes to disk do not finish.</summary>
     DiskStalls = 4,
 
-    /// <summary>The member answers and stores entries, but is seconds behind.</summary>
+    /// <summary>The member answers and stores entries, but its log lags seconds behind the leader's.</summary>
     LagsBehind = 5,
 }
 
@@ -55,14 +56,14 @@ public enum VotingPart : byte
 
     Voter = 1,
 
-    /// <summary>The member votes in the old configuration while two configurations overlap (§4.3).</summary>
+    /// <summary>The member votes in the old configuration during joint consensus (§4.3).</summary>
     OutgoingVoter = 2,
 }
 
 /// <summary>The health of one member, as the leader judges it.</summary>
 public readonly record struct MemberReport(NodeId Member, VotingPart Part, MemberStanding Standing);
 
-/// <summary>Two members that do not reach each other. The lower id comes first.</summary>
+/// <summary>Two members that cannot reach each other. The lower id comes first.</summary>
 public readonly record struct BrokenLink(NodeId One, NodeId Other)
 {
     public static BrokenLink Between(NodeId one, NodeId other) => one.CompareTo(other) < 0 ? new(one, other) : new(other, one);
@@ -71,17 +72,18 @@ public readonly record struct BrokenLink(NodeId One, NodeId Other)
 }
 
 /// <summary>
-/// A leader tells all members the health of each member. Only the leader knows the health of all members, so this message lets all nodes
-/// give operators the same answer. Consensus does not use the message.
+/// A leader tells all members the health of each member. Only the leader knows the health of all members. With this message, every node can
+/// report the same cluster health to operators. Consensus does not use the message.
 /// </summary>
 /// <param name="Term">The leader's term.</param>
 /// <param name="Members">All members, ascending.</param>
-/// <param name="BrokenLinks">The members that do not reach each other, ascending.</param>
+/// <param name="BrokenLinks">The pairs of members that cannot reach each other, ascending.</param>
 public sealed record HealthReport(Term Term, ImmutableArray<MemberReport> Members, ImmutableArray<BrokenLink> BrokenLinks)
     : RaftMessage(Term)
 {
     /// <summary>
-    /// The timestamp that the leader writes into new commands, in milliseconds since 1970. Zero if the leader has an older release.
+    /// The timestamp that the leader writes into new commands, in milliseconds since 1970. Zero if the leader runs an older release that
+    /// does not send this field.
     /// </summary>
     public long LogTime { get; init; }
 }

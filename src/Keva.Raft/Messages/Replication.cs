@@ -2,43 +2,48 @@ using Keva.Raft.Log;
 
 namespace Keva.Raft.Messages;
 
-/// <summary>AppendEntries (§3.5). The entries follow directly on the entry <paramref name="Previous"/>.</summary>
+/// <summary>AppendEntries (§3.5). The entries come directly after the entry <paramref name="Previous"/>.</summary>
 public sealed record AppendEntriesRequest(Term Term, EntryId Previous, EntryBatch Entries, LogIndex CommitIndex)
     : RaftMessage(Term);
 
 /// <summary>
-/// The logs of receiver and sender are equal up to <paramref name="MatchIndex"/>, and the receiver's log is durable up
-/// to there.
+/// A follower accepts an AppendEntries request. Its log matches the leader's up to <paramref name="MatchIndex"/>, and is durable up to that
+/// index.
 /// </summary>
 public sealed record AppendEntriesAccepted(Term Term, LogIndex MatchIndex) : RaftMessage(Term);
 
 /// <summary>
-/// The receiver does not have the entry at <paramref name="RejectedPrevious"/> that the leader named. <paramref name="Hint"/> is the last
-/// entry of the receiver's log at or before that index whose term is not above the term of the leader's entry there. With the hint, the
-/// leader can skip a whole term at once (§3.5, fast backtracking). <paramref name="LastIndex"/> is the last index of the receiver's log.
+/// A follower rejects an AppendEntries request, because its log lacks the entry that precedes the new entries.
+/// <paramref name="RejectedPrevious"/> is the index of that missing entry. <paramref name="Hint"/> is the last entry that the two logs may
+/// share. To find the hint, the follower searches its log backwards for an entry whose index and term do not exceed those of the missing
+/// entry. With the hint, the leader can skip a whole term at once (§3.5, fast backtracking). <paramref name="LastIndex"/> is the last index
+/// of the follower's log.
 /// </summary>
 public sealed record AppendEntriesRejected(Term Term, LogIndex RejectedPrevious, EntryId Hint, LogIndex LastIndex)
     : RaftMessage(Term);
 
 /// <summary>
-/// Tells a follower about a higher commit index. The leader sends it at once if the follower's own clients wait for that. Otherwise the
-/// leader waits up to one tick, because the next AppendEntries message may carry the same index. The index is never above what the receiver
-/// is known to have. The message needs no answer. If the index is not higher than before, the message only shows that the leader is alive.
+/// Tells a follower about a higher commit index. The leader sends this message at once if clients of that follower are waiting for the
+/// commit. Otherwise the leader waits up to one tick, because the next AppendEntries message may carry the same index. The index is never
+/// above the last entry that the receiver is known to have. The message needs no answer. If the receiver already knows this commit index,
+/// the message only shows that the leader is alive.
 /// </summary>
 public sealed record CommitNotice(Term Term, LogIndex CommitIndex) : RaftMessage(Term);
 
 /// <summary>
-/// Prevents followers from standing for election, tells them the commit index, and confirms the leadership for reads
-/// (§6.4): the answer repeats <paramref name="Round"/>. A heartbeat contains no entries and never waits behind any.
-/// With <paramref name="StateHash"/>, the receiver can detect that its state differs from the leader's.
+/// Prevents followers from standing for election, and tells them the commit index. The answer repeats <paramref name="Round"/>, the number
+/// of this round of heartbeats. That lets the leader confirm its leadership before it serves reads (§6.4). A heartbeat contains no entries
+/// and is never queued behind messages with entries. With <paramref name="StateHash"/>, the receiver can detect that its state differs from
+/// the leader's.
 /// </summary>
 public sealed record HeartbeatRequest(Term Term, LogIndex CommitIndex, long Round, StateHashMark StateHash)
     : RaftMessage(Term);
 
 /// <summary>
 /// The answer to a <see cref="HeartbeatRequest"/>. <paramref name="CanPersist"/> is false while the sender's disk accepts no writes: such a
-/// server should not become leader. <paramref name="LeaseTime"/> counts from the beginning of the round. For that long, the sender helps no
-/// other server to become leader (§6.4.1). This time depends on the sender's election timeout, so it may differ between servers.
+/// server should not become leader. The sender promises not to help any other server become leader for the duration
+/// <paramref name="LeaseTime"/>. This period starts when the leader began this round of heartbeats (§6.4.1). Its length depends on the
+/// sender's election timeout, so it may differ between servers.
 /// </summary>
 public sealed record HeartbeatResponse(
     Term Term, long Round, LogIndex AppliedIndex, StateHashMark StateHash, bool CanPersist, TimeSpan LeaseTime)

@@ -15,8 +15,8 @@ public sealed record InstallSnapshotRequest(
     bool IsLast) : RaftMessage(Term);
 
 /// <summary>
-/// The receiver has stored all chunks before <paramref name="NextChunk"/>. The sender continues there, even after a
-/// lost connection. If <paramref name="Installed"/> is true, the whole snapshot is installed and durable.
+/// The follower has stored all chunks before <paramref name="NextChunk"/>. The leader continues with that chunk, even after a lost
+/// connection. If <paramref name="Installed"/> is true, the whole snapshot is installed and durable.
 /// </summary>
 public sealed record InstallSnapshotResponse(Term Term, EntryId Snapshot, long NextChunk, bool Installed)
     : RaftMessage(Term);

@@ -3,12 +3,13 @@ using Keva.Raft.Quorum;
 namespace Keva.Raft.Progress;
 
 /// <summary>
-/// The servers to which a leader sends its log: the other members of the latest configuration, and for a while also the
-/// members that it has removed.
+/// The servers to which a leader sends its log: the other members of the latest configuration, and any members that the leader has recently
+/// removed.
 /// </summary>
 internal sealed class FollowerTable(RaftState state)
 {
-    // Removed members, with the ticks since their removal was committed. They remain followers until they have learned of their removal.
+    // Maps each removed member to the number of ticks since its removal was committed. Removed members remain followers until they have
+    // learned of their removal.
     private readonly SortedDictionary<NodeId, int> departing = [];
 
     /// <summary>What the leader knows about each follower.</summary>
@@ -16,7 +17,10 @@ internal sealed class FollowerTable(RaftState state)
 
     public bool AnyDeparting => departing.Count > 0;
 
-    /// <summary>How long a lease may last (§6.4.1). This is the shortest time that any follower has promised.</summary>
+    /// <summary>
+    /// How long a lease may last (§6.4.1). Each follower promises not to help another server become leader for a certain time, and this is
+    /// the shortest of those times.
+    /// </summary>
     public TimeSpan LeaseTime
     {
         get
@@ -31,7 +35,7 @@ internal sealed class FollowerTable(RaftState state)
         }
     }
 
-    /// <summary>Whether every follower has applied the whole log, and its disk accepts writes.</summary>
+    /// <summary>Whether every follower has applied the whole log and can write to its disk.</summary>
     public bool HaveEverything
     {
         get
@@ -48,7 +52,9 @@ internal sealed class FollowerTable(RaftState state)
         }
     }
 
-    /// <summary>Adds the members of the latest configuration, and marks the followers that are no longer in it.</summary>
+    /// <summary>
+    /// Adds the members of the latest configuration, and marks the followers that are no longer in that configuration as departing.
+    /// </summary>
     public void OnConfigurationChanged()
     {
         foreach (var member in state.Configuration.Members)
@@ -81,9 +87,10 @@ internal sealed class FollowerTable(RaftState state)
 
     /// <summary>Whether the leader has heard from a quorum within the last election timeout (§6.2).</summary>
     public bool IsQuorumActive =>
-        Majority.Count(state.Configuration, id => id == state.Self || (ByNode.TryGetValue(id, out var progress) && progress.IsActive)) == VoteResult.Won;
+        Majority.Count(state.Configuration, id => id == state.Self || (ByNode.TryGetValue(id, out var progress) && progress.IsActive))
+            == VoteResult.Won;
 
-    /// <summary>Returns the most advanced follower that can lead; null if there is none.</summary>
+    /// <summary>Of the followers that can lead, returns the one with the most entries; null if there is none.</summary>
     public NodeId? BestSuccessor()
     {
         if (!state.CanPersist && !OthersCanElect())
@@ -107,7 +114,7 @@ internal sealed class FollowerTable(RaftState state)
     }
 
     /// <summary>
-    /// Releases removed members. Each one first gets the log up to the entry that removed it, so that it knows about
+    /// Stops replicating to removed members. Each such member first gets the log up to the entry that removed it, so that it knows about
     /// its removal (§4.2.2). But the leader does not wait for ever, because the member may be gone.
     /// </summary>
     private void ReleaseDeparted()
@@ -127,5 +134,6 @@ internal sealed class FollowerTable(RaftState state)
 
     private bool OthersCanElect() =>
         Majority.Count(state.Configuration, id =>
-            id != state.Self && ByNode.TryGetValue(id, out var progress) && progress is { IsActive: true, CanPersist: true }) == VoteResult.Won;
+            id != state.Self && ByNode.TryGetValue(id, out var progress) && progress is { IsActive: true, CanPersist: true })
+            == VoteResult.Won;
 }

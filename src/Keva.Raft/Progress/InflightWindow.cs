@@ -1,8 +1,8 @@
 namespace Keva.Raft.Progress;
 
 /// <summary>
-/// The AppendEntries messages to one follower that are not answered yet. It limits how far ahead of the answers a
-/// leader sends (§10.2.1).
+/// The AppendEntries messages to one follower that are not answered yet. This window limits how much a leader sends without waiting for
+/// answers (§10.2.1).
 /// </summary>
 internal sealed class InflightWindow(int maxMessages, long maxBytes)
 {

@@ -17,7 +17,9 @@ public enum VoteResult
 /// </summary>
 public static class Majority
 {
-    /// <summary>Returns the highest value that a quorum has reached.</summary>
+    /// <summary>
+    /// Each voter has a value, for example its match index. Returns the highest value that a quorum of voters has reached or exceeded.
+    /// </summary>
     public static long ReachedBy(ClusterConfiguration configuration, Func<NodeId, long> valueOf)
     {
         var reached = ReachedBy(configuration.Voters, valueOf);
@@ -57,7 +59,7 @@ public static class Majority
 
         values.Sort();
 
-        // The values are ascending. So this value and all behind it are at least this high, and they are a majority.
+        // The values are ascending. The voters from this position on are a majority, and each of them has at least this value.
         return values[(voters.Length - 1) / 2];
     }
 

@@ -1,8 +1,8 @@
 namespace Keva.Raft.Reads;
 
 /// <summary>
-/// The reads of this server's clients that wait for the leader's confirmation. They remain if the role or the leader
-/// changes, and the server then asks the next leader.
+/// The reads of this server's clients that wait for the leader's confirmation. If the leader changes, or if this server changes its role,
+/// the reads keep waiting. The server then asks the next leader to confirm them.
 /// </summary>
 internal sealed class LocalReads(int timeoutTicks)
 {
@@ -14,7 +14,7 @@ internal sealed class LocalReads(int timeoutTicks)
 
     public void Add(long readId) => ageOf.Add(readId, 0);
 
-    /// <summary>Returns false if the read no longer waits, because this is a second answer or it is too late.</summary>
+    /// <summary>Returns false if the read is no longer waiting, because it was already confirmed or has timed out.</summary>
     public bool Remove(long readId) => ageOf.Remove(readId);
 
     /// <summary>Forgets the reads that have waited too long. No client can be waiting for them any more.</summary>

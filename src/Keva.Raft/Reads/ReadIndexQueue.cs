@@ -7,10 +7,12 @@ namespace Keva.Raft.Reads;
 internal readonly record struct ReadRequester(NodeId From, long ReadId);
 
 /// <summary>
-/// The linearizable reads of a leader (§6.4). When a read arrives, the leader remembers the commit index and begins a
-/// round of heartbeats. Once a quorum has answered that round, there was no newer leader when the read arrived, so the
-/// read may be served at that index. All reads that arrive during a round share the next one.
-/// <para>Invariant: the read index of a batch was the commit index at a moment after all reads of the batch had arrived.</para>
+/// The linearizable reads of a leader (§6.4). When a read arrives, the leader remembers the commit index and begins a round of heartbeats.
+/// If a quorum answers that round, this proves that there was no newer leader when the read arrived. The read may then be served at the
+/// remembered index. All reads that arrive during a round share the next round.
+/// <para>
+/// Invariant: the read index of a round is the commit index as it stood at some moment after all reads of that round had arrived.
+/// </para>
 /// </summary>
 internal sealed class ReadIndexQueue(NodeId self)
 {
@@ -26,15 +28,15 @@ internal sealed class ReadIndexQueue(NodeId self)
 
     public bool HasWaiting => waiting.Count > 0;
 
-    /// <summary>How many rounds a quorum has not answered yet.</summary>
+    /// <summary>How many rounds are still waiting for answers from a quorum.</summary>
     public int RoundsUnderWay => underWay.Count;
 
     public void Add(ReadRequester requester) => waiting.Add(requester);
 
     /// <summary>
-    /// Whether a follower's request needs no round of heartbeats. The follower sent the request after the read had arrived, and knew no
-    /// later term at that time. If the follower and the leader are a quorum, no other leader can have been elected before the read arrived.
-    /// So a round would prove nothing more.
+    /// Whether the leader can answer a follower's request for a read index without a round of heartbeats. The follower sent the request
+    /// after the client's read had arrived, and at that time the follower knew of no term later than this leader's. If the follower and the
+    /// leader together form a quorum, no other leader can have been elected before the read arrived. So a round would prove nothing more.
     /// </summary>
     public bool IsConfirmedByAsking(NodeId asker, ClusterConfiguration configuration) =>
         Majority.ReachedBy(configuration, id => id == self || id == asker ? 1 : 0) > 0;
@@ -54,8 +56,8 @@ internal sealed class ReadIndexQueue(NodeId self)
     }
 
     /// <summary>
-    /// Whether this follower must get the heartbeat of a round for reads. A quorum is enough, and the followers that answered most recently
-    /// are most likely to answer soon.
+    /// Whether this follower must get a heartbeat in a round that only confirms reads. Such a round needs only a quorum. The leader picks
+    /// the followers that answered most recently, because they are most likely to answer soon.
     /// </summary>
     public bool IsNeeded(NodeId follower, ClusterConfiguration configuration)
     {

@@ -14,7 +14,9 @@ internal sealed class CandidateRole(RaftState state, IRoleChanges changes) : Sta
         AskVoters(new VoteRequest(State.Term, State.Log.LastEntry, leadershipTransfer));
     }
 
-    /// <summary>Counts this server's own vote once it is on disk, like the vote of any other server.</summary>
+    /// <summary>
+    /// Counts this server's own vote once the vote is on disk. Like any other server's vote, it must be durable before it counts.
+    /// </summary>
     public override void OnPersisted()
     {
         if (!ownVoteCounted && State.DurableHardState == State.HardState)

@@ -18,7 +18,8 @@ internal sealed class FollowerRole : Role
 
     public override RoleKind Kind => RoleKind.Follower;
 
-    // The follower repeats its requests for waiting reads, so it must wake up for every tick if there are any.
+    // While a client's read is waiting, the follower keeps asking the leader for a read index. So the follower must then wake up for every
+    // tick.
     public override int TicksUntilDue => State.LocalReads.IsEmpty ? Math.Max(1, electionTimeout - ticksSinceContact) : 1;
 
     public override void Tick()
@@ -79,7 +80,8 @@ internal sealed class FollowerRole : Role
         HearFrom(from);
         State.HearOfCommit(message.CommitIndex);
         var log = State.Log;
-        if (State.IsInstallingSnapshot || (!State.CanPersist && !message.Entries.IsEmpty && log.PendingBytes > State.Options.MaxUnappliedBytes))
+        if (State.IsInstallingSnapshot
+            || (!State.CanPersist && !message.Entries.IsEmpty && log.PendingBytes > State.Options.MaxUnappliedBytes))
         {
             State.Ignore("this server cannot store entries now; the leader will send them again");
             return;
@@ -87,7 +89,8 @@ internal sealed class FollowerRole : Role
 
         if (message.Previous.Index < log.CommitIndex)
         {
-            // Committed entries are equal on all servers, so the message contains nothing new up to the commit index.
+            // The message starts before this follower's commit index. Committed entries are the same on all servers, so tell the leader
+            // that the logs match up to that index.
             State.Send(from, new AppendEntriesAccepted(State.Term, log.CommitIndex), Durability.Log);
             return;
         }
@@ -163,7 +166,8 @@ internal sealed class FollowerRole : Role
         }
     }
 
-    // The leader never announces an index beyond the entries that it knows to be in this log.
+    // The index needs no check against the leader's log: a leader announces a commit index only up to the last entry that this follower is
+    // known to have.
     private void CommitAsToldBy(LogIndex commitIndex)
     {
         State.HearOfCommit(commitIndex);

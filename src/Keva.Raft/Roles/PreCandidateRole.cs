@@ -3,8 +3,8 @@ using Keva.Raft.Messages;
 namespace Keva.Raft.Roles;
 
 /// <summary>
-/// Asks the other servers whether it could win an election, before it raises its term. So a server that cannot win does
-/// no harm (§9.6).
+/// Before a server raises its term, it asks the other servers whether it could win an election. That way, a server that cannot win does not
+/// disrupt the cluster with a higher term (§9.6).
 /// </summary>
 internal sealed class PreCandidateRole(RaftState state, IRoleChanges changes) : StandingRole(state, changes)
 {
@@ -18,14 +18,17 @@ internal sealed class PreCandidateRole(RaftState state, IRoleChanges changes) : 
     }
 
     /// <summary>
-    /// If two servers ask at the same time, each would grant the other's pre-vote. Both would then vote for themselves, and the split vote
-    /// would cost a whole election timeout. So one of them gives up before it raises its term: the one whose log is behind, or else the one
-    /// with the lower id. It can then vote for the other. Giving up is always safe, because a server may stop asking at any time.
+    /// If two servers ask for pre-votes at the same time, each would grant the other's request. Both would then vote for themselves, and
+    /// the split vote would cost a whole election timeout. So the server whose log is behind gives up before it raises its term. If both
+    /// logs end with the same entry, the server with the lower id gives up. The server that gave up can then vote for the other one. Giving
+    /// up is always safe, because a server may stop asking at any time.
     /// </summary>
     public override void On(NodeId from, PreVoteRequest message)
     {
         base.On(from, message);
-        if (Encourages(message) && message.Term == State.Term.Next() && (message.LastEntry != State.Log.LastEntry || from.CompareTo(State.Self) > 0))
+        if (Encourages(message)
+            && message.Term == State.Term.Next()
+            && (message.LastEntry != State.Log.LastEntry || from.CompareTo(State.Self) > 0))
         {
             Changes.BecomeFollower(State.Term, NodeId.None);
         }

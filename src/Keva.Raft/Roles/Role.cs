@@ -12,9 +12,9 @@ public enum RoleKind
 }
 
 /// <summary>
-/// What a server does with each message, depending on its role. There is one method per message.
-/// <see cref="RaftCore.Step"/> handles messages of other terms first. So here, <c>message.Term</c> is the present term,
-/// or in a pre-vote message the term that the question is about.
+/// What a server does with each message, depending on its role. There is one method per message type. <see cref="RaftCore.Step"/> handles
+/// messages of other terms first. So here, <c>message.Term</c> is the present term, except in a pre-vote message, where it is the term of
+/// the proposed election.
 /// </summary>
 internal abstract class Role(RaftState state, IRoleChanges changes)
 {
@@ -96,8 +96,8 @@ internal abstract class Role(RaftState state, IRoleChanges changes)
 internal interface IRoleChanges
 {
     /// <summary>
-    /// Follows <paramref name="leader"/> in <paramref name="term"/>, which is the present term or a later one. The
-    /// leader may be unknown.
+    /// Makes this server a follower of <paramref name="leader"/> in <paramref name="term"/>, which is the current term or a later one. Pass
+    /// <see cref="NodeId.None"/> if the leader is unknown.
     /// </summary>
     void BecomeFollower(Term term, NodeId leader);
 

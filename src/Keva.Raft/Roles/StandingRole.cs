@@ -3,7 +3,9 @@ using Keva.Raft.Quorum;
 
 namespace Keva.Raft.Roles;
 
-/// <summary>The common part of both kinds of candidate. They count votes, and they give up if there is a leader of their term.</summary>
+/// <summary>
+/// The base class of the pre-candidate and the candidate. Both count votes, and they give up if they hear from a leader of their term.
+/// </summary>
 internal abstract class StandingRole : Role
 {
     private readonly int electionTimeout;
@@ -25,14 +27,14 @@ internal abstract class StandingRole : Role
         {
             if (ticks % State.Options.HeartbeatTicks == 0)
             {
-                // The question or the answer may have been lost.
+                // The request for a vote, or its answer, may have been lost.
                 AskSilentVoters();
             }
 
             return;
         }
 
-        // No server has won. Asking for pre-votes again (§9.6) keeps a server that cannot win from raising its term for ever.
+        // No server has won. Start again with a pre-vote (§9.6), so that a server that cannot win does not keep raising its term.
         if (State.MayStand)
         {
             Changes.BecomePreCandidate();
@@ -55,7 +57,9 @@ internal abstract class StandingRole : Role
         AskSilentVoters();
     }
 
-    /// <summary>Called when the server has enough votes. If it can no longer get enough votes, it becomes a follower instead.</summary>
+    /// <summary>
+    /// Called when the server has enough votes. A server that can no longer get enough votes becomes a follower without this call.
+    /// </summary>
     protected abstract void Win();
 
     protected void Decide()
@@ -82,7 +86,7 @@ internal abstract class StandingRole : Role
         }
     }
 
-    // §3.4: a message from a leader of this term ends the candidacy. Only leaders send the messages that arrive here.
+    // §3.4: a message from a leader of this term ends the candidacy. This method is called only for messages that only a leader sends.
     private Role Follow(NodeId leader)
     {
         Changes.BecomeFollower(State.Term, leader);

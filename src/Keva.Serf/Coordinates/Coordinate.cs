@@ -23,7 +23,7 @@ internal sealed record Coordinate
 
     public static Coordinate Origin { get; } = new();
 
-    /// <summary>The position itself. Nobody may change the array.</summary>
+    /// <summary>The position itself. The array must not be modified.</summary>
     public double[] Vector { get; init; } = OriginVector;
 
     /// <summary>How uncertain the node is about its position.</summary>
@@ -32,10 +32,11 @@ internal sealed record Coordinate
     /// <summary>The time that the node adds to all its distances, mainly because of its access link.</summary>
     public double Height { get; init; } = LeastHeight;
 
-    /// <summary>The average error of the model for this node.</summary>
+    /// <summary>A correction that is added to every distance from this node. It is based on how far recent estimates were off.</summary>
     public double Adjustment { get; init; }
 
-    public bool IsValid => Array.TrueForAll(Vector, double.IsFinite) && double.IsFinite(Error) && double.IsFinite(Height) && double.IsFinite(Adjustment);
+    public bool IsValid =>
+        Array.TrueForAll(Vector, double.IsFinite) && double.IsFinite(Error) && double.IsFinite(Height) && double.IsFinite(Adjustment);
 
     public double RawDistanceTo(Coordinate other) => Magnitude(Difference(Vector, other.Vector)) + Height + other.Height;
 
@@ -46,7 +47,10 @@ internal sealed record Coordinate
         return adjusted > 0 ? adjusted : raw;
     }
 
-    /// <summary>Returns the coordinate after a push away from <paramref name="other"/>. A negative force pulls towards it.</summary>
+    /// <summary>
+    /// Returns this coordinate, moved away from <paramref name="other"/> by a distance of <paramref name="force"/>. A negative force pulls
+    /// the coordinate towards <paramref name="other"/>.
+    /// </summary>
     public Coordinate Pushed(double force, Coordinate other, Random random)
     {
         var direction = Difference(Vector, other.Vector);
@@ -60,7 +64,7 @@ internal sealed record Coordinate
         };
     }
 
-    /// <summary>Encodes the coordinate as the payload of an acknowledgement.</summary>
+    /// <summary>Encodes the coordinate as the payload that this node sends when it acknowledges a ping.</summary>
     public byte[] ToPayload()
     {
         var writer = new MessagePackWriter().Byte(PayloadVersion).Map(4)

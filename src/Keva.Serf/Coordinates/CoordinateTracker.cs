@@ -1,9 +1,8 @@
 namespace Keva.Serf.Coordinates;
 
 /// <summary>
-/// Computes this node's coordinate from the round-trip times of its pings, and remembers the coordinates of other
-/// nodes. It uses Vivaldi with heights, and the adjustment term and the gravity of Ledlie et al. 2007, with Serf's
-/// constants.
+/// Computes this node's coordinate from the round-trip times of its pings, and remembers the coordinates of other nodes. The algorithm is
+/// Vivaldi with height vectors, extended by the adjustment term and the gravity of Ledlie et al. 2007. The constants are Serf's.
 /// </summary>
 internal sealed class CoordinateTracker(Random random)
 {
@@ -24,8 +23,8 @@ internal sealed class CoordinateTracker(Random random)
     public Coordinate Own { get; private set; } = Coordinate.Origin;
 
     /// <summary>
-    /// Updates this node's coordinate after a ping. <paramref name="other"/> is the coordinate that
-    /// <paramref name="node"/> has reported.
+    /// Updates this node's coordinate after a ping. The parameter <paramref name="other"/> is the coordinate that the pinged node has
+    /// reported.
     /// </summary>
     public void Observe(string node, Coordinate other, TimeSpan roundTrip)
     {
@@ -46,7 +45,7 @@ internal sealed class CoordinateTracker(Random random)
     /// <summary>Estimates how long a message takes to the node and back; null if the node's coordinate is unknown.</summary>
     public TimeSpan? Estimate(string node) => others.TryGetValue(node, out var other) ? Estimate(Own, other) : null;
 
-    /// <summary>Estimates how long a message takes from this node to the network and back.</summary>
+    /// <summary>Estimates how long a round trip from this node to itself would take over the network.</summary>
     public TimeSpan? EstimateToSelf() => Estimate(Own, Own);
 
     /// <summary>Estimates how long a message takes from one node to another and back; null if a coordinate is unknown.</summary>
@@ -62,7 +61,10 @@ internal sealed class CoordinateTracker(Random random)
     private static TimeSpan? Estimate(Coordinate from, Coordinate to) =>
         from.DistanceTo(to) is var seconds && seconds < LongestRoundTrip.TotalSeconds ? TimeSpan.FromSeconds(seconds) : null;
 
-    /// <summary>Returns the median of the last three times, so that a single slow answer does not move this node.</summary>
+    /// <summary>
+    /// Returns the median of the last three round-trip times to the node, so that a single slow answer does not move this node's
+    /// coordinate.
+    /// </summary>
     private double Median(string node, double seconds)
     {
         if (!latencies.TryGetValue(node, out var recent))

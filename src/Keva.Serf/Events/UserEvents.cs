@@ -8,15 +8,18 @@ namespace Keva.Serf.Events;
 /// </summary>
 internal sealed class UserEvents(SerfContext context)
 {
-    /// <summary>The limit for name and payload together, and also for the whole message.</summary>
+    /// <summary>
+    /// The size limit of an event. The combined size of the name and the payload must not exceed it, and neither must the size of the whole
+    /// encoded message.
+    /// </summary>
     public const int MostBytes = 512;
 
-    /// <summary>How far an event's Lamport time may lie behind the clock for the event to still be accepted.</summary>
+    /// <summary>An event is ignored if its Lamport time lags behind this node's event clock by more than this number.</summary>
     private const int Slots = 512;
 
     /// <summary>
-    /// The most events with the same Lamport time. Such events come from nodes that did not know of each other's events, and no real
-    /// cluster has so many at once.
+    /// The maximum number of events with the same Lamport time. Events get the same time only if their senders have not yet received each
+    /// other's events. No real cluster sends this many events concurrently.
     /// </summary>
     private const int MostPerTime = 256;
 
@@ -40,7 +43,9 @@ internal sealed class UserEvents(SerfContext context)
         context.Broadcasts.Events.Add(encoded);
     }
 
-    /// <summary>Delivers the event if it is new. Returns true if so; the event should then be gossiped on.</summary>
+    /// <summary>
+    /// Delivers the event if it is new. Returns true for a new event, which the caller should then gossip to other nodes.
+    /// </summary>
     public bool Accept(UserEventMessage message)
     {
         Clock.Witness(message.LamportTime);
@@ -68,13 +73,14 @@ internal sealed class UserEvents(SerfContext context)
     }
 
     /// <summary>
-    /// Returns the remembered events for another node that may have missed some. Lamport times without events are left out.
+    /// Returns the events that this node remembers, to be sent to another node that may have missed some. Lamport times without events are
+    /// left out.
     /// </summary>
     public IReadOnlyList<EventsAtTime> Recent() => [.. recent.OfType<EventsAtTime>().OrderBy(slot => slot.LamportTime)];
 
     /// <summary>
-    /// Delivers the events of another node that this one has missed. With <paramref name="ignoreOld"/>, all events from
-    /// before this exchange are ignored.
+    /// Delivers the events that another node remembers and this node has missed. If <paramref name="ignoreOld"/> is true, all events that
+    /// are older than the other node's event clock are ignored, now and in the future.
     /// </summary>
     public void Merge(SerfState remote, bool ignoreOld)
     {

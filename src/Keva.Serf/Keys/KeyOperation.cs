@@ -4,7 +4,7 @@ using Keva.Serf.Wire;
 
 namespace Keva.Serf.Keys;
 
-/// <summary>Counts the answers to an operation on the keys of all nodes.</summary>
+/// <summary>Counts the answers to a query that changes or lists the gossip encryption keys of all nodes.</summary>
 internal sealed class KeyOperation(Outbox outbox, int nodes) : IQueryObserver
 {
     private readonly SortedDictionary<string, string> failures = new(StringComparer.Ordinal);

@@ -1,11 +1,13 @@
 namespace Keva.Serf;
 
-/// <summary>The answers of a cluster to an operation on its keys.</summary>
+/// <summary>The answers of a cluster to an operation on its gossip encryption keys.</summary>
 /// <param name="Nodes">How many nodes were alive when the operation began.</param>
 /// <param name="Answers">How many nodes answered.</param>
 /// <param name="Failures">The error messages of the nodes that failed, by node name in ordinal order.</param>
-/// <param name="Keys">For a list of keys: how many nodes have each key. The keys are in base 64.</param>
-/// <param name="PrimaryKeys">For a list of keys: how many nodes encrypt with each key. Some Serf agents do not report this.</param>
+/// <param name="Keys">If the operation lists the keys: how many nodes have each key. The keys are in base 64.</param>
+/// <param name="PrimaryKeys">
+/// If the operation lists the keys: how many nodes encrypt with each key. Some Serf agents do not report which key they encrypt with.
+/// </param>
 public sealed record KeyOperationResult(
     int Nodes,
     int Answers,

@@ -1,6 +1,6 @@
 namespace Keva.Serf.Keys;
 
-/// <summary>The names of the queries about keys.</summary>
+/// <summary>The names of the queries that change or list the gossip encryption keys.</summary>
 internal static class KeyQueries
 {
     public const string Install = "_serf_install-key";

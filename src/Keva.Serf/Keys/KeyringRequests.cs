@@ -2,13 +2,13 @@ using Keva.Serf.Wire;
 
 namespace Keva.Serf.Keys;
 
-/// <summary>Carries out operations on the keyring of this node that a query asks for.</summary>
+/// <summary>Handles the queries that change or list the keys in this node's keyring.</summary>
 internal sealed class KeyringRequests(SerfContext context)
 {
-    /// <summary>The most keys in a list, so that the whole answer stays below the size limit for answers.</summary>
+    /// <summary>The maximum number of keys that an answer lists. This keeps the answer below its size limit.</summary>
     private const int MostListed = 16;
 
-    /// <summary>Returns the answer to an operation after the changed keyring was saved.</summary>
+    /// <summary>Returns the answer to a query that changed the keyring. Called after the attempt to save the new keyring.</summary>
     /// <param name="problem">Why the keyring could not be saved; null if it was saved.</param>
     public static byte[] AnswerSaved(string? problem) => SerfEncoder.Encode(problem is null ? Success() : Failure(problem));
 
@@ -37,7 +37,9 @@ internal sealed class KeyringRequests(SerfContext context)
         if (string.Equals(name, KeyQueries.List, StringComparison.Ordinal))
         {
             var keys = ring.Keys.Take(MostListed).Select(Convert.ToBase64String).ToList();
-            var message = ring.Keys.Count > MostListed ? $"Truncated key list response, showing {MostListed} of {ring.Keys.Count} keys" : "";
+            var message = ring.Keys.Count > MostListed
+                ? $"Truncated key list response, showing {MostListed} of {ring.Keys.Count} keys"
+                : "";
             return new KeyResponseMessage(Result: true, message, keys, Convert.ToBase64String(ring.Primary));
         }
 

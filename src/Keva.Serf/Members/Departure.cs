@@ -1,9 +1,10 @@
 namespace Keva.Serf.Members;
 
 /// <summary>
-/// Leaves the cluster in the order that makes other members see this node as left. The node first gossips its intent to leave, then its
-/// farewell: memberlist's message that declares the node itself dead. After that, the node still answers pings for a while. Otherwise a
-/// suspicion could spread faster than the farewell.
+/// Leaves the cluster gracefully, so that other members mark this node as left rather than failed. The node first gossips its intent to
+/// leave. It then gossips a farewell, which is a memberlist message in which the node declares itself dead. After that, the node still
+/// answers pings for a while. Otherwise other nodes could suspect it of having failed, and that suspicion could spread faster than the
+/// farewell.
 /// </summary>
 internal sealed class Departure(SerfContext context, MemberTable members)
 {

@@ -14,7 +14,7 @@ public enum MemberStatus
 
 /// <summary>What the cluster knows about a node.</summary>
 /// <param name="Name">The node's unique name.</param>
-/// <param name="Address">The address of its gossip.</param>
+/// <param name="Address">The address at which the node receives gossip.</param>
 /// <param name="Tags">What the node says about itself, sorted by name in ordinal order.</param>
 public sealed record Member(string Name, IPEndPoint Address, IReadOnlyDictionary<string, string> Tags, MemberStatus Status)
 {
@@ -24,7 +24,7 @@ public sealed record Member(string Name, IPEndPoint Address, IReadOnlyDictionary
     public ulong StatusTime { get; init; }
 }
 
-/// <summary>Which versions a node supports and uses, both of memberlist's protocol and of the Serf layer above.</summary>
+/// <summary>Which versions a node supports and uses, for both the memberlist protocol and the Serf protocol.</summary>
 public readonly record struct ProtocolVersions(
     byte ProtocolMin, byte ProtocolMax, byte Protocol, byte DelegateMin, byte DelegateMax, byte Delegate);
 

@@ -18,7 +18,9 @@ internal sealed class MemberEntry(string name)
 
     public MemberStatus Status { get; set; } = MemberStatus.Alive;
 
-    /// <summary>The Lamport time of the latest intent. Intents with this time or an earlier one are ignored.</summary>
+    /// <summary>
+    /// The Lamport time of the member's latest intent to join or leave. Intents with this time or an earlier one are ignored.
+    /// </summary>
     public ulong StatusTime { get; set; }
 
     /// <summary>When the member left or failed. Has no meaning while the member is alive or leaving.</summary>
@@ -37,7 +39,12 @@ internal sealed class MemberEntry(string name)
     public Member ToMember() => new(Name, AddressBytes.ToEndPoint(Address, Port), tags, Status)
     {
         Versions = new ProtocolVersions(
-            Version.ProtocolMin, Version.ProtocolMax, Version.ProtocolCurrent, Version.DelegateMin, Version.DelegateMax, Version.DelegateCurrent),
+            Version.ProtocolMin,
+            Version.ProtocolMax,
+            Version.ProtocolCurrent,
+            Version.DelegateMin,
+            Version.DelegateMax,
+            Version.DelegateCurrent),
         StatusTime = StatusTime,
     };
 

@@ -4,9 +4,9 @@ using Keva.Serf.Wire;
 namespace Keva.Serf.Members;
 
 /// <summary>
-/// The members and their status. Memberlist reports which nodes do not answer any more, and intents report which nodes
-/// want to leave. Both are needed to distinguish a member that left from one that failed: a node that disappears after
-/// an intent to leave has left, and one that disappears without it has failed.
+/// The members and their status. Memberlist, the failure detector, reports which nodes do not answer any more. Intents, which are gossiped
+/// announcements, report which nodes want to leave. Both are needed to distinguish a member that left from one that failed: a node that
+/// disappears after an intent to leave has left, and one that disappears without it has failed.
 /// </summary>
 internal sealed class MemberTable(SerfContext context)
 {
@@ -21,7 +21,7 @@ internal sealed class MemberTable(SerfContext context)
     /// <summary>Called with the name of a member that was removed from the table.</summary>
     public required Action<string> Forgotten { get; init; }
 
-    /// <summary>Grows with every change.</summary>
+    /// <summary>A counter that increases with every change of the table.</summary>
     public long Revision { get; private set; }
 
     public int Count => members.Count;
@@ -86,7 +86,7 @@ internal sealed class MemberTable(SerfContext context)
         }
     }
 
-    /// <summary>Returns whether the intent is new and should be gossiped on.</summary>
+    /// <summary>Returns whether the intent is new and should be gossiped to other nodes.</summary>
     public bool OnJoinIntent(JoinIntent intent)
     {
         Clock.Witness(intent.LamportTime);
@@ -102,8 +102,9 @@ internal sealed class MemberTable(SerfContext context)
 
         if (IsSelf(intent.Node) && !IsLeaving)
         {
-            // This node did not send the intent. Another node remembers an intent to leave from before this node's restart. An exchange of
-            // states contains only the time of the last intent and not its kind, so the old intent to leave looks like a join.
+            // The intent is about this node, but this node did not send it. It comes from another node, which remembers that this node
+            // intended to leave before its restart. A push/pull (full state exchange) contains only the time of the last intent and not its
+            // kind, so the old intent to leave looks like a join. Override it with a newer join.
             AnnounceJoin();
             return false;
         }
@@ -112,14 +113,14 @@ internal sealed class MemberTable(SerfContext context)
         member.StatusTime = intent.LamportTime;
         if (member.Status == MemberStatus.Leaving)
         {
-            // The intent to leave was from before the node's restart.
+            // The member has restarted and joined again since its intent to leave.
             member.Status = MemberStatus.Alive;
         }
 
         return true;
     }
 
-    /// <summary>Returns whether the intent is new and should be gossiped on.</summary>
+    /// <summary>Returns whether the intent is new and should be gossiped to other nodes.</summary>
     public bool OnLeaveIntent(LeaveIntent intent)
     {
         Clock.Witness(intent.LamportTime);
@@ -135,7 +136,8 @@ internal sealed class MemberTable(SerfContext context)
 
         if (IsSelf(intent.Node) && !IsLeaving)
         {
-            // Another node remembers an intent from before this node's restart, or an operator marked this node as left while it was away.
+            // Another node remembers an intent from before this node's restart, or an operator marked this node as left while it was
+            // unreachable. Refute the intent with a newer join.
             AnnounceJoin();
             return false;
         }
@@ -161,11 +163,12 @@ internal sealed class MemberTable(SerfContext context)
         return true;
     }
 
-    /// <summary>Announces to all members that this node stays in the cluster.</summary>
+    /// <summary>Broadcasts an intent to join, which tells all members that this node is in the cluster and is not leaving.</summary>
     public void AnnounceJoin()
     {
-        // Another node may have learned from a push/pull that this node had left. That node has then stored the time of the intent to leave
-        // plus one (see Merge). This join needs a higher time. At equal times, the other node would see this one as leaving for ever.
+        // Another node may have learned from a push/pull that this node had left. In that case, the other node has added one to the Lamport
+        // time of the intent to leave, and stored the result (see Merge). This join needs a higher time than that, so advance the clock
+        // first. If the two times were equal, the other node would see this node as leaving for ever.
         Clock.Increment();
         var intent = new JoinIntent(Clock.Time, context.Options.Name);
         Clock.Witness(intent.LamportTime);
@@ -182,7 +185,7 @@ internal sealed class MemberTable(SerfContext context)
         context.Broadcasts.Intents.Add(SerfEncoder.Encode(intent), onFinished: onSent);
     }
 
-    /// <summary>Merges the statuses that another node knows.</summary>
+    /// <summary>Merges another node's list of member statuses into this table.</summary>
     public void Merge(SerfState remote)
     {
         Clock.WitnessClock(remote.LamportTime);
@@ -191,8 +194,8 @@ internal sealed class MemberTable(SerfContext context)
         {
             if (left.Contains(name))
             {
-                // Add one, so that the leave overrides a join with the same time. Do not add one if this node already
-                // knows the leave: otherwise two members would raise each other's time for ever.
+                // Add one, so that the leave overrides a join with the same time. Do not add one if this node already knows that the member
+                // is leaving or has left. Otherwise two nodes would raise the time again with every push/pull, for ever.
                 var isKnown = Find(name) is { Status: MemberStatus.Leaving or MemberStatus.Left };
                 OnLeaveIntent(new LeaveIntent(isKnown ? time : time + 1, name, Prune: false));
             }
@@ -233,7 +236,8 @@ internal sealed class MemberTable(SerfContext context)
     }
 
     /// <summary>
-    /// Returns a failed member that may be alive again, or null. The more members have failed, the less often this method returns null.
+    /// Picks a random failed member to reconnect to, or returns null. The probability of a result other than null is the number of failed
+    /// members divided by the number of live members.
     /// </summary>
     public MemberEntry? PickToReconnect()
     {
@@ -253,7 +257,7 @@ internal sealed class MemberTable(SerfContext context)
             return;
         }
 
-        // The member may still be running. Before forgetting it, wait as long as it needs to announce its departure.
+        // The member may still be running. Before forgetting the member, give it enough time to announce its departure.
         context.Timers.Schedule(
             context.Options.BroadcastTimeout + context.Options.LeavePropagateDelay,
             () =>

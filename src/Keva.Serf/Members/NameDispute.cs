@@ -6,10 +6,10 @@ using Keva.Serf.Swim;
 namespace Keva.Serf.Members;
 
 /// <summary>
-/// Settles a conflict if another node uses this node's name. The members vote: each says at which address it knows the name. If this node
-/// loses the vote, it contacts the other address. If a node with the same name answers there, this node shuts down. A Serf agent shuts down
-/// without that check. With Serf's rule, a node that restarts at a new address would lose, because the members still remember its old
-/// address.
+/// Settles a conflict if another node uses this node's name. The members vote: each reports the address that it has stored for the name. If
+/// this node loses the vote, it contacts the address of the other node that claims the name. If a node with the same name answers there,
+/// this node shuts down. HashiCorp's Serf agent shuts down without that check. Keva makes the check so that a node can restart at a new
+/// address. Such a node loses the vote, because the members still remember its old address.
 /// </summary>
 internal sealed class NameDispute(SerfContext context, OwnQueries queries)
 {
@@ -52,9 +52,9 @@ internal sealed class NameDispute(SerfContext context, OwnQueries queries)
             return;
         }
 
-        // The other members do not believe this node until they also notice that nobody answers at the other address. So this node
-        // announces itself to one member again, with a push/pull. If that member still believes in the other address, it reports the
-        // conflict again, and a new vote begins.
+        // No node with this name runs at the other address. But the other members do not accept this node's address until they also notice
+        // that nobody answers at the other address. So this node announces itself to one member again, with a push/pull. If that member
+        // still has the other address for the name, it reports the conflict again, and a new vote begins.
         context.Timers.Schedule(context.Options.Timing.ProbeInterval, context.Memberlist.Synchronise);
     }
 }

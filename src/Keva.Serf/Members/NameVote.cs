@@ -4,7 +4,7 @@ using Keva.Serf.Wire;
 namespace Keva.Serf.Members;
 
 /// <summary>
-/// Counts the votes if two nodes use the same name. Each member says at which address it knows the name.
+/// Counts the votes if two nodes use the same name. Each member reports the address that it has stored for the name.
 /// </summary>
 internal sealed class NameVote(SerfContext context) : IQueryObserver
 {
@@ -23,7 +23,8 @@ internal sealed class NameVote(SerfContext context) : IQueryObserver
     {
         try
         {
-            if (payload is not [(byte)SerfMessageType.ConflictResponse, ..] || SerfDecoder.Decode(payload) is not ConflictResponseMessage response)
+            if (payload is not [(byte)SerfMessageType.ConflictResponse, ..]
+                || SerfDecoder.Decode(payload) is not ConflictResponseMessage response)
             {
                 return;
             }
@@ -46,7 +47,7 @@ internal sealed class NameVote(SerfContext context) : IQueryObserver
 
 /// <summary>The result of a vote on a name.</summary>
 /// <param name="Answers">How many members voted.</param>
-/// <param name="InFavour">How many members know the name at this node's address.</param>
+/// <param name="InFavour">How many members have this node's address stored for the name.</param>
 internal readonly record struct NameVoteResult(int Answers, int InFavour)
 {
     public bool IsWon => InFavour >= Answers / 2 + 1;

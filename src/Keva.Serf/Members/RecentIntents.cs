@@ -1,19 +1,20 @@
 namespace Keva.Serf.Members;
 
 /// <summary>
-/// Remembers intents of nodes that are not known yet. Gossip has no order: the news that a node leaves may arrive
-/// before the news that it has joined.
+/// Remembers join and leave intents about nodes that this node does not know yet. Gossip arrives in no fixed order: the news that a node
+/// leaves may arrive before the news that it has joined.
 /// </summary>
 internal sealed class RecentIntents
 {
     /// <summary>
-    /// No real cluster has this many unknown nodes at the same time. The limit protects the memory against a flood of messages.
+    /// The maximum number of remembered intents. No real cluster has this many unknown nodes at the same time. The limit keeps a flood of
+    /// messages from exhausting the memory.
     /// </summary>
     private const int Most = 4_096;
 
     private readonly Dictionary<string, Intent> byNode = new(StringComparer.Ordinal);
 
-    /// <summary>Returns whether the intent is newer than the one that was known.</summary>
+    /// <summary>Remembers the intent. Returns whether it is newer than any intent already known for that node.</summary>
     public bool Add(string node, bool leaves, ulong lamportTime, TimeSpan now)
     {
         var isKnown = byNode.TryGetValue(node, out var known);

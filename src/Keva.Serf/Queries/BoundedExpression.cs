@@ -4,8 +4,8 @@ using System.Text.RegularExpressions;
 namespace Keva.Serf;
 
 /// <summary>
-/// Compiles regular expressions that come from outside. They run without backtracking, so a match takes time in
-/// proportion to the length of the text. A compiled expression takes little memory.
+/// Compiles regular expressions from untrusted sources, such as users and other nodes. They run without backtracking, so a match takes time
+/// in proportion to the length of the text. A compiled expression takes little memory.
 /// </summary>
 public static class BoundedExpression
 {
@@ -20,9 +20,11 @@ public static class BoundedExpression
 
     private const string Whole = @"\A(?:{0})\z";
 
-    /// <summary>Returns false if the expression is malformed, is too long, repeats too much, or needs backtracking.</summary>
+    /// <summary>
+    /// Returns false if the expression is malformed, is too long, exceeds <see cref="MostRepetitions"/>, or needs backtracking.
+    /// </summary>
     /// <param name="expression">An expression that a user or another node wrote.</param>
-    /// <param name="matchesWhole">Whether a text must match from its beginning to its end.</param>
+    /// <param name="matchesWhole">Whether the expression must match the whole text, and not just a part of it.</param>
     /// <param name="compiled">The compiled expression, if the result is true.</param>
     public static bool TryCompile(string expression, bool matchesWhole, [NotNullWhen(true)] out Regex? compiled)
     {
@@ -34,8 +36,8 @@ public static class BoundedExpression
 
         try
         {
-            // Compile the expression alone first. Otherwise a stray closing parenthesis could close the group that is put around the
-            // expression.
+            // Compile the expression alone first. Otherwise a stray closing parenthesis could close the group in which the code below wraps
+            // the expression.
             compiled = Compile(expression);
             compiled = matchesWhole ? Compile(Whole.Replace("{0}", expression, StringComparison.Ordinal)) : compiled;
             return true;
@@ -50,11 +52,16 @@ public static class BoundedExpression
     private static Regex Compile(string expression) =>
         new(expression, RegexOptions.NonBacktracking | RegexOptions.CultureInvariant, Regex.InfiniteMatchTimeout);
 
-    /// <summary>Multiplies all counts, because nested repetitions multiply, and compiling an expression copies each repetition.</summary>
+    /// <summary>
+    /// Returns the product of all repetition counts, such as the 5 in <c>a{5}</c>. Compiling an expression makes one copy of the repeated
+    /// part per repetition, so the counts of nested repetitions multiply.
+    /// </summary>
     private static long Repetitions(string expression)
     {
         long product = 1;
-        for (var i = expression.IndexOf('{', StringComparison.Ordinal); i >= 0 && product <= MostRepetitions; i = expression.IndexOf('{', i + 1))
+        for (var i = expression.IndexOf('{', StringComparison.Ordinal);
+            i >= 0 && product <= MostRepetitions;
+            i = expression.IndexOf('{', i + 1))
         {
             var end = expression.IndexOf('}', i);
             if (end > i)

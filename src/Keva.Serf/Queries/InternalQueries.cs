@@ -24,6 +24,6 @@ internal sealed class InternalQueries(MemberTable members, KeyringRequests keyRe
     };
 
     private byte[]? AnswerConflict(string name) =>
-        // A node whose name is in dispute has no vote.
+        // A node does not vote in a dispute about its own name.
         members.IsSelf(name) ? null : SerfEncoder.Encode(new ConflictResponseMessage(members.Find(name)?.ToRecord()));
 }

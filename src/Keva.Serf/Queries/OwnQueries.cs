@@ -4,7 +4,7 @@ using Keva.Serf.Wire;
 
 namespace Keva.Serf.Queries;
 
-/// <summary>The open queries of this node.</summary>
+/// <summary>The queries that this node has sent and whose answers it still collects.</summary>
 internal sealed class OwnQueries(SerfContext context, MemberTable members, LamportClock clock)
 {
     /// <summary>The largest size of a query's message.</summary>

@@ -2,7 +2,9 @@ using Keva.Serf.Wire;
 
 namespace Keva.Serf.Queries;
 
-/// <summary>Selects the nodes that a query is for. A node must match all filters. No node matches a filter of an unknown kind.</summary>
+/// <summary>
+/// Selects the nodes that a query is for. A node must match all filters. If a filter is of an unknown kind, no node matches it.
+/// </summary>
 internal static class QueryFilter
 {
     private const byte ByName = 0;
@@ -64,6 +66,7 @@ internal static class QueryFilter
             }
         }
 
-        return BoundedExpression.TryCompile(expression, matchesWhole: false, out var compiled) && compiled.IsMatch(tags.GetValueOrDefault(tag, ""));
+        return BoundedExpression.TryCompile(expression, matchesWhole: false, out var compiled)
+            && compiled.IsMatch(tags.GetValueOrDefault(tag, ""));
     }
 }

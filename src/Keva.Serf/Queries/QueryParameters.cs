@@ -12,7 +12,7 @@ public sealed record QueryParameters
     /// <summary>The names of the nodes to ask; empty for all.</summary>
     public IReadOnlyList<string> Nodes { get; init; } = [];
 
-    /// <summary>Regular expressions by tag. Only nodes whose tags match all of them are asked.</summary>
+    /// <summary>Maps tag names to regular expressions. Only nodes whose tags match all of the expressions are asked.</summary>
     public IReadOnlyDictionary<string, string> Tags { get; init; } = new Dictionary<string, string>(StringComparer.Ordinal);
 
     /// <summary>Whether nodes acknowledge the query as soon as they have received it.</summary>
@@ -30,4 +30,5 @@ public sealed record QueryParameters
 /// <param name="ReplyTo">The address to which answers go.</param>
 /// <param name="RelayFactor">How many other nodes relay a copy of each answer.</param>
 /// <param name="Deadline">When the query closes. Later answers are ignored.</param>
-public sealed record ReceivedQuery(QueryId Id, string Name, byte[] Payload, string From, IPEndPoint ReplyTo, byte RelayFactor, TimeSpan Deadline);
+public sealed record ReceivedQuery(
+    QueryId Id, string Name, byte[] Payload, string From, IPEndPoint ReplyTo, byte RelayFactor, TimeSpan Deadline);

@@ -11,7 +11,7 @@ internal sealed class ReceivedQueries(SerfContext context, MemberTable members, 
     /// <summary>The largest size of an answer's message.</summary>
     private const int MostAnswerBytes = 1_024;
 
-    /// <summary>How far a query's Lamport time may lie behind the clock for the query to still be accepted.</summary>
+    /// <summary>A query is ignored if its Lamport time lags behind this node's query clock by more than this number.</summary>
     private const int Slots = 512;
 
     private const int MostPerTime = 256;
@@ -26,8 +26,8 @@ internal sealed class ReceivedQueries(SerfContext context, MemberTable members, 
     public required Action<QueryResponseMessage> HandleOwnResponse { get; init; }
 
     /// <summary>
-    /// Handles a query. Returns whether it is new and should be gossiped on. This may also be true for a query that is
-    /// not for this node.
+    /// Handles a query. Returns whether it is new and should be gossiped to other nodes. The result can be true even if the query's filters
+    /// exclude this node.
     /// </summary>
     public bool Accept(QueryMessage query)
     {
@@ -54,7 +54,9 @@ internal sealed class ReceivedQueries(SerfContext context, MemberTable members, 
             context.Timers.Now + TimeSpan.FromTicks(ticks));
         if ((query.Flags & QueryMessage.AckFlag) != 0)
         {
-            Send(received, new QueryResponseMessage(query.LamportTime, query.Id, context.Options.Name, QueryResponseMessage.AckFlag, Payload: null));
+            Send(
+                received,
+                new QueryResponseMessage(query.LamportTime, query.Id, context.Options.Name, QueryResponseMessage.AckFlag, Payload: null));
         }
 
         if (!InternalQueries.IsInternal(query.Name))
@@ -88,7 +90,7 @@ internal sealed class ReceivedQueries(SerfContext context, MemberTable members, 
         return true;
     }
 
-    /// <summary>Passes on a message that another node sends through this one.</summary>
+    /// <summary>Forwards a message that another node has asked this node to relay.</summary>
     public void Relay(RelayMessage relay)
     {
         if (AddressBytes.IsUsable(relay.Address) && relay.Port is > 0 and <= ushort.MaxValue
@@ -116,8 +118,8 @@ internal sealed class ReceivedQueries(SerfContext context, MemberTable members, 
     }
 
     /// <summary>
-    /// Returns the address for answers; null if it is not the address of a member. Otherwise a single forged query
-    /// could make the whole cluster send messages to a third party.
+    /// Returns the address for answers; null if it is not the address of a member. Without this check, a single forged query could make the
+    /// whole cluster send messages to a third party.
     /// </summary>
     private IPEndPoint? ReplyTo(QueryMessage query)
     {

@@ -3,9 +3,9 @@ using System.Net;
 namespace Keva.Serf.Swim;
 
 /// <summary>
-/// Converts the addresses in messages, which are the bytes of an IP address. Serf agents that listen on all addresses write IPv4 in the
-/// mapped form of 16 bytes. Other nodes compare the bytes. So Keva passes addresses on unchanged and converts an address only to send a
-/// datagram to it.
+/// Converts IP addresses to and from the raw bytes that gossip messages contain. Serf agents that listen on all interfaces write an IPv4
+/// address in its 16-byte IPv4-mapped IPv6 form. Other nodes compare addresses byte by byte, so the two forms of one address would count as
+/// different. Keva therefore passes addresses on unchanged and converts an address only to send a datagram to it.
 /// </summary>
 internal static class AddressBytes
 {

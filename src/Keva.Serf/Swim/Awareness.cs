@@ -1,8 +1,8 @@
 namespace Keva.Serf.Swim;
 
 /// <summary>
-/// A node's doubt about its own health (Lifeguard, local health multiplier). A node that misses expected answers is
-/// probably slow itself, so it gives other nodes more time.
+/// A score for how much a node doubts its own health (Lifeguard, local health multiplier). A node that misses expected answers is probably
+/// slow itself, so it gives other nodes more time to answer.
 /// </summary>
 internal sealed class Awareness(int maxMultiplier)
 {

@@ -1,8 +1,9 @@
 namespace Keva.Serf.Swim;
 
 /// <summary>
-/// The messages that still have to be gossiped. Each one is sent several times, depending on the logarithm of the cluster's size. The queue
-/// prefers the messages that were sent least often, then the longest, then the newest (memberlist 0.2.2, queue.go).
+/// The messages that still have to be gossiped. Each message is sent several times; the number grows with the logarithm of the cluster's
+/// size. The messages that have been sent least often go first. Among those, longer messages go first, and among messages of equal length,
+/// newer ones (memberlist 0.2.2, queue.go).
 /// </summary>
 internal sealed class BroadcastQueue(int retransmitMultiplier, Func<int> clusterSize)
 {
@@ -12,11 +13,14 @@ internal sealed class BroadcastQueue(int retransmitMultiplier, Func<int> cluster
 
     public int Count => queue.Count;
 
-    /// <summary>How many times a message is sent in a cluster of <paramref name="nodes"/>.</summary>
+    /// <summary>How many times a message is sent in a cluster with the given number of nodes.</summary>
     public static int TransmitLimit(int multiplier, int nodes) => multiplier * (int)Math.Ceiling(Math.Log10(nodes + 1));
 
     /// <param name="message">The message to gossip.</param>
-    /// <param name="subject">What the message is about. It replaces a queued message with the same subject. Null replaces nothing.</param>
+    /// <param name="subject">
+    /// What the message is about. The message replaces a queued message with the same subject. A message without a subject replaces
+    /// nothing.
+    /// </param>
     /// <param name="onFinished">Called when the message was sent often enough or was replaced.</param>
     public void Add(byte[] message, string? subject = null, Action? onFinished = null)
     {
@@ -36,7 +40,7 @@ internal sealed class BroadcastQueue(int retransmitMultiplier, Func<int> cluster
     }
 
     /// <summary>
-    /// Takes messages for one packet, up to <paramref name="budget"/> bytes and <paramref name="most"/> messages. Each
+    /// Takes up to <paramref name="most"/> messages for one packet. Together, they must fit into <paramref name="budget"/> bytes. Each
     /// message needs <paramref name="overhead"/> bytes in addition to its length. Each message that is taken counts as
     /// sent once.
     /// </summary>
@@ -66,7 +70,7 @@ internal sealed class BroadcastQueue(int retransmitMultiplier, Func<int> cluster
         return taken.ConvertAll(broadcast => broadcast.Message);
     }
 
-    /// <summary>Drops the messages that were sent most often, until at most <paramref name="most"/> are left.</summary>
+    /// <summary>Drops the messages that were sent most often, until the queue has no more than <paramref name="most"/> messages.</summary>
     public void Prune(int most)
     {
         while (queue.Count > most)

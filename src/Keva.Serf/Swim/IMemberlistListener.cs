@@ -15,25 +15,25 @@ internal interface IMemberlistListener
     /// <summary>The node belongs to another cluster. Forget it.</summary>
     void OnExpelled(NodeRecord node);
 
-    /// <summary>An alive message claims the name of <paramref name="known"/> for another address.</summary>
+    /// <summary>An alive message says that a node with the same name as <paramref name="known"/> is at a different address.</summary>
     void OnConflict(NodeRecord known, Alive claim);
 
     void OnUserMessage(byte[] content);
 
     /// <summary>
-    /// Returns messages of the layer above that fit into the budget. Each one needs the overhead in addition to its
-    /// length.
+    /// Returns messages of the layer above that fit into the budget. Each message uses up its own length plus <paramref name="overhead"/>
+    /// bytes of the budget.
     /// </summary>
     List<byte[]> TakeBroadcasts(int overhead, int budget, int most);
 
     bool HasBroadcasts { get; }
 
-    /// <summary>Returns the layer's part of a push/pull.</summary>
+    /// <summary>Returns the listener's part of a full state exchange (push/pull).</summary>
     byte[] LocalState();
 
     void MergeRemoteState(byte[] state, bool join, bool ignoreOldEvents);
 
-    /// <summary>Returns the payload for every acknowledgement.</summary>
+    /// <summary>Returns the payload that this node adds to each acknowledgement of a ping.</summary>
     byte[]? AckPayload();
 
     void OnPinged(NodeRecord node, TimeSpan roundTrip, byte[]? payload);

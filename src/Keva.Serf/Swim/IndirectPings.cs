@@ -7,7 +7,8 @@ namespace Keva.Serf.Swim;
 internal sealed class IndirectPings(SerfOptions options, TimerQueue timers, NodeStates states, AckWaiters waiters, PacketSender sender)
 {
     /// <summary>
-    /// No real cluster has this many requests at the same time. The limit protects the memory against a flood of messages.
+    /// The maximum number of indirect pings in progress. No real cluster needs this many at the same time. The limit keeps a flood of
+    /// messages from exhausting the memory.
     /// </summary>
     private const int MostAtATime = 1_024;
 
@@ -59,7 +60,7 @@ internal sealed class IndirectPings(SerfOptions options, TimerQueue timers, Node
 
         public void OnNack()
         {
-            // A nack answers an indirect ping, and this ping is a direct one.
+            // Nothing to do. A nack answers only a request for an indirect ping, but this node has sent the target an ordinary ping.
         }
 
         private void OnSilence()

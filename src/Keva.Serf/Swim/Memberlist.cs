@@ -10,8 +10,8 @@ namespace Keva.Serf.Swim;
 internal sealed class Memberlist
 {
     /// <summary>
-    /// How many nodes probe a suspect for each confirmation that is needed. One node per confirmation would not be enough: some nodes are
-    /// busy with another probe, and some messages get lost.
+    /// A suspicion expires sooner if other nodes confirm it. For each confirmation that a suspicion needs, about this many nodes probe the
+    /// suspect. One node per confirmation would not be enough: some nodes are busy with another probe, and some messages get lost.
     /// </summary>
     private const int WitnessesPerConfirmation = 3;
 
@@ -31,7 +31,14 @@ internal sealed class Memberlist
     private TimeSpan nextGossip;
     private long malformed;
 
-    public Memberlist(SerfOptions options, Random random, NonceSource nonces, TimerQueue timers, KeyringHolder keys, Outbox outbox, IMemberlistListener listener)
+    public Memberlist(
+        SerfOptions options,
+        Random random,
+        NonceSource nonces,
+        TimerQueue timers,
+        KeyringHolder keys,
+        Outbox outbox,
+        IMemberlistListener listener)
     {
         this.options = options;
         this.random = random;
@@ -70,8 +77,8 @@ internal sealed class Memberlist
     }
 
     /// <summary>
-    /// When <see cref="Gossip"/> has something to send; null if there is nothing. So a node in a quiet cluster does not
-    /// wake up at gossip intervals only to send nothing.
+    /// When to call <see cref="Gossip"/> next; null if there is nothing to send. Because of that, a node in a quiet cluster need not wake
+    /// up in every gossip interval.
     /// </summary>
     public TimeSpan? GossipDue => sender.HasBroadcasts ? nextGossip : null;
 
@@ -142,7 +149,9 @@ internal sealed class Memberlist
     /// <summary>Exchanges the whole state with a random node that is alive, if there is one.</summary>
     public void Synchronise() => pushPull.WithAny();
 
-    /// <summary>Asks over a stream whether a node with this name is running at the address. No answer means no.</summary>
+    /// <summary>
+    /// Asks over TCP whether a node with this name is running at the address. If no answer arrives, the callback gets false.
+    /// </summary>
     public void AskAt(IPEndPoint address, string name, Action<bool> onAnswer) =>
         streams.Open(
             address,
@@ -214,10 +223,10 @@ internal sealed class Memberlist
         }
     }
 
-    // If only one node accuses a suspect, it takes six times as long to declare the suspect dead. So some of the nodes that hear of a
-    // suspicion probe the suspect at once, out of turn. If they get no answer, they confirm the suspicion, which shortens the time. If the
-    // suspect is alive, it learns from their ping that it has to refute the suspicion. Only some nodes do this, so that a suspect in a
-    // large cluster is not pinged by all.
+    // By default, a suspicion that no other node confirms takes six times as long to time out as a fully confirmed suspicion. So some of
+    // the nodes that hear of a suspicion probe the suspect at once, outside their normal probe order. If they get no answer, they confirm
+    // the suspicion, which shortens the timeout. If the suspect is alive, it learns from their ping that it has to refute the suspicion.
+    // Only some of the nodes probe, so that a suspect in a large cluster is not pinged by every node.
     private void OnSuspect(Suspect suspect)
     {
         if (states.OnSuspect(suspect)
@@ -233,7 +242,7 @@ internal sealed class Memberlist
     {
         if (!IsForUs(ping))
         {
-            // The ping is for a node that had this address before. An answer would make that node seem alive.
+            // The ping is for a different node, which used to have this node's address. An answer would make that other node seem alive.
             malformed++;
             return;
         }
@@ -277,7 +286,8 @@ internal sealed class Memberlist
     }
 
     /// <summary>
-    /// Also true for nodes that died a short time ago: if such a node is alive, it learns that it has to refute its death.
+    /// Whether to send gossip to the node. Nodes that were declared dead a short time ago still get gossip: if such a node is in fact
+    /// alive, it learns that it was declared dead and can refute the claim.
     /// </summary>
     private bool IsWorthTelling(NodeRecord node) => node != Self && node.State switch
     {

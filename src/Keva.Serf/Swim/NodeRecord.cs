@@ -24,7 +24,7 @@ internal sealed class NodeRecord(string name, byte[] address, ushort port)
 
     public TimeSpan StateChange { get; private set; }
 
-    /// <summary>Set while other nodes can still confirm or refute that the node is dead.</summary>
+    /// <summary>Set while the node is a suspect. Other nodes can confirm the suspicion, and the node itself can refute it.</summary>
     public Suspicion? Suspicion { get; set; }
 
     public IPEndPoint EndPoint => AddressBytes.ToEndPoint(Address, Port);

@@ -3,17 +3,17 @@ using Keva.Serf.Wire;
 namespace Keva.Serf.Swim;
 
 /// <summary>
-/// Changes the record of a node when a message says that the node is alive, suspect or dead. These are the rules of
-/// SWIM (section 4.2). With them, all nodes reach the same view, in whatever order the messages arrive. A message with
-/// a higher incarnation overrides one with a lower one, and only the node itself can raise its incarnation. At the same
-/// incarnation, dead overrides suspect, and suspect overrides alive.
+/// Changes the record of a node when a message says that the node is alive, suspect or dead. These are the rules of SWIM (section 4.2).
+/// With them, all nodes come to agree on each node's state, in whatever order the messages arrive. A message with a higher incarnation
+/// overrides one with a lower one, and only the node itself can raise its incarnation. At the same incarnation, dead overrides suspect, and
+/// suspect overrides alive.
 /// </summary>
 internal sealed class NodeStates
 {
     /// <summary>
     /// The most confirmations that a suspicion waits for. Serf agents wait for more if their suspicion multiplier is larger. But more than
-    /// two confirmations give no better protection. Also, a node with a short probe interval uses a larger multiplier only to keep the
-    /// suspicion timeout the same, not to get more confirmations.
+    /// two confirmations give no better protection. Also, Keva's default multiplier is larger than Serf's only to offset Keva's shorter
+    /// probe interval, which shortens the suspicion timeout. The larger multiplier is not meant to require more confirmations.
     /// </summary>
     private const int MostConfirmations = 2;
 
@@ -25,7 +25,13 @@ internal sealed class NodeStates
     private readonly IMemberlistListener listener;
     private Action? onFarewellSent;
 
-    public NodeStates(SerfOptions options, TimerQueue timers, NodeTable nodes, BroadcastQueue broadcasts, Awareness awareness, IMemberlistListener listener)
+    public NodeStates(
+        SerfOptions options,
+        TimerQueue timers,
+        NodeTable nodes,
+        BroadcastQueue broadcasts,
+        Awareness awareness,
+        IMemberlistListener listener)
     {
         this.options = options;
         this.timers = timers;
@@ -40,7 +46,7 @@ internal sealed class NodeStates
 
     public bool IsLeaving { get; private set; }
 
-    /// <summary>How many messages were ignored because no correct node sends them.</summary>
+    /// <summary>How many messages were ignored because a correctly working node would never send them.</summary>
     public long Ignored { get; private set; }
 
     /// <summary>Starts this node with incarnation 1, because other nodes ignore a new node with incarnation 0.</summary>
@@ -75,7 +81,7 @@ internal sealed class NodeStates
     {
         if (alive.Port == 0)
         {
-            // Older Serf agents write 0 if their port is the same as the receiver's.
+            // Older Serf agents send port 0 to mean that they use the same port as the receiver.
             alive = alive with { Port = Self.Port };
         }
 
@@ -94,8 +100,8 @@ internal sealed class NodeStates
         var node = nodes.Find(alive.Node);
         if (!Admits(alive.Node, alive.Meta) && !(isSelf && Self.HasAddress(alive.Address!, alive.Port)))
         {
-            // Ignore what a node of another cluster says, even if its name is known here. But if a known node says at
-            // its known address that it is now in another cluster, believe it.
+            // Ignore an alive message about a node of another cluster, even if a node with that name is known here. But if the message has
+            // the known node's address and a higher incarnation, that node has moved to another cluster, so forget it.
             Ignored++;
             if (node is not null && !isSelf && alive.Incarnation > node.Incarnation && node.HasAddress(alive.Address!, alive.Port))
             {
@@ -134,7 +140,7 @@ internal sealed class NodeStates
         }
     }
 
-    /// <returns>Whether the suspicion is new, or a further node confirms it.</returns>
+    /// <returns>Whether the suspicion is new, or one more node has confirmed it.</returns>
     public bool OnSuspect(Suspect suspect)
     {
         var node = nodes.Find(suspect.Node);
@@ -209,8 +215,8 @@ internal sealed class NodeStates
     }
 
     /// <summary>
-    /// Merges the states that another node knows. A node that is dead there only becomes a suspect here, with this node as the accuser. So
-    /// if the node is back, it learns that others believe it to be dead, and can refute that.
+    /// Merges another node's list of node states into this node's list. A node that the other side lists as dead only becomes a suspect
+    /// here, with this node as the accuser. So if the node is back, it learns that others believe it to be dead, and can refute that.
     /// </summary>
     public void Merge(IReadOnlyList<PushPullNode> remote)
     {
@@ -246,7 +252,7 @@ internal sealed class NodeStates
     {
         node.DropSuspicion();
 
-        // A running probe may still use the record. It must see that the node is gone.
+        // A running probe may still use the record. That probe must see that the node is gone.
         node.Become(NodeState.Left, timers.Now);
         nodes.Remove(node);
         listener.OnExpelled(node);
@@ -263,15 +269,15 @@ internal sealed class NodeStates
     private bool MayMove(NodeRecord node) => node.State switch
     {
         NodeState.Left => true,
-        // A newly created record is also in the state Dead. But its address comes from the message being handled, so the address never
-        // differs.
+        // A newly created record is also in the state Dead, but this method is never called for it. A new record takes its address from the
+        // message being handled, so there is no change of address to check.
         NodeState.Dead => options.DeadNodeReclaimTime > TimeSpan.Zero && timers.Now - node.StateChange > options.DeadNodeReclaimTime,
         _ => false,
     };
 
     /// <summary>
-    /// Another node may repeat what this node said about itself before a restart. This method refutes such a message, so that all nodes get
-    /// the current metadata.
+    /// Another node may still gossip an alive message that this node sent before its restart. This method refutes such a message, so that
+    /// all nodes get the current metadata.
     /// </summary>
     private void DefendDescription(Alive alive)
     {
@@ -305,8 +311,9 @@ internal sealed class NodeStates
         }
     }
 
-    // A node that accuses this one with an earlier incarnation has missed this node's refutation, which is no longer in the gossip queue.
-    // So repeat the refutation: otherwise the accuser would get it only with its next push/pull.
+    // If another node reports this node as suspect or dead with an outdated incarnation, that accuser has missed this node's refutation.
+    // The refutation is no longer in the gossip queue. So repeat the refutation: otherwise the accuser would get it only with its next
+    // push/pull.
     private void AnswerStaleAccusation(string accused)
     {
         if (IsSelf(accused) && !IsLeaving)
@@ -344,7 +351,8 @@ internal sealed class NodeStates
     {
         if (timers.Now - suspicion.Deadline > options.Timing.ProbeInterval)
         {
-            // This process was paused, so a refutation may still be waiting to be read.
+            // The timer fired late, which means that this process was paused. A refutation may still be waiting to be read, so wait one
+            // more probe interval.
             timers.Schedule(options.Timing.ProbeInterval, () => Declare(node, suspicion));
             return;
         }

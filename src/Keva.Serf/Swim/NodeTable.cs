@@ -1,9 +1,9 @@
 namespace Keva.Serf.Swim;
 
 /// <summary>
-/// All known nodes, in the order in which this node probes them. The order is shuffled after every round. So each node
-/// is probed once per round, and if two nodes fail together, other nodes find them in different orders (SWIM, section
-/// 4.3).
+/// All known nodes, in the order in which this node probes them. The order is shuffled after every round. So each node is probed once per
+/// round. Each node has its own order, so if two nodes fail together, the other nodes do not all probe the same failed node first (SWIM,
+/// section 4.3).
 /// </summary>
 internal sealed class NodeTable(Random random)
 {

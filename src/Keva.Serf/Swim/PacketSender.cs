@@ -4,9 +4,10 @@ using Keva.Serf.Wire;
 namespace Keva.Serf.Swim;
 
 /// <summary>Sends messages in datagrams, and fills the remaining space with gossip.</summary>
-internal sealed class PacketSender(SerfOptions options, KeyringHolder keys, NonceSource nonces, Outbox outbox, BroadcastQueue broadcasts, IMemberlistListener listener)
+internal sealed class PacketSender(
+    SerfOptions options, KeyringHolder keys, NonceSource nonces, Outbox outbox, BroadcastQueue broadcasts, IMemberlistListener listener)
 {
-    /// <summary>A message of the Serf layer gets the type of memberlist's user message in front.</summary>
+    /// <summary>A Serf message is sent as a memberlist user message, which adds one type byte in front.</summary>
     private const int UserTypeLength = 1;
 
     public bool HasBroadcasts => broadcasts.Count > 0 || listener.HasBroadcasts;
@@ -46,7 +47,7 @@ internal sealed class PacketSender(SerfOptions options, KeyringHolder keys, Nonc
     {
         var encryption = keys.Current.IsEmpty ? 0 : EncryptedBlock.Overhead;
         var budget = options.DatagramBytes - CompoundMessage.HeaderLength - encryption - reserved;
-        // Reserve one part of the compound message for the message that the gossip accompanies.
+        // Gossip is piggybacked on another message, such as a ping. Reserve one part of the compound message for that other message.
         var most = CompoundMessage.MostParts - 1;
         var parts = broadcasts.Take(CompoundMessage.PartOverhead, budget, most);
         budget -= parts.Sum(part => part.Length + CompoundMessage.PartOverhead);

@@ -15,7 +15,8 @@ internal sealed record ProbeContext(
     IMemberlistListener Listener);
 
 /// <summary>
-/// The probe of one node. At its end, it reports by how much this node's health score (<see cref="Awareness"/>) should change.
+/// A single probe of one node. When it ends, the probe reports by how much this node's health score (<see cref="Awareness"/>) should
+/// change.
 /// </summary>
 internal sealed class Probe(ProbeContext context, NodeRecord node, Action<int> onFinished) : IAckWaiter
 {
@@ -28,7 +29,7 @@ internal sealed class Probe(ProbeContext context, NodeRecord node, Action<int> o
     private int nacksExpected;
     private int nacks;
 
-    /// <summary>Whether neither this node nor a helper got an answer.</summary>
+    /// <summary>Whether the target answered neither this node's ping nor the indirect pings through other nodes.</summary>
     public bool HasFailed { get; private set; }
 
     public void Begin()
@@ -89,7 +90,8 @@ internal sealed class Probe(ProbeContext context, NodeRecord node, Action<int> o
     private void AskOthers()
     {
         var self = context.States.Self;
-        var peers = context.Nodes.Pick(context.Timing.IndirectChecks, peer => peer != self && peer != node && peer.State == NodeState.Alive);
+        var peers = context.Nodes.Pick(
+            context.Timing.IndirectChecks, peer => peer != self && peer != node && peer.State == NodeState.Alive);
         foreach (var peer in peers)
         {
             var wantsNack = peer.Version.ProtocolMax >= VersionVector.FirstWithNack;
@@ -107,16 +109,17 @@ internal sealed class Probe(ProbeContext context, NodeRecord node, Action<int> o
     {
         if (streamAnswered)
         {
-            // The node is alive, but datagrams do not get through.
+            // The node has answered over TCP, so it is alive, although datagrams do not get through.
             End(awarenessDelta: -1);
             return;
         }
 
         HasFailed = true;
 
-        // If the helpers do not even report a failed ping, this node itself may have lost its connection (Lifeguard,
-        // section on the local health multiplier).
         var isInDoubt = WasAsleep(timer!.Due);
+
+        // The nodes that were asked for an indirect ping send a nack if their ping fails. If those nacks are missing, too, this node itself
+        // may have lost its connection, so its health score gets worse (Lifeguard, section on the local health multiplier).
         End(nacksExpected > 0 ? Math.Max(0, nacksExpected - nacks) : 1);
         if (!isInDoubt)
         {
@@ -125,7 +128,8 @@ internal sealed class Probe(ProbeContext context, NodeRecord node, Action<int> o
     }
 
     /// <summary>
-    /// A timer that fires this late shows that this process was paused. The timeout then says nothing about the other node.
+    /// Whether a timer has fired more than one probe timeout late, which shows that this process was paused. In that case, a missing answer
+    /// says nothing about the other node.
     /// </summary>
     private bool WasAsleep(TimeSpan due) => context.Timers.Now - due > context.Timing.ProbeTimeout;
 

@@ -1,9 +1,9 @@
 namespace Keva.Serf.Swim;
 
 /// <summary>
-/// Probes one node in every probe interval (SWIM, section 3.1). It first sends a ping. If no acknowledgement arrives,
-/// it asks other nodes to ping, and pings over TCP. If there is still no answer, the node becomes a suspect. Only one
-/// probe runs at a time.
+/// Probes one node in every probe interval (SWIM, section 3.1). The prober first sends the target a ping. If no acknowledgement arrives,
+/// the prober asks other nodes to ping the target, and also pings the target itself over TCP. If there is still no answer, the target
+/// becomes a suspect. Only one probe runs at a time.
 /// </summary>
 internal sealed class Prober(ProbeContext context, Random random)
 {
@@ -13,7 +13,7 @@ internal sealed class Prober(ProbeContext context, Random random)
     private Probe? current;
     private bool tickMissed;
 
-    // This list stays short: it contains only known nodes, and each only once.
+    // The nodes to probe before all others. The list stays short: it contains only known nodes, and each only once.
     private readonly List<NodeRecord> urgent = [];
 
     public long Begun { get; private set; }
@@ -22,7 +22,7 @@ internal sealed class Prober(ProbeContext context, Random random)
 
     public void Start() => context.Timers.Schedule(timing.ProbeInterval * random.NextDouble(), Tick);
 
-    /// <summary>Probes this node next, or at once if no probe is running.</summary>
+    /// <summary>Probes the given node ahead of the normal order. If no probe is running, the probe starts at once.</summary>
     public void ProbeSoon(NodeRecord node)
     {
         if (!urgent.Contains(node))
@@ -87,7 +87,8 @@ internal sealed class Prober(ProbeContext context, Random random)
     }
 
     private void ForgetTheLongGone() =>
-        nodes.Remove(node => node != context.States.Self && node.IsGone && context.Timers.Now - node.StateChange > timing.GossipToTheDeadTime);
+        nodes.Remove(node =>
+            node != context.States.Self && node.IsGone && context.Timers.Now - node.StateChange > timing.GossipToTheDeadTime);
 
     private void Finish(int awarenessDelta)
     {

@@ -7,17 +7,21 @@ namespace Keva.Serf.Swim;
 /// Exchanges the whole state with another node: when joining a cluster, and from time to time with a random node. So
 /// each node eventually learns what it has missed in the gossip.
 /// </summary>
-internal sealed class PushPullExchange(SerfOptions options, Random random, TimerQueue timers, NodeTable nodes, NodeStates states, IMemberlistListener listener)
+internal sealed class PushPullExchange(
+    SerfOptions options, Random random, TimerQueue timers, NodeTable nodes, NodeStates states, IMemberlistListener listener)
 {
     /// <summary>
-    /// Up to this number of nodes, the interval is the configured one. Each doubling of the cluster adds one more
-    /// interval.
+    /// In a cluster of up to this many nodes, exchanges happen at the configured push/pull interval. Each time the cluster doubles beyond
+    /// that size, the time between exchanges grows by one configured interval.
     /// </summary>
     private const int UnscaledNodes = 32;
 
     private bool willTellAgain;
 
-    /// <summary>Returns the table that opens streams. The table itself uses this object to answer requests.</summary>
+    /// <summary>
+    /// Returns the <see cref="StreamTable"/>, which opens TCP streams. This property is a function to break a circular dependency: the
+    /// table needs this object to answer requests.
+    /// </summary>
     public required Func<StreamTable> Streams { get; init; }
 
     public void Start()
@@ -26,7 +30,7 @@ internal sealed class PushPullExchange(SerfOptions options, Random random, Timer
         timers.Schedule(interval * random.NextDouble(), Tick);
     }
 
-    /// <summary>How often a node begins an exchange in a cluster of <paramref name="nodes"/>.</summary>
+    /// <summary>How often a node begins an exchange in a cluster with the given number of nodes.</summary>
     public static TimeSpan Interval(TimeSpan unscaled, int nodes) =>
         nodes <= UnscaledNodes ? unscaled : unscaled * (Math.Ceiling(Math.Log2(nodes) - Math.Log2(UnscaledNodes)) + 1);
 
@@ -38,7 +42,9 @@ internal sealed class PushPullExchange(SerfOptions options, Random random, Timer
         Streams().Open(
             to,
             LocalState(join),
-            (answer, failure) => onFinished(answer is PushPull remote ? TryMerge(remote, ignoreOldEvents) : new ExchangeFailure(failure ?? "the answer does not belong to a push/pull")),
+            (answer, failure) => onFinished(answer is PushPull remote
+                ? TryMerge(remote, ignoreOldEvents)
+                : new ExchangeFailure(failure ?? "the answer does not belong to a push/pull")),
             options.Timing.StreamTimeout);
 
     /// <summary>Exchanges the state with a random node that is alive, if there is one.</summary>
@@ -50,10 +56,12 @@ internal sealed class PushPullExchange(SerfOptions options, Random random, Timer
         }
     }
 
-    /// <summary>Returns what this node knows, without what it learns in this exchange.</summary>
+    /// <summary>
+    /// Returns the state that this node sends. It does not include what this node learns from the other side in the same exchange.
+    /// </summary>
     public PushPull LocalState(bool join) => new(join, [.. nodes.All.Select(node => node.ToPushPull())], listener.LocalState());
 
-    /// <summary>Merges what the other side knows. If it is refused as a whole, returns the reason; otherwise null.</summary>
+    /// <summary>Merges the other side's state. If this node refuses that state as a whole, returns the reason; otherwise null.</summary>
     public ExchangeFailure? TryMerge(PushPull remote, bool ignoreOldEvents)
     {
         if (VersionMismatch(remote.Nodes) is { } mismatch)
@@ -63,8 +71,8 @@ internal sealed class PushPullExchange(SerfOptions options, Random random, Timer
 
         if (remote.Nodes.FirstOrDefault(IsStranger) is { } stranger)
         {
-            // Refuse everything and not only these nodes: the events and the other members that the other side knows
-            // also belong to its cluster.
+            // The other side lists a node of another cluster. Refuse its whole state, and not only that node, because the events and the
+            // remaining members in that state also belong to the other cluster.
             return new ExchangeFailure("the other side knows nodes of another cluster", TagsCodec.Decode(stranger.Meta));
         }
 
@@ -88,8 +96,10 @@ internal sealed class PushPullExchange(SerfOptions options, Random random, Timer
         WithAny();
     }
 
-    // If a node has moved or was replaced, other nodes do not believe the new address until the old node has been dead for a while
-    // (DeadNodeReclaimTime). Until then, they ignore the node's alive message and do not pass it on. So the node must repeat that message.
+    // Whether the other side lists a suspect or dead node that has this node's name but another address. That happens if this node has
+    // moved to a new address, or has replaced a node with the same name. Other nodes accept the new address only after the old node has
+    // been dead for DeadNodeReclaimTime. Until then, they ignore this node's alive message and do not pass it on, so this node must repeat
+    // the message.
     private bool HoldsOurAddressToBeAnother(PushPullNode node) =>
         node.State is NodeState.Suspect or NodeState.Dead
         && states.IsSelf(node.Name)
@@ -111,8 +121,8 @@ internal sealed class PushPullExchange(SerfOptions options, Random random, Timer
     }
 
     /// <summary>
-    /// Whether the node is alive and belongs to another cluster. Dead nodes do not count: Serf agents remember for a long time the nodes
-    /// that used this cluster's addresses earlier.
+    /// Whether the node is alive and belongs to another cluster. Dead nodes do not count: nodes of another cluster may have used this
+    /// cluster's addresses earlier, and Serf agents remember dead nodes for a long time.
     /// </summary>
     private bool IsStranger(PushPullNode node) =>
         node.State is NodeState.Alive or NodeState.Suspect && !states.IsSelf(node.Name) && !states.Admits(node.Name, node.Meta);
@@ -157,6 +167,6 @@ internal sealed class PushPullExchange(SerfOptions options, Random random, Timer
 }
 
 /// <summary>Why an exchange failed.</summary>
-/// <param name="Reason">In words.</param>
+/// <param name="Reason">The reason, for an error message.</param>
 /// <param name="StrangerTags">The tags of a node on the other side that belongs to another cluster, if that is the reason.</param>
 internal sealed record ExchangeFailure(string Reason, IReadOnlyDictionary<string, string>? StrangerTags = null);

@@ -4,16 +4,15 @@ using Keva.Serf.Wire;
 namespace Keva.Serf.Swim;
 
 /// <summary>
-/// The open streams. On each stream, the side that opened it sends one message, and the other side sends one message or
-/// none. The two sides do not identify each other by their addresses: on one machine, all streams come from the same
-/// address.
+/// The open TCP streams. On each stream, the side that opened it sends one message, and the other side sends one message or none. A
+/// stream's source address does not identify the other node, because all nodes on one machine connect from the same address.
 /// </summary>
 internal sealed class StreamTable(SerfOptions options, TimerQueue timers, KeyringHolder keys, NonceSource nonces, Outbox outbox)
 {
-    /// <summary>The most streams from other nodes at the same time. Serf agents have the same limit.</summary>
+    /// <summary>The maximum number of incoming streams that may be open at the same time. Serf agents have the same limit.</summary>
     private const int MostAccepted = 128;
 
-    /// <summary>The limit for the bytes of all unfinished messages on all streams together.</summary>
+    /// <summary>The limit for the total size of the partly received messages on all streams.</summary>
     private const long MostBufferedBytes = 4L * WireLimits.StreamBytes;
 
     private readonly Dictionary<long, Exchange> exchanges = [];

@@ -12,10 +12,14 @@ internal sealed class Suspicion
     private readonly TimeSpan start;
     private ScheduledTimer? timer;
 
-    /// <param name="accuser">The node that suspected first. If this node repeats its suspicion, that is not a confirmation.</param>
-    /// <param name="expectedConfirmations">How many confirmations make the time the shortest; zero if no other node can confirm.</param>
-    /// <param name="least">The shortest time.</param>
-    /// <param name="most">The time without any confirmation.</param>
+    /// <param name="accuser">
+    /// The node that raised the suspicion. If the same node repeats it, that does not count as a confirmation.
+    /// </param>
+    /// <param name="expectedConfirmations">
+    /// How many confirmations reduce the timeout to its minimum; zero if no other node can confirm.
+    /// </param>
+    /// <param name="least">The minimum timeout.</param>
+    /// <param name="most">The timeout without any confirmation.</param>
     /// <param name="start">When the suspicion began.</param>
     public Suspicion(string accuser, int expectedConfirmations, TimeSpan least, TimeSpan most, TimeSpan start)
     {
@@ -30,13 +34,13 @@ internal sealed class Suspicion
 
     public TimeSpan Deadline => start + Timeout(Confirmations);
 
-    /// <summary>How many confirmations make the time the shortest.</summary>
+    /// <summary>How many confirmations reduce the timeout to its minimum.</summary>
     public int ExpectedConfirmations { get; }
 
-    /// <summary>Whether a confirmation by this node would make the time shorter.</summary>
+    /// <summary>Whether a confirmation by <paramref name="accuser"/> would shorten the timeout.</summary>
     public bool WantsWordOf(string accuser) => Confirmations < ExpectedConfirmations && !accusers.Contains(accuser);
 
-    /// <summary>Adds a confirmation. Returns whether it is new and should be gossiped on.</summary>
+    /// <summary>Adds a confirmation. Returns whether it is new and should be gossiped to other nodes.</summary>
     public bool Confirm(string accuser) => Confirmations < ExpectedConfirmations && accusers.Add(accuser);
 
     public void Arm(TimerQueue timers, Action onExpired)
@@ -48,7 +52,7 @@ internal sealed class Suspicion
 
     public void Cancel() => timer?.Cancel();
 
-    /// <summary>The shortest time of a suspicion in a cluster of <paramref name="nodes"/> (SWIM, section 4.2).</summary>
+    /// <summary>The minimum suspicion timeout in a cluster with the given number of nodes (SWIM, section 4.2).</summary>
     public static TimeSpan LeastTimeout(GossipTiming timing, int nodes)
     {
         var scale = Math.Max(1.0, Math.Log10(Math.Max(1, nodes)));

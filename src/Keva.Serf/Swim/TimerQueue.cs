@@ -1,8 +1,8 @@
 namespace Keva.Serf.Swim;
 
 /// <summary>
-/// The present time, as the last input gave it, and the timers. Timers that are due at the same time fire in the order
-/// in which they were set.
+/// Holds the node's timers and the current time, which is the time that the caller passed with the latest input. Timers that are due at the
+/// same time fire in the order in which they were set.
 /// </summary>
 internal sealed class TimerQueue
 {
@@ -24,7 +24,7 @@ internal sealed class TimerQueue
         }
     }
 
-    /// <summary>Sets the time. It never goes back.</summary>
+    /// <summary>Sets the current time. A time that is earlier than the previous one is ignored.</summary>
     public void SetNow(TimeSpan now) => Now = now > Now ? now : Now;
 
     public ScheduledTimer Schedule(TimeSpan delay, Action onDue)

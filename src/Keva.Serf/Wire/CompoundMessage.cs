@@ -2,16 +2,22 @@ using System.Buffers.Binary;
 
 namespace Keva.Serf.Wire;
 
-/// <summary>Several messages in one datagram: their number, the length of each in 16 bits, then the messages.</summary>
+/// <summary>
+/// Packs several messages into one datagram. The format is the number of messages, then the length of each message in 16 bits, then the
+/// messages themselves.
+/// </summary>
 internal static class CompoundMessage
 {
-    /// <summary>memberlist 0.2.2 stores the total size of the lengths in eight bits, so it misreads a message with more parts.</summary>
+    /// <summary>
+    /// The maximum number of parts in one message. The list of lengths takes two bytes per part, and memberlist 0.2.2 computes the size of
+    /// that list in an 8-bit integer. With more parts, that integer overflows and memberlist misreads the message.
+    /// </summary>
     public const int MostParts = 127;
 
-    /// <summary>The type and the number of parts.</summary>
+    /// <summary>One byte for the message type and one for the number of parts.</summary>
     public const int HeaderLength = 2;
 
-    /// <summary>The length in front of each part takes this many bytes.</summary>
+    /// <summary>The bytes that each part needs in the list of lengths.</summary>
     public const int PartOverhead = 2;
 
     public static byte[] Encode(IReadOnlyList<byte[]> parts)
@@ -32,7 +38,7 @@ internal static class CompoundMessage
         return compound;
     }
 
-    /// <summary>Returns where each part begins and ends. Parts that were cut off are left out.</summary>
+    /// <summary>Returns where each part begins and ends. If the message is truncated, incomplete parts are left out.</summary>
     public static List<Range> Parts(ReadOnlySpan<byte> compound)
     {
         if (compound.Length < HeaderLength || compound.Length < HeaderLength + PartOverhead * compound[1])

@@ -3,8 +3,8 @@ using System.Buffers.Binary;
 namespace Keva.Serf.Wire;
 
 /// <summary>
-/// Adds and removes the layers of a datagram. From outside to inside these are encryption, checksum, compression and
-/// compound message. A checksum is valid only directly inside the encryption.
+/// Adds and removes the layers of a datagram. From outside to inside these are encryption, checksum, compression and compound message. A
+/// checksum is accepted only at that position, never inside a compressed or compound message.
 /// </summary>
 internal static class DatagramCodec
 {
@@ -141,7 +141,7 @@ internal static class DatagramCodec
         }
     }
 
-    /// <summary>Decompresses the body of a compress message, which does not include the type.</summary>
+    /// <summary>Decompresses the body of a compressed message. The body is everything after the type byte.</summary>
     public static byte[] Decompress(ReadOnlySpan<byte> body, int mostBytes)
     {
         var reader = new MessagePackReader(body);

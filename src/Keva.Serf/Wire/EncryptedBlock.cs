@@ -27,7 +27,7 @@ internal static class EncryptedBlock
         return block;
     }
 
-    /// <summary>Decrypts the block with the first key of the ring that fits.</summary>
+    /// <summary>Decrypts the block by trying the keys of the keyring in order until one works.</summary>
     public static byte[] Open(Keyring keyring, ReadOnlySpan<byte> block, ReadOnlySpan<byte> associatedData)
     {
         if (block.Length < Overhead || block[0] > Unpadded)
@@ -51,7 +51,12 @@ internal static class EncryptedBlock
     }
 
     private static bool TryDecrypt(
-        byte[] key, ReadOnlySpan<byte> nonce, ReadOnlySpan<byte> cipher, ReadOnlySpan<byte> tag, byte[] plain, ReadOnlySpan<byte> associatedData)
+        byte[] key,
+        ReadOnlySpan<byte> nonce,
+        ReadOnlySpan<byte> cipher,
+        ReadOnlySpan<byte> tag,
+        byte[] plain,
+        ReadOnlySpan<byte> associatedData)
     {
         using var aes = new AesGcm(key, TagLength);
         try

@@ -1,8 +1,8 @@
 namespace Keva.Serf.Wire;
 
 /// <summary>
-/// The constants of memberlist's LZW compression. It is the variant of GIF with 8-bit literals: codes have 9 to 12
-/// bits, with the least significant bit first. Code 256 clears the table, and code 257 ends the data.
+/// The constants of memberlist's LZW compression. It is the LZW variant that GIF uses, with 8-bit literals: codes have 9 to 12 bits, with
+/// the least significant bit first. Code 256 clears the table, and code 257 ends the data.
 /// </summary>
 internal static class LzwCode
 {

@@ -1,12 +1,12 @@
 namespace Keva.Serf.Wire;
 
-/// <summary>Decompresses data in the form of <see cref="LzwCode"/>. The output has a size limit.</summary>
+/// <summary>Decompresses data in the format described by <see cref="LzwCode"/>. The output has a size limit.</summary>
 internal ref struct LzwDecoder
 {
     private readonly ReadOnlySpan<byte> input;
     private readonly int mostBytes;
 
-    // Each entry of the table is a part of the earlier output: the string of one code and the byte that followed it.
+    // Each entry of the LZW code table points to a range of the earlier output: the string of one code and the byte that followed it.
     private readonly int[] entryStart = new int[LzwCode.TableSize];
     private readonly int[] entryLength = new int[LzwCode.TableSize];
     private byte[] output;
@@ -48,8 +48,8 @@ internal ref struct LzwDecoder
             var start = written;
             if (hasPrevious)
             {
-                // The last byte of this entry is the next byte of the output, which Emit writes. Only one code can use the entry before the
-                // byte is written: the code of this entry itself.
+                // The new entry is the previous string plus the next byte of the output, which Emit is about to write. If the current code
+                // refers to this very entry, Emit writes that byte before it reads it.
                 entryStart[highest] = previousStart;
                 entryLength[highest] = previousLength + 1;
             }

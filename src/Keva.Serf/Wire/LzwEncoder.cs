@@ -2,12 +2,12 @@ using System.Buffers;
 
 namespace Keva.Serf.Wire;
 
-/// <summary>Compresses data into the form of <see cref="LzwCode"/>.</summary>
+/// <summary>Compresses data into the format described by <see cref="LzwCode"/>.</summary>
 internal sealed class LzwEncoder
 {
     private readonly ArrayBufferWriter<byte> output;
 
-    // The strings of the table as a tree. The children of a code form a linked list that begins at firstChild.
+    // The strings of the LZW code table are stored as a tree. The children of a code form a linked list that begins at firstChild.
     private readonly ushort[] firstChild = new ushort[LzwCode.TableSize];
     private readonly ushort[] nextSibling = new ushort[LzwCode.TableSize];
     private readonly byte[] lastByte = new byte[LzwCode.TableSize];

@@ -1,12 +1,15 @@
 namespace Keva.Serf.Wire;
 
 /// <summary>
-/// Reads the messages of memberlist. Keys may come in any order. Unknown keys are skipped, and missing ones count as zero. The only
-/// exception that it throws is <see cref="MalformedMessageException"/>.
+/// Reads the messages of memberlist. The fields of a message may come in any order. Unknown fields are skipped, and missing fields count as
+/// zero. The only exception that the decoder throws is <see cref="MalformedMessageException"/>.
 /// </summary>
 internal static class MemberlistDecoder
 {
-    /// <summary>Reads one message of a datagram, beginning with its type. The outer layers must have been removed.</summary>
+    /// <summary>
+    /// Reads one message of a datagram, beginning with its type. The outer layers, such as encryption and compression, must already have
+    /// been removed.
+    /// </summary>
     public static MemberlistMessage Decode(ReadOnlySpan<byte> message)
     {
         if (message.IsEmpty)

@@ -1,6 +1,8 @@
 namespace Keva.Serf.Wire;
 
-/// <summary>Writes the messages of memberlist, beginning with their type. Keys are in ascending order, as Serf agents write them.</summary>
+/// <summary>
+/// Writes the messages of memberlist, beginning with their type. Like Serf agents, the encoder writes the fields sorted by name.
+/// </summary>
 internal static class MemberlistEncoder
 {
     public static byte[] Encode(MemberlistMessage message)
@@ -15,7 +17,8 @@ internal static class MemberlistEncoder
                 Write(writer.Byte((byte)MessageType.IndirectPing), ping);
                 break;
             case AckResponse ack:
-                writer.Byte((byte)MessageType.AckResponse).Map(2).Key("Payload").Bytes(ack.Payload).Key("SeqNo").Unsigned(ack.SequenceNumber);
+                writer.Byte((byte)MessageType.AckResponse).Map(2).Key("Payload").Bytes(ack.Payload)
+                    .Key("SeqNo").Unsigned(ack.SequenceNumber);
                 break;
             case NackResponse nack:
                 writer.Byte((byte)MessageType.NackResponse).Map(1).Key("SeqNo").Unsigned(nack.SequenceNumber);
@@ -45,9 +48,15 @@ internal static class MemberlistEncoder
         return writer.ToArray();
     }
 
-    /// <summary>Encodes a user message for a stream, where its length must come first.</summary>
+    /// <summary>Encodes a user message for a TCP stream. On a stream, the length of the content must precede the content.</summary>
     public static byte[] EncodeForStream(UserMessage user) =>
-        new MessagePackWriter().Byte((byte)MessageType.User).Map(1).Key("UserMsgLen").Signed(user.Content.Length).Verbatim(user.Content).ToArray();
+        new MessagePackWriter()
+            .Byte((byte)MessageType.User)
+            .Map(1)
+            .Key("UserMsgLen")
+            .Signed(user.Content.Length)
+            .Verbatim(user.Content)
+            .ToArray();
 
     public static byte[] EncodeCompressed(byte[] compressed) =>
         new MessagePackWriter().Byte((byte)MessageType.Compress).Map(2).Key("Algo").Unsigned(0).Key("Buf").Bytes(compressed).ToArray();
@@ -71,7 +80,7 @@ internal static class MemberlistEncoder
         writer.Key("Target").Bytes(ping.Target);
     }
 
-    // The three fields of the source are the only ones that are omitted when empty.
+    // The source's address, port and name are the only fields that are omitted when empty.
     private static int CountSource(byte[]? address, ushort port, string node) =>
         (address is { Length: > 0 } ? 1 : 0) + (node.Length > 0 ? 1 : 0) + (port != 0 ? 1 : 0);
 

@@ -6,11 +6,19 @@ internal abstract record MemberlistMessage;
 /// <summary>
 /// Asks the node <paramref name="Node"/> for an acknowledgement. The acknowledgement goes to the source address if there is one.
 /// </summary>
-internal sealed record Ping(uint SequenceNumber, string Node, byte[]? SourceAddress, ushort SourcePort, string SourceNode) : MemberlistMessage;
+internal sealed record Ping(uint SequenceNumber, string Node, byte[]? SourceAddress, ushort SourcePort, string SourceNode)
+    : MemberlistMessage;
 
-/// <summary>Asks a node to ping the target for the source.</summary>
+/// <summary>Asks a node to ping the target on behalf of the source node.</summary>
 internal sealed record IndirectPing(
-    uint SequenceNumber, byte[]? Target, ushort Port, string Node, bool WantsNack, byte[]? SourceAddress, ushort SourcePort, string SourceNode)
+    uint SequenceNumber,
+    byte[]? Target,
+    ushort Port,
+    string Node,
+    bool WantsNack,
+    byte[]? SourceAddress,
+    ushort SourcePort,
+    string SourceNode)
     : MemberlistMessage;
 
 internal sealed record AckResponse(uint SequenceNumber, byte[]? Payload) : MemberlistMessage;
@@ -28,9 +36,10 @@ internal sealed record Dead(uint Incarnation, string Node, string From) : Member
 /// The node <paramref name="Node"/> is alive. <paramref name="Address"/>, <paramref name="Meta"/> and
 /// <paramref name="Version"/> are kept as they arrived, because other nodes compare them byte by byte.
 /// </summary>
-internal sealed record Alive(uint Incarnation, string Node, byte[]? Address, ushort Port, byte[]? Meta, byte[]? Version) : MemberlistMessage;
+internal sealed record Alive(uint Incarnation, string Node, byte[]? Address, ushort Port, byte[]? Meta, byte[]? Version)
+    : MemberlistMessage;
 
-/// <summary>A message of the layer above. Its content begins with a type of its own.</summary>
+/// <summary>A message of the layer above. Its content begins with that layer's own type byte.</summary>
 internal sealed record UserMessage(byte[] Content) : MemberlistMessage;
 
 internal sealed record PushPull(bool Join, IReadOnlyList<PushPullNode> Nodes, byte[] UserState) : MemberlistMessage;

@@ -3,8 +3,8 @@ using System.Buffers.Binary;
 namespace Keva.Serf.Wire;
 
 /// <summary>
-/// Measures how long a MessagePack object is. A message on a stream has no length in front, so its reader must find the
-/// end of an object before decoding it.
+/// Measures the length of a MessagePack object in bytes. A message on a stream has no length in front, so its reader must find the end of
+/// an object before decoding it.
 /// </summary>
 internal static class MessagePackExtent
 {
@@ -12,8 +12,8 @@ internal static class MessagePackExtent
     /// <param name="bytes">The bytes from the beginning of the object.</param>
     /// <param name="length">The length of the object.</param>
     /// <param name="mostObjects">
-    /// The limit for the number of objects: this one and all objects in it. Set it if the same object is measured again
-    /// each time that more bytes arrive.
+    /// The limit for the number of objects: this one and all objects in it. Each call walks through all these objects. So a caller that
+    /// measures the same object again whenever more bytes arrive should set a limit.
     /// </param>
     /// <exception cref="MalformedMessageException">
     /// An object begins with a byte that the protocol does not use, or there are too many objects.
@@ -107,7 +107,7 @@ internal static class MessagePackExtent
         _ => 0,
     };
 
-    /// <summary>Returns how many bytes of length follow a first byte, for objects that have a length in front.</summary>
+    /// <summary>For an object that has a length field after its first byte, returns the size of that field.</summary>
     public static int LengthBytes(byte first) => first switch
     {
         0xc4 or 0xd9 => 1,

@@ -5,14 +5,14 @@ namespace Keva.Serf.Wire;
 
 /// <summary>
 /// Reads MessagePack as all versions of Serf agents write it: strings in the old and the new form, numbers of any width, and nil for the
-/// zero value of every type. The only exception that it throws is <see cref="MalformedMessageException"/>. The reader allocates no more
-/// memory than the input has bytes.
+/// zero value of every type. The only exception that it throws is <see cref="MalformedMessageException"/>. The reader never allocates more
+/// memory than the size of the input.
 /// </summary>
 internal ref struct MessagePackReader(ReadOnlySpan<byte> bytes)
 {
     private const byte NilByte = 0xc0;
 
-    /// <summary>All known keys are shorter.</summary>
+    /// <summary>Every field name in the protocol is shorter than this.</summary>
     private const int LongestKey = 32;
 
     private static readonly UTF8Encoding StrictUtf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);

@@ -16,7 +16,7 @@ internal sealed class MessagePackWriter
 
     public byte[] ToArray() => output.WrittenSpan.ToArray();
 
-    /// <summary>Writes a byte that is not MessagePack: the type in front of a message.</summary>
+    /// <summary>Writes one byte without MessagePack encoding. This is used for the type byte in front of a message.</summary>
     public MessagePackWriter Byte(byte value)
     {
         output.GetSpan(1)[0] = value;

@@ -39,7 +39,7 @@ internal sealed record QueryMessage(
     /// <summary>Every node that handles the query acknowledges it at once.</summary>
     public const uint AckFlag = 1;
 
-    /// <summary>The query must not be gossiped on.</summary>
+    /// <summary>The query must not be gossiped to other nodes.</summary>
     public const uint NoBroadcastFlag = 2;
 }
 

@@ -2,10 +2,13 @@ using System.Buffers.Binary;
 
 namespace Keva.Serf.Wire;
 
-/// <summary>Adds the layers of a message on a stream: compression inside, encryption outside.</summary>
+/// <summary>Prepares a message for sending on a TCP stream. Compression is applied first, then encryption.</summary>
 internal static class StreamEncoder
 {
-    /// <summary>The type and the length in front of an encrypted block. The block's tag also authenticates them.</summary>
+    /// <summary>
+    /// The size of the header in front of an encrypted block. The header holds the message type and the block's length. The header is not
+    /// encrypted, but it is authenticated together with the block.
+    /// </summary>
     public const int EncryptionHeader = 5;
 
     public static byte[] Seal(MemberlistMessage message, bool compress, Keyring keyring, NonceSource nonces)

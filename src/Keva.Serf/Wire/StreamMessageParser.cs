@@ -1,8 +1,8 @@
 namespace Keva.Serf.Wire;
 
 /// <summary>
-/// Reads one unencrypted message while its bytes are still arriving. It never reads a part again. So a message that
-/// arrives in small pieces costs no more than one that arrives at once.
+/// Reads one unencrypted message while its bytes are still arriving. The parser never returns to a part that it has already read. So a
+/// message that arrives in small pieces costs no more than one that arrives at once.
 /// </summary>
 internal sealed class StreamMessageParser
 {
@@ -65,7 +65,9 @@ internal sealed class StreamMessageParser
             : new PushPull(pushPull.Join, nodes, available.Slice(position, pushPull.UserStateLength).ToArray());
     }
 
-    /// <summary>Leaves an entry out if it cannot be read. One strange name must not prevent the exchange of all others.</summary>
+    /// <summary>
+    /// Skips a node's entry if it cannot be read. One malformed node name must not prevent the exchange of all other nodes' states.
+    /// </summary>
     private void ReadNode(ReadOnlySpan<byte> entry)
     {
         try
@@ -121,6 +123,7 @@ internal sealed class StreamMessageParser
         public static PushPullProgress Checked((bool Join, long Nodes, long UserStateLength) header) =>
             header is { Nodes: >= 0 and <= WireLimits.PushPullNodes, UserStateLength: >= 0 and <= WireLimits.StreamBytes }
                 ? new PushPullProgress(header.Join, (int)header.Nodes, (int)header.UserStateLength)
-                : throw new MalformedMessageException($"a push/pull cannot have {header.Nodes} nodes and {header.UserStateLength} bytes of state");
+                : throw new MalformedMessageException(
+                    $"a push/pull cannot have {header.Nodes} nodes and {header.UserStateLength} bytes of state");
     }
 }

@@ -15,7 +15,8 @@ internal sealed class StreamMessageReader(Keyring keyring, bool takesPlain = fal
     private const string RefusedEncrypted = "Remote state is encrypted and encryption is not configured";
 
     /// <summary>
-    /// The limit for MessagePack objects in a compressed message: the map, its names and values, and some fields of later versions.
+    /// The maximum number of MessagePack objects in the map that wraps compressed data. This is enough for the map itself, its field names
+    /// and values, and some fields that later versions may add.
     /// </summary>
     private const int ObjectsAroundCompressed = 16;
 
@@ -24,7 +25,9 @@ internal sealed class StreamMessageReader(Keyring keyring, bool takesPlain = fal
 
     public int BufferedBytes { get; private set; }
 
-    /// <summary>The error message for the other side if reading failed because only one side uses encryption.</summary>
+    /// <summary>
+    /// The error message to send to the other side. Set only if reading failed because one side uses encryption and the other does not.
+    /// </summary>
     public string? Refusal { get; private set; }
 
     /// <summary>Returns the message, or null if it is not complete yet.</summary>

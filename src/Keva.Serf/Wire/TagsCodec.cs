@@ -1,8 +1,8 @@
 namespace Keva.Serf.Wire;
 
 /// <summary>
-/// Encodes a node's tags as the metadata of its alive message. Another node's metadata is passed on unchanged and never
-/// encoded again: the order of the tags is not fixed, and the other node compares the bytes.
+/// Encodes a node's tags as the metadata of its alive message. Another node's metadata is passed on unchanged and never encoded again: the
+/// order of the tags is not fixed, and the node that the metadata describes compares it byte by byte with its own copy.
 /// </summary>
 internal static class TagsCodec
 {
@@ -20,8 +20,8 @@ internal static class TagsCodec
     }
 
     /// <summary>
-    /// Decodes the tags. If a name occurs twice, the last value counts. If the tags cannot be read, there are none.
-    /// Metadata without the magic byte is the value of the tag <c>role</c>.
+    /// Decodes the tags. If a name occurs twice, the last value counts. If the tags cannot be read, the result is empty. If the metadata
+    /// does not begin with the magic byte 0xff, all of it is taken as the value of the tag <c>role</c>.
     /// </summary>
     public static SortedDictionary<string, string> Decode(byte[]? meta)
     {

@@ -1,24 +1,27 @@
 namespace Keva.Serf.Wire;
 
-/// <summary>Limits for what a node accepts from the network. Every length in a message is checked against them first.</summary>
+/// <summary>
+/// Limits for what a node accepts from the network. Every length in a message is checked against these limits before the length is used.
+/// </summary>
 internal static class WireLimits
 {
     /// <summary>The longest datagram. Serf agents have a receive buffer of this size.</summary>
     public const int DatagramBytes = 65_536;
 
-    /// <summary>The limit for all messages of one datagram together after decompression.</summary>
+    /// <summary>The limit for the total size of the messages in one datagram, measured after decompression.</summary>
     public const int UnpackedDatagramBytes = 4 * DatagramBytes;
 
     /// <summary>
-    /// The most compressed messages, and the most malformed messages, that one datagram may contain. Serf agents send at most one
-    /// compressed message. Both kinds cost far more time than their size suggests, so the rest of a datagram that exceeds the limit is
+    /// One datagram may contain at most this many compressed messages, and at most this many malformed messages. Serf agents send at most
+    /// one compressed message. Compressed and malformed messages both take far longer to process than their size suggests. Further
+    /// compressed messages count as malformed, and once a datagram reaches the limit for malformed messages, the rest of the datagram is
     /// ignored.
     /// </summary>
     public const int CostlyMessages = 16;
 
     /// <summary>
-    /// How deep layers may be nested. Serf agents write no more than three layers: a compressed message inside a compound message inside a
-    /// compressed message.
+    /// How deeply compressed and compound messages may be nested. Serf agents write no more than three layers: a compressed message inside
+    /// a compound message inside a compressed message.
     /// </summary>
     public const int WrapperDepth = 4;
 
@@ -26,8 +29,8 @@ internal static class WireLimits
     public const int StreamBytes = 20 << 20;
 
     /// <summary>
-    /// The longest header or entry of a node. It has room for the name, 512 bytes of metadata, and fields of later
-    /// versions.
+    /// The size limit for a header, or for one node's entry, in a message on a stream. The limit leaves room for the node's name, 512 bytes
+    /// of metadata, and fields that later protocol versions may add.
     /// </summary>
     public const int StreamObjectBytes = 4_096;
 

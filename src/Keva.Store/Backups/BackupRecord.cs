@@ -3,8 +3,8 @@ using System.Buffers.Binary;
 namespace Keva.Store.Backups;
 
 /// <summary>
-/// A record in a backup. This form never changes, whatever form a release gives to the records in memory and in its
-/// files. The expiry time is a field of its own and does not stand in front of the value.
+/// A record in a backup. This format never changes, even if a release changes how it stores records in memory or in its own files. In a
+/// backup, the expiry time is a separate field, whereas the store puts the expiry time in front of the value.
 /// </summary>
 /// <remarks>
 /// Little endian:
@@ -44,8 +44,8 @@ public readonly ref struct BackupRecord
     public int Size => checked(KeyAt + Key.Length + Value.Length);
 
     /// <summary>
-    /// Returns false if the record means nothing outside of its cluster. That applies to records that belong to a session, and to the
-    /// store's own records except tokens.
+    /// Converts a stored record for a backup. Returns false if the record would be meaningless in another cluster. That applies to records
+    /// that belong to a session, and to all of the store's internal records except access tokens.
     /// </summary>
     public static bool TryOf(RecordView kept, out BackupRecord record)
     {
@@ -69,8 +69,7 @@ public readonly ref struct BackupRecord
     }
 
     /// <summary>
-    /// Reads the next record. Key and value point into the given bytes. Returns false if the bytes are not a record that a store could have
-    /// contained.
+    /// Reads the next record. Key and value point into the given bytes. Returns false if the bytes are not a valid record of a store.
     /// </summary>
     public static bool TryRead(scoped ref ReadOnlySpan<byte> bytes, out BackupRecord record)
     {

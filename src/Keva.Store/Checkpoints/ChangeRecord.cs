@@ -4,9 +4,9 @@ using Keva.Store.Snapshots;
 namespace Keva.Store.Checkpoints;
 
 /// <summary>
-/// A change of a key, stored as a record in a checkpoint and so also in a snapshot. With these records, clients that watch keys can
-/// continue after a restart of the node. These records are not part of the state and its hash, because some nodes keep more changes than
-/// others.
+/// Stores a change of a key as a record in a checkpoint, and so also in a snapshot. With these records, clients can resume their watches
+/// after the node restarts. These records are not part of the replicated state and do not affect the state hash, because some nodes keep
+/// more changes than others.
 /// </summary>
 /// <remarks>
 /// <code>
@@ -45,7 +45,7 @@ public static class ChangeRecord
 
     internal static bool IsOne(ReadOnlySpan<byte> key) => key.StartsWith(SystemKeys.Changes.Span);
 
-    /// <summary>Returns false if <see cref="ValueOf"/> cannot have made the record.</summary>
+    /// <summary>Returns false if the record is not in the format that <see cref="ValueOf"/> writes.</summary>
     internal static bool TryRead(RecordView record, out KeyChange change)
     {
         change = default;

@@ -3,9 +3,9 @@ using System.Collections;
 namespace Keva.Store.Checkpoints;
 
 /// <summary>
-/// The changes that bring a checkpoint to the state of <see cref="Metadata"/>. The checkpoint may hold the state after
-/// <see cref="BaseIndex"/> or any state between the two. Each changed key occurs once, in order. The content never
-/// changes, so any thread may read it.
+/// The changes that update a checkpoint to a later log index, which is the applied index in <see cref="Metadata"/>. Before the delta is
+/// written, the checkpoint may be at any index from <see cref="BaseIndex"/> to that applied index. Each changed key occurs once, and the
+/// keys are sorted. The content never changes, so any thread may read it.
 /// </summary>
 public sealed class CheckpointDelta : IReadOnlyCollection<RecordChange>
 {
@@ -28,23 +28,23 @@ public sealed class CheckpointDelta : IReadOnlyCollection<RecordChange>
     /// <summary>How many keys changed.</summary>
     public int Count => changes.Count;
 
-    /// <summary>Bytes of the keys and values in the delta.</summary>
+    /// <summary>The total size of the keys and values in the delta.</summary>
     public long ContentBytes => changes.ContentBytes;
 
     internal DirtyRecords Owner { get; }
 
     /// <summary>
-    /// Leads to the delta that was taken after this one. Only the thread that uses the state machine may use this
-    /// property and <see cref="IsReturned"/>.
+    /// Points to the delta that was taken after this one. Only the thread that uses the state machine may use this property and
+    /// <see cref="IsReturned"/>.
     /// </summary>
     internal DeltaLink Successor { get; } = new();
 
     internal bool IsReturned { get; set; }
 
     /// <summary>
-    /// Whether a checkpoint with this applied index may take the delta. A checkpoint that lacks an earlier delta must not take it: the new
-    /// metadata would describe a state that the checkpoint does not hold. A checkpoint that is already ahead of the delta must not take it,
-    /// either. A checkpoint that has some of the changes may take it, because each change contains the whole record.
+    /// Whether this delta may be written to a checkpoint that is at the given index. False if the checkpoint lacks an earlier delta,
+    /// because the new metadata would describe a state that the checkpoint does not hold. Also false if the checkpoint is already ahead of
+    /// this delta. It does no harm if the checkpoint already has some of the changes, because each change contains the whole record.
     /// </summary>
     public bool AppliesTo(long appliedIndex) => appliedIndex >= BaseIndex && appliedIndex <= Metadata.AppliedIndex;
 
@@ -60,8 +60,8 @@ public sealed class CheckpointDelta : IReadOnlyCollection<RecordChange>
 }
 
 /// <summary>
-/// Points from one delta to the next. It is an object of its own, so that a reference to it does not keep the earlier
-/// delta alive.
+/// Points from one delta to the next. The link is a separate object, so that a reference to the link does not prevent the earlier delta
+/// from being garbage collected.
 /// </summary>
 internal sealed class DeltaLink
 {

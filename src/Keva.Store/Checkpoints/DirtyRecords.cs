@@ -1,9 +1,9 @@
 namespace Keva.Store.Checkpoints;
 
 /// <summary>
-/// The keys that changed since the last delta was taken: each with its newest record, or without a record if the key was deleted. They are
-/// always kept in order. So taking a delta only hands over a tree, and there is no pause for collecting and sorting, however much has
-/// changed.
+/// The keys that changed since the last checkpoint delta was taken. Each key has its newest record, or no record if it was deleted. The
+/// keys are always kept sorted, in a tree. So taking a delta only hands over that tree, and there is no pause for collecting and sorting,
+/// however much has changed.
 /// </summary>
 internal sealed class DirtyRecords(long baseIndex)
 {
@@ -30,8 +30,8 @@ internal sealed class DirtyRecords(long baseIndex)
     }
 
     /// <summary>
-    /// Marks the keys of a delta as changed again, and the keys of all deltas that were taken after it. Those deltas
-    /// build on the returned one, so the next delta must replace them all.
+    /// Takes back a delta that may not have been written to the checkpoint, and marks its keys as changed again. The same happens to the
+    /// keys of all later deltas. Those deltas depend on the returned one, so the next delta must replace them all.
     /// </summary>
     public void Return(CheckpointDelta delta, KeyValueMap current)
     {

@@ -7,10 +7,10 @@ public enum LoadProblem
 {
     None,
 
-    /// <summary>No state can have such metadata.</summary>
+    /// <summary>The metadata is invalid.</summary>
     MalformedMetadata,
 
-    /// <summary>No state can have such a record, or the record is newer than the revision in the metadata.</summary>
+    /// <summary>A record is invalid, or is newer than the revision in the metadata.</summary>
     MalformedRecord,
 
     /// <summary>A key occurs twice or in the wrong order.</summary>
@@ -25,7 +25,9 @@ public enum LoadProblem
 
 /// <summary>The result of loading a state. It contains a state machine if and only if there is no problem.</summary>
 /// <param name="Detail">A sentence for the operator that describes the problem; empty if there is none.</param>
-/// <param name="StateMachine">The state machine at the index of the metadata. None of its records is marked dirty yet.</param>
+/// <param name="StateMachine">
+/// The loaded state machine, at the applied index that the metadata gives. None of its records is marked as changed yet.
+/// </param>
 public sealed record LoadResult(LoadProblem Problem, string Detail, StateMachine? StateMachine);
 
 /// <summary>
@@ -53,10 +55,10 @@ public sealed class StateMachineLoader
     }
 
     /// <summary>
-    /// Adds several records, as <see cref="Add(RecordView)"/> adds one. Copying and hashing them is most of the work
-    /// and can run on several threads at once.
+    /// Like <see cref="Add(RecordView)"/>, but adds several records. Copying and hashing them is most of the work and can run on several
+    /// threads at once.
     /// </summary>
-    /// <param name="recordAt">Returns the record with this number, counted from 0. Any thread may call it.</param>
+    /// <param name="recordAt">A function that returns the record at a given zero-based position. Any thread may call the function.</param>
     /// <param name="forEach">
     /// Calls an action for each number from 0 up to a limit, in any order and on any threads. Returns when all calls
     /// have returned.
@@ -94,7 +96,7 @@ public sealed class StateMachineLoader
     }
 
     /// <summary>
-    /// Copies the next record. Returns false if this record or an earlier one is wrong. The caller then need not read
+    /// Copies the next record. Returns false if this record or an earlier one is invalid or out of order. The caller then need not read
     /// further records, and <see cref="Complete"/> returns the problem.
     /// </summary>
     public bool Add(RecordView record)
@@ -117,11 +119,14 @@ public sealed class StateMachineLoader
 
         if (problem == LoadProblem.None && derived.HashAt(metadata.Revision) != metadata.StateHash)
         {
-            Refuse(LoadProblem.HashMismatch, $"The content has the hash {derived.HashAt(metadata.Revision):x32}, but the metadata says {metadata.StateHash:x32}.");
+            Refuse(
+                LoadProblem.HashMismatch,
+                $"The content has the hash {derived.HashAt(metadata.Revision):x32}, but the metadata says {metadata.StateHash:x32}.");
         }
 
         return problem == LoadProblem.None
-            ? new LoadResult(problem, detail, new StateMachine(new RecordTable(tree.Build(), memory, derived, metadata.AppliedIndex), metadata, changes))
+            ? new LoadResult(
+                problem, detail, new StateMachine(new RecordTable(tree.Build(), memory, derived, metadata.AppliedIndex), metadata, changes))
             : new LoadResult(problem, detail, null);
     }
 
@@ -138,7 +143,7 @@ public sealed class StateMachineLoader
         return true;
     }
 
-    /// <summary>Whether there was no problem so far, and this record may be the next one.</summary>
+    /// <summary>True if there has been no problem so far and this record may come next.</summary>
     private bool MayFollow(RecordView record)
     {
         if (problem != LoadProblem.None)
@@ -153,7 +158,9 @@ public sealed class StateMachineLoader
 
         if (!tree.IsInOrder(record.Key))
         {
-            return Refuse(LoadProblem.KeyOutOfOrder, $"The keys are not in order: the key of record {count} (counted from 0) is not behind the key before it.");
+            return Refuse(
+                LoadProblem.KeyOutOfOrder,
+                $"The keys are not in order: the key of record {count} (counted from 0) is not behind the key before it.");
         }
 
         return count < metadata.RecordCount
@@ -162,9 +169,13 @@ public sealed class StateMachineLoader
 
     private bool TakeChange(RecordView record)
     {
-        if (!ChangeRecord.TryRead(record, out var change) || (changes.Count > 0 && change.Revision < changes[^1].Revision) || change.Revision > metadata.Revision)
+        if (!ChangeRecord.TryRead(record, out var change)
+            || (changes.Count > 0 && change.Revision < changes[^1].Revision)
+            || change.Revision > metadata.Revision)
         {
-            return Refuse(LoadProblem.MalformedRecord, $"Record {count} (counted from 0) should be a change of a key, but cannot be read or is out of order.");
+            return Refuse(
+                LoadProblem.MalformedRecord,
+                $"Record {count} (counted from 0) should be a change of a key, but cannot be read or is out of order.");
         }
 
         changes.Add(change);
@@ -172,7 +183,7 @@ public sealed class StateMachineLoader
         return true;
     }
 
-    /// <summary>Notes the problem. Only the first problem is reported.</summary>
+    /// <summary>Records the problem. Only the first problem is reported.</summary>
     private bool Refuse(LoadProblem refusal, string sentence)
     {
         if (problem == LoadProblem.None)

@@ -1,6 +1,6 @@
 namespace Keva.Store.Commands;
 
-/// <summary>Removes the key. Takes one revision if the key exists; otherwise nothing changes.</summary>
+/// <summary>Removes the key. If the key exists, the store's revision increases by 1; otherwise nothing changes.</summary>
 public readonly record struct DeleteCommand(ReadOnlyMemory<byte> Key) : ICommand
 {
     public CommandKind Kind => CommandKind.Delete;

@@ -1,17 +1,17 @@
 namespace Keva.Store.Commands;
 
 /// <summary>
-/// A change of the store that goes through the log. Each command declares its kind, its size and its form in the log in
+/// A change of the store that goes through the log. Each command type declares its own kind, size and encoding, so that they are defined in
 /// one place. The log, the gateway and the simulator use these declarations.
 /// </summary>
 public interface ICommand
 {
     CommandKind Kind { get; }
 
-    /// <summary>Bytes of the keys and values in the command.</summary>
+    /// <summary>The total size of the keys and values in the command.</summary>
     long ContentBytes { get; }
 
-    /// <summary>Returns the payload of the command's log entry, in the form of <see cref="CommandCodec"/>.</summary>
+    /// <summary>Returns the payload of the command's log entry, in the format that <see cref="CommandCodec"/> describes.</summary>
     /// <exception cref="ArgumentException">A key in the command is empty.</exception>
     byte[] Encode(ProposalOrigin origin);
 }

@@ -1,8 +1,8 @@
 namespace Keva.Store.Commands;
 
 /// <summary>
-/// Identifies a proposal: <paramref name="Session"/> stands for one run of one node, and <paramref name="Sequence"/> is the number of the
-/// proposal in that run. The node where a client waits uses the origin to recognise its own command among the applied commands. The origin
-/// has no effect on the state.
+/// Identifies a proposal: <paramref name="Session"/> stands for one run of a node's process, from start to exit, and
+/// <paramref name="Sequence"/> is the number of the proposal in that run. The proposing node uses the origin to recognise its own command
+/// among the applied commands. The origin has no effect on the state.
 /// </summary>
 public readonly record struct ProposalOrigin(ulong Session, ulong Sequence);

@@ -1,6 +1,6 @@
 namespace Keva.Store.Commands;
 
-/// <summary>Sets the value of the key, whether or not the key exists. Always takes one revision.</summary>
+/// <summary>Sets the value of the key, whether or not the key exists. Always increases the store's revision by 1.</summary>
 public readonly record struct SetCommand(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> Value) : ICommand
 {
     public CommandKind Kind => CommandKind.Set;

@@ -4,7 +4,7 @@ using Keva.Store.Checkpoints;
 namespace Keva.Store.Snapshots;
 
 /// <summary>
-/// The bytes of a snapshot that one node sends to another. The first chunk is a header. The other chunks contain the
+/// Encodes and decodes the chunks of a snapshot that one node sends to another. The first chunk is a header. The other chunks contain the
 /// records in the order of their keys, as many per chunk as fit. Little endian:
 /// <code>
 /// version : byte = 1 | kind : byte | body
@@ -14,9 +14,9 @@ namespace Keva.Store.Snapshots;
 /// </code>
 /// </summary>
 /// <remarks>
-/// Chunks come from the network. So reading checks every length before it uses the length, never throws, and allocates
-/// no memory. It checks each chunk alone: <see cref="StateMachineLoader"/> checks whether all chunks together are the
-/// state that the header describes.
+/// Chunks come from the network. So reading checks every length before it uses the length, never throws, and allocates no memory. This
+/// class checks each chunk in isolation. <see cref="StateMachineLoader"/> checks whether all chunks together make up the state that the
+/// header describes.
 /// </remarks>
 public static class SnapshotChunkCodec
 {
@@ -43,7 +43,7 @@ public static class SnapshotChunkCodec
         return bytes;
     }
 
-    /// <summary>Returns false unless the chunk is exactly one header, with numbers that a state can have.</summary>
+    /// <summary>Returns false unless the chunk is exactly one header, and its numbers are valid.</summary>
     public static bool TryReadHeader(ReadOnlySpan<byte> chunk, out StoreMetadata metadata)
     {
         metadata = default;

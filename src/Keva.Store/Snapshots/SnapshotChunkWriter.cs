@@ -1,21 +1,20 @@
 namespace Keva.Store.Snapshots;
 
 /// <summary>
-/// Packs records into chunks in the form of <see cref="SnapshotChunkCodec"/>. The records must arrive in the order of
-/// their keys. A chunk has at most <paramref name="maxChunkBytes"/>, unless a single record is longer: that record gets
-/// a chunk of its own.
+/// Packs records into chunks in the format that <see cref="SnapshotChunkCodec"/> describes. The records must arrive in the order of their
+/// keys. A chunk has at most <paramref name="maxChunkBytes"/>, unless a single record is longer: that record gets a chunk of its own.
 /// </summary>
 public sealed class SnapshotChunkWriter(int maxChunkBytes)
 {
     private byte[] buffer = [];
     private int length = SnapshotChunkCodec.RecordsPrefixSize;
 
-    /// <summary>How many records the present chunk contains.</summary>
+    /// <summary>How many records the current chunk contains.</summary>
     public int Count { get; private set; }
 
     /// <summary>
-    /// Adds the record to the present chunk. Returns false if the record does not fit. Then <see cref="Take"/> the
-    /// chunk and add the record again: an empty chunk accepts every record.
+    /// Adds the record to the current chunk. Returns false if the record does not fit. Then <see cref="Take"/> the chunk and add the record
+    /// again: an empty chunk accepts every record.
     /// </summary>
     public bool TryAdd(RecordView record)
     {
@@ -34,7 +33,7 @@ public sealed class SnapshotChunkWriter(int maxChunkBytes)
     }
 
     /// <summary>
-    /// Returns the present chunk and begins a new one. The chunk belongs to the caller. It must contain at least one
+    /// Returns the current chunk and begins a new one. The chunk belongs to the caller. Call this only if the chunk contains at least one
     /// record.
     /// </summary>
     public ReadOnlyMemory<byte> Take()

@@ -3,16 +3,19 @@ using System.Buffers.Binary;
 namespace Keva.Store;
 
 /// <summary>
-/// A space: a part of the key tree that has a Raft group of its own. All keys that begin with the space's prefix are in
-/// that group, and not in group 0. The table of spaces is part of group 0's state. Each space is a record there:
+/// A space is a key prefix that has a Raft group of its own. All keys that begin with the space's prefix are in that group, and not in the
+/// main Raft group (group 0). The table of spaces is part of group 0's state. Each space is stored as one record of that state, with this
+/// layout:
 /// <code>
 /// group : uint32 | index : int64 | term : int64 | revision : int64 | flags : byte | length : uint32 | configuration | wanted configuration
 /// </code>
 /// </summary>
 /// <param name="Prefix">The beginning of the space's keys. It ends with a slash.</param>
 /// <param name="Group">The number of the Raft group. No other space ever gets it.</param>
-/// <param name="Start">Where the space's log and revisions begin: at the entry that has created the space.</param>
-/// <param name="Configuration">The last known configuration of the Raft group. The store does not read it.</param>
+/// <param name="Start">
+/// Where the space's log and revisions begin. They continue from the entry in group 0's log that created the space.
+/// </param>
+/// <param name="Configuration">The last known configuration of the Raft group. The store does not interpret it.</param>
 /// <param name="Wanted">The configuration that the Raft group should have. The group's leader changes the members to match it.</param>
 public sealed record Space(
     ReadOnlyMemory<byte> Prefix, uint Group, SpaceStart Start, ReadOnlyMemory<byte> Configuration, ReadOnlyMemory<byte> Wanted)
@@ -23,7 +26,10 @@ public sealed record Space(
     private const byte MovedFlag = 1;
     private const byte EndingFlag = 2;
 
-    /// <summary>Whether the group has changed its members since it began. If so, no node starts the group as a founder any more.</summary>
+    /// <summary>
+    /// Whether the group's membership has changed since the group was created. If so, the first configuration is out of date. A replica
+    /// without data must then wait until the leader adds it, even on a node that the first configuration names.
+    /// </summary>
     public bool HasMoved { get; init; }
 
     /// <summary>
@@ -75,5 +81,8 @@ public sealed record Space(
     }
 }
 
-/// <summary>Where a space begins. Its first own entry follows this index, and its first revision follows this revision.</summary>
+/// <summary>
+/// Where a space's log and revisions begin. The first entry in the space's own log follows this index, and the space's first revision
+/// follows this revision.
+/// </summary>
 public readonly record struct SpaceStart(long Index, long Term, long Revision);

@@ -12,7 +12,8 @@ public sealed class SpaceTable
     public ImmutableArray<Space> All { get; }
 
     /// <summary>
-    /// The ids of members that are about to leave the cluster. They get no replicas, and their existing replicas move to other members.
+    /// The ids of members that are about to leave the cluster. They get no new replicas of spaces, and their existing replicas move to
+    /// other members.
     /// </summary>
     public ImmutableArray<ulong> Leaving { get; }
 
@@ -31,7 +32,7 @@ public sealed class SpaceTable
         return next > 0 && key.StartsWith(All[next - 1].Prefix.Span) ? All[next - 1] : null;
     }
 
-    /// <summary>The spaces that have keys in common with this part of the key tree: those in it, or the one that contains it.</summary>
+    /// <summary>The spaces that overlap the given prefix: either the spaces under that prefix, or the one space that contains it.</summary>
     public IEnumerable<Space> Overlapping(ReadOnlyMemory<byte> prefix) =>
         All.Where(space => space.Prefix.Span.StartsWith(prefix.Span) || prefix.Span.StartsWith(space.Prefix.Span));
 

@@ -3,9 +3,9 @@ using System.Runtime.CompilerServices;
 namespace Keva.Store.Tree;
 
 /// <summary>
-/// A node that holds other nodes. Its keys are separators: all keys under child <c>i</c> are below separator <c>i</c>,
-/// and all keys under child <c>i + 1</c> are equal to it or above it. A branch has at least two children, and always
-/// one child more than separators.
+/// A node that holds other nodes. Its keys are separators: all keys under child <c>i</c> are below separator <c>i</c>, and all keys under
+/// child <c>i + 1</c> are equal to it or above it. A branch has at least two children, and the number of children is always the number of
+/// separators plus one.
 /// </summary>
 internal sealed class Branch : TreeNode
 {
@@ -21,7 +21,7 @@ internal sealed class Branch : TreeNode
         return found ? position + 1 : position;
     }
 
-    /// <summary>Inserts a new child directly behind child <paramref name="position"/>.</summary>
+    /// <summary>Inserts a new child directly after the child at <paramref name="position"/>.</summary>
     public void Insert(int position, KeyValueRecord separator, TreeNode child)
     {
         InsertKey(position, separator);
@@ -45,7 +45,7 @@ internal sealed class Branch : TreeNode
     }
 
     /// <summary>
-    /// Child <paramref name="index"/> has too few keys. Merges the child with a neighbour, or moves keys from a
+    /// Call this if the child at <paramref name="index"/> has too few keys. Merges the child with a neighbour, or moves keys from a
     /// neighbour to it.
     /// </summary>
     public void Refill(int index)
@@ -122,7 +122,8 @@ internal sealed class Branch : TreeNode
     /// <summary>Makes this branch and the next one about equally full. Returns the new separator between them.</summary>
     private KeyValueRecord Balance(KeyValueRecord separator, Branch right)
     {
-        // Moves one child at a time, through the separator between the two branches. That is rare, and moves at most half a node.
+        // Moves one child at a time, and replaces the separator between the two branches each time. That is fast enough, because balancing
+        // is rare and moves at most half a node's children.
         while (right.Count > Count + 1)
         {
             Insert(Count, separator, right.children[0]);
@@ -157,7 +158,9 @@ internal sealed class Branch : TreeNode
         RemoveKeys(0, 1);
     }
 
-    /// <summary>Moves separators to the end of the target, each with the child behind it.</summary>
+    /// <summary>
+    /// Moves separators from this branch to the end of the target branch. The child that follows each separator moves with it.
+    /// </summary>
     private void MoveWithChildren(int from, int count, Branch target)
     {
         Span<TreeNode> source = children;

@@ -12,7 +12,7 @@ internal sealed class Leaf : TreeNode
 
     public void Remove(int position) => RemoveKeys(position, 1);
 
-    /// <summary>Moves the records from this position on into a new leaf behind this one.</summary>
+    /// <summary>Moves the records from this position on into a new leaf that follows this one.</summary>
     public Leaf Split(int position)
     {
         var right = new Leaf();

@@ -4,8 +4,8 @@ namespace Keva.Store.Tree;
 internal static class Separator
 {
     /// <summary>
-    /// Returns the shortest beginning of <paramref name="right"/> that is above <paramref name="left"/>. It is a copy,
-    /// so that a branch keeps no record alive.
+    /// Returns the shortest prefix of <paramref name="right"/> that sorts after <paramref name="left"/>. The result is a copy, so that a
+    /// branch does not keep a record's memory alive.
     /// </summary>
     public static KeyValueRecord Between(KeyValueRecord left, KeyValueRecord right)
     {

@@ -6,7 +6,7 @@ namespace Keva.Store.Tree;
 /// </summary>
 internal sealed class TreeBuilder
 {
-    // Leaves some room in each leaf. Otherwise the first random inserts after a restart would split every leaf of the tree.
+    // Do not fill a leaf completely. Otherwise the first random inserts after a restart would split every leaf of the tree.
     private const int LeafFill = TreeNode.Capacity * 7 / 8;
     private const int BranchFill = TreeNode.Capacity * 7 / 8;
 
@@ -71,6 +71,6 @@ internal sealed class TreeBuilder
         return branches;
     }
 
-    /// <summary>A node with the separator between the node and its left neighbour. The leftmost node has no separator.</summary>
+    /// <summary>Holds a node and the key that separates that node from its left neighbour. The leftmost node has no separator.</summary>
     private readonly record struct Subtree(KeyValueRecord LowerBound, TreeNode Root);
 }

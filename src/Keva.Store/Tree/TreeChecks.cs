@@ -1,6 +1,6 @@
 namespace Keva.Store.Tree;
 
-/// <summary>Checks a whole tree against the rules that it must keep.</summary>
+/// <summary>Checks a whole tree against its invariants.</summary>
 internal static class TreeChecks
 {
     public static void Check(TreeNode root, Leaf first, int expectedCount, long expectedBytes)
@@ -34,7 +34,8 @@ internal static class TreeChecks
         if (node.Count > 0)
         {
             StoreInvariant.Check(from.IsNone || from.KeySpan.SequenceCompareTo(node[0].KeySpan) <= 0, "no key is below its node's range");
-            StoreInvariant.Check(below.IsNone || node[node.Count - 1].KeySpan.SequenceCompareTo(below.KeySpan) < 0, "no key is above its node's range");
+            StoreInvariant.Check(
+                below.IsNone || node[node.Count - 1].KeySpan.SequenceCompareTo(below.KeySpan) < 0, "no key is above its node's range");
         }
 
         if (node is Leaf leaf)

@@ -9,18 +9,18 @@ namespace Keva.Store.Tree;
 /// </summary>
 /// <remarks>
 /// A comparison with a whole key costs a cache miss, because the key lies in its record and not in the node. So the node stores a number
-/// for each key, its head, and keeps all heads next to each other. The head consists of the eight bytes that follow the common prefix of
-/// the node's keys. Neighbours like <c>users/0042317</c> and <c>users/0042318</c> share a long prefix, and their heads nearly always
-/// differ. So a search reads the heads and only one or two whole keys.
+/// for each key, called the head, and keeps all heads next to each other. The head consists of the eight bytes that follow the common
+/// prefix of the node's keys. Neighbours like <c>users/0042317</c> and <c>users/0042318</c> share a long prefix, but the heads skip that
+/// prefix, so they nearly always differ. So a search compares the heads, and needs to read only one or two whole keys.
 /// </remarks>
 internal abstract class TreeNode
 {
     public const int Capacity = 64;
 
-    /// <summary>A node with fewer keys is merged or refilled, except the root and the nodes at the right edge.</summary>
+    /// <summary>A node with fewer keys than this is merged or refilled, except the root and the nodes at the right edge.</summary>
     public const int MinCount = Capacity / 4;
 
-    // How many first bytes all keys of the node share. The keys may have more bytes in common than this number says.
+    // All keys of the node share at least this many leading bytes.
     private int commonLength;
     private HeadLine heads;
     private RecordLine records;
@@ -40,7 +40,8 @@ internal abstract class TreeNode
         if (key.Length >= commonLength)
         {
             // First assume that the key has the common prefix of this node's keys. If the node contains the key, this search usually finds
-            // it without reading any other record. Otherwise, the code below compares the prefixes to find the place of the key.
+            // it without reading any other record. If the search does not find the key, the code below checks the assumption and corrects
+            // the position.
             var position = FindByHead(key, out found);
             if (found || commonLength == 0)
             {
@@ -58,8 +59,7 @@ internal abstract class TreeNode
     public void Replace(int position, KeyValueRecord record) => records[position] = record;
 
     /// <summary>
-    /// Throws <see cref="StoreInvariantException"/> if the keys are not in order, or if a head does not belong to its
-    /// key.
+    /// Throws <see cref="StoreInvariantException"/> if the keys are not in order, or if a stored head does not match its key.
     /// </summary>
     public void CheckOrder()
     {
@@ -122,7 +122,9 @@ internal abstract class TreeNode
         }
     }
 
-    /// <summary>Moves keys to a neighbour. The position must keep the neighbour's keys in order.</summary>
+    /// <summary>
+    /// Moves keys to a neighbour. The caller must choose <paramref name="at"/> so that the neighbour's keys stay in order.
+    /// </summary>
     protected void MoveKeys(int from, int count, TreeNode target, int at)
     {
         Span<KeyValueRecord> source = records;
@@ -169,8 +171,8 @@ internal abstract class TreeNode
     }
 
     /// <summary>
-    /// Counts the heads below and equal to this one. It reads all heads: reading a few dozen adjacent numbers is faster
-    /// than a binary search, in which each step waits for memory.
+    /// Counts the heads that are less than the given head, and those that are equal to it. It reads all heads: reading a few dozen adjacent
+    /// numbers is faster than a binary search, in which each step waits for memory.
     /// </summary>
     private static void CountHeads(ReadOnlySpan<ulong> line, ulong head, out int below, out int equal)
     {
@@ -179,7 +181,7 @@ internal abstract class TreeNode
         var equalCounts = Vector256<ulong>.Zero;
         while (line.Length >= Vector256<ulong>.Count)
         {
-            // If a comparison is true, its lane has all bits set, which is -1.
+            // If a comparison is true, its vector lane has all bits set, which is -1.
             var lane = Vector256.Create(line);
             belowCounts -= Vector256.LessThan(lane, wanted);
             equalCounts -= Vector256.Equals(lane, wanted);
@@ -197,7 +199,7 @@ internal abstract class TreeNode
 
     private void FindCommonLength()
     {
-        // The keys are in order, so all of them share what the first and the last one share.
+        // The keys are in order, so the common prefix of the first and the last key is common to all keys.
         commonLength = Count == 0 ? 0 : records[0].KeySpan.CommonPrefixLength(records[Count - 1].KeySpan);
         FillHeads();
     }
@@ -211,8 +213,8 @@ internal abstract class TreeNode
     }
 
     /// <summary>
-    /// Returns eight bytes of the key as a number with the same order. A shorter key is filled up with zeros, so
-    /// different keys can have equal heads: <c>a</c> and <c>a\0</c>.
+    /// Returns eight bytes of the key as a number that sorts the same way as the bytes. If the key is too short, it is padded with zeros,
+    /// so different keys can have equal heads: <c>a</c> and <c>a\0</c>.
     /// </summary>
     private static ulong HeadOf(ReadOnlySpan<byte> key, int offset)
     {

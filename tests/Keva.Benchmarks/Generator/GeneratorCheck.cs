@@ -24,7 +24,9 @@ internal static class GeneratorCheck
     public static async Task<int> RunAsync(BenchContext context)
     {
         await using var bare = await context.StartBareAsync();
-        var hasWrk = (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator).Any(directory => File.Exists(Path.Combine(directory, Wrk)));
+        var hasWrk = (Environment.GetEnvironmentVariable("PATH") ?? "")
+            .Split(Path.PathSeparator)
+            .Any(directory => File.Exists(Path.Combine(directory, Wrk)));
         if (!hasWrk)
         {
             Console.Error.WriteLine("There is no wrk on the PATH (on Debian: apt-get install wrk). Only the generator itself is measured.");
@@ -78,7 +80,10 @@ internal static class GeneratorCheck
         var said = await ProgramOutput.OfAsync(Wrk, ["-t", threads, "-c", count, "-d", seconds, url], context.Cancellation);
         var used = ProcessUsage.EndedChildrenSeconds() - before;
         var found = Regex.Match(
-            said, @"(?<count>\d+) requests in .*Requests/sec:\s+(?<rate>[0-9.]+)", RegexOptions.ExplicitCapture | RegexOptions.Singleline, TimeSpan.FromSeconds(1));
+            said,
+            @"(?<count>\d+) requests in .*Requests/sec:\s+(?<rate>[0-9.]+)",
+            RegexOptions.ExplicitCapture | RegexOptions.Singleline,
+            TimeSpan.FromSeconds(1));
         return found.Success
             ? (Number(found.Groups["rate"]), used / Number(found.Groups["count"]) * 1e6)
             : throw new BenchmarkException($"the output of wrk has an unexpected form: {said}");
@@ -115,7 +120,9 @@ internal static class GeneratorCheck
             Console.WriteLine(line);
         }
 
-        Console.WriteLine(isFastEnough ? FormattableString.Invariant($"The generator reaches at least {Tolerance:0.00} of the throughput of wrk.") : "The generator is slower than wrk, so it may be the bottleneck.");
+        Console.WriteLine(isFastEnough
+            ? FormattableString.Invariant($"The generator reaches at least {Tolerance:0.00} of the throughput of wrk.")
+            : "The generator is slower than wrk, so it may be the bottleneck.");
         return isFastEnough ? 0 : 1;
     }
 }

@@ -58,7 +58,10 @@ public class CheckpointBenchmarks
     {
         var delta = store.TakeDelta();
         var written = new TaskCompletionSource<StorageProblem?>(TaskCreationOptions.RunContinuationsAsynchronously);
-        checkpoint.Write(() => CheckpointRecords.ChangesOf(delta, []), CheckpointRecords.Describe(delta.Metadata, Samples.Configuration), written.SetResult);
+        checkpoint.Write(
+            () => CheckpointRecords.ChangesOf(delta, []),
+            CheckpointRecords.Describe(delta.Metadata, Samples.Configuration),
+            written.SetResult);
         if (written.Task.GetAwaiter().GetResult() is { } problem)
         {
             throw new InvalidOperationException($"the checkpoint failed: {problem.Message}");

@@ -42,7 +42,8 @@ public class JournalBenchmarks
     [Benchmark]
     public void PersistBatchOf64()
     {
-        Write(ledger.Write(new JournalWrite(GroupId.Zero, ++sequence, HardState: null, Reset: null, new EntryBatch(Samples.Entries(lastIndex + 1, payload)))));
+        Write(ledger.Write(new JournalWrite(
+            GroupId.Zero, ++sequence, HardState: null, Reset: null, new EntryBatch(Samples.Entries(lastIndex + 1, payload)))));
         lastIndex += Samples.BatchEntries;
         if (sequence % WritesPerTrim == 0)
         {

@@ -42,7 +42,8 @@ public class PeerCodecBenchmarks
     private AppendEntriesRequest Append() =>
         new(Samples.Term, new EntryId(new LogIndex(999), Samples.Term), new EntryBatch(entries), new LogIndex(999));
 
-    private static HeartbeatRequest Heartbeat() => new(Samples.Term, new LogIndex(999), Round: 12, new StateHashMark(new LogIndex(512), UInt128.One));
+    private static HeartbeatRequest Heartbeat() =>
+        new(Samples.Term, new LogIndex(999), Round: 12, new StateHashMark(new LogIndex(512), UInt128.One));
 
     private long Encode(RaftMessage message)
     {

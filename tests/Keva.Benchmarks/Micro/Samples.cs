@@ -36,5 +36,6 @@ internal static class Samples
 
     /// <summary>Creates an empty directory on the disk that contains this program.</summary>
     public static string NewDirectory() =>
-        Directory.CreateDirectory(Path.Combine(AppContext.BaseDirectory, FormattableString.Invariant($"micro-data-{Guid.NewGuid():n}"))).FullName;
+        Directory.CreateDirectory(
+            Path.Combine(AppContext.BaseDirectory, FormattableString.Invariant($"micro-data-{Guid.NewGuid():n}"))).FullName;
 }

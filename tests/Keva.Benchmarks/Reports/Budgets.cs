@@ -33,9 +33,19 @@ internal static class Budgets
         Limit("failover: median", FailoverScenario.Failover, Metric.Failover, AtMost(1500, " ms")),
         Limit("idle: memory of a node", IdleScenario.Idle, Metric.Memory, AtMost(130, " MB")),
         Limit("idle: a node's share of a core", IdleScenario.Idle, Metric.Processor, AtMost(1.5, "%")),
-        Ratio("reads by the .NET client, 64 under way: throughput", ClientScenario.Reads, Metric.Throughput, ClientScenario.Generator, AtLeast(0.9)),
+        Ratio(
+            "reads by the .NET client, 64 under way: throughput",
+            ClientScenario.Reads,
+            Metric.Throughput,
+            ClientScenario.Generator,
+            AtLeast(0.9)),
         Limit("reads by the .NET client: memory allocated for each", ClientScenario.Reads, Metric.Allocated, AtMost(2048, " B")),
-        Ratio("writes by the .NET client, 64 under way: throughput", ClientScenario.Writes, Metric.Throughput, ClientScenario.Generator, AtLeast(0.8)),
+        Ratio(
+            "writes by the .NET client, 64 under way: throughput",
+            ClientScenario.Writes,
+            Metric.Throughput,
+            ClientScenario.Generator,
+            AtLeast(0.8)),
         Limit("writes by the .NET client: memory allocated for each", ClientScenario.Writes, Metric.Allocated, AtMost(1536, " B")),
         Limit("a new cluster: until writes have 0.8 of their speed", WarmUpScenario.WarmUp, Metric.WritesWarm, AtMost(3, " s")),
         Limit("a new cluster: until reads have 0.8 of their speed", WarmUpScenario.WarmUp, Metric.ReadsWarm, AtMost(3, " s")),
@@ -52,7 +62,8 @@ internal static class Budgets
     ];
 
     private static readonly Budget Errors = new("errors in all workloads", null, AtMost(0, ""), figures =>
-        new Measurement(figures.All.Where(figure => figure.System == Keva && figure.Metric == Metric.Errors).Sum(figure => figure.Rounds.Sum()), []));
+        new Measurement(
+            figures.All.Where(figure => figure.System == Keva && figure.Metric == Metric.Errors).Sum(figure => figure.Rounds.Sum()), []));
 
     /// <summary>The workloads that a comparison with a release needs.</summary>
     public static string[] WorkloadsForRelease =>
@@ -105,13 +116,19 @@ internal static class Budgets
     ];
 
     private static Budget Ratio(string what, string workload, Metric metric, string other, Bound bound) => new(
-        $"{what} over that of {other}", workload, bound, figures => Measurement.Ratio(figures.Find(workload, Keva, metric), figures.Find(workload, other, metric)));
+        $"{what} over that of {other}",
+        workload,
+        bound,
+        figures => Measurement.Ratio(figures.Find(workload, Keva, metric), figures.Find(workload, other, metric)));
 
     private static Budget Limit(string what, string workload, Metric metric, Bound bound) => new(
         what, workload, bound, figures => Measurement.Of(figures.Find(workload, Keva, metric)));
 
     private static Budget Growth(string what, string workload) => new(
-        what, workload + "1000000", AtLeast(0.8), figures => Measurement.Ratio(Throughput(figures, workload + "1000000"), Throughput(figures, workload + "1000")));
+        what,
+        workload + "1000000",
+        AtLeast(0.8),
+        figures => Measurement.Ratio(Throughput(figures, workload + "1000000"), Throughput(figures, workload + "1000")));
 
     private static Figure? Throughput(FigureSet figures, string workload) => figures.Find(workload, Keva, Metric.Throughput);
 

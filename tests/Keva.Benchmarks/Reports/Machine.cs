@@ -24,7 +24,8 @@ internal sealed record Machine(
         $"disk: {Disk}",
         $"{DotNet}; keva {Keva}{(Release is null ? "" : $"; {Release}")}{(Etcd is null ? "" : $"; etcd {Etcd}")}",
         .. IsBusy
-            ? [FormattableString.Invariant($"WARNING: the load average was {LoadAverage:0.0} before the run. The figures of a busy machine are worthless.")]
+            ? [FormattableString.Invariant(
+                $"WARNING: the load average was {LoadAverage:0.0} before the run. The figures of a busy machine are worthless.")]
             : Array.Empty<string>(),
     ];
 
@@ -40,7 +41,10 @@ internal sealed record Machine(
         double.Parse(File.ReadAllText("/proc/loadavg").Split(' ')[0], CultureInfo.InvariantCulture));
 
     private static string ProcessorName() =>
-        File.ReadLines("/proc/cpuinfo").FirstOrDefault(line => line.StartsWith("model name", StringComparison.Ordinal))?.Split(':', 2)[1].Trim()
+        File.ReadLines("/proc/cpuinfo")
+            .FirstOrDefault(line => line.StartsWith("model name", StringComparison.Ordinal))
+            ?.Split(':', 2)[1]
+            .Trim()
         ?? RuntimeInformation.ProcessArchitecture.ToString();
 
     /// <summary>Returns the device and the file system that contain a directory. They belong to the longest matching mount point.</summary>

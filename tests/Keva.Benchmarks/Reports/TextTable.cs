@@ -18,6 +18,7 @@ internal sealed class TextTable
             }
         }
 
-        return rows.Select(row => (indent + string.Join("  ", row.Select((cell, i) => i == 0 ? cell.PadRight(widths[i]) : cell.PadLeft(widths[i])))).TrimEnd());
+        return rows.Select(row =>
+            (indent + string.Join("  ", row.Select((cell, i) => i == 0 ? cell.PadRight(widths[i]) : cell.PadLeft(widths[i])))).TrimEnd());
     }
 }

@@ -21,7 +21,9 @@ internal sealed class BenchContext(BenchOptions options, GeneratorProcess genera
     public IReadOnlyList<Func<Task<ServerCluster>>> Stores =>
     [
         StartTodaysAsync,
-        .. Options.Release is { } release ? [() => StartAsync(new KevaCluster(release, Options.Directory))] : Array.Empty<Func<Task<ServerCluster>>>(),
+        .. Options.Release is { } release
+            ? [() => StartAsync(new KevaCluster(release, Options.Directory))]
+            : Array.Empty<Func<Task<ServerCluster>>>(),
         .. Options.IsAgainstEtcd ? [() => StartAsync(new EtcdCluster(Options.Directory))] : Array.Empty<Func<Task<ServerCluster>>>(),
     ];
 

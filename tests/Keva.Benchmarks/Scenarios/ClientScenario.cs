@@ -59,7 +59,8 @@ internal sealed class ClientScenario : IScenario
                 var before = GC.GetTotalAllocatedBytes(precise: true);
                 var calls = await CallAsync(context, keva, workload, context.Options.Seconds);
                 throughput = calls / context.Options.Seconds;
-                context.Figures.Add(workload.Name, system, Metric.Allocated, (GC.GetTotalAllocatedBytes(precise: true) - before) / (double)calls);
+                context.Figures.Add(
+                    workload.Name, system, Metric.Allocated, (GC.GetTotalAllocatedBytes(precise: true) - before) / (double)calls);
             }
 
             context.Figures.Add(workload.Name, system, Metric.Throughput, throughput);

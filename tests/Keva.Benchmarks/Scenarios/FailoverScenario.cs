@@ -29,7 +29,9 @@ internal sealed class FailoverScenario : IScenario
         var stores = await context.StartStoresAsync();
         try
         {
-            var rounds = context.Options.Rounds >= RoundsOfWholeRun ? Math.Max(MinimumRounds, context.Options.Rounds) : context.Options.Rounds;
+            var rounds = context.Options.Rounds >= RoundsOfWholeRun
+                ? Math.Max(MinimumRounds, context.Options.Rounds)
+                : context.Options.Rounds;
             var load = new LoadMeasurement(context);
             foreach (var store in stores)
             {

@@ -47,7 +47,9 @@ internal sealed class IdleScenario : IScenario
         await Task.Delay(TimeSpan.FromSeconds(Math.Max(MinimumSeconds, context.Options.Seconds)), context.Cancellation);
         var after = nodes.Select(node => ProcessUsage.Of(node.ProcessId)).ToArray();
         var seconds = Stopwatch.GetElapsedTime(begin).TotalSeconds;
-        foreach (var system in nodes.Select((node, i) => (node.Name, Used: after[i] - before[i], Now: after[i])).GroupBy(node => node.Name, StringComparer.Ordinal))
+        foreach (var system in nodes
+            .Select((node, i) => (node.Name, Used: after[i] - before[i], Now: after[i]))
+            .GroupBy(node => node.Name, StringComparer.Ordinal))
         {
             var memory = system.Max(node => node.Now.ResidentBytes) / 1e6;
             var processor = system.Max(node => node.Used.ProcessorSeconds) / seconds * 100;

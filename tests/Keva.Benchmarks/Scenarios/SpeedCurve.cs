@@ -29,5 +29,6 @@ internal sealed class SpeedCurve
         return requests / seconds / SpeedAfter(warmFrom);
     }
 
-    private double SpeedAfter(double seconds) => Figure.MedianOf(slices.Where(slice => slice.End > seconds).Select(slice => slice.PerSecond));
+    private double SpeedAfter(double seconds) =>
+        Figure.MedianOf(slices.Where(slice => slice.End > seconds).Select(slice => slice.PerSecond));
 }

@@ -26,7 +26,8 @@ internal sealed class EtcdCluster(string parentDirectory) : ServerCluster(System
     public override void Start(ServerNode node)
     {
         var program = Program ?? throw new BenchmarkException("there is no etcd on the PATH");
-        var members = string.Join(',', Nodes.Select(member => FormattableString.Invariant($"{member.Name}=http://127.0.0.1:{member.PeerPort}")));
+        var members = string.Join(
+            ',', Nodes.Select(member => FormattableString.Invariant($"{member.Name}=http://127.0.0.1:{member.PeerPort}")));
         var peerUrl = FormattableString.Invariant($"http://127.0.0.1:{node.PeerPort}");
         node.Start(program, [
             "--name", node.Name,

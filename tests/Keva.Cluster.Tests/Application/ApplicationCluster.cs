@@ -25,7 +25,9 @@ internal static class ApplicationCluster
             // Unlike the keva program, the application is not compiled ahead of time. Its start takes several times the processor time.
             await Task.WhenAll(cluster.Nodes.Select(node => node.WaitUntilReadyAsync(3 * Eventually.Deadline)));
             await cluster.Nodes.WaitForActorClusterAsync();
-            await Eventually.BecomesTrueAsync(() => cluster.Nodes.All(node => node.Output.Contains("members 3\n", StringComparison.Ordinal)), "each application has three members");
+            await Eventually.BecomesTrueAsync(
+                () => cluster.Nodes.All(node => node.Output.Contains("members 3\n", StringComparison.Ordinal)),
+                "each application has three members");
             return cluster;
         }
         catch

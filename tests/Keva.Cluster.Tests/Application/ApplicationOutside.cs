@@ -22,11 +22,12 @@ internal sealed class ApplicationOutside : IAsyncDisposable
             ["KEVA_OUTSIDE"] = "1",
             ["KEVA_ADDRESS"] = string.Join(',', keva.Nodes.Select(node => node.Url)),
         };
-        Nodes = [.. Enumerable.Range(1, size).Select(number => new NodeUnderTest($"app{number}", configFile: null, directory: "none", settings: [])
-        {
-            Program = ApplicationCluster.ProgramPath,
-            Environment = environment,
-        })];
+        Nodes = [.. Enumerable.Range(1, size)
+            .Select(number => new NodeUnderTest($"app{number}", configFile: null, directory: "none", settings: [])
+            {
+                Program = ApplicationCluster.ProgramPath,
+                Environment = environment,
+            })];
         foreach (var node in Nodes)
         {
             node.Seeds = [.. Nodes.Select(seed => seed.PeerAddress)];
@@ -65,12 +66,15 @@ internal sealed class ApplicationOutside : IAsyncDisposable
     }
 
     /// <summary>Drops all traffic between the two groups, in both directions.</summary>
-    public Task SplitAsync(NodeUnderTest[] some, NodeUnderTest[] others) => Task.WhenAll(OrderAsync("cut", some, others), OrderAsync("cut", others, some));
+    public Task SplitAsync(NodeUnderTest[] some, NodeUnderTest[] others) =>
+        Task.WhenAll(OrderAsync("cut", some, others), OrderAsync("cut", others, some));
 
     /// <summary>Waits until each of these nodes sees only this group as members.</summary>
     public static Task WaitForMembersAsync(NodeUnderTest[] nodes, TimeSpan? deadline = null) =>
         Eventually.BecomesTrueAsync(
-            () => nodes.All(node => node.Process.Output.Split('\n').SkipLast(1).LastOrDefault(line => line.StartsWith("members ", StringComparison.Ordinal)) == $"members {nodes.Length}"),
+            () => nodes.All(node =>
+                node.Process.Output.Split('\n').SkipLast(1).LastOrDefault(line => line.StartsWith("members ", StringComparison.Ordinal))
+                    == $"members {nodes.Length}"),
             $"{string.Join(", ", nodes.Select(node => node.Name))} are a cluster",
             deadline);
 

@@ -21,7 +21,8 @@ public sealed class ApplicationTests(ITestOutputHelper output)
         Assert.True((await cluster.Nodes[0].Client.SetAsync("a", "b")).IsSuccess);
         Assert.Equal("b", (await cluster.Nodes[1].Client.GetAsync("a")).Text);
         var home = await HomeOfSingletonAsync(cluster.Nodes);
-        await Eventually.BecomesTrueAsync(async () => (await cluster.Nodes[2].Client.GetAsync("only-one")).Text == "is here", "the singleton has written");
+        await Eventually.BecomesTrueAsync(
+            async () => (await cluster.Nodes[2].Client.GetAsync("only-one")).Text == "is here", "the singleton has written");
         await home.KillAsync();
         var next = await HomeOfSingletonAsync(cluster.AllBut(home), MoveLimit);
         output.WriteLine($"it moved from {home.Name} to {next.Name}");

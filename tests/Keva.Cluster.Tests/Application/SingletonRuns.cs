@@ -10,7 +10,8 @@ internal static class SingletonRuns
     // Longer than a busy machine delays the singleton's output. A longer gap, as in a paused process, counts as not running.
     private static readonly long Silence = TimeSpan.FromSeconds(1).Ticks * (Stopwatch.Frequency / TimeSpan.TicksPerSecond);
 
-    public static bool IsRunningOn(NodeUnderTest node) => Timestamps(node).LastOrDefault() is var last && last > Stopwatch.GetTimestamp() - Silence;
+    public static bool IsRunningOn(NodeUnderTest node) =>
+        Timestamps(node).LastOrDefault() is var last && last > Stopwatch.GetTimestamp() - Silence;
 
     /// <summary>Asserts that the singleton never ran on two nodes at once.</summary>
     public static void AssertNeverTwice(IEnumerable<NodeUnderTest> nodes)
@@ -19,7 +20,9 @@ internal static class SingletonRuns
         Assert.NotEmpty(runs);
         foreach (var (earlier, later) in runs.Zip(runs.Skip(1)))
         {
-            Assert.True(earlier.To < later.From, $"it ran on {later.Node} for {Stopwatch.GetElapsedTime(later.From, earlier.To)} while it still ran on {earlier.Node}");
+            Assert.True(
+                earlier.To < later.From,
+                $"it ran on {later.Node} for {Stopwatch.GetElapsedTime(later.From, earlier.To)} while it still ran on {earlier.Node}");
         }
     }
 

@@ -17,7 +17,8 @@ public sealed class BenchmarkTests
 
         // Avoid the temporary directory: it may be in memory, and the benchmark refuses such a directory.
         var data = Path.Combine(AppContext.BaseDirectory, "bench-test-data");
-        var (exitCode, output) = await RunAsync("--rounds", "1", "--seconds", "0.3", "--only", "write-16", "--directory", data, "--json", json);
+        var (exitCode, output) = await RunAsync(
+            "--rounds", "1", "--seconds", "0.3", "--only", "write-16", "--directory", data, "--json", json);
 
         Assert.True(exitCode == 0, output);
         Assert.Contains("write-16: durable writes at the leader", output, StringComparison.Ordinal);
@@ -25,7 +26,10 @@ public sealed class BenchmarkTests
         using var report = JsonDocument.Parse(await File.ReadAllTextAsync(json));
         var figures = report.RootElement.GetProperty("workloads").EnumerateArray().Single().GetProperty("figures").EnumerateArray()
             .Where(figure => figure.GetProperty("system").GetString() == "keva")
-            .ToDictionary(figure => figure.GetProperty("metric").GetString()!, figure => figure.GetProperty("median").GetDouble(), StringComparer.Ordinal);
+            .ToDictionary(
+                figure => figure.GetProperty("metric").GetString()!,
+                figure => figure.GetProperty("median").GetDouble(),
+                StringComparer.Ordinal);
         Assert.Equal(0, figures["errors"]);
         Assert.InRange(figures["requests_per_second"], 1, double.MaxValue);
         Assert.InRange(figures["p50_ms"], 0.001, figures["p99_ms"]);

@@ -23,7 +23,9 @@ public sealed class ReleasedBuildTests : IDisposable
         await File.WriteAllTextAsync(program, "System.Console.Write(\"old\");");
         await GitAsync("init", "--quiet");
         await GitAsync("add", ".");
-        await GitAsync("-c", "user.name=test", "-c", "user.email=test@localhost", "-c", "commit.gpgsign=false", "commit", "--quiet", "--message", "Old");
+        await GitAsync(
+            "-c", "user.name=test", "-c", "user.email=test@localhost", "-c", "commit.gpgsign=false",
+            "commit", "--quiet", "--message", "Old");
         await GitAsync("tag", "v1");
         await File.WriteAllTextAsync(program, "this is not C#");
 
@@ -35,7 +37,9 @@ public sealed class ReleasedBuildTests : IDisposable
         Assert.Equal("old", await ProgramOutput.OfAsync(build.Program, [], CancellationToken.None));
         Assert.Equal(build, again);
         Assert.Equal(builtAt, File.GetLastWriteTimeUtc(again.Program));
-        Assert.Equal(Path.GetDirectoryName(build.Program), Assert.Single(Directory.GetFileSystemEntries(repository.Sub("artifacts/against/published"))));
+        Assert.Equal(
+            Path.GetDirectoryName(build.Program),
+            Assert.Single(Directory.GetFileSystemEntries(repository.Sub("artifacts/against/published"))));
     }
 
     [FactOnLinux]
@@ -43,14 +47,16 @@ public sealed class ReleasedBuildTests : IDisposable
     {
         await GitAsync("init", "--quiet");
 
-        var refusal = await Assert.ThrowsAsync<BenchmarkException>(() => ReleasedBuild.OfAsync("nothing", repository.Path, CancellationToken.None));
+        var refusal = await Assert.ThrowsAsync<BenchmarkException>(() =>
+            ReleasedBuild.OfAsync("nothing", repository.Path, CancellationToken.None));
         Assert.Contains("git knows no commit 'nothing'", refusal.Message, StringComparison.Ordinal);
     }
 
     [FactOnLinux]
     public async Task Sources_without_a_repository_are_refused()
     {
-        var refusal = await Assert.ThrowsAsync<BenchmarkException>(() => ReleasedBuild.OfAsync("1a7bae7", repository.Path, CancellationToken.None));
+        var refusal = await Assert.ThrowsAsync<BenchmarkException>(() =>
+            ReleasedBuild.OfAsync("1a7bae7", repository.Path, CancellationToken.None));
         Assert.Contains("can only be taken from a git repository", refusal.Message, StringComparison.Ordinal);
     }
 

@@ -11,7 +11,8 @@ public sealed class ReportTests
 
     private static readonly Metric[] Metrics =
     [
-        Metric.Throughput, Metric.P50, Metric.P99, Metric.Failover, Metric.Memory, Metric.Processor, Metric.Restart, Metric.WritesWarm, Metric.ReadsWarm, Metric.Errors,
+        Metric.Throughput, Metric.P50, Metric.P99, Metric.Failover, Metric.Memory, Metric.Processor,
+        Metric.Restart, Metric.WritesWarm, Metric.ReadsWarm, Metric.Errors,
         Metric.Allocated,
     ];
 
@@ -32,7 +33,8 @@ public sealed class ReportTests
         Add(figures, "write-64", "keva", Metric.Throughput, 3000, 5000, 6000);
         var lines = TextReport.Lines(figures).ToArray();
 
-        Assert.Contains(lines, line => line.Contains("keva", StringComparison.Ordinal) && line.Contains("keva / etcd", StringComparison.Ordinal));
+        Assert.Contains(
+            lines, line => line.Contains("keva", StringComparison.Ordinal) && line.Contains("keva / etcd", StringComparison.Ordinal));
         Assert.Contains(lines, line => line.Contains("5,000 (3,000–6,000)", StringComparison.Ordinal)
             && line.Contains("1,500 (1,000–2,000)", StringComparison.Ordinal)
             && line.Contains("3.33× (2.50–4.00)", StringComparison.Ordinal));
@@ -78,7 +80,8 @@ public sealed class ReportTests
     {
         var figures = new FigureSet();
         Add(figures, "write-1", "keva", Metric.Errors, 0, 0, 1);
-        var errors = Budgets.Judge(figures, release: null, isAgainstEtcd: true).Single(result => result.Budget.What.StartsWith("errors", StringComparison.Ordinal));
+        var errors = Budgets.Judge(figures, release: null, isAgainstEtcd: true)
+            .Single(result => result.Budget.What.StartsWith("errors", StringComparison.Ordinal));
 
         Assert.Equal(Verdict.Fail, errors.Verdict);
     }
@@ -87,8 +90,12 @@ public sealed class ReportTests
     public void Every_budget_is_about_a_workload_that_exists()
     {
         var figures = new FigureSet();
-        var workloads = global::Keva.Benchmarks.BenchRun.Scenarios.SelectMany(scenario => scenario.Workloads).Select(workload => workload.Name).ToArray();
-        foreach (var (name, system) in workloads.SelectMany(name => new[] { "keva", Release, "etcd", "bare", "generator" }.Select(system => (name, system))))
+        var workloads = global::Keva.Benchmarks.BenchRun.Scenarios
+            .SelectMany(scenario => scenario.Workloads)
+            .Select(workload => workload.Name)
+            .ToArray();
+        foreach (var (name, system) in workloads.SelectMany(name =>
+            new[] { "keva", Release, "etcd", "bare", "generator" }.Select(system => (name, system))))
         {
             foreach (var metric in Metrics)
             {

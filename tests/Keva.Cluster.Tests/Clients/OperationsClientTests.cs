@@ -15,9 +15,12 @@ public sealed class OperationsClientTests(ITestOutputHelper output)
         Assert.True(await keva.Operations.TransferLeadershipAsync("host2"));
         await Eventually.BecomesTrueAsync(async () => (await keva.Operations.GetClusterAsync()).Leader == "host2", "host2 leads");
 
-        Assert.Equal("quorum_at_risk", (await Assert.ThrowsAsync<KevaException>(() => keva.Operations.LeaveAsync(cluster["host3"].Url))).Code);
+        Assert.Equal(
+            "quorum_at_risk", (await Assert.ThrowsAsync<KevaException>(() => keva.Operations.LeaveAsync(cluster["host3"].Url))).Code);
         await keva.Operations.LeaveAsync(cluster["host3"].Url, force: true);
-        Assert.Equal(["host1", "host2"], (await keva.Operations.GetClusterAsync()).Members.Select(member => member.Name).Order(StringComparer.Ordinal));
+        Assert.Equal(
+            ["host1", "host2"],
+            (await keva.Operations.GetClusterAsync()).Members.Select(member => member.Name).Order(StringComparer.Ordinal));
         Assert.False(await keva.Operations.RemoveAsync("host3"));
 
         using var deadline = new CancellationTokenSource(Eventually.Deadline);
@@ -36,7 +39,8 @@ public sealed class OperationsClientTests(ITestOutputHelper output)
         await using var keva = new KevaClient(cluster.Nodes[3].Url);
         Assert.Empty(await keva.Operations.GetSpacesAsync());
         await keva.SetAsync("taken/x", "1");
-        Assert.Equal("precondition_failed", (await Assert.ThrowsAsync<KevaException>(() => keva.Operations.CreateSpaceAsync("taken/"))).Code);
+        Assert.Equal(
+            "precondition_failed", (await Assert.ThrowsAsync<KevaException>(() => keva.Operations.CreateSpaceAsync("taken/"))).Code);
         Assert.Equal("bad_request", (await Assert.ThrowsAsync<KevaException>(() => keva.Operations.CreateSpaceAsync("no-slash"))).Code);
 
         var created = await keva.Operations.CreateSpaceAsync("cache/");
@@ -47,10 +51,14 @@ public sealed class OperationsClientTests(ITestOutputHelper output)
             "the space has one key, and a leader");
 
         var (from, to) = (created.Members[0], cluster.Nodes.Single(node => !created.Members.Contains(node.Name)).Name);
-        Assert.Equal("bad_request", (await Assert.ThrowsAsync<KevaException>(() => keva.Operations.MoveSpaceAsync("cache/", to, from))).Code);
+        Assert.Equal(
+            "bad_request", (await Assert.ThrowsAsync<KevaException>(() => keva.Operations.MoveSpaceAsync("cache/", to, from))).Code);
         Assert.NotNull(await keva.Operations.MoveSpaceAsync("cache/", from, to));
         await Eventually.BecomesTrueAsync(
-            async () => await keva.Operations.GetSpaceAsync("cache/") is { MovingTo: null } space && space.Members.Contains(to) && !space.Members.Contains(from),
+            async () =>
+                await keva.Operations.GetSpaceAsync("cache/") is { MovingTo: null } space
+                && space.Members.Contains(to)
+                && !space.Members.Contains(from),
             "the replica has moved");
 
         Assert.True(await keva.Operations.DeleteSpaceAsync("cache/"));

@@ -73,7 +73,8 @@ internal sealed class AnsweringServer : IAsyncDisposable
             }
 
             var body = answer(request);
-            await client.GetStream().WriteAsync(Encoding.UTF8.GetBytes(FormattableString.Invariant($"{head}{Encoding.UTF8.GetByteCount(body)}\r\n\r\n{body}")));
+            await client.GetStream()
+                .WriteAsync(Encoding.UTF8.GetBytes(FormattableString.Invariant($"{head}{Encoding.UTF8.GetByteCount(body)}\r\n\r\n{body}")));
         }
         catch (IOException)
         {

@@ -15,7 +15,9 @@ public sealed class EndlessExampleTests(ITestOutputHelper output)
         var place = new ExamplePlace(cluster);
         foreach (var (command, line) in Examples.All.Where(example => Examples.Kind(example) == Examples.Endless))
         {
-            var words = ShellWords.Part(place.WithOwnAddresses(line, HelpText.PathOf(command))).Words.TakeWhile(word => word != ">").Skip(1);
+            var words = ShellWords.Part(place.WithOwnAddresses(line, HelpText.PathOf(command))).Words
+                .TakeWhile(word => word != ">")
+                .Skip(1);
             output.WriteLine($"$ {line}");
             await using var process = KevaProcess.Start(words, place.Environment, place.NewDirectory());
             var sign = HelpText.PathOf(command) switch

@@ -4,8 +4,8 @@ using Keva.Cluster.Tests.Harness;
 namespace Keva.Cluster.Tests.CommandLine;
 
 /// <summary>
-/// Runs examples in the directory of a cluster's keva.toml, each as a line in one and the same shell. The examples name the addresses of the
-/// sample's nodes; the nodes under test have other ones.
+/// Runs examples in the directory of a cluster's keva.toml, each as a line in one and the same shell. The examples name the addresses of
+/// the sample's nodes; the nodes under test have other ones.
 /// </summary>
 internal sealed class ExamplePlace
 {
@@ -50,7 +50,8 @@ internal sealed class ExamplePlace
         var path = Path.Combine(cluster.Place, string.Create(CultureInfo.InvariantCulture, $"place{++directories}"));
         Directory.CreateDirectory(path);
         var nodes = Enumerable.Range(1, 3).Select(number => string.Create(
-            CultureInfo.InvariantCulture, $"[[node]]\nidentity='host{number}'\naddress='127.0.0.1'\nkeva_port={FreePorts.Next()}\nuser_port={FreePorts.Next()}\n"));
+            CultureInfo.InvariantCulture,
+            $"[[node]]\nidentity='host{number}'\naddress='127.0.0.1'\nkeva_port={FreePorts.Next()}\nuser_port={FreePorts.Next()}\n"));
         File.WriteAllText(Path.Combine(path, "keva.toml"), string.Join('\n', nodes));
         return path;
     }

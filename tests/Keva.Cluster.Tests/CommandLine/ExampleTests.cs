@@ -17,7 +17,9 @@ public sealed class ExampleTests(ITestOutputHelper output)
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, name: "orders");
         var place = new ExamplePlace(cluster);
-        var lines = Examples.Locking.SelectMany(Examples.Of).OrderByDescending(line => line.Contains("--bootstrap", StringComparison.Ordinal)).ToList();
+        var lines = Examples.Locking.SelectMany(Examples.Of)
+            .OrderByDescending(line => line.Contains("--bootstrap", StringComparison.Ordinal))
+            .ToList();
         Assert.Equal(0, (await place.RunAsync(lines[0])).ExitCode);
         foreach (var line in lines.Skip(1))
         {
@@ -29,10 +31,13 @@ public sealed class ExampleTests(ITestOutputHelper output)
     public async Task Those_that_endanger_nothing_work_as_they_stand_and_their_JSON_can_be_read()
     {
         // Gossip keys can be changed only if gossip is already encrypted.
-        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: ["gossip.encrypt-key=AAECAwQFBgcICQoLDA0ODw=="], name: "orders");
+        await using var cluster = await ClusterUnderTest.StartAsync(
+            output, settings: ["gossip.encrypt-key=AAECAwQFBgcICQoLDA0ODw=="], name: "orders");
         var place = new ExamplePlace(cluster);
         await Eventually.BecomesTrueAsync(
-            async () => (await place.RunAsync("keva rtt host2 host3")).ExitCode == 0, "the distances are known", pause: Eventually.BetweenPrograms);
+            async () => (await place.RunAsync("keva rtt host2 host3")).ExitCode == 0,
+            "the distances are known",
+            pause: Eventually.BetweenPrograms);
 
         var withJson = new HashSet<Command>();
         foreach (var (command, line) in Examples.All.Where(example => Examples.Kind(example) is null))
@@ -40,7 +45,10 @@ public sealed class ExampleTests(ITestOutputHelper output)
             var result = await place.RunAsync(line);
             Assert.True(result.ExitCode == 0, $"$ {line}\nexits with {result.ExitCode}: {result.Errors}");
             Assert.True(result.Errors.Length == 0, $"$ {line}\n{result.Errors}");
-            if (HelpText.OptionsOf(command).Any(option => option.Name == "--format") && !line.Contains("format", StringComparison.Ordinal) && !line.Contains("keva kv delete", StringComparison.Ordinal) && withJson.Add(command))
+            if (HelpText.OptionsOf(command).Any(option => option.Name == "--format")
+                && !line.Contains("format", StringComparison.Ordinal)
+                && !line.Contains("keva kv delete", StringComparison.Ordinal)
+                && withJson.Add(command))
             {
                 await Examples.AssertPrintsJsonAsync(place, line + " --format json");
             }

@@ -9,7 +9,8 @@ namespace Keva.Cluster.Tests.CommandLine;
 internal static class Examples
 {
     /// <summary>These run until they are stopped.</summary>
-    public static readonly string[] Endless = ["keva", "keva start", "keva dev", "keva cluster tail", "keva monitor", "keva kv watch", "keva verify"];
+    public static readonly string[] Endless =
+        ["keva", "keva start", "keva dev", "keva cluster tail", "keva monitor", "keva kv watch", "keva verify"];
 
     /// <summary>These change who is a member.</summary>
     public static readonly string[] Drastic =
@@ -32,9 +33,11 @@ internal static class Examples
     public static string[]? Kind((Command Command, string Line) example)
     {
         var path = HelpText.PathOf(example.Command);
-        return example.Line.Contains("--watch", StringComparison.Ordinal) || Endless.Contains(path, StringComparer.Ordinal) ? Endless : Drastic.Contains(path, StringComparer.Ordinal) ? Drastic
+        return example.Line.Contains("--watch", StringComparison.Ordinal) || Endless.Contains(path, StringComparer.Ordinal) ? Endless
+            : Drastic.Contains(path, StringComparer.Ordinal) ? Drastic
             : Locking.Contains(path, StringComparer.Ordinal) ? Locking
-            : OfSpaces.Contains(path, StringComparer.Ordinal) || example.Line.Contains("--space ", StringComparison.Ordinal) ? OfSpaces : null;
+            : OfSpaces.Contains(path, StringComparer.Ordinal) || example.Line.Contains("--space ", StringComparison.Ordinal) ? OfSpaces
+            : null;
     }
 
     public static IEnumerable<string> Of(string path) =>

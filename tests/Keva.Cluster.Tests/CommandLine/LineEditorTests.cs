@@ -80,7 +80,8 @@ public sealed class LineEditorTests
     {
         foreach (var letter in text)
         {
-            Assert.Equal(KeyOutcome.Edited, editor.Press(new ConsoleKeyInfo(letter, ConsoleKey.None, shift: false, alt: false, control: false)));
+            Assert.Equal(
+                KeyOutcome.Edited, editor.Press(new ConsoleKeyInfo(letter, ConsoleKey.None, shift: false, alt: false, control: false)));
         }
     }
 

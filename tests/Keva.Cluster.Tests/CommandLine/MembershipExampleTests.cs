@@ -36,7 +36,8 @@ public sealed class MembershipExampleTests(ITestOutputHelper output)
         await Task.WhenAll(cluster["host1"].StopAsync(), cluster["host2"].StopAsync());
         foreach (var example in Examples.Of("keva cluster recover"))
         {
-            await Examples.AssertPrintsJsonAsync(place, example + " --format json", exitCode: example.Contains("--yes", StringComparison.Ordinal) ? 0 : 2);
+            await Examples.AssertPrintsJsonAsync(
+                place, example + " --format json", exitCode: example.Contains("--yes", StringComparison.Ordinal) ? 0 : 2);
             run.Add(example);
         }
 

@@ -41,9 +41,12 @@ public sealed class NewFileTests : IDisposable
             }
         }
 
-        Assert.Contains("leads to itself", Assert.Throws<IOException>(() => Write(Link("a", "b"), Link("b", "a"))).Message, StringComparison.Ordinal);
-        Assert.Contains("is a directory", Assert.Throws<IOException>(() => Write(place.Sub("weekly"), "")).Message, StringComparison.Ordinal);
-        Assert.Contains("there is no directory", Assert.Throws<IOException>(() => Write(place.Sub("none/1"), "")).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "leads to itself", Assert.Throws<IOException>(() => Write(Link("a", "b"), Link("b", "a"))).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "is a directory", Assert.Throws<IOException>(() => Write(place.Sub("weekly"), "")).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "there is no directory", Assert.Throws<IOException>(() => Write(place.Sub("none/1"), "")).Message, StringComparison.Ordinal);
     }
 
     [FactOnLinux]

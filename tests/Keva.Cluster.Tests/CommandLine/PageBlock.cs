@@ -26,7 +26,9 @@ internal sealed partial record PageBlock(string Section, IReadOnlyList<(string L
                 var lines = match.Groups["text"].Value.Split('\n').Select(line => line.Trim()).Where(line => line.Length > 0);
                 blocks.Add(new PageBlock(section, language.Value switch
                 {
-                    "console" => [.. Dialogue().Matches(match.Groups["text"].Value).Select(said => (said.Groups["line"].Value, (string?)said.Groups["printed"].Value.Trim()))],
+                    "console" => [.. Dialogue()
+                        .Matches(match.Groups["text"].Value)
+                        .Select(said => (said.Groups["line"].Value, (string?)said.Groups["printed"].Value.Trim()))],
                     "cron" => [.. lines.Select(line => (FromCron(line), (string?)""))],
                     _ => [.. lines.Where(line => line[0] != '#').Select(line => (line, (string?)null))],
                 }));
@@ -47,6 +49,9 @@ internal sealed partial record PageBlock(string Section, IReadOnlyList<(string L
         matchTimeoutMilliseconds: 10_000)]
     private static partial Regex HeadingOrFence();
 
-    [GeneratedRegex(@"^\$ (?<line>.*)\n(?<printed>([^$].*\n|\n)*)", RegexOptions.Multiline | RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 10_000)]
+    [GeneratedRegex(
+        @"^\$ (?<line>.*)\n(?<printed>([^$].*\n|\n)*)",
+        RegexOptions.Multiline | RegexOptions.ExplicitCapture,
+        matchTimeoutMilliseconds: 10_000)]
     private static partial Regex Dialogue();
 }

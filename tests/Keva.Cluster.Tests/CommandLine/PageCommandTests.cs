@@ -11,7 +11,9 @@ namespace Keva.Cluster.Tests.CommandLine;
 public sealed class PageCommandTests
 {
     public static TheoryData<string> Pages =>
-        [.. Directory.GetFiles(Repository.PathOf("docs"), "*.md").Append(Repository.PathOf("README.md")).Select(path => Path.GetRelativePath(Repository.Root, path))];
+        [.. Directory.GetFiles(Repository.PathOf("docs"), "*.md")
+            .Append(Repository.PathOf("README.md"))
+            .Select(path => Path.GetRelativePath(Repository.Root, path))];
 
     [Theory]
     [MemberData(nameof(Pages))]
@@ -24,7 +26,8 @@ public sealed class PageCommandTests
     [Theory]
     [InlineData("keva clutser status")]
     [InlineData("keva cluster status --fromat json")]
-    public void What_the_program_does_not_know_is_noticed(string line) => Assert.NotEmpty(ErrorsOf(Assert.Single(CommandsIn($"Type `{line}` then."))));
+    public void What_the_program_does_not_know_is_noticed(string line) =>
+        Assert.NotEmpty(ErrorsOf(Assert.Single(CommandsIn($"Type `{line}` then."))));
 
     /// <summary>Ignores missing required arguments, because a sentence may name a command without them.</summary>
     private static IEnumerable<string> ErrorsOf(string line)
@@ -45,5 +48,6 @@ public sealed class PageCommandTests
         return candidates.Select(command => command.Split([" | ", " #", " > ", " < ", ";"], StringSplitOptions.None)[0].Trim());
     }
 
-    private static bool IsCommand(string text) => text.StartsWith("keva ", StringComparison.Ordinal) && (char.IsAsciiLetter(text[5]) || text[5] == '-');
+    private static bool IsCommand(string text) =>
+        text.StartsWith("keva ", StringComparison.Ordinal) && (char.IsAsciiLetter(text[5]) || text[5] == '-');
 }

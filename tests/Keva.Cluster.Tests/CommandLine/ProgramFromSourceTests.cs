@@ -75,5 +75,6 @@ public sealed class ProgramFromSourceTests : IDisposable
     private static string WithoutDots(string text) => text.Replace(".", "", StringComparison.Ordinal);
 
     private Task<ProgramResult> RunAsync(string arguments) =>
-        BashCommand.RunAsync($"chmod +x sdk/dotnet; PATH=\"$PWD/sdk:$PATH\" scripts/keva {arguments}", clone.Path, new Dictionary<string, string>());
+        BashCommand.RunAsync(
+            $"chmod +x sdk/dotnet; PATH=\"$PWD/sdk:$PATH\" scripts/keva {arguments}", clone.Path, new Dictionary<string, string>());
 }

@@ -13,7 +13,9 @@ public sealed class SpaceExampleTests(ITestOutputHelper output)
         var place = new ExamplePlace(cluster);
         string[] before = ["keva kv set cache/a 1", "keva backup nightly.backup", "keva kv delete cache/a"];
         var restore = Examples.Of("keva restore").Where(example => example.Contains("--space ", StringComparison.Ordinal));
-        foreach (var example in before.Concat(Examples.Of("keva space create")).Concat(restore).Concat(Examples.OfSpaces.SelectMany(Examples.Of)))
+        foreach (var example in before.Concat(Examples.Of("keva space create"))
+            .Concat(restore)
+            .Concat(Examples.OfSpaces.SelectMany(Examples.Of)))
         {
             var result = await place.RunAsync(example);
             Assert.True(result.ExitCode == 0, $"$ {example}\nexits with {result.ExitCode}: {result.Errors}");

@@ -61,7 +61,8 @@ public sealed class StandardStreamTests(ITestOutputHelper output)
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
 
         var result = await KevaProcess.RunAsync(
-            ["shell", "--address", cluster.Nodes[0].Url], [0xEF, 0xBB, 0xBF, .. "kv set a 1\r\nkv get a\r\nkv get a\r\nkv set b "u8, 0xFF, .. "\nkv delete a\n"u8]);
+            ["shell", "--address", cluster.Nodes[0].Url],
+            [0xEF, 0xBB, 0xBF, .. "kv set a 1\r\nkv get a\r\nkv get a\r\nkv set b "u8, 0xFF, .. "\nkv delete a\n"u8]);
 
         Assert.Equal(2, result.ExitCode);
         Assert.Equal("revision 1\n1\n1\n", result.Output);
@@ -71,6 +72,7 @@ public sealed class StandardStreamTests(ITestOutputHelper output)
     private static async Task<ProgramResult> RunAsync(AnsweringServer node, string command)
     {
         using var directory = new TemporaryDirectory();
-        return await BashCommand.RunAsync(command, directory.Path, new Dictionary<string, string>(StringComparer.Ordinal) { ["KEVA_ADDRESS"] = node.Url });
+        return await BashCommand.RunAsync(
+            command, directory.Path, new Dictionary<string, string>(StringComparer.Ordinal) { ["KEVA_ADDRESS"] = node.Url });
     }
 }

@@ -16,7 +16,9 @@ public sealed class UnreachableNodeTests
             var result = await KevaProcess.RunAsync(words);
 
             Assert.Equal(1, result.ExitCode);
-            Assert.Equal($"keva: no node answers at {url}/ (Connection refused); is it running, and is --address right?", Assert.Single(result.ErrorLines));
+            Assert.Equal(
+                $"keva: no node answers at {url}/ (Connection refused); is it running, and is --address right?",
+                Assert.Single(result.ErrorLines));
         }
     }
 
@@ -38,7 +40,10 @@ public sealed class UnreachableNodeTests
     /// One command line for each command that contacts a node, using this address. Restore is left out, because it reads its file first.
     /// </summary>
     internal static IEnumerable<IEnumerable<string>> CommandsThatAskNodes(string url) => HelpTests.All()
-        .Where(command => command.Action is not null && HelpText.OptionsOf(command).Any(option => option.Name == "--address") && command.Name is not ("shell" or "restore"))
+        .Where(command =>
+            command.Action is not null
+            && HelpText.OptionsOf(command).Any(option => option.Name == "--address")
+            && command.Name is not ("shell" or "restore"))
 
         // The first example supplies the required arguments.
         .Select(command => ShellWords.Part(HelpText.ExamplesOf(command)[0]).Words.Skip(1)

@@ -21,7 +21,8 @@ public sealed class DiscoveryTests(CoordinationFixture fixture)
         var discovery = Akka.Discovery.Discovery.Get(host.Services.GetRequiredService<ActorSystem>()).Default;
 
         var found = await discovery.Lookup("keva", Patience);
-        Assert.Equal(fixture.Cluster.Nodes.Select(node => node.UserPort).Order(), found.Addresses.Select(target => target.Port!.Value).Order());
+        Assert.Equal(
+            fixture.Cluster.Nodes.Select(node => node.UserPort).Order(), found.Addresses.Select(target => target.Port!.Value).Order());
         Assert.All(found.Addresses, target => Assert.Equal(System.Net.IPAddress.Loopback, target.Address));
         Assert.Empty((await discovery.Lookup("nobody", Patience)).Addresses);
     }

@@ -18,7 +18,9 @@ public sealed class ExtensionsTests(ExtensionsTests.Fixture fixture) : IClassFix
         using var second = new ApplicationUnderTest(Nodes[1]);
         var weather = new Weather("Vienna", 21);
         await first.Cache.SetAsync("weather", weather);
-        Assert.Equal(weather, await second.Cache.GetOrCreateAsync<Weather>("weather", _ => throw new InvalidOperationException("It is made already.")));
+        Assert.Equal(
+            weather,
+            await second.Cache.GetOrCreateAsync<Weather>("weather", _ => throw new InvalidOperationException("It is made already.")));
 
         await second.Cache.RemoveAsync("weather");
         using var third = new ApplicationUnderTest(Nodes[2]);
@@ -31,7 +33,8 @@ public sealed class ExtensionsTests(ExtensionsTests.Fixture fixture) : IClassFix
         using var first = new ApplicationUnderTest(Nodes[0]);
         using var second = new ApplicationUnderTest(Nodes[1]);
         ApplicationUnderTest[] applications = [first, second];
-        var texts = await Task.WhenAll(applications.Select((application, i) => Task.Run(() => application.Protector.Protect($"cookie {i}"))));
+        var texts = await Task.WhenAll(
+            applications.Select((application, i) => Task.Run(() => application.Protector.Protect($"cookie {i}"))));
 
         Assert.All(applications, application => Assert.Equal(["cookie 0", "cookie 1"], texts.Select(application.Protector.Unprotect)));
         using var later = new ApplicationUnderTest(Nodes[2]);
@@ -51,7 +54,8 @@ public sealed class ExtensionsTests(ExtensionsTests.Fixture fixture) : IClassFix
 
         await Nodes[0].KillAsync();
         await client.SetAsync("app/Feature/Limit", "3");
-        await Eventually.BecomesTrueAsync(() => application.Feature.Limit == 3, "the application has the setting that changed without its node");
+        await Eventually.BecomesTrueAsync(
+            () => application.Feature.Limit == 3, "the application has the setting that changed without its node");
         for (var i = 0; i < 10; i++)
         {
             // Read through a new application, which has none of the values in its local cache.

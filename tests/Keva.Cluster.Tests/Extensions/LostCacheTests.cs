@@ -34,7 +34,9 @@ public sealed class LostCacheTests(ITestOutputHelper output)
     private static async Task<TimeSpan> OpenPageAsync(ApplicationUnderTest application, int number)
     {
         var began = Stopwatch.GetTimestamp();
-        Assert.Equal(number, await application.Cache.GetOrCreateAsync(number.ToString(CultureInfo.InvariantCulture), _ => ValueTask.FromResult(number)));
+        Assert.Equal(
+            number,
+            await application.Cache.GetOrCreateAsync(number.ToString(CultureInfo.InvariantCulture), _ => ValueTask.FromResult(number)));
         return Stopwatch.GetElapsedTime(began);
     }
 }

@@ -39,7 +39,8 @@ internal sealed class BareHttpConnection : IDisposable
 
     public void Dispose() => socket.Dispose();
 
-    public ValueTask SendAsync(string text, CancellationToken cancellation = default) => SendAsync(Encoding.Latin1.GetBytes(text), cancellation);
+    public ValueTask SendAsync(string text, CancellationToken cancellation = default) =>
+        SendAsync(Encoding.Latin1.GetBytes(text), cancellation);
 
     public async ValueTask SendAsync(ReadOnlyMemory<byte> bytes, CancellationToken cancellation = default)
     {
@@ -77,7 +78,8 @@ internal sealed class BareHttpConnection : IDisposable
     /// <summary>A request to set a key, ready to be sent.</summary>
     public static byte[] SetRequest(string key, ReadOnlySpan<byte> value)
     {
-        var head = string.Create(CultureInfo.InvariantCulture, $"PUT {NodeClient.PathOf(key)} HTTP/1.1\r\nHost: keva\r\nContent-Length: {value.Length}\r\n\r\n");
+        var head = string.Create(
+            CultureInfo.InvariantCulture, $"PUT {NodeClient.PathOf(key)} HTTP/1.1\r\nHost: keva\r\nContent-Length: {value.Length}\r\n\r\n");
         var request = new byte[head.Length + value.Length];
         Encoding.ASCII.GetBytes(head, request);
         value.CopyTo(request.AsSpan(head.Length));

@@ -6,7 +6,8 @@ namespace Keva.Cluster.Tests.Harness;
 internal static class BashCommand
 {
     /// <summary>Where bash looks for programs.</summary>
-    public static string Path { get; } = $"{System.IO.Path.GetDirectoryName(KevaProcess.ProgramPath)}:{Environment.GetEnvironmentVariable("PATH")}";
+    public static string Path { get; } =
+        $"{System.IO.Path.GetDirectoryName(KevaProcess.ProgramPath)}:{Environment.GetEnvironmentVariable("PATH")}";
 
     public static async Task<ProgramResult> RunAsync(
         string command, string directory, IReadOnlyDictionary<string, string> environment, TimeSpan? deadline = null)

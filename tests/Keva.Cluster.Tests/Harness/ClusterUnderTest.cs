@@ -45,7 +45,8 @@ internal sealed class ClusterUnderTest : IAsyncDisposable
                 node.Name,
                 canBeCut ? directory.Sub($"{node.Name}.toml") : ConfigFile,
                 directoryOf?.Invoke(node.Name) ?? node.Directory,
-                this.settings) { Program = program })
+                this.settings)
+            { Program = program })
             .ToArray();
         network = canBeCut ? new NetworkUnderTest(Nodes) : null;
         WriteConfiguration();
@@ -136,7 +137,9 @@ internal sealed class ClusterUnderTest : IAsyncDisposable
             {
                 var pictures = await Task.WhenAll(Running.Select(node => node.Client.ClusterAsync()));
                 var leader = pictures[0].Leader;
-                return leader is not null && pictures.All(picture => picture.Leader == leader) && this[leader].IsRunning ? this[leader] : null;
+                return leader is not null && pictures.All(picture => picture.Leader == leader) && this[leader].IsRunning
+                    ? this[leader]
+                    : null;
             },
             "all running nodes know the same leader");
 
@@ -193,7 +196,9 @@ internal sealed class ClusterUnderTest : IAsyncDisposable
         foreach (var node in Nodes.Where(node => node.ConfigFile is not null))
         {
             var port = network?.PortOf(node, from: reader) ?? node.PeerPort;
-            text.Append(CultureInfo.InvariantCulture, $"[[node]]\nidentity='{node.Name}'\naddress='127.0.0.1'\nkeva_port='{port}'\nuser_port={node.UserPort}\n\n");
+            text.Append(
+                CultureInfo.InvariantCulture,
+                $"[[node]]\nidentity='{node.Name}'\naddress='127.0.0.1'\nkeva_port='{port}'\nuser_port={node.UserPort}\n\n");
         }
 
         return text.ToString();

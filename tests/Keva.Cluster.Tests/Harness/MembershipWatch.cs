@@ -21,7 +21,8 @@ internal sealed class MembershipWatch : IAsyncDisposable
 
     /// <summary>No node ever shows two members of one name.</summary>
     public static MembershipWatch ForDoubles(IReadOnlyList<NodeUnderTest> nodes) =>
-        new(nodes, (_, picture) => picture.Names.Distinct(StringComparer.Ordinal).Count() == picture.Members.Count ? null : "two members of one name");
+        new(nodes, (_, picture) =>
+            picture.Names.Distinct(StringComparer.Ordinal).Count() == picture.Members.Count ? null : "two members of one name");
 
     /// <summary>Stops polling and asserts that every observed view was correct.</summary>
     public async Task AssertNothingWasWrongAsync()

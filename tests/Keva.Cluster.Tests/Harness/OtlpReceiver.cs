@@ -66,7 +66,9 @@ internal sealed class OtlpReceiver : IAsyncDisposable
 
             using var body = new MemoryStream();
             var isZipped = context.Request.Headers["Content-Encoding"] == "gzip";
-            await using (var content = isZipped ? new GZipStream(context.Request.InputStream, CompressionMode.Decompress) : context.Request.InputStream)
+            await using (var content = isZipped
+                ? new GZipStream(context.Request.InputStream, CompressionMode.Decompress)
+                : context.Request.InputStream)
             {
                 await content.CopyToAsync(body);
             }

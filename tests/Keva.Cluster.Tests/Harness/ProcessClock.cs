@@ -3,8 +3,8 @@ using System.Globalization;
 namespace Keva.Cluster.Tests.Harness;
 
 /// <summary>
-/// The time of day as one process sees it. A test can set this clock while the process runs. The machine's clock stays as it is, and so does
-/// the time that the process measures. Needs the program of Debian's package <c>faketime</c>.
+/// The time of day as one process sees it. A test can set this clock while the process runs. The machine's clock stays as it is, and so
+/// does the time that the process measures. Needs the program of Debian's package <c>faketime</c>.
 /// </summary>
 internal sealed class ProcessClock : IDisposable
 {
@@ -33,7 +33,8 @@ internal sealed class ProcessClock : IDisposable
     public static async Task<ProcessClock> CreateAsync()
     {
         // Ask faketime for the path of its library.
-        var found = await BashCommand.RunAsync($"{Program} -f +0 printenv LD_PRELOAD", Path.GetTempPath(), new Dictionary<string, string>());
+        var found = await BashCommand.RunAsync(
+            $"{Program} -f +0 printenv LD_PRELOAD", Path.GetTempPath(), new Dictionary<string, string>());
         return new ProcessClock(found.Output.Trim());
     }
 
@@ -41,7 +42,8 @@ internal sealed class ProcessClock : IDisposable
     public void Set(TimeSpan offset)
     {
         // Replace the file atomically, so that a reader never sees a partly written number.
-        var text = string.Create(CultureInfo.InvariantCulture, $"{(offset < TimeSpan.Zero ? '-' : '+')}{offset.Duration().TotalSeconds:f0}");
+        var text = string.Create(
+            CultureInfo.InvariantCulture, $"{(offset < TimeSpan.Zero ? '-' : '+')}{offset.Duration().TotalSeconds:f0}");
         File.Move(directory.WriteFile("next", text), directory.Sub("offset"), overwrite: true);
     }
 

@@ -12,8 +12,10 @@ internal sealed class SerfAgentProcess : IAsyncDisposable
     public SerfAgentProcess(string name, int joinPort, params string[] arguments)
     {
         Name = name;
-        agent = Start(["agent", $"-node={name}", $"-bind={Address()}", $"-rpc-addr={control}", $"-join=127.0.0.1:{joinPort}", .. arguments]);
-        _ = Task.WhenAll(agent.StandardOutput.ReadToEndAsync(), agent.StandardError.ReadToEndAsync()); // so that it never waits for a reader
+        agent = Start(
+            ["agent", $"-node={name}", $"-bind={Address()}", $"-rpc-addr={control}", $"-join=127.0.0.1:{joinPort}", .. arguments]);
+        // so that it never waits for a reader
+        _ = Task.WhenAll(agent.StandardOutput.ReadToEndAsync(), agent.StandardError.ReadToEndAsync());
     }
 
     public string Name { get; }

@@ -13,7 +13,8 @@ internal sealed class SerfAgentUnderTest : IAsyncDisposable
     private SerfAgentUnderTest(string name, string[] arguments)
     {
         rpcAddress = $"127.0.0.1:{FreePorts.Next()}";
-        process = Start(["agent", $"-node={name}", $"-bind=127.0.0.1:{FreePorts.Next()}", $"-rpc-addr={rpcAddress}", "-log-level=debug", .. arguments]);
+        process = Start(
+            ["agent", $"-node={name}", $"-bind=127.0.0.1:{FreePorts.Next()}", $"-rpc-addr={rpcAddress}", "-log-level=debug", .. arguments]);
         process.OutputDataReceived += (_, line) => Keep(line.Data);
         process.ErrorDataReceived += (_, line) => Keep(line.Data);
         process.BeginOutputReadLine();

@@ -11,7 +11,8 @@ namespace Keva.Cluster.Tests.Harness;
 internal sealed record ToldAdvice(int Survives, string[] MayStop, string[] ToDo)
 {
     /// <summary>Reads the <c>health</c> that nodes tell.</summary>
-    public static ToldAdvice Of(JsonElement health) => new(health.GetProperty("survives").GetInt32(), TextsOf(health, "may_stop"), TextsOf(health, "to_do"));
+    public static ToldAdvice Of(JsonElement health) =>
+        new(health.GetProperty("survives").GetInt32(), TextsOf(health, "may_stop"), TextsOf(health, "to_do"));
 
     public static string[] TextsOf(JsonElement json, string name) =>
         [.. json.GetProperty(name).EnumerateArray().Select(text => text.GetString()!)];
@@ -37,7 +38,11 @@ internal static class AdviceSources
         Agree(node, "dashboard", health.GetRawText(), dashboard.GetRawText());
 
         var metrics = (await node.Client.SendAsync(HttpMethod.Get, "/metrics")).Text.Split('\n');
-        Agree(node, "metric", string.Create(CultureInfo.InvariantCulture, $"{Gauge} {told.Survives}"), metrics.First(line => line.StartsWith(Gauge, StringComparison.Ordinal)));
+        Agree(
+            node,
+            "metric",
+            string.Create(CultureInfo.InvariantCulture, $"{Gauge} {told.Survives}"),
+            metrics.First(line => line.StartsWith(Gauge, StringComparison.Ordinal)));
 
         var warnings = await node.WarningsAsync();
         var risk = warnings.GetValueOrDefault("quorum_at_risk");
@@ -57,8 +62,12 @@ internal static class AdviceSources
 
         // The same condition as the jq command in docs/OPERATIONS.md.
         var mayGoOn = survives >= 1
-            && json.RootElement.GetProperty("members").EnumerateArray().All(member => member.GetProperty("ready").ValueKind == JsonValueKind.True);
-        return (new ToldAdvice(survives, ToldAdvice.TextsOf(json.RootElement, "may_stop"), ToldAdvice.TextsOf(json.RootElement, "advice")), mayGoOn);
+            && json.RootElement.GetProperty("members")
+                .EnumerateArray()
+                .All(member => member.GetProperty("ready").ValueKind == JsonValueKind.True);
+        return (
+            new ToldAdvice(survives, ToldAdvice.TextsOf(json.RootElement, "may_stop"), ToldAdvice.TextsOf(json.RootElement, "advice")),
+            mayGoOn);
     }
 
     /// <summary>The hints of the node's warnings by code.</summary>

@@ -15,7 +15,11 @@ internal sealed class TroubledCluster : IAsyncDisposable
     {
         (this.disk, this.clock) = (disk, clock);
         Cluster = new ClusterUnderTest(
-            output, size, FaultScenario.CalmElections, name => name == "host1" && disk is not null ? Path.Combine(disk.Path, "data") : null, canBeCut: true);
+            output,
+            size,
+            FaultScenario.CalmElections,
+            name => name == "host1" && disk is not null ? Path.Combine(disk.Path, "data") : null,
+            canBeCut: true);
         Victim.Environment = clock?.Environment;
     }
 

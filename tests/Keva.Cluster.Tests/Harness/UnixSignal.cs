@@ -30,14 +30,17 @@ internal static class UnixSignals
     {
         if (SendSignal(processId, NumberOf(signal)) != 0)
         {
-            throw new Win32Exception(Marshal.GetLastPInvokeError(), $"{signal} to process {processId}: {Marshal.GetLastPInvokeErrorMessage()}");
+            throw new Win32Exception(
+                Marshal.GetLastPInvokeError(), $"{signal} to process {processId}: {Marshal.GetLastPInvokeErrorMessage()}");
         }
     }
 
     /// <summary>Whether a process with this id exists, even as a zombie.</summary>
     public static bool Exists(int processId) => SendSignal(processId, 0) == 0;
 
-    /// <summary>Whether the process runs. If it has ended and its parent has not waited for it yet, it exists but does not run. Linux only.</summary>
+    /// <summary>
+    /// Whether the process runs. If it has ended and its parent has not waited for it yet, it exists but does not run. Linux only.
+    /// </summary>
     public static bool Runs(int processId)
     {
         try

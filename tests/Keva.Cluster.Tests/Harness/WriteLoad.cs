@@ -78,7 +78,9 @@ internal sealed class WriteLoad : IAsyncDisposable
                     }
                 }
             });
-        Assert.True(missing.IsEmpty, $"{missing.Count} of {acknowledged.Count} acknowledged writes are not on {node.Name}, such as {missing.FirstOrDefault()}");
+        Assert.True(
+            missing.IsEmpty,
+            $"{missing.Count} of {acknowledged.Count} acknowledged writes are not on {node.Name}, such as {missing.FirstOrDefault()}");
     }
 
     /// <summary>A write that began after another was acknowledged has a higher revision, and no two have the same.</summary>
@@ -96,7 +98,8 @@ internal sealed class WriteLoad : IAsyncDisposable
                 highest = Math.Max(highest, byFinish[finished].Revision);
             }
 
-            Assert.True(write.Revision > highest, $"{write.Key} has revision {write.Revision}, but {highest} was acknowledged before it began");
+            Assert.True(
+                write.Revision > highest, $"{write.Key} has revision {write.Revision}, but {highest} was acknowledged before it began");
         }
     }
 
@@ -132,7 +135,8 @@ internal sealed class WriteLoad : IAsyncDisposable
         var started = Stopwatch.GetTimestamp();
         try
         {
-            var answer = await node.Client.SendAsync(HttpMethod.Put, NodeClient.PathOf(key), Encoding.UTF8.GetBytes(value), cancellation: stop.Token);
+            var answer = await node.Client.SendAsync(
+                HttpMethod.Put, NodeClient.PathOf(key), Encoding.UTF8.GetBytes(value), cancellation: stop.Token);
             if (answer.Status == HttpStatusCode.OK)
             {
                 acknowledged.Enqueue(new AcknowledgedWrite(key, value, answer.Revision, started, Stopwatch.GetTimestamp()));

@@ -12,7 +12,9 @@ public sealed class ConsumerTests(PackedPackages packed)
     {
         using var directory = new TemporaryDirectory();
         Directory.CreateDirectory(directory.Sub("consumer"));
-        directory.WriteFile("consumer/Program.cs", (await File.ReadAllTextAsync(Repository.PathOf("src", "PACKAGE.md"))).Split("```csharp")[1].Split("```")[0]);
+        directory.WriteFile(
+            "consumer/Program.cs",
+            (await File.ReadAllTextAsync(Repository.PathOf("src", "PACKAGE.md"))).Split("```csharp")[1].Split("```")[0]);
         directory.WriteFile("consumer/consumer.csproj", $"""
             <Project Sdk="Microsoft.NET.Sdk">
               <PropertyGroup>

@@ -17,7 +17,9 @@ public sealed class DeploymentFileTests
         var checks = await Task.WhenAll(starts.Select(async start =>
         {
             Assert.Equal("start", start.Arguments[0]);
-            return (start.File, Result: await KevaProcess.RunAsync(["config", "check", .. start.Arguments[1..]], environment: start.Environment));
+            return (
+                start.File,
+                Result: await KevaProcess.RunAsync(["config", "check", .. start.Arguments[1..]], environment: start.Environment));
         }));
         Assert.All(checks, check => Assert.True(check.Result.ExitCode == 0, $"{check.File}: {check.Result.Errors}"));
     }
@@ -26,8 +28,10 @@ public sealed class DeploymentFileTests
     public void The_image_asks_for_its_health_with_a_command_that_there_is()
     {
         const string Before = " CMD [\"keva\", ";
-        var line = File.ReadLines(DeploymentFiles.PathOf("Containerfile")).Single(line => line.StartsWith("HEALTHCHECK", StringComparison.Ordinal));
-        var arguments = JsonSerializer.Deserialize<string[]>("[" + line[(line.IndexOf(Before, StringComparison.Ordinal) + Before.Length)..])!;
+        var line = File.ReadLines(DeploymentFiles.PathOf("Containerfile"))
+            .Single(line => line.StartsWith("HEALTHCHECK", StringComparison.Ordinal));
+        var arguments = JsonSerializer.Deserialize<string[]>(
+            "[" + line[(line.IndexOf(Before, StringComparison.Ordinal) + Before.Length)..])!;
         var parsed = ProgramInternals.CreateRootCommand().Parse(arguments);
         Assert.Equal("health", parsed.CommandResult.Command.Name);
         Assert.Empty(parsed.Errors);
@@ -38,7 +42,9 @@ public sealed class DeploymentFileTests
     {
         var services = DeploymentFiles.ComposeServices().Select(service => (YamlMappingNode)service.Value).ToArray();
         Assert.All(services, service => Assert.Equal("never", service["pull_policy"].ToString()));
-        Assert.All(services.GroupBy(service => service["image"].ToString()), image => Assert.Single(image, service => service.Children.ContainsKey("build")));
+        Assert.All(
+            services.GroupBy(service => service["image"].ToString()),
+            image => Assert.Single(image, service => service.Children.ContainsKey("build")));
     }
 
     [Fact]
@@ -56,10 +62,12 @@ public sealed class DeploymentFileTests
     [Fact]
     public void Probes_ask_for_what_nodes_serve()
     {
-        using var described = JsonDocument.Parse(File.ReadAllText(Repository.PathOf("src", "Keva.Node", "Gateway", "Endpoints", "openapi.json")));
+        using var described = JsonDocument.Parse(
+            File.ReadAllText(Repository.PathOf("src", "Keva.Node", "Gateway", "Endpoints", "openapi.json")));
         var container = DeploymentFiles.PodSpecification()["containers"][0];
         Assert.All(
             ["startupProbe", "livenessProbe", "readinessProbe"],
-            probe => Assert.True(described.RootElement.GetProperty("paths").TryGetProperty(container[probe]["httpGet"]["path"].ToString(), out _), probe));
+            probe => Assert.True(
+                described.RootElement.GetProperty("paths").TryGetProperty(container[probe]["httpGet"]["path"].ToString(), out _), probe));
     }
 }

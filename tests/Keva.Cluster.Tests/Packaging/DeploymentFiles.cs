@@ -25,7 +25,8 @@ internal static class DeploymentFiles
 
     public static string PathOf(string file) => Repository.PathOf("deploy", file);
 
-    public static IEnumerable<NodeStart> AllStarts() => [new("Containerfile", ["start"], OfImage), OfService(), .. OfCompose(), OfKubernetes()];
+    public static IEnumerable<NodeStart> AllStarts() =>
+        [new("Containerfile", ["start"], OfImage), OfService(), .. OfCompose(), OfKubernetes()];
 
     /// <summary>The set of pods in kubernetes.yaml.</summary>
     public static YamlNode PodSpecification() => PodSet()["spec"]["template"]["spec"];
@@ -34,16 +35,23 @@ internal static class DeploymentFiles
     public static string[] PodNames()
     {
         var set = PodSet();
-        return [.. Enumerable.Range(0, int.Parse(set["spec"]["replicas"].ToString(), CultureInfo.InvariantCulture)).Select(number => $"{set["metadata"]["name"]}-{number}")];
+        return [.. Enumerable.Range(0, int.Parse(set["spec"]["replicas"].ToString(), CultureInfo.InvariantCulture))
+            .Select(number => $"{set["metadata"]["name"]}-{number}")];
     }
 
     /// <summary>The addresses that a pod advertises to other nodes and to users.</summary>
     public static IEnumerable<string> AddressesOf(string pod) =>
-        ArgumentsOf(pod).SkipLast(1).Zip(ArgumentsOf(pod).Skip(1)).Where(pair => pair.First is "--keva-address" or "--user-address").Select(pair => pair.Second);
+        ArgumentsOf(pod)
+            .SkipLast(1)
+            .Zip(ArgumentsOf(pod).Skip(1))
+            .Where(pair => pair.First is "--keva-address" or "--user-address")
+            .Select(pair => pair.Second);
 
     /// <summary>The service of kubernetes.yaml to which users connect.</summary>
     public static string UserService() => Documents("kubernetes.yaml")
-        .Single(document => document["kind"].ToString() == "Service" && !((YamlMappingNode)document["spec"]).Children.ContainsKey("clusterIP"))["metadata"]["name"].ToString();
+        .Single(document => document["kind"].ToString() == "Service"
+            && !((YamlMappingNode)document["spec"]).Children.ContainsKey("clusterIP"))["metadata"]["name"]
+        .ToString();
 
     private static NodeStart OfService()
     {
@@ -55,11 +63,13 @@ internal static class DeploymentFiles
     }
 
     /// <summary>The services of compose.yaml.</summary>
-    public static IEnumerable<KeyValuePair<YamlNode, YamlNode>> ComposeServices() => ((YamlMappingNode)Documents("compose.yaml").Single()["services"]).Children;
+    public static IEnumerable<KeyValuePair<YamlNode, YamlNode>> ComposeServices() =>
+        ((YamlMappingNode)Documents("compose.yaml").Single()["services"]).Children;
 
     private static IEnumerable<NodeStart> OfCompose() =>
         from service in ComposeServices()
-        let settings = ((YamlMappingNode)service.Value["environment"]).Children.Select(entry => KeyValuePair.Create(entry.Key.ToString(), entry.Value.ToString()))
+        let settings = ((YamlMappingNode)service.Value["environment"]).Children
+            .Select(entry => KeyValuePair.Create(entry.Key.ToString(), entry.Value.ToString()))
         select new NodeStart($"compose.yaml: {service.Key}", [.. Texts(service.Value["command"])], OfImage.Concat(settings).ToDictionary());
 
     private static NodeStart OfKubernetes()
@@ -76,7 +86,8 @@ internal static class DeploymentFiles
     private static string[] ArgumentsOf(string pod) =>
     [
         .. Texts(PodSpecification()["containers"][0]["args"])
-            .Select(text => text.Replace("$(POD_NAME)", pod, StringComparison.Ordinal).Replace("$(POD_NAMESPACE)", "default", StringComparison.Ordinal)),
+            .Select(text => text.Replace("$(POD_NAME)", pod, StringComparison.Ordinal)
+                .Replace("$(POD_NAMESPACE)", "default", StringComparison.Ordinal)),
     ];
 
     private static IEnumerable<string> Texts(YamlNode list) => ((YamlSequenceNode)list).Children.Select(node => node.ToString());

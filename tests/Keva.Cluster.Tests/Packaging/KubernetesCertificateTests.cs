@@ -22,7 +22,9 @@ public sealed class KubernetesCertificateTests : IDisposable
             using var certificate = X509CertificateLoader.LoadCertificateFromFile(directory.Sub($"certs/{pod}.pem"));
             string[] announced = [.. DeploymentFiles.AddressesOf(pod).Select(address => address.Split(':')[0]).Distinct()];
             Assert.NotEmpty(announced);
-            Assert.All([pod, .. announced, DeploymentFiles.UserService()], name => Assert.True(certificate.MatchesHostname(name), $"{pod}: {name}"));
+            Assert.All(
+                [pod, .. announced, DeploymentFiles.UserService()],
+                name => Assert.True(certificate.MatchesHostname(name), $"{pod}: {name}"));
         }
     }
 

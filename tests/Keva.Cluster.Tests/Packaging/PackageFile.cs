@@ -24,7 +24,8 @@ internal sealed class PackageFile : IDisposable
 
     public XElement Repository => Element("repository");
 
-    public bool IsTool => about.Descendants().Any(element => element.Name.LocalName == "packageType" && (string?)element.Attribute("name") == "DotnetTool");
+    public bool IsTool =>
+        about.Descendants().Any(element => element.Name.LocalName == "packageType" && (string?)element.Attribute("name") == "DotnetTool");
 
     public IEnumerable<string> Files => archive.Entries.Select(entry => entry.FullName);
 

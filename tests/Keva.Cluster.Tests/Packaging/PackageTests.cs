@@ -16,7 +16,8 @@ public sealed class PackageTests(PackedPackages packed)
     [FactOnLinux]
     public void Each_project_that_ships_is_a_package_and_all_have_one_version()
     {
-        using var program = new PackageFile(packed.Files.Single(file => Path.GetFileName(file).StartsWith("keva.", StringComparison.Ordinal)));
+        using var program = new PackageFile(
+            packed.Files.Single(file => Path.GetFileName(file).StartsWith("keva.", StringComparison.Ordinal)));
         var version = program.Version;
         Assert.Equal(
             Projects.Select(project => $"{(project == Program ? "keva" : project)}.{version}.nupkg").Order(StringComparer.Ordinal),
@@ -36,7 +37,8 @@ public sealed class PackageTests(PackedPackages packed)
             Assert.Equal(package.Repository.Attribute("url")?.Value, package.Said("projectUrl"));
 
             var own = Repository.PathOf("src", package.IsTool ? Program : package.Id, "PACKAGE.md");
-            Assert.Equal(File.ReadAllText(File.Exists(own) ? own : Repository.PathOf("src", "PACKAGE.md")), package.TextOf(package.Said("readme")));
+            Assert.Equal(
+                File.ReadAllText(File.Exists(own) ? own : Repository.PathOf("src", "PACKAGE.md")), package.TextOf(package.Said("readme")));
         });
     }
 
@@ -48,7 +50,10 @@ public sealed class PackageTests(PackedPackages packed)
             using var package = new PackageFile(file);
             if (package.IsTool)
             {
-                Assert.DoesNotContain(package.Files, name => name.EndsWith(".xml", StringComparison.Ordinal) && !name.EndsWith("DotnetToolSettings.xml", StringComparison.Ordinal) && name.StartsWith("tools/", StringComparison.Ordinal));
+                Assert.DoesNotContain(package.Files, name =>
+                    name.EndsWith(".xml", StringComparison.Ordinal)
+                    && !name.EndsWith("DotnetToolSettings.xml", StringComparison.Ordinal)
+                    && name.StartsWith("tools/", StringComparison.Ordinal));
             }
             else
             {

@@ -15,7 +15,8 @@ public sealed class PackedPackages : IAsyncLifetime, ICollectionFixture<PackedPa
     public IReadOnlyList<string> Files => System.IO.Directory.GetFiles(Directory, "*.nupkg");
 
     /// <summary>A nuget.config whose only source is these packages.</summary>
-    public string OnlySource => $"<configuration><packageSources><clear /><add key='packed' value='{Directory}' /></packageSources></configuration>";
+    public string OnlySource =>
+        $"<configuration><packageSources><clear /><add key='packed' value='{Directory}' /></packageSources></configuration>";
 
     public async Task InitializeAsync()
     {

@@ -10,7 +10,8 @@ public sealed class SingleFileTests
     public async Task It_starts_nodes_that_serve()
     {
         using var directory = new TemporaryDirectory();
-        await DotnetProgram.RunAsync("publish src/Keva.Cli/Keva.Cli.csproj -p:AheadOfTime=true -p:PublishSingleFile=true", directory.Sub("program"));
+        await DotnetProgram.RunAsync(
+            "publish src/Keva.Cli/Keva.Cli.csproj -p:AheadOfTime=true -p:PublishSingleFile=true", directory.Sub("program"));
         Assert.Empty(Directory.GetFiles(directory.Sub("program"), "*.dll"));
 
         var port = FreePorts.NextRange(1);

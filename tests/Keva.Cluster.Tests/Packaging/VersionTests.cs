@@ -31,7 +31,8 @@ public sealed class VersionTests
     public async Task It_is_the_time_and_the_name_of_the_commit_in_each_kind_of_copy()
     {
         using var directory = new TemporaryDirectory();
-        var made = await BashCommand.RunAsync(CommitsAndCopies, directory.Path, new Dictionary<string, string> { ["SOURCES"] = Repository.Root });
+        var made = await BashCommand.RunAsync(
+            CommitsAndCopies, directory.Path, new Dictionary<string, string> { ["SOURCES"] = Repository.Root });
         Assert.True(made.ExitCode == 0, made.Output + made.Errors);
 
         var lines = made.Output.Split('\n', StringSplitOptions.RemoveEmptyEntries);

@@ -40,7 +40,8 @@ public sealed class AnonymousRightsUpgradeTests(ITestOutputHelper output)
         foreach (var each in cluster.Nodes)
         {
             await Eventually.BecomesTrueAsync(
-                async () => (await each.Client.GetAsync("a")).Status == HttpStatusCode.NoContent, $"{each.Name} answers requests without a token");
+                async () => (await each.Client.GetAsync("a")).Status == HttpStatusCode.NoContent,
+                $"{each.Name} answers requests without a token");
         }
 
         await last.StopAsync();

@@ -31,7 +31,9 @@ public sealed class NeighbourTests(ITestOutputHelper output)
             {
                 await ChangeProgramAsync(node, program);
                 await nodes.WaitForActorClusterAsync();
-                Assert.Equal(0, (await node.OperateAsync("kv", "set", $"by-{node.Name}-{program is null}", "1", "--create", "--ttl", "1h")).ExitCode);
+                Assert.Equal(
+                    0,
+                    (await node.OperateAsync("kv", "set", $"by-{node.Name}-{program is null}", "1", "--create", "--ttl", "1h")).ExitCode);
             }
         }
 
@@ -59,7 +61,8 @@ public sealed class NeighbourTests(ITestOutputHelper output)
         Assert.Equal(0, (await present.OperateAsync(create)).ExitCode);
         foreach (var node in new[] { present, earlier })
         {
-            await Eventually.BecomesTrueAsync(async () => (await node.Client.GetAsync("any")).Status == HttpStatusCode.Unauthorized, $"{node.Name} asks for tokens");
+            await Eventually.BecomesTrueAsync(
+                async () => (await node.Client.GetAsync("any")).Status == HttpStatusCode.Unauthorized, $"{node.Name} asks for tokens");
         }
     }
 }

@@ -26,7 +26,11 @@ internal static class ReleasedData
 
     /// <summary>Every key that was ever written, as it was in the end.</summary>
     public static IReadOnlyList<ExpectedKey> Expected { get; } =
-        [.. Body().Concat(Tail()).Select((write, i) => new ExpectedKey(write.Key, write.Value, i + 1)).GroupBy(write => write.Key, StringComparer.Ordinal).Select(writes => writes.Last())];
+        [.. Body()
+            .Concat(Tail())
+            .Select((write, i) => new ExpectedKey(write.Key, write.Value, i + 1))
+            .GroupBy(write => write.Key, StringComparer.Ordinal)
+            .Select(writes => writes.Last())];
 
     /// <summary>The revision of the store after all writes.</summary>
     public static long LastRevision { get; } = Expected.Max(key => key.Revision);
@@ -45,7 +49,8 @@ internal static class ReleasedData
         await using var cluster = await ClusterUnderTest.StartAsync(output, settings: ["journal.checkpoint-interval=30s"]);
         await WriteAsync(cluster, Body());
         await Eventually.BecomesTrueAsync(
-            async () => (await Task.WhenAll(cluster.Nodes.Select(node => node.Client.SendAsync(HttpMethod.Get, "/metrics")))).All(metrics => metrics.Text.Contains("\nkeva_disk_checkpoint_lag_entries 0\n", StringComparison.Ordinal)),
+            async () => (await Task.WhenAll(cluster.Nodes.Select(node => node.Client.SendAsync(HttpMethod.Get, "/metrics"))))
+                .All(metrics => metrics.Text.Contains("\nkeva_disk_checkpoint_lag_entries 0\n", StringComparison.Ordinal)),
             "all nodes have written a checkpoint");
         await WriteAsync(cluster, Tail());
         await Task.WhenAll(cluster.Nodes.Select(node => node.KillAsync()));
@@ -67,7 +72,8 @@ internal static class ReleasedData
     private static byte[] Pack(IEnumerable<NodeUnderTest> nodes)
     {
         // Put similar files next to each other, so that they fall within the compression window.
-        var files = nodes.SelectMany(node => Directory.GetFiles(node.DataDirectory).Select(path => (Path: path, Name: Path.GetFileName(path), Node: node.Name)))
+        var files = nodes.SelectMany(node =>
+            Directory.GetFiles(node.DataDirectory).Select(path => (Path: path, Name: Path.GetFileName(path), Node: node.Name)))
             .OrderBy(file => file.Name, StringComparer.Ordinal).ThenBy(file => file.Node, StringComparer.Ordinal);
         using var tar = new MemoryStream();
         using (var writer = new TarWriter(tar, leaveOpen: true))
@@ -104,7 +110,9 @@ internal static class ReleasedData
     }
 
     private static IEnumerable<(string Key, byte[]? Value)> Tail() => Enumerable.Range(0, KeysInTail)
-        .Select(i => (string.Create(CultureInfo.InvariantCulture, $"tail{i:d3}"), (byte[]?)Encoding.ASCII.GetBytes(string.Create(CultureInfo.InvariantCulture, $"t{i}"))));
+        .Select(i =>
+            (string.Create(CultureInfo.InvariantCulture, $"tail{i:d3}"),
+                (byte[]?)Encoding.ASCII.GetBytes(string.Create(CultureInfo.InvariantCulture, $"t{i}"))));
 
     private static string Numbered(int i) => string.Create(CultureInfo.InvariantCulture, $"k/{i:d4}");
 }

@@ -45,11 +45,18 @@ public sealed class ReleasedInterfaceTests(ITestOutputHelper output)
         }
 
         // If one run got several values for a setting, the program would check only the last.
-        var released = Releases.ListsOf(Values).SelectMany(list => list.Lines).Distinct(StringComparer.Ordinal).GroupBy(line => line.Split('=')[0], StringComparer.Ordinal).ToArray();
+        var released = Releases.ListsOf(Values)
+            .SelectMany(list => list.Lines)
+            .Distinct(StringComparer.Ordinal)
+            .GroupBy(line => line.Split('=')[0], StringComparer.Ordinal)
+            .ToArray();
         Assert.NotEmpty(released);
-        var rounds = Enumerable.Range(0, released.Max(setting => setting.Count())).Select(round => released.Select(setting => setting.ElementAtOrDefault(round)).OfType<string>());
+        var rounds = Enumerable.Range(0, released.Max(setting => setting.Count()))
+            .Select(round => released.Select(setting => setting.ElementAtOrDefault(round)).OfType<string>());
         var problems = (await Task.WhenAll(rounds.Select(SettingList.ProblemsWithAsync))).SelectMany(problems => problems).ToArray();
-        Assert.True(problems.Length == 0, $"A release took these values ({Values}), and what was written for it relies on that:\n{string.Join('\n', problems)}");
+        Assert.True(
+            problems.Length == 0,
+            $"A release took these values ({Values}), and what was written for it relies on that:\n{string.Join('\n', problems)}");
     }
 
     [Fact]

@@ -14,11 +14,14 @@ internal static class Releases
     private const int MostShown = 20;
 
     /// <summary>The directory that is being written, if any.</summary>
-    public static string? Written => Environment.GetEnvironmentVariable(WriteVariable) is { Length: > 0 } path ? Path.GetFullPath(path) : null;
+    public static string? Written =>
+        Environment.GetEnvironmentVariable(WriteVariable) is { Length: > 0 } path ? Path.GetFullPath(path) : null;
 
     /// <summary>The directories of all releases, but for the one that is being made.</summary>
     public static IReadOnlyList<string> Directories { get; } =
-        [.. Directory.GetDirectories(Path.Combine(AppContext.BaseDirectory, "Released")).Where(path => Path.GetFileName(path) != Path.GetFileName(Written)).Order(StringComparer.Ordinal)];
+        [.. Directory.GetDirectories(Path.Combine(AppContext.BaseDirectory, "Released"))
+            .Where(path => Path.GetFileName(path) != Path.GetFileName(Written))
+            .Order(StringComparer.Ordinal)];
 
     /// <summary>The lines of a list of every release that has it, with the release's name. The first release had no packages.</summary>
     public static IEnumerable<(string Release, string[] Lines)> ListsOf(string file) =>
@@ -59,8 +62,12 @@ internal static class Releases
         var known = released.ToHashSet(StringComparer.Ordinal);
         return
         [
-            .. released.Where(line => !line.Contains(Needs, StringComparison.Ordinal) && !today.Contains(line)).Select(line => "gone: " + line),
-            .. today.Where(line => !known.Contains(line) && line.IndexOf(Needs, StringComparison.Ordinal) is var end and > 0 && known.Contains(line[..end])).Select(line => "new:  " + line),
+            .. released
+                .Where(line => !line.Contains(Needs, StringComparison.Ordinal) && !today.Contains(line))
+                .Select(line => "gone: " + line),
+            .. today.Where(line =>
+                !known.Contains(line) && line.IndexOf(Needs, StringComparison.Ordinal) is var end and > 0 && known.Contains(line[..end]))
+                .Select(line => "new:  " + line),
         ];
     }
 

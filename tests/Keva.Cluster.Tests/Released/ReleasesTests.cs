@@ -7,11 +7,13 @@ public sealed class ReleasesTests
 
     [Fact]
     public void New_things_may_come_and_needs_may_go() =>
-        Assert.Empty(Releases.Broken(Released, new HashSet<string> { "keva get", "keva get --stale", "keva get --fast", "keva watch", "keva watch needs <key>" }));
+        Assert.Empty(Releases.Broken(
+            Released, new HashSet<string> { "keva get", "keva get --stale", "keva get --fast", "keva watch", "keva watch needs <key>" }));
 
     [Fact]
     public void What_is_gone_or_has_changed_and_what_is_newly_needed_is_said() =>
         Assert.Equal(
             ["gone: keva get --stale", "new:  keva get needs --force"],
-            Releases.Broken(Released, new HashSet<string> { "keva get", "keva get --Stale", "keva get needs <key>", "keva get needs --force" }));
+            Releases.Broken(
+                Released, new HashSet<string> { "keva get", "keva get --Stale", "keva get needs <key>", "keva get needs --force" }));
 }

@@ -11,7 +11,8 @@ public sealed class TlsProgressTests
     [InlineData("- - -", null)]
     [InlineData("required required -", null)]
     [InlineData("accept off off", "restart b, c with transition = 'accept' in [security]; no other node may go further until then")]
-    [InlineData("accept accept accept", "all nodes are ready for the next step: restart them one by one with transition = 'send' in [security]")]
+    [InlineData(
+        "accept accept accept", "all nodes are ready for the next step: restart them one by one with transition = 'send' in [security]")]
     [InlineData("send accept send", "restart b with transition = 'send' in [security]; no other node may go further until then")]
     [InlineData("send send send", "all nodes are ready for the next step: restart them one by one without transition in [security]")]
     [InlineData("required send required", "restart b without transition in [security]; no other node may go further until then")]

@@ -15,16 +15,19 @@ public sealed class TokenClusterTests(ITestOutputHelper output)
         await using var cluster = await ClusterUnderTest.StartAsync(output);
         using var files = new TemporaryDirectory();
         Assert.True((await cluster.Nodes[0].Client.SetAsync("before", "1")).IsSuccess);
-        var admin = await CreateAsync(cluster.Nodes[0], "admin", "--allow", "admin", "--bootstrap", "--working-directory", cluster.Nodes[0].DataDirectory);
+        var admin = await CreateAsync(
+            cluster.Nodes[0], "admin", "--allow", "admin", "--bootstrap", "--working-directory", cluster.Nodes[0].DataDirectory);
         var file = files.Sub("admin");
         await File.WriteAllTextAsync(file, admin + "\r\n");
         var reader = await CreateAsync(cluster.Nodes[1], "reader", "--allow", "read:*", "--token-file", file);
 
         foreach (var node in cluster.Nodes)
         {
-            await Eventually.BecomesTrueAsync(async () => (await node.Client.GetAsync("before")).Status == HttpStatusCode.Unauthorized, $"{node.Name} asks");
+            await Eventually.BecomesTrueAsync(
+                async () => (await node.Client.GetAsync("before")).Status == HttpStatusCode.Unauthorized, $"{node.Name} asks");
             node.Client.Token = reader;
-            await Eventually.BecomesTrueAsync(async () => (await node.Client.GetAsync("before")).Text == "1", $"{node.Name} knows the reader");
+            await Eventually.BecomesTrueAsync(
+                async () => (await node.Client.GetAsync("before")).Text == "1", $"{node.Name} knows the reader");
             Assert.Equal(HttpStatusCode.Forbidden, (await node.Client.SetAsync("before", "2")).Status);
         }
 
@@ -43,14 +46,18 @@ public sealed class TokenClusterTests(ITestOutputHelper output)
         Assert.Equal(0, (await cluster.Nodes[2].OperateAsync("token", "revoke", "reader", "--token-file", file)).ExitCode);
         foreach (var node in cluster.Nodes.Where(node => node != late))
         {
-            await Eventually.BecomesTrueAsync(async () => (await node.Client.GetAsync("before")).Status == HttpStatusCode.Unauthorized, $"{node.Name} refuses the reader", RevocationLimit);
+            await Eventually.BecomesTrueAsync(
+                async () => (await node.Client.GetAsync("before")).Status == HttpStatusCode.Unauthorized,
+                $"{node.Name} refuses the reader",
+                RevocationLimit);
         }
 
         await Task.WhenAll(cluster.Nodes.Select(node => node.KillAsync()));
         var alone = cluster.Nodes[1];
         alone.Start();
         alone.Client.Token = null;
-        await Eventually.BecomesTrueAsync(async () => (await alone.Client.SendAsync(HttpMethod.Get, "/health/live")).IsSuccess, "it answers");
+        await Eventually.BecomesTrueAsync(
+            async () => (await alone.Client.SendAsync(HttpMethod.Get, "/health/live")).IsSuccess, "it answers");
         Assert.Equal(HttpStatusCode.Unauthorized, (await alone.Client.GetStaleAsync("before")).Status);
         Assert.Equal(HttpStatusCode.Unauthorized, (await alone.Client.SendAsync(HttpMethod.Get, "/v1/cluster")).Status);
     }

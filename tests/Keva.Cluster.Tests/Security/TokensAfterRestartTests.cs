@@ -46,7 +46,8 @@ public sealed class TokensAfterRestartTests(ITestOutputHelper output)
         var node = cluster.Nodes[0];
         Assert.True((await node.Client.SetAsync("a", "1")).IsSuccess);
         await SucceedsAsync(node.OperateAsync(
-            "token", "create", "admin", "--allow", "admin", "--bootstrap", "--working-directory", node.DataDirectory, "--anonymous", "write:*"));
+            "token", "create", "admin", "--allow", "admin", "--bootstrap",
+            "--working-directory", node.DataDirectory, "--anonymous", "write:*"));
         await node.StopAsync();
 
         var statuses = new HashSet<HttpStatusCode>();
@@ -77,11 +78,14 @@ public sealed class TokensAfterRestartTests(ITestOutputHelper output)
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output);
         var node = cluster.Nodes[0];
-        var made = await node.OperateAsync("token", "create", "admin", "--allow", "admin", "--bootstrap", "--working-directory", node.DataDirectory);
+        var made = await node.OperateAsync(
+            "token", "create", "admin", "--allow", "admin", "--bootstrap", "--working-directory", node.DataDirectory);
         Assert.Equal(0, made.ExitCode);
         node.Client.Token = made.Output.Trim();
         await Eventually.BecomesTrueAsync(
-            async () => (await node.Client.SendAsync(HttpMethod.Get, "/metrics")).Text.Contains("\nkeva_disk_checkpoint_lag_entries 0\n", StringComparison.Ordinal), "the token is in the checkpoint");
+            async () => (await node.Client.SendAsync(HttpMethod.Get, "/metrics")).Text
+                .Contains("\nkeva_disk_checkpoint_lag_entries 0\n", StringComparison.Ordinal),
+            "the token is in the checkpoint");
         await Task.WhenAll(cluster.Nodes.Select(each => each.StopAsync()));
 
         node.Start();

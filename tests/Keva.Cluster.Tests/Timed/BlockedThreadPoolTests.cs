@@ -48,11 +48,13 @@ public sealed class BlockedThreadPoolTests(ITestOutputHelper output)
     public async Task Synchronous_calls_to_a_node_that_hangs_end_in_time_without_a_free_thread()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
-        await using var client = new KevaClient(new KevaClientOptions { Addresses = cluster.Nodes[0].Url, Timeout = TimeSpan.FromMilliseconds(500) });
+        await using var client = new KevaClient(
+            new KevaClientOptions { Addresses = cluster.Nodes[0].Url, Timeout = TimeSpan.FromMilliseconds(500) });
         var keva = client.OnCallingThread();
         cluster.Nodes[0].Pause();
 
-        // The pool has a few threads, and all of them are blocked. So the calls come one after the other, but none takes much longer than its limit.
+        // The pool has a few threads, and all of them are blocked. So the calls come one after the other, but none takes much longer than
+        // its limit.
         await Task.WhenAll(Enumerable.Range(0, 40).Select(number => Task.Run(() =>
         {
             var began = Stopwatch.GetTimestamp();

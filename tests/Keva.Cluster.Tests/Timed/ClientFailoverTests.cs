@@ -58,7 +58,10 @@ public sealed class ClientFailoverTests(ITestOutputHelper output)
             var began = Stopwatch.GetTimestamp();
             var read = (await keva.GetAsync("count", CancellationToken.None))!;
             var next = int.Parse(read.Text, CultureInfo.InvariantCulture) + 1;
-            successes += await keva.TrySetAsync("count", next.ToString(CultureInfo.InvariantCulture), read.Revision, cancellationToken: CancellationToken.None) is null ? 0 : 1;
+            successes += await keva.TrySetAsync(
+                "count", next.ToString(CultureInfo.InvariantCulture), read.Revision, cancellationToken: CancellationToken.None) is null
+                ? 0
+                : 1;
             var took = Stopwatch.GetElapsedTime(began);
             longest = took > longest ? took : longest;
         }

@@ -59,13 +59,17 @@ public sealed class DevCommandTests(ITestOutputHelper output) : IDisposable
             using var client = new NodeClient(UrlOf(0));
             Assert.Contains(NodeProcesses(), process => dev.Output.Contains($"Kill one:   kill -9 {process} ", StringComparison.Ordinal));
             UnixSignals.Send(NodeProcesses()[1], UnixSignal.Kill);
-            await Eventually.BecomesTrueAsync(() => dev.Errors.Contains("keva: host2 ended by signal 9; Enter starts it again", StringComparison.Ordinal), "the end is told");
+            await Eventually.BecomesTrueAsync(
+                () => dev.Errors.Contains("keva: host2 ended by signal 9; Enter starts it again", StringComparison.Ordinal),
+                "the end is told");
             Assert.True((await client.SetAsync("greeting", "hello")).IsSuccess);
             await dev.PressEnterAsync();
-            await Eventually.BecomesTrueAsync(() => dev.Output.Contains("host2 is ready.", StringComparison.Ordinal), "host2 is there again");
+            await Eventually.BecomesTrueAsync(
+                () => dev.Output.Contains("host2 is ready.", StringComparison.Ordinal), "host2 is there again");
 
             Assert.Equal(0, (await KevaProcess.RunAsync("cluster", "leave", "--yes", "--address", UrlOf(2))).ExitCode);
-            await Eventually.BecomesTrueAsync(() => dev.Errors.Contains("keva: host3 ended normally", StringComparison.Ordinal), "the farewell is told");
+            await Eventually.BecomesTrueAsync(
+                () => dev.Errors.Contains("keva: host3 ended normally", StringComparison.Ordinal), "the farewell is told");
             dev.Send(UnixSignal.Interrupt);
             Assert.Equal(0, (await dev.WaitForEndAsync()).ExitCode);
         }
@@ -74,7 +78,8 @@ public sealed class DevCommandTests(ITestOutputHelper output) : IDisposable
         await using var again = await StartAsync();
         using var last = new NodeClient(UrlOf(2));
         Assert.Equal("hello", (await last.GetAsync("greeting")).Text);
-        Assert.Equal(["host1", "host2", "host3"], (await last.ClusterAsync()).Members.Select(member => member.Name).Order(StringComparer.Ordinal));
+        Assert.Equal(
+            ["host1", "host2", "host3"], (await last.ClusterAsync()).Members.Select(member => member.Name).Order(StringComparer.Ordinal));
     }
 
     [Fact]
@@ -128,14 +133,16 @@ public sealed class DevCommandTests(ITestOutputHelper output) : IDisposable
     public async Task It_says_so_when_a_port_is_in_use()
     {
         await using var first = await StartAsync();
-        var second = await KevaProcess.RunAsync("dev", "--directory", directory.Sub("other"), "--base-port", basePort.ToString(CultureInfo.InvariantCulture));
+        var second = await KevaProcess.RunAsync(
+            "dev", "--directory", directory.Sub("other"), "--base-port", basePort.ToString(CultureInfo.InvariantCulture));
         output.WriteLine(second.Errors);
         Assert.Equal(1, second.ExitCode);
         Assert.Contains("in use", Assert.Single(second.ErrorLines), StringComparison.Ordinal);
         Assert.Contains("--base-port", second.Errors, StringComparison.Ordinal);
         Assert.Empty(second.Output);
 
-        var same = await KevaProcess.RunAsync("dev", "--directory", directory.Sub("dev"), "--base-port", FreePorts.NextRange(3).ToString(CultureInfo.InvariantCulture));
+        var same = await KevaProcess.RunAsync(
+            "dev", "--directory", directory.Sub("dev"), "--base-port", FreePorts.NextRange(3).ToString(CultureInfo.InvariantCulture));
         Assert.Equal(1, same.ExitCode);
         Assert.Contains("is in use by another process", Assert.Single(same.ErrorLines), StringComparison.Ordinal);
         Assert.Empty(same.Output);
@@ -143,7 +150,8 @@ public sealed class DevCommandTests(ITestOutputHelper output) : IDisposable
 
     private async Task<KevaProcess> StartAsync(params string[] options)
     {
-        var dev = KevaProcess.Start(["dev", "--directory", directory.Sub("dev"), "--base-port", basePort.ToString(CultureInfo.InvariantCulture), .. options]);
+        var dev = KevaProcess.Start(
+            ["dev", "--directory", directory.Sub("dev"), "--base-port", basePort.ToString(CultureInfo.InvariantCulture), .. options]);
         try
         {
             await Eventually.BecomesTrueAsync(
@@ -163,6 +171,7 @@ public sealed class DevCommandTests(ITestOutputHelper output) : IDisposable
 
     private int[] NodeProcesses(int count = 3) =>
         Enumerable.Range(1, count)
-            .Select(number => int.Parse(File.ReadAllText(Path.Combine(directory.Sub("dev"), $"host{number}", "lock.pid")), CultureInfo.InvariantCulture))
+            .Select(number =>
+                int.Parse(File.ReadAllText(Path.Combine(directory.Sub("dev"), $"host{number}", "lock.pid")), CultureInfo.InvariantCulture))
             .ToArray();
 }

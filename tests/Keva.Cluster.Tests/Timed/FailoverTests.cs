@@ -13,7 +13,8 @@ public sealed class FailoverTests(ITestOutputHelper output)
     [Theory]
     [InlineData(3, 2)]
     [InlineData(5, 1)]
-    public async Task After_the_death_of_the_leader_writes_go_on_within_a_second_and_a_half_and_nothing_acknowledged_is_lost(int size, int rounds)
+    public async Task After_the_death_of_the_leader_writes_go_on_within_a_second_and_a_half_and_nothing_acknowledged_is_lost(
+        int size, int rounds)
     {
         await using var scenario = await FaultScenario.StartAsync(output, size);
         var gaps = new List<TimeSpan>();

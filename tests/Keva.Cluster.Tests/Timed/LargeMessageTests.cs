@@ -19,7 +19,9 @@ public sealed class LargeMessageTests(ITestOutputHelper output)
             output, FaultScenario.CalmElections, environment: new Dictionary<string, string> { ["PARCEL_BYTES"] = "20000000" });
         var term = (await cluster.Nodes[0].Client.ClusterAsync()).Term;
         await Eventually.BecomesTrueAsync(
-            () => cluster.Nodes.All(node => node.Output.Split("parcel").Length > Parcels), $"each application has {Parcels} parcels", TimeSpan.FromMinutes(1));
+            () => cluster.Nodes.All(node => node.Output.Split("parcel").Length > Parcels),
+            $"each application has {Parcels} parcels",
+            TimeSpan.FromMinutes(1));
         Assert.True((await cluster.Nodes[0].Client.SetAsync("a", "b")).IsSuccess);
         Assert.Equal(term, (await cluster.Nodes[0].Client.ClusterAsync()).Term);
     }

@@ -18,7 +18,8 @@ public sealed class LostLockTests(ITestOutputHelper output)
         await using var cluster = await ClusterUnderTest.StartAsync(output);
 
         // Both the shell and its child keep running after SIGTERM.
-        const string stubborn = "trap 'echo asked' TERM; sh -c 'trap \"\" TERM; echo $$; while :; do sleep 1; done'; while :; do sleep 1; done";
+        const string stubborn =
+            "trap 'echo asked' TERM; sh -c 'trap \"\" TERM; echo $$; while :; do sleep 1; done'; while :; do sleep 1; done";
         await using var holder = KevaProcess.Start(["lock", "report", "--address", cluster.Nodes[0].Url, "--", "sh", "-c", stubborn]);
         await Eventually.BecomesTrueAsync(() => holder.Output.EndsWith('\n'), "the command runs");
         var program = int.Parse(holder.Output, CultureInfo.InvariantCulture);

@@ -43,7 +43,8 @@ public sealed class MinorityTests(ITestOutputHelper output)
         Assert.InRange(double.Parse(stale.Headers["Keva-Age"], CultureInfo.InvariantCulture), 1.0, 60);
 
         gone[0].Start();
-        await Eventually.BecomesTrueAsync(async () => (await leader.Client.SetAsync("together again", "y")).IsSuccess, "two of three take writes");
+        await Eventually.BecomesTrueAsync(
+            async () => (await leader.Client.SetAsync("together again", "y")).IsSuccess, "two of three take writes");
         await gone[0].WaitUntilReadyAsync();
         Assert.Equal("y", (await gone[0].Client.GetAsync("together again")).Text);
         Assert.Equal(HttpStatusCode.NoContent, (await gone[0].Client.GetAsync("while alone")).Status);
@@ -64,7 +65,8 @@ public sealed class MinorityTests(ITestOutputHelper output)
         Assert.Equal(HttpStatusCode.OK, (await lonely.Client.SendAsync(HttpMethod.Get, "/health/live")).Status);
         Assert.Null((await lonely.Client.ClusterAsync()).Leader);
         await Eventually.BecomesTrueAsync(
-            async () => (await lonely.Client.GetAsync("a")).Text.Contains("all listed nodes must be up once to form the cluster; missing: host2 (", StringComparison.Ordinal),
+            async () => (await lonely.Client.GetAsync("a")).Text
+                .Contains("all listed nodes must be up once to form the cluster; missing: host2 (", StringComparison.Ordinal),
             "the node says for whom it waits");
 
         cluster.Nodes[1].Start();

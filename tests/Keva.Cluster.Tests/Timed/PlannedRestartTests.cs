@@ -54,7 +54,8 @@ public sealed class PlannedRestartTests(ITestOutputHelper output)
     }
 
     /// <summary>Writes through one node. If that node does not take a write, the next node gets it at once.</summary>
-    private static async Task<List<(TimeSpan Waited, string Attempts)>> WriteAsync(NodeUnderTest[] nodes, int number, CancellationToken over)
+    private static async Task<List<(TimeSpan Waited, string Attempts)>> WriteAsync(
+        NodeUnderTest[] nodes, int number, CancellationToken over)
     {
         var writes = new List<(TimeSpan Waited, string Attempts)>();
         while (!over.IsCancellationRequested)

@@ -62,7 +62,8 @@ public sealed class SecuringProcedureTests(ITestOutputHelper output)
         var token = (await File.ReadAllTextAsync(Path.Combine(directory, "shop.token"))).Trim();
         await dotnet.RestartAsync(AddressesOf(cluster, "https"), token);
         await Eventually.BecomesTrueAsync(
-            async () => (await RunAsync(steps[2], directory, environment)).Contains("came to this node from 127.0.0.1 (", StringComparison.Ordinal),
+            async () =>
+                (await RunAsync(steps[2], directory, environment)).Contains("came to this node from 127.0.0.1 (", StringComparison.Ordinal),
             "the status says who still comes without a token",
             pause: Eventually.BetweenPrograms);
         await scripts.RestartAsync(AddressesOf(cluster, "https"), token);
@@ -81,7 +82,9 @@ public sealed class SecuringProcedureTests(ITestOutputHelper output)
 
     /// <summary>The commands of the section's numbered steps, one for each.</summary>
     private static async Task<string[]> StepsOfAsync(string section) =>
-        [.. (await PageBlock.OfAsync("SECURITY.md")).Where(block => block.Section == section).Select(block => block.Commands.Single().Line)];
+        [.. (await PageBlock.OfAsync("SECURITY.md"))
+            .Where(block => block.Section == section)
+            .Select(block => block.Commands.Single().Line)];
 
     private static async Task<string> RunAsync(string command, string directory, Dictionary<string, string> environment)
     {

@@ -69,7 +69,11 @@ internal sealed class LyingServer : IAsyncDisposable
             var request = new InterceptedRequest(context.Request.HttpMethod, context.Request.RawUrl!);
             var given = await answer(
                 request,
-                () => node.SendAsync(HttpMethod.Parse(request.Method), request.Path, context.Request.HasEntityBody ? body.ToArray() : null, context.Request.ContentType));
+                () => node.SendAsync(
+                    HttpMethod.Parse(request.Method),
+                    request.Path,
+                    context.Request.HasEntityBody ? body.ToArray() : null,
+                    context.Request.ContentType));
 
             var response = context.Response;
             response.StatusCode = (int)given.Status;
@@ -82,7 +86,8 @@ internal sealed class LyingServer : IAsyncDisposable
             await response.OutputStream.WriteAsync(given.Body);
             response.Close();
         }
-        catch (Exception exception) when (exception is HttpListenerException or HttpRequestException or ObjectDisposedException or IOException)
+        catch (Exception exception)
+            when (exception is HttpListenerException or HttpRequestException or ObjectDisposedException or IOException)
         {
             // The client or the node has gone.
             context.Response.Abort();

@@ -53,7 +53,9 @@ internal sealed class EtcdDialect : IDialect
             $"POST {path} HTTP/1.1\r\nHost: 127.0.0.1:{port}\r\nContent-Type: application/json\r\nContent-Length: {body.Length}\r\n\r\n");
         var field = $"\"key\":\"{AnyKey}\"";
         var offsets = new List<int>();
-        for (var found = body.IndexOf(field, StringComparison.Ordinal); found >= 0; found = body.IndexOf(field, found + 1, StringComparison.Ordinal))
+        for (var found = body.IndexOf(field, StringComparison.Ordinal);
+            found >= 0;
+            found = body.IndexOf(field, found + 1, StringComparison.Ordinal))
         {
             offsets.Add(head.Length + found + "\"key\":\"".Length);
         }

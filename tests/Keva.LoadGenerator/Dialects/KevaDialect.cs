@@ -32,6 +32,7 @@ internal sealed class KevaDialect(KeySpace keys) : IDialect
         var start = Encoding.ASCII.GetBytes($"{method} {Path}");
         var length = body is null ? "" : string.Create(CultureInfo.InvariantCulture, $"Content-Length: {body.Length}\r\n");
         var rest = string.Create(CultureInfo.InvariantCulture, $" HTTP/1.1\r\nHost: 127.0.0.1:{port}\r\n{length}\r\n");
-        return new RequestTemplate([.. start, .. keys.KeyOf(0), .. Encoding.ASCII.GetBytes(rest), .. body ?? []], [start.Length], keys, isBase64: false);
+        return new RequestTemplate(
+            [.. start, .. keys.KeyOf(0), .. Encoding.ASCII.GetBytes(rest), .. body ?? []], [start.Length], keys, isBase64: false);
     }
 }

@@ -30,7 +30,9 @@ internal sealed class Epoll : IDisposable
 
     public void Change(int socket, int data, uint interest) => Control(Modify, socket, data, interest);
 
-    /// <summary>Waits until a socket is ready or the time is over. Returns how many sockets are ready, but never more than <paramref name="most"/>.</summary>
+    /// <summary>
+    /// Waits until a socket is ready or the time is over. Returns how many sockets are ready, but never more than <paramref name="most"/>.
+    /// </summary>
     public int Wait(int most, int milliseconds)
     {
         var count = Wait(descriptor, events, most, milliseconds);

@@ -33,7 +33,9 @@ internal static class DiskUsage
     internal static string? DeviceOf(string directory, IEnumerable<string> mountInfo)
     {
         string[]? best = null;
-        foreach (var fields in mountInfo.Select(line => line.Split(' ')).Where(fields => fields.Length > 4 && IsWithin(directory, fields[4])))
+        foreach (var fields in mountInfo
+            .Select(line => line.Split(' '))
+            .Where(fields => fields.Length > 4 && IsWithin(directory, fields[4])))
         {
             best = best is null || fields[4].Length >= best[4].Length ? fields : best;
         }

@@ -35,7 +35,9 @@ internal sealed class FaultInjector(SimulatedCluster cluster, Dice dice)
     public SimulatedMachine DrawVictim()
     {
         var any = dice.Pick(cluster.Machines);
-        return dice.Chance(Plan.LeaderRate) ? cluster.Machines.FirstOrDefault(machine => machine.Process is { IsLeader: true }) ?? any : any;
+        return dice.Chance(Plan.LeaderRate)
+            ? cluster.Machines.FirstOrDefault(machine => machine.Process is { IsLeader: true }) ?? any
+            : any;
     }
 
     private void ScheduleNext() =>
@@ -184,7 +186,9 @@ internal sealed class FaultInjector(SimulatedCluster cluster, Dice dice)
                 break;
             default:
                 cluster.Note($"connections of {victim.Name} break");
-                foreach (var connection in cluster.Network.Connections.Where(connection => connection.From.Machine == victim || connection.To == victim).ToArray())
+                foreach (var connection in cluster.Network.Connections
+                    .Where(connection => connection.From.Machine == victim || connection.To == victim)
+                    .ToArray())
                 {
                     if (dice.Chance(0.6))
                     {

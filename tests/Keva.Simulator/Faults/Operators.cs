@@ -57,7 +57,8 @@ internal sealed class Operators(SimulatedCluster cluster, Dice dice)
     /// </summary>
     public void HelpThoseWaiting()
     {
-        foreach (var machine in cluster.Machines.Where(machine => machine is { HasData: true, MustJoin: false, Process.Driver: not null } && IsOut(machine) && !IsNamed(machine.Process)))
+        foreach (var machine in cluster.Machines.Where(machine =>
+            machine is { HasData: true, MustJoin: false, Process.Driver: not null } && IsOut(machine) && !IsNamed(machine.Process)))
         {
             cluster.Note($"{machine.Name} is told to join again");
             machine.MustJoin = true;

@@ -11,7 +11,13 @@ namespace Keva.Simulator.Network;
 /// is given up before.
 /// </summary>
 internal sealed class SimulatedConnection(
-    SimulatedNetwork network, SimulatedProcess from, SimulatedMachine to, int port, PeerLane lane, PeerHello greeting, IPeerConnectionEvents events)
+    SimulatedNetwork network,
+    SimulatedProcess from,
+    SimulatedMachine to,
+    int port,
+    PeerLane lane,
+    PeerHello greeting,
+    IPeerConnectionEvents events)
     : IPeerConnection
 {
     private static readonly TimeSpan PausedPeerRetry = TimeSpan.FromMilliseconds(20);

@@ -8,7 +8,8 @@ namespace Keva.Simulator.Network;
 /// One end of a stream between two processes. The bytes that it writes arrive at the other end in order, until one end closes the stream,
 /// one process ends, or the network between them is cut.
 /// </summary>
-internal sealed class SimulatedGossipStream(SimulatedNetwork network, SimulatedGossip owner, IGossipStreamEvents? events = null) : IGossipStream
+internal sealed class SimulatedGossipStream(SimulatedNetwork network, SimulatedGossip owner, IGossipStreamEvents? events = null)
+    : IGossipStream
 {
     private readonly Queue<byte[]> unsent = new();
     private IGossipStreamEvents? events = events;

@@ -1,6 +1,6 @@
 namespace Keva.Simulator.Plans;
 
-/// <summary>Whether the nodes form a cluster of actor systems, and which actor systems these are.</summary>
+/// <summary>Whether the nodes form an Akka cluster, and which actor systems these are.</summary>
 internal enum ActorsPlan
 {
     None,

@@ -66,12 +66,13 @@ internal sealed record SimulationPlan
             },
         };
 
-        // An application's node does not start if its election timeout is above a tenth of the time after which other nodes give it up. So in
-        // such a cluster, no node waits longer for a leader than the others.
+        // An application's node does not start if its election timeout is above a tenth of the time after which other nodes give it up. So
+        // in such a cluster, no node waits longer for a leader than the others.
         var actors = laterDice.Chance(0.7) ? ActorsPlan.None
             : patience == TimeSpan.Zero && laterDice.Chance(0.7) ? ActorsPlan.Application
             : ActorsPlan.Nodes;
-        settings = settings with { Store = settings.Store with { HistoryBytes = laterDice.Chance(0.5) ? 0 : laterDice.Between(1_000, 100_000) } };
+        settings =
+            settings with { Store = settings.Store with { HistoryBytes = laterDice.Chance(0.5) ? 0 : laterDice.Between(1_000, 100_000) } };
         return new SimulationPlan
         {
             Actors = actors,
@@ -82,7 +83,9 @@ internal sealed record SimulationPlan
             Disk = DiskPlan.Draw(dice),
             Faults = faults,
             Workload = WorkloadPlan.Draw(dice, leases: faults.KeepsLeasePromise).WithMore(laterDice),
-            Settings = actors == ActorsPlan.None ? settings : settings with { Clustering = new ClusteringSettings { DownAfter = TimeSpan.FromSeconds(5) } },
+            Settings = actors == ActorsPlan.None
+                ? settings
+                : settings with { Clustering = new ClusteringSettings { DownAfter = TimeSpan.FromSeconds(5) } },
             ChunkBytesStep = dice.Chance(0.5) ? 0 : dice.Between(10, 500),
             PatienceOfTheFirst = patience,
             HasSpace = laterDice.Chance(0.5),
@@ -93,7 +96,8 @@ internal sealed record SimulationPlan
     private static NodeSettings WithShortLogs(Dice dice, NodeSettings settings) => settings with
     {
         Raft = settings.Raft with { RetainedLogEntries = dice.Between(0, 5), RetainedLogBytes = 0 },
-        Journal = settings.Journal with { CheckpointInterval = dice.Between(TimeSpan.FromMilliseconds(100), TimeSpan.FromMilliseconds(500)) },
+        Journal =
+            settings.Journal with { CheckpointInterval = dice.Between(TimeSpan.FromMilliseconds(100), TimeSpan.FromMilliseconds(500)) },
     };
 
     // Uses small limits, so that windows fill, logs are trimmed, and snapshots have many chunks.

@@ -118,7 +118,9 @@ internal static class Awakening
     [
         .. Directory.GetFiles(AppContext.BaseDirectory, "Keva.*.dll")
             .Order(StringComparer.Ordinal)
-            .Select(file => Assembly.Load(Path.GetFileNameWithoutExtension(file)).GetType(Switch)?.GetField(Field, BindingFlags.Static | BindingFlags.NonPublic))
+            .Select(file => Assembly.Load(Path.GetFileNameWithoutExtension(file))
+                .GetType(Switch)
+                ?.GetField(Field, BindingFlags.Static | BindingFlags.NonPublic))
             .OfType<FieldInfo>(),
     ];
 }

@@ -39,7 +39,9 @@ internal static partial class BugFileReader
                     what = rest;
                     break;
                 case "seed":
-                    seed = int.TryParse(rest, CultureInfo.InvariantCulture, out var noted) ? noted : throw Refusal($"a seed is a number, not '{rest}'");
+                    seed = int.TryParse(rest, CultureInfo.InvariantCulture, out var noted)
+                        ? noted
+                        : throw Refusal($"a seed is a number, not '{rest}'");
                     break;
                 case var place when place.StartsWith("in ", StringComparison.Ordinal):
                     member = text[3..].Trim();
@@ -78,7 +80,8 @@ internal static partial class BugFileReader
 
     private static BugEdit ReadEdit(int line, string text, string member, Func<string, PlantingException> refusal)
     {
-        if (Form().Match(text) is not { Success: true } match || !Enum.TryParse<PlaceKind>(match.Groups["kind"].Value, ignoreCase: true, out var kind))
+        if (Form().Match(text) is not { Success: true } match
+            || !Enum.TryParse<PlaceKind>(match.Groups["kind"].Value, ignoreCase: true, out var kind))
         {
             var kinds = string.Join(", ", Enum.GetNames<PlaceKind>()).ToLowerInvariant();
             throw refusal($"'{text}' is not understood; a change is 'KIND NAME: CODE', and the kinds are {kinds}");
@@ -108,6 +111,9 @@ internal static partial class BugFileReader
         return parsed.GetDiagnostics().FirstOrDefault()?.GetMessage(CultureInfo.InvariantCulture);
     }
 
-    [GeneratedRegex(@"^(?<kind>[a-z]+)(?: (?!with )(?<name>\w+))?(?: with (?<with>\w+))?(?::(?<code>.*))?$", RegexOptions.Singleline | RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex(
+        @"^(?<kind>[a-z]+)(?: (?!with )(?<name>\w+))?(?: with (?<with>\w+))?(?::(?<code>.*))?$",
+        RegexOptions.Singleline | RegexOptions.ExplicitCapture,
+        1000)]
     private static partial Regex Form();
 }

@@ -8,7 +8,8 @@ internal static class PlantedCommand
     {
         try
         {
-            var catches = PlantedRuns.Run(only, quick, PlantedRuns.ManySeeds, threads, caught => Console.WriteLine(PlantedReport.Line(caught)));
+            var catches = PlantedRuns.Run(
+                only, quick, PlantedRuns.ManySeeds, threads, caught => Console.WriteLine(PlantedReport.Line(caught)));
             Console.WriteLine();
             foreach (var line in PlantedReport.Table(catches))
             {

@@ -41,13 +41,16 @@ internal sealed class PlantedCopy
     public void Make(IReadOnlyList<PlantedBug> bugs)
     {
         var files = Originals();
-        var product = files.Where(file => file.Key.StartsWith("src/", StringComparison.Ordinal) && file.Key.EndsWith(".cs", StringComparison.Ordinal));
+        var product = files.Where(file =>
+            file.Key.StartsWith("src/", StringComparison.Ordinal) && file.Key.EndsWith(".cs", StringComparison.Ordinal));
         foreach (var (file, text) in BugPlanter.Plant(bugs, product.ToDictionary(StringComparer.Ordinal)))
         {
             files[file] = text;
         }
 
-        foreach (var project in files.Keys.Where(file => file.StartsWith("src/", StringComparison.Ordinal) && file.EndsWith(".csproj", StringComparison.Ordinal)).ToArray())
+        foreach (var project in files.Keys
+            .Where(file => file.StartsWith("src/", StringComparison.Ordinal) && file.EndsWith(".csproj", StringComparison.Ordinal))
+            .ToArray())
         {
             files[Path.GetDirectoryName(project) + "/PlantedBug.cs"] = Switch;
         }
@@ -104,7 +107,8 @@ internal sealed class PlantedCopy
             "build", "tests/Keva.Simulator/Keva.Simulator.csproj", "-c", "Release", "--nologo", "-v", "quiet",
             "-p:RunAnalyzers=false", "-p:TreatWarningsAsErrors=false", "-p:NoWarn=CS0162%3BCS0168%3BCS0219%3BCS8321%3BCS0164",
         ];
-        using var build = Process.Start(new ProcessStartInfo("dotnet", arguments) { WorkingDirectory = root, RedirectStandardOutput = true, UseShellExecute = false })!;
+        using var build = Process.Start(
+            new ProcessStartInfo("dotnet", arguments) { WorkingDirectory = root, RedirectStandardOutput = true, UseShellExecute = false })!;
         var output = build.StandardOutput.ReadToEnd();
         build.WaitForExit();
         if (build.ExitCode != 0)

@@ -87,7 +87,8 @@ internal sealed class PlantedRuns(PlantedCopy copy, bool quick, int seeds, Actio
             "--threads", Text(threads), "--seeds", Text(seeds),
             "--awake", .. bugs.Select(bug => quick && bug.Seed is { } seed ? $"{bug.Name}:{Text(seed)}" : bug.Name),
         ];
-        using var process = Process.Start(new ProcessStartInfo(copy.Program, arguments) { RedirectStandardOutput = true, UseShellExecute = false })!;
+        using var process = Process.Start(
+            new ProcessStartInfo(copy.Program, arguments) { RedirectStandardOutput = true, UseShellExecute = false })!;
         using var watchdog = new Watchdog(process, LimitForOneSeed);
         while (process.StandardOutput.ReadLine() is { } line)
         {
@@ -96,7 +97,8 @@ internal sealed class PlantedRuns(PlantedCopy copy, bool quick, int seeds, Actio
             {
                 underWay.Add(begun);
             }
-            else if (Awakening.TryRead(line, out var name, out var seed, out var time, out var rule) && byName.TryGetValue(name, out var bug))
+            else if (Awakening.TryRead(line, out var name, out var seed, out var time, out var rule)
+                && byName.TryGetValue(name, out var bug))
             {
                 underWay.Remove(name);
                 tried[name]++;

@@ -23,7 +23,8 @@ internal sealed class SourceEdits
         Braces,
     }
 
-    public void AroundExpression(SyntaxNode expression, string before, string after) => wraps.Add(new Wrap(expression.Span, Layer.Expression, before, after));
+    public void AroundExpression(SyntaxNode expression, string before, string after) =>
+        wraps.Add(new Wrap(expression.Span, Layer.Expression, before, after));
 
     /// <summary>Puts text around a statement. An expression behind an arrow becomes a statement in a block.</summary>
     public void AroundStatement(SyntaxNode statement, string before, string after)
@@ -73,7 +74,9 @@ internal sealed class SourceEdits
         var insertions = befores.Keys.Union(afters.Keys)
             .Select(at => new TextChange(new TextSpan(at, 0), afters.GetValueOrDefault(at) + befores.GetValueOrDefault(at)));
         var changes = insertions.Concat(dropped.Select(span => new TextChange(span, "")));
-        return SourceText.From(text).WithChanges(changes.OrderBy(change => change.Span.Start).ThenBy(change => change.Span.Length)).ToString();
+        return SourceText.From(text)
+            .WithChanges(changes.OrderBy(change => change.Span.Start).ThenBy(change => change.Span.Length))
+            .ToString();
     }
 
     /// <summary>Whether the expression behind an arrow is a return value. For lambdas, the answer is always no.</summary>

@@ -32,12 +32,15 @@ internal sealed class SourceMembers(IEnumerable<KeyValuePair<string, string>> so
     public SourceMember Find(string name)
     {
         var parts = name.TrimEnd(')').Split('(');
-        var found = all.Where(member => IsCalled(member, parts[0]) && (parts.Length == 1 || member.Parameters.Contains(parts[1], StringComparer.Ordinal))).ToArray();
+        var found = all.Where(member =>
+            IsCalled(member, parts[0]) && (parts.Length == 1 || member.Parameters.Contains(parts[1], StringComparer.Ordinal)))
+            .ToArray();
         return found switch
         {
             [var one] => one,
             [] => throw new PlantingException($"there is no {name}{Suggest(parts[0])}"),
-            _ => throw new PlantingException($"there are several {name}: {string.Join(", ", found.Select(member => $"{member.Namespace}{member}"))}"),
+            _ => throw new PlantingException(
+                $"there are several {name}: {string.Join(", ", found.Select(member => $"{member.Namespace}{member}"))}"),
         };
     }
 
@@ -64,8 +67,10 @@ internal sealed class SourceMembers(IEnumerable<KeyValuePair<string, string>> so
         let name = NameOf(declaration)
         let bodies = BodiesOf(declaration).ToArray()
         where name is not null && bodies.Length > 0
-        let types = string.Join('.', declaration.Ancestors().OfType<BaseTypeDeclarationSyntax>().Reverse().Select(type => type.Identifier.ValueText))
-        let space = string.Concat(declaration.Ancestors().OfType<BaseNamespaceDeclarationSyntax>().Reverse().Select(space => $"{space.Name}."))
+        let types = string.Join(
+            '.', declaration.Ancestors().OfType<BaseTypeDeclarationSyntax>().Reverse().Select(type => type.Identifier.ValueText))
+        let space = string.Concat(
+            declaration.Ancestors().OfType<BaseNamespaceDeclarationSyntax>().Reverse().Select(space => $"{space.Name}."))
         select new SourceMember(file, space, types, name, ParametersOf(declaration), bodies);
 
     private static string? NameOf(MemberDeclarationSyntax declaration) => declaration switch
@@ -80,12 +85,15 @@ internal sealed class SourceMembers(IEnumerable<KeyValuePair<string, string>> so
     {
         BaseMethodDeclarationSyntax method => new SyntaxNode?[] { method.Body, method.ExpressionBody }.OfType<SyntaxNode>(),
         PropertyDeclarationSyntax { ExpressionBody: { } body } => [body],
-        PropertyDeclarationSyntax { AccessorList: { } list } => list.Accessors.SelectMany(accessor => new SyntaxNode?[] { accessor.Body, accessor.ExpressionBody }).OfType<SyntaxNode>(),
+        PropertyDeclarationSyntax { AccessorList: { } list } =>
+            list.Accessors.SelectMany(accessor => new SyntaxNode?[] { accessor.Body, accessor.ExpressionBody }).OfType<SyntaxNode>(),
         _ => [],
     };
 
     private static string[] ParametersOf(MemberDeclarationSyntax declaration) =>
-        declaration is BaseMethodDeclarationSyntax method ? [.. method.ParameterList.Parameters.Select(parameter => SimpleName(parameter.Type))] : [];
+        declaration is BaseMethodDeclarationSyntax method
+            ? [.. method.ParameterList.Parameters.Select(parameter => SimpleName(parameter.Type))]
+            : [];
 
     private static string SimpleName(TypeSyntax? type) => type switch
     {

@@ -23,7 +23,10 @@ internal sealed class LockRules(Func<TimeSpan> now)
     {
         foreach (var (session, until) in livesUntil)
         {
-            Require(now() >= until || model.TryGet(SystemKeys.Session(session), out _), "a session that is renewed lives", $"{session} ended {until - now()} too early");
+            Require(
+                now() >= until || model.TryGet(SystemKeys.Session(session), out _),
+                "a session that is renewed lives",
+                $"{session} ended {until - now()} too early");
         }
 
         var first = FirstOf(model);
@@ -33,7 +36,10 @@ internal sealed class LockRules(Func<TimeSpan> now)
             return;
         }
 
-        Require(holder.IsNone || !model.TryGet(holder.Key.Span, out _), "a lock has one holder", $"the lock went on at revision {model.Revision} while somebody had it");
+        Require(
+            holder.IsNone || !model.TryGet(holder.Key.Span, out _),
+            "a lock has one holder",
+            $"the lock went on at revision {model.Revision} while somebody had it");
         Require(
             first.IsNone || holders.All(item => item.Holder.IsNone || item.Holder.CreateRevision < first.CreateRevision),
             "fences only grow",
@@ -53,7 +59,8 @@ internal sealed class LockRules(Func<TimeSpan> now)
 
     /// <summary>A node told a client that its session lives.</summary>
     /// <param name="asked">The virtual time at which the client sent the renewal.</param>
-    public void OnRenewed(UInt128 session, TimeSpan asked, TimeSpan timeToLive) => livesUntil[session] = asked + (timeToLive * LeastOfItsTime);
+    public void OnRenewed(UInt128 session, TimeSpan asked, TimeSpan timeToLive) =>
+        livesUntil[session] = asked + (timeToLive * LeastOfItsTime);
 
     /// <summary>The client has ended its session, or no longer renews it.</summary>
     public void OnGivenUp(UInt128 session) => livesUntil.Remove(session);

@@ -46,11 +46,17 @@ internal sealed class StoreRules(WatchRules watches, LockRules locks)
             var changes = new List<KeyChange>();
             var before = model.Revision;
             var result = model.Apply(entry.Index.Value, entry.Term.Value, entry.Payload, changes);
-            Require(result.Kind == CommandKind.EndDue || applied.Add(result.Origin), "effect at most once", $"{entry.Id} is a write that took effect before");
+            Require(
+                result.Kind == CommandKind.EndDue || applied.Add(result.Origin),
+                "effect at most once",
+                $"{entry.Id} is a write that took effect before");
             foreach (var change in changes.Where(change => !SystemKeys.Contains(change.Record.Key.Span)))
             {
                 watches.OnCommitted(change);
-                Note(change.Record.Key, change.Kind == KeyChangeKind.Set ? ClientValue.Read(change.Record.Value.Span) : null, change.Revision);
+                Note(
+                    change.Record.Key,
+                    change.Kind == KeyChangeKind.Set ? ClientValue.Read(change.Record.Value.Span) : null,
+                    change.Revision);
                 CheckEnd(change, entry);
             }
 
@@ -96,9 +102,13 @@ internal sealed class StoreRules(WatchRules watches, LockRules locks)
     /// <summary>Checks that replicas have equal states at equal indexes.</summary>
     public void CheckState(string replica, StateMachine state)
     {
-        Require(state.AppliedIndex < hashAt.Count, "apply only what is committed", $"{replica} has applied {state.AppliedIndex}, but only {hashAt.Count - 1} is committed");
         Require(
-            state.StateHash == hashAt[(int)state.AppliedIndex] && (state.AppliedIndex < model.AppliedIndex || state.Revision == model.Revision),
+            state.AppliedIndex < hashAt.Count,
+            "apply only what is committed",
+            $"{replica} has applied {state.AppliedIndex}, but only {hashAt.Count - 1} is committed");
+        Require(
+            state.StateHash == hashAt[(int)state.AppliedIndex]
+                && (state.AppliedIndex < model.AppliedIndex || state.Revision == model.Revision),
             "equal states at equal indexes",
             $"{replica} at {state.AppliedIndex} has the hash {state.StateHash} and not {hashAt[(int)state.AppliedIndex]}");
     }
@@ -140,7 +150,10 @@ internal sealed class StoreRules(WatchRules watches, LockRules locks)
     /// </summary>
     public void OnRead(string key, long? value, ReadOutcome outcome)
     {
-        Require(outcome.StoreRevision <= model.Revision, "reads see committed state", $"{key} was read at revision {outcome.StoreRevision} beyond {model.Revision}");
+        Require(
+            outcome.StoreRevision <= model.Revision,
+            "reads see committed state",
+            $"{key} was read at revision {outcome.StoreRevision} beyond {model.Revision}");
         var (revision, expected) = At(key, outcome.StoreRevision);
         Require(
             value == expected && (value is null || outcome.ModRevision == revision),
@@ -158,7 +171,8 @@ internal sealed class StoreRules(WatchRules watches, LockRules locks)
             var (revision, value) = At(key, page.StoreRevision);
             var isListed = listed.TryGetValue(key, out var found);
             Require(
-                isListed == value is not null && (!isListed || (found.ModRevision == revision && ClientValue.Read(found.Value.Span) == value)),
+                isListed == value is not null
+                    && (!isListed || (found.ModRevision == revision && ClientValue.Read(found.Value.Span) == value)),
                 "a page is of one revision",
                 $"{key} at revision {page.StoreRevision} was {value} of {revision}, but the page has {found.ModRevision}");
         }
@@ -185,8 +199,12 @@ internal sealed class StoreRules(WatchRules watches, LockRules locks)
         var key = ClientValue.KeyText(keyBytes.Span);
         if (value is { } written)
         {
-            Require(!refusedValues.Contains(written), "refused means never", $"the value {written} of {key} takes effect after it was refused");
-            Require(written == ClientValue.Empty || seenValues.Add(written), "effect at most once", $"the value {written} of {key} takes effect again");
+            Require(
+                !refusedValues.Contains(written), "refused means never", $"the value {written} of {key} takes effect after it was refused");
+            Require(
+                written == ClientValue.Empty || seenValues.Add(written),
+                "effect at most once",
+                $"the value {written} of {key} takes effect again");
         }
 
         if (!historyOf.TryGetValue(key, out var history))

@@ -139,7 +139,8 @@ internal sealed class SituationWatch(SituationCounts counts)
     {
         foreach (var added in change.After.Members.Where(member => change.Before.Find(member.Id) is null))
         {
-            counts.Count(change.Before.Members.Any(member => member.Name == added.Name) ? Situation.WipedNodeReplaced : Situation.NodeJoined);
+            counts.Count(
+                change.Before.Members.Any(member => member.Name == added.Name) ? Situation.WipedNodeReplaced : Situation.NodeJoined);
         }
 
         if (change.After.Voters.Any(voter => change.Before.Learners.Contains(voter)))
@@ -165,7 +166,9 @@ internal sealed class SituationWatch(SituationCounts counts)
             {
                 failedSince[(process, peer.Node)] = now;
             }
-            else if (peer.Status == MemberStatus.Alive && failedSince.Remove((process, peer.Node), out var since) && find(peer.Node)?.StartedAt < since)
+            else if (peer.Status == MemberStatus.Alive
+                && failedSince.Remove((process, peer.Node), out var since)
+                && find(peer.Node)?.StartedAt < since)
             {
                 counts.Count(Situation.FailureRefuted);
             }

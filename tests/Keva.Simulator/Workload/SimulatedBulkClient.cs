@@ -20,7 +20,9 @@ internal sealed class SimulatedBulkClient(SimulatedCluster cluster, Dice dice)
             var consistency = dice.Pick([ReadConsistency.Linearizable, ReadConsistency.Stale]);
             object request = dice.Below(5) switch
             {
-                0 => new ClientWrite(Transaction.Of(TransactionStep.DeletePrefix(BytesOf(dice.Chance(0.5) ? "many/" : $"k{dice.Between(1, 9)}"))), WriteRouting.Forward),
+                0 => new ClientWrite(
+                    Transaction.Of(TransactionStep.DeletePrefix(BytesOf(dice.Chance(0.5) ? "many/" : $"k{dice.Between(1, 9)}"))),
+                    WriteRouting.Forward),
                 1 => new ClientWrite(SetSome(), WriteRouting.Forward),
                 _ => new ClientListing(new KeyRange { WithValues = true }, consistency),
             };
@@ -40,7 +42,10 @@ internal sealed class SimulatedBulkClient(SimulatedCluster cluster, Dice dice)
     private Transaction SetSome()
     {
         var keys = Enumerable.Range(0, dice.Between(2, MostKeys)).Select(_ => $"many/{dice.Below(10)}").Distinct(StringComparer.Ordinal);
-        return new Transaction([], [.. keys.Select(key => TransactionStep.Set(BytesOf(key), ClientValue.Make(cluster.History.NextValue(), sizeof(long))))], []);
+        return new Transaction(
+            [],
+            [.. keys.Select(key => TransactionStep.Set(BytesOf(key), ClientValue.Make(cluster.History.NextValue(), sizeof(long))))],
+            []);
     }
 
     private static byte[] BytesOf(string key) => Encoding.UTF8.GetBytes(key);

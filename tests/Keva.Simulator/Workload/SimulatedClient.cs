@@ -28,16 +28,22 @@ internal sealed class SimulatedClient(int number, SimulatedCluster cluster, Work
 
     /// <summary>Reads a key from one node, in addition to the usual load. The callback receives whether the read was served.</summary>
     public void Read(SimulatedMachine machine, string key, Action<bool> done) =>
-        Ask(new PendingRequest(machine, OperationKind.Read, key, 0, ReadConsistency.Linearizable, WriteRouting.Forward), answer => done(answer == Answer.Done));
+        Ask(
+            new PendingRequest(machine, OperationKind.Read, key, 0, ReadConsistency.Linearizable, WriteRouting.Forward),
+            answer => done(answer == Answer.Done));
 
     /// <summary>
     /// Writes a key through one node, in addition to the usual load. The callback receives whether the write took effect.
     /// </summary>
-    public void Write(SimulatedMachine machine, string key, Action<bool> done) => WriteOnce(machine, key, answer => done(answer == Answer.Done));
+    public void Write(SimulatedMachine machine, string key, Action<bool> done) =>
+        WriteOnce(machine, key, answer => done(answer == Answer.Done));
 
     /// <summary>Like <see cref="Write"/>, but the callback can tell a refusal from an unknown outcome.</summary>
     public void WriteOnce(SimulatedMachine machine, string key, Action<Answer> done) =>
-        Ask(new PendingRequest(machine, OperationKind.Set, key, cluster.History.NextValue(), ReadConsistency.Linearizable, WriteRouting.Forward), done);
+        Ask(
+            new PendingRequest(
+                machine, OperationKind.Set, key, cluster.History.NextValue(), ReadConsistency.Linearizable, WriteRouting.Forward),
+            done);
 
     private void After(TimeSpan delay) => cluster.After(delay, () =>
     {
@@ -54,7 +60,9 @@ internal sealed class SimulatedClient(int number, SimulatedCluster cluster, Work
             usual = dice.Pick(cluster.Machines);
         }
 
-        var kind = dice.Chance(plan.ReadRate) ? OperationKind.Read : dice.Chance(plan.DeleteRate) ? OperationKind.Delete : OperationKind.Set;
+        var kind = dice.Chance(plan.ReadRate) ? OperationKind.Read
+            : dice.Chance(plan.DeleteRate) ? OperationKind.Delete
+            : OperationKind.Set;
         var consistency = dice.Chance(plan.StaleReadRate) ? ReadConsistency.Stale
             : dice.Chance(plan.LeaseReadRate) ? ReadConsistency.Lease
             : ReadConsistency.Linearizable;
@@ -67,7 +75,9 @@ internal sealed class SimulatedClient(int number, SimulatedCluster cluster, Work
         {
             ExpectedRevision = isConditional ? seen.GetValueOrDefault(key) : null,
             TimeToLive = kind == OperationKind.Set && vocabulary.Chance(plan.EndingRate) ? vocabulary.Between(100, 20_000) : 0,
-            IdempotencyKey = kind != OperationKind.Read && value != ClientValue.Empty && vocabulary.Chance(plan.RepeatedRate) ? $"{number}.{++repeated}" : "",
+            IdempotencyKey = kind != OperationKind.Read && value != ClientValue.Empty && vocabulary.Chance(plan.RepeatedRate)
+                ? $"{number}.{++repeated}"
+                : "",
         };
         Ask(request, _ => GoOn(request));
     }
@@ -135,14 +145,20 @@ internal sealed class SimulatedClient(int number, SimulatedCluster cluster, Work
             return new ClientRead(key, request.Consistency);
         }
 
-        var value = request.Kind == OperationKind.Set ? ClientValue.Make(request.Value, dice.Between(sizeof(long), plan.MaximumValueBytes)) : null;
+        var value = request.Kind == OperationKind.Set
+            ? ClientValue.Make(request.Value, dice.Between(sizeof(long), plan.MaximumValueBytes))
+            : null;
         if (request is { ExpectedRevision: null, TimeToLive: 0, IdempotencyKey: "" })
         {
             return new ClientWrite(value is not null ? new SetCommand(key, value) : new DeleteCommand(key), request.Routing);
         }
 
-        var step = value is not null ? TransactionStep.Set(key, value) with { TimeToLive = request.TimeToLive } : TransactionStep.Delete(key);
-        var transaction = request.ExpectedRevision is { } revision ? Transaction.Guarded(Condition.RevisionIs(key, revision), step) : Transaction.Of(step);
+        var step = value is not null
+            ? TransactionStep.Set(key, value) with { TimeToLive = request.TimeToLive }
+            : TransactionStep.Delete(key);
+        var transaction = request.ExpectedRevision is { } revision
+            ? Transaction.Guarded(Condition.RevisionIs(key, revision), step)
+            : Transaction.Of(step);
         return new ClientWrite(transaction with { IdempotencyKey = Encoding.UTF8.GetBytes(request.IdempotencyKey) }, request.Routing);
     }
 
@@ -155,7 +171,9 @@ internal sealed class SimulatedClient(int number, SimulatedCluster cluster, Work
             case WriteOutcome { Error: null } written:
                 if (written.Transaction is { } done)
                 {
-                    request.Existed = request.Kind == OperationKind.Delete ? !done.Steps[0].IsNone : request.ExpectedRevision is { } expected ? expected > 0 : null;
+                    request.Existed = request.Kind == OperationKind.Delete ? !done.Steps[0].IsNone
+                        : request.ExpectedRevision is { } expected ? expected > 0
+                        : null;
                 }
                 else
                 {
@@ -170,7 +188,8 @@ internal sealed class SimulatedClient(int number, SimulatedCluster cluster, Work
                 cluster.OnRefused(KevaError.OutcomeUnknown);
                 return Answer.None;
             case WriteOutcome { Error: { } error }:
-                if (request.Kind == OperationKind.Set && (request.IdempotencyKey.Length == 0 || !(request.IsRepeated || request.IsFinished)))
+                if (request.Kind == OperationKind.Set
+                    && (request.IdempotencyKey.Length == 0 || !(request.IsRepeated || request.IsFinished)))
                 {
                     cluster.Rules.Store.OnRefused(request.Key, request.Value);
                 }
@@ -203,7 +222,16 @@ internal sealed class SimulatedClient(int number, SimulatedCluster cluster, Work
 
         (request.Kind, request.Consistency) = (OperationKind.Read, ReadConsistency.Linearizable);
         var value = found.IsNone ? default : found.Value;
-        return Judge(request, new ReadOutcome(null, !found.IsNone, value, found.IsNone ? 0 : found.ModRevision, outcome.Revision, ReadConsistency.Linearizable, Age: null));
+        return Judge(
+            request,
+            new ReadOutcome(
+                null,
+                !found.IsNone,
+                value,
+                found.IsNone ? 0 : found.ModRevision,
+                outcome.Revision,
+                ReadConsistency.Linearizable,
+                Age: null));
     }
 
     private void Finish(PendingRequest request, Action<Answer> done, Answer answer)

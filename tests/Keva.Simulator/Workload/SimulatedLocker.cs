@@ -66,7 +66,10 @@ internal sealed class SimulatedLocker(int number, SimulatedCluster cluster, Dice
                 break;
             case 1:
                 Ask(
-                    new Transaction([Condition.IsFirst(place.Key)], [TransactionStep.First(LockRules.Queue)], [TransactionStep.Leave(LockRules.Queue, session), TransactionStep.First(LockRules.Queue)]),
+                    new Transaction(
+                        [Condition.IsFirst(place.Key)],
+                        [TransactionStep.First(LockRules.Queue)],
+                        [TransactionStep.Leave(LockRules.Queue, session), TransactionStep.First(LockRules.Queue)]),
                     outcome =>
                     {
                         cluster.Guard(() => cluster.Rules.Locks.OnTold(outcome.Transaction!.Steps[^1], outcome.Revision));

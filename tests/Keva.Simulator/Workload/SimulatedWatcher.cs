@@ -26,7 +26,8 @@ internal sealed class SimulatedWatcher(SimulatedCluster cluster, Dice dice)
 
         // If the channel is small, the node sometimes ends the watch because the client reads too slowly.
         var channel = Channel.CreateBounded<KeyChanges>(dice.Between(1, 100));
-        gateway.Tell(new WatchKeys(default, known, channel.Writer), new ReplyRef(reply => OnAnswer((KeysWatched)reply, channel.Reader, current)));
+        gateway.Tell(
+            new WatchKeys(default, known, channel.Writer), new ReplyRef(reply => OnAnswer((KeysWatched)reply, channel.Reader, current)));
         cluster.WhenEnded(process, () => ConnectAgain(current));
         cluster.After(dice.Spread(TimeSpan.FromMilliseconds(100), TimeSpan.FromSeconds(10)), () =>
         {

@@ -3,7 +3,7 @@ using Keva.Raft.Membership;
 
 namespace Keva.Simulator.World;
 
-/// <summary>The true state of one cluster of actor systems: its members, in the order in which they joined.</summary>
+/// <summary>The true state of one Akka cluster: its members, in the order in which they joined.</summary>
 internal sealed class ActorClusterGroup
 {
     private readonly List<(SimulatedActorCluster Member, ActorSystemStatus Status)> members = [];

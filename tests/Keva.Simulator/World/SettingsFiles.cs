@@ -38,14 +38,19 @@ internal sealed class SettingsFiles(SimulatedCluster cluster)
 
     // When operators move a node, they write its new address into the files of nodes that start later.
     private ImmutableArray<InitialMember> FoundersNow() =>
-        [.. cluster.Machines.Take(Founders).Select(machine => new InitialMember(machine.Name, machine.PeerAddress, new HostAndPort(machine.Name, HttpPort)))];
+        [.. cluster.Machines.Take(Founders)
+            .Select(machine => new InitialMember(machine.Name, machine.PeerAddress, new HostAndPort(machine.Name, HttpPort)))];
 
     /// <summary>
     /// Returns the machine that a node should join: any member of the cluster, or the first machine if there is no cluster yet.
     /// </summary>
     private SimulatedMachine SomebodyElse(SimulatedMachine machine)
     {
-        var members = cluster.Machines.Where(other => other != machine && other.HasData && Committed?.Find(other.Node) is not null).ToArray();
-        return members.Length > 0 ? cluster.Dice.Pick(members) : cluster.Machines[machine.Number == 1 && cluster.Machines.Count > 1 ? 1 : 0];
+        var members = cluster.Machines
+            .Where(other => other != machine && other.HasData && Committed?.Find(other.Node) is not null)
+            .ToArray();
+        return members.Length > 0
+            ? cluster.Dice.Pick(members)
+            : cluster.Machines[machine.Number == 1 && cluster.Machines.Count > 1 ? 1 : 0];
     }
 }

@@ -34,7 +34,11 @@ internal sealed class SimulatedActorCluster : IActorCluster
 
     /// <summary>Whether the singleton runs on this node.</summary>
     public bool RunsSingleton =>
-        !process.IsEnded && !process.Host.IsPaused && cluster.World.Now - process.RunningSince > Awakening && seen.Count > 0 && seen[0].Member == this;
+        !process.IsEnded
+        && !process.Host.IsPaused
+        && cluster.World.Now - process.RunningSince > Awakening
+        && seen.Count > 0
+        && seen[0].Member == this;
 
     public void Watch(Action<IReadOnlyList<ActorClusterMember>> told)
     {
@@ -108,7 +112,9 @@ internal sealed class SimulatedActorCluster : IActorCluster
         [
             .. seen.Select(member => new ActorClusterMember(
                 member.Member.Self,
-                member.Status == ActorSystemStatus.Up && member.Member != this && (member.Member.process.IsEnded || !Reaches(member.Member.process))
+                member.Status == ActorSystemStatus.Up
+                    && member.Member != this
+                    && (member.Member.process.IsEnded || !Reaches(member.Member.process))
                     ? ActorSystemStatus.Unreachable
                     : member.Status)),
         ]);

@@ -13,11 +13,13 @@ internal sealed class SimulatedIdentity(string name, Dice dice)
     public void Wipe() => Current = Draw(name, dice);
 
     /// <summary>Returns the identity store of one process. Writes take some time, and are lost if the process ends before.</summary>
-    public IIdentityStore Open(Action<TimeSpan, Action> schedule, Func<string?> problem, Func<bool> isDead) => new Store(this, dice, schedule, problem, isDead);
+    public IIdentityStore Open(Action<TimeSpan, Action> schedule, Func<string?> problem, Func<bool> isDead) =>
+        new Store(this, dice, schedule, problem, isDead);
 
     private static NodeIdentity Draw(string name, Dice dice) => new(new NodeId((ulong)dice.NextId()), name, 0, ReadOnlyMemory<byte>.Empty);
 
-    private sealed class Store(SimulatedIdentity identity, Dice dice, Action<TimeSpan, Action> schedule, Func<string?> problem, Func<bool> isDead) : IIdentityStore
+    private sealed class Store(
+        SimulatedIdentity identity, Dice dice, Action<TimeSpan, Action> schedule, Func<string?> problem, Func<bool> isDead) : IIdentityStore
     {
         private readonly Queue<Action> waiting = new();
         private bool isBusy;
@@ -25,7 +27,10 @@ internal sealed class SimulatedIdentity(string name, Dice dice)
         public NodeIdentity Current => identity.Current;
 
         public void Form(ulong cluster, string clusterName, ReadOnlyMemory<byte> firstConfiguration, Action<string?> completed) =>
-            Write(current => current with { Cluster = cluster, FirstConfiguration = firstConfiguration, IsAdmitted = !firstConfiguration.IsEmpty }, completed);
+            Write(
+                current =>
+                    current with { Cluster = cluster, FirstConfiguration = firstConfiguration, IsAdmitted = !firstConfiguration.IsEmpty },
+                completed);
 
         public void SetAdmitted(bool isAdmitted, Action<string?> completed) =>
             Write(current => current with { IsAdmitted = isAdmitted }, completed);

@@ -11,7 +11,8 @@ internal sealed class TraceRing(Action<string>? writer)
 {
     private const int Capacity = 4096;
 
-    private static readonly string[] Clockwork = [" message=Tick { })", " message=LookAtCheckpoint { })", " Flush { }", " message=ReportDue { })"];
+    private static readonly string[] Clockwork =
+        [" message=Tick { })", " message=LookAtCheckpoint { })", " Flush { }", " message=ReportDue { })"];
 
     private readonly (TimeSpan Time, object What)[] ring = new (TimeSpan, object)[Capacity];
     private long count;

@@ -15,7 +15,13 @@ internal sealed class WatchedJournal : IJournal, IJournalEvents
     private readonly Action<JournalIncident> onIncident;
 
     public WatchedJournal(
-        SimulatedJournalDisk disk, IJournalEvents node, Func<GroupId, DurableLog> durable, Action<TimeSpan, Action> schedule, Random random, Func<TimeSpan> now, Action<JournalIncident> onIncident)
+        SimulatedJournalDisk disk,
+        IJournalEvents node,
+        Func<GroupId, DurableLog> durable,
+        Action<TimeSpan, Action> schedule,
+        Random random,
+        Func<TimeSpan> now,
+        Action<JournalIncident> onIncident)
     {
         this.node = node;
         this.durable = durable;

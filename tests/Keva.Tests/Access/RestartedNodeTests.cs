@@ -147,12 +147,14 @@ public sealed class RestartedNodeTests : IAsyncLifetime
 
     private static void Create(ScriptedKeyValueService store, string name, string secret)
     {
-        var token = new AccessToken(name, TokenSecret.HashOf(secret), new AccessRights(["admin"]), DateTimeOffset.UtcNow, CreatedBy: null, EndsAt: null);
+        var token = new AccessToken(
+            name, TokenSecret.HashOf(secret), new AccessRights(["admin"]), DateTimeOffset.UtcNow, CreatedBy: null, EndsAt: null);
         var made = store.TransactAsync(Transaction.Of(TransactionStep.Set(SystemKeys.Token(Encoding.UTF8.GetBytes(name)), token.Write())));
         Assert.True(made.IsCompletedSuccessfully);
     }
 
-    private async Task<int> StatusAsync(string method, string target, string? secret = null) => (await SendAsync(method, target, secret)).Status;
+    private async Task<int> StatusAsync(string method, string target, string? secret = null) =>
+        (await SendAsync(method, target, secret)).Status;
 
     private Task<RawResponse> SendAsync(string method, string target, string? secret) =>
         gateway.SendAsync(method, target, secret is null ? "" : $"Authorization: Bearer {secret}\r\n");

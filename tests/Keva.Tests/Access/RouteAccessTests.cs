@@ -61,11 +61,17 @@ public sealed class RouteAccessTests(GuardedNode node) : IClassFixture<GuardedNo
                 foreach (var name in Everybody)
                 {
                     // No route accepts this parameter, so an authorized request gets an error and has no effect.
-                    var target = path.Replace("{key}", "app/x", StringComparison.Ordinal).Replace("{name}", "app/x", StringComparison.Ordinal).Replace("{id}", "1", StringComparison.Ordinal);
+                    var target = path.Replace("{key}", "app/x", StringComparison.Ordinal)
+                        .Replace("{name}", "app/x", StringComparison.Ordinal)
+                        .Replace("{id}", "1", StringComparison.Ordinal);
                     using var response = await node.SendAsync(name, method, target + "?nonsense=1");
 
-                    var expected = allowed.Contains(name) ? (HttpStatusCode?)null : name.Length == 0 ? HttpStatusCode.Unauthorized : HttpStatusCode.Forbidden;
-                    var found = response.StatusCode is HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden ? response.StatusCode : (HttpStatusCode?)null;
+                    var expected = allowed.Contains(name) ? (HttpStatusCode?)null
+                        : name.Length == 0 ? HttpStatusCode.Unauthorized
+                        : HttpStatusCode.Forbidden;
+                    var found = response.StatusCode is HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden
+                        ? response.StatusCode
+                        : (HttpStatusCode?)null;
                     Assert.True(expected == found, $"{method} {path} by '{name}' is {(int)response.StatusCode}");
                 }
             }
@@ -95,14 +101,17 @@ public sealed class RouteAccessTests(GuardedNode node) : IClassFixture<GuardedNo
     [InlineData("POST", "/", "writer", """{"cmd":"set","key":"app/x","val":"1"}""")]
     [InlineData("POST", "/", "reader writer", """{"cmd":"get","key":"app/x"}""")]
     [InlineData("POST", "/", "", """{"cmd":"list","key":""}""")]
-    [InlineData("POST", "/v1/storage/txn", "writer", """{"if":[{"key":"shared","exists":false}],"then":[{"cmd":"set","key":"app/x","val":"1"}]}""")]
-    [InlineData("POST", "/v1/storage/txn", "", """{"if":[{"key":"other","exists":false}],"then":[{"cmd":"set","key":"app/x","val":"1"}]}""")]
+    [InlineData(
+        "POST", "/v1/storage/txn", "writer", """{"if":[{"key":"shared","exists":false}],"then":[{"cmd":"set","key":"app/x","val":"1"}]}""")]
+    [InlineData(
+        "POST", "/v1/storage/txn", "", """{"if":[{"key":"other","exists":false}],"then":[{"cmd":"set","key":"app/x","val":"1"}]}""")]
     [InlineData("POST", "/v1/storage/txn", "", """{"then":[{"cmd":"get","key":"app/x"}],"else":[{"cmd":"delete","key":"other"}]}""")]
     [InlineData("POST", "/v1/sessions", "writer", "{}")]
     [InlineData("POST", "/v1/locks/app/lock", "writer", """{"session":"00000000000000000000000000000001"}""")]
     [InlineData("POST", "/v1/locks/other", "", """{"session":"00000000000000000000000000000001"}""")]
     [InlineData("DELETE", "/v1/locks/other?session=00000000000000000000000000000001", "")]
-    public async Task A_key_is_reached_only_by_those_who_have_the_right_to_it_whatever_the_way(string method, string target, string allowed, string? body = null)
+    public async Task A_key_is_reached_only_by_those_who_have_the_right_to_it_whatever_the_way(
+        string method, string target, string allowed, string? body = null)
     {
         foreach (var name in (string[])["reader", "writer", "operator"])
         {

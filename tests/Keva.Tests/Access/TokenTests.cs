@@ -13,7 +13,8 @@ public sealed class TokenTests(GuardedNode node) : IClassFixture<GuardedNode>
     {
         using var made = await node.CreateAsync(node.SecretOf("admin"), "leaver", ["read:app/*"]);
         var secret = await GuardedNode.SecretInAsync(made);
-        await GuardedNode.UntilAsync(async () => (await node.SendWithAsync(secret, "GET", "/v1/storage/key/app/x")).StatusCode != HttpStatusCode.Unauthorized);
+        await GuardedNode.UntilAsync(async () =>
+            (await node.SendWithAsync(secret, "GET", "/v1/storage/key/app/x")).StatusCode != HttpStatusCode.Unauthorized);
         using var watch = await node.SendWithAsync(secret, "GET", "/v1/storage/watch?prefix=app/");
         using var events = await watch.Content.ReadAsStreamAsync();
 
@@ -38,15 +39,18 @@ public sealed class TokenTests(GuardedNode node) : IClassFixture<GuardedNode>
         using var made = await node.CreateAsync(node.SecretOf("admin"), "guest", ["read:app/*"], "300ms");
         var secret = await GuardedNode.SecretInAsync(made);
 
-        await GuardedNode.UntilAsync(async () => (await node.SendWithAsync(secret, "GET", "/v1/storage/key/app/x")).StatusCode == HttpStatusCode.NoContent);
-        await GuardedNode.UntilAsync(async () => (await node.SendWithAsync(secret, "GET", "/v1/storage/key/app/x")).StatusCode == HttpStatusCode.Unauthorized);
+        await GuardedNode.UntilAsync(async () =>
+            (await node.SendWithAsync(secret, "GET", "/v1/storage/key/app/x")).StatusCode == HttpStatusCode.NoContent);
+        await GuardedNode.UntilAsync(async () =>
+            (await node.SendWithAsync(secret, "GET", "/v1/storage/key/app/x")).StatusCode == HttpStatusCode.Unauthorized);
     }
 
     [Fact]
     public async Task The_password_of_basic_authentication_is_the_token_and_a_browser_is_asked_for_it()
     {
         using var request = new HttpRequestMessage(HttpMethod.Get, "/v1/storage/key/app/x");
-        request.Headers.Authorization = new AuthenticationHeaderValue("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes($"anybody:{node.SecretOf("reader")}")));
+        request.Headers.Authorization = new AuthenticationHeaderValue(
+            "Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes($"anybody:{node.SecretOf("reader")}")));
         using var answer = await node.Alone.Client.SendAsync(request);
         using var navigation = new HttpRequestMessage(HttpMethod.Get, "/v1/storage/key/app/x");
         navigation.Headers.Add("Sec-Fetch-Mode", "navigate");
@@ -113,7 +117,8 @@ public sealed class TokenTests(GuardedNode node) : IClassFixture<GuardedNode>
         await FieldAsync("writer", "/v1/locks/app/two", $$"""{"session":"{{ann}}"}""", "fence");
         await FieldAsync("writer", "/v1/locks/app/three", $$"""{"session":"{{bob}}"}""", "fence");
         var asker = await FieldAsync("writer", "/v1/sessions", "{}", "id");
-        Task<string> HolderAsync(string name, string key) => FieldAsync(name, "/v1/locks/app/" + key, $$"""{"session":"{{asker}}"}""", "holder");
+        Task<string> HolderAsync(string name, string key) =>
+            FieldAsync(name, "/v1/locks/app/" + key, $$"""{"session":"{{asker}}"}""", "holder");
 
         Assert.Equal(ann, await HolderAsync("admin", "one"));
         var seen = await HolderAsync("writer", "one");

@@ -53,7 +53,8 @@ public sealed class ClientServicesTests
         builder.Services.AddKevaClient();
         using var host = builder.Build();
 
-        Assert.Contains(sentence, (await Assert.ThrowsAsync<OptionsValidationException>(() => host.StartAsync())).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            sentence, (await Assert.ThrowsAsync<OptionsValidationException>(() => host.StartAsync())).Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -113,7 +114,8 @@ public sealed class ClientServicesTests
         await using var gateway = await TestGateway.StartAsync();
         var log = new RecordingLogger();
         using var loggers = LoggerFactory.Create(builder => builder.AddProvider(log));
-        await using var keva = new KevaClient(new KevaClientOptions { Addresses = $"{Nobody},{gateway.Server.Addresses[0]}", LoggerFactory = loggers });
+        await using var keva = new KevaClient(
+            new KevaClientOptions { Addresses = $"{Nobody},{gateway.Server.Addresses[0]}", LoggerFactory = loggers });
 
         await Task.WhenAll(Enumerable.Range(0, 50).Select(number => keva.SetAsync($"{number}", "secret")));
 

@@ -33,7 +33,10 @@ public sealed class ClientSettingsTests
     public void A_token_is_taken_without_the_end_of_its_line_and_never_shown()
     {
         Assert.Equal("keva_1", ClientSettings.Of(new KevaClientOptions { Token = "keva_1\r\n" }).Token);
-        Assert.DoesNotContain("se cret", Assert.Throws<ArgumentException>(() => ClientSettings.Of(new KevaClientOptions { Token = "se cret" })).Message, StringComparison.Ordinal);
+        Assert.DoesNotContain(
+            "se cret",
+            Assert.Throws<ArgumentException>(() => ClientSettings.Of(new KevaClientOptions { Token = "se cret" })).Message,
+            StringComparison.Ordinal);
     }
 
     [Fact]
@@ -42,8 +45,14 @@ public sealed class ClientSettingsTests
         var file = Path.GetTempFileName();
         try
         {
-            Assert.Contains(file, Assert.Throws<ArgumentException>(() => ClientSettings.Of(new KevaClientOptions { AuthorityFile = file })).Message, StringComparison.Ordinal);
-            Assert.Contains(file, Assert.Throws<ArgumentException>(() => ClientSettings.Of(new KevaClientOptions { AuthorityFile = file + "x" })).Message, StringComparison.Ordinal);
+            Assert.Contains(
+                file,
+                Assert.Throws<ArgumentException>(() => ClientSettings.Of(new KevaClientOptions { AuthorityFile = file })).Message,
+                StringComparison.Ordinal);
+            Assert.Contains(
+                file,
+                Assert.Throws<ArgumentException>(() => ClientSettings.Of(new KevaClientOptions { AuthorityFile = file + "x" })).Message,
+                StringComparison.Ordinal);
         }
         finally
         {

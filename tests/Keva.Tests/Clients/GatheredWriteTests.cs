@@ -17,7 +17,9 @@ public sealed class GatheredWriteTests
         byte[] bytes = [0, 255, (byte)'"'];
 
         var texts = Enumerable.Range(0, Calls).Select(number => keva.SetAsync($"text/{number}", $"\"{number}\" ü")).ToArray();
-        var binaries = Enumerable.Range(0, Calls).Select(number => keva.SetAsync($"bytes/{number}", bytes, TimeSpan.FromHours(1))).ToArray();
+        var binaries = Enumerable.Range(0, Calls)
+            .Select(number => keva.SetAsync($"bytes/{number}", bytes, TimeSpan.FromHours(1)))
+            .ToArray();
         await Task.WhenAll([.. texts, .. binaries]);
 
         for (var i = 0; i < Calls; i++)
@@ -39,7 +41,8 @@ public sealed class GatheredWriteTests
         await using var gateway = await TestGateway.StartAsync();
         await using var keva = new KevaClient(gateway.Server.Addresses[0].ToString());
 
-        var revisions = await Task.WhenAll(Enumerable.Range(0, Calls).Select(number => keva.SetAsync(number % 2 == 0 ? "a" : $"{number}", $"{number}")));
+        var revisions = await Task.WhenAll(
+            Enumerable.Range(0, Calls).Select(number => keva.SetAsync(number % 2 == 0 ? "a" : $"{number}", $"{number}")));
 
         Assert.Equal(Calls / 2, revisions.Where((_, number) => number % 2 == 0).Distinct().Count());
         var last = await keva.GetAsync("a");

@@ -48,7 +48,8 @@ public sealed class KevaClientTests : IAsyncLifetime
         Assert.InRange(connections.PooledConnectionLifetime, TimeSpan.FromMinutes(1), TimeSpan.FromMinutes(5));
         connections.PooledConnectionLifetime = TimeSpan.FromMilliseconds(1);
         using var handler = new WatchCounter(connections);
-        await using var client = new KevaClient(new KevaClientOptions { Addresses = gateway.Client.BaseAddress!.ToString(), Handler = handler });
+        await using var client = new KevaClient(
+            new KevaClientOptions { Addresses = gateway.Client.BaseAddress!.ToString(), Handler = handler });
         await using var changes = client.WatchAsync("a", since: 0).GetAsyncEnumerator();
 
         for (var i = 1; i <= Writes; i++)
@@ -77,7 +78,8 @@ public sealed class KevaClientTests : IAsyncLifetime
             }
 
             places.Add(request.Headers.GetValues("Keva-Lock-Place").Single());
-            var answer = StandIn.Json(places.Count < 3 ? """{"error":"Another session holds the lock.","code":"locked"}""" : """{"fence":7}""");
+            var answer = StandIn.Json(
+                places.Count < 3 ? """{"error":"Another session holds the lock.","code":"locked"}""" : """{"fence":7}""");
             answer.StatusCode = places.Count < 3 ? HttpStatusCode.Conflict : HttpStatusCode.OK;
             return Task.FromResult(answer);
         });
@@ -113,7 +115,8 @@ public sealed class KevaClientTests : IAsyncLifetime
         Assert.False(await keva.TryDeleteAsync("a", first));
         Assert.False(await keva.TryTouchAsync("a", TimeSpan.FromMinutes(1), first));
         Assert.False(await keva.DeleteAsync("b"));
-        Assert.False((await keva.TransactAsync(new KevaTransaction { If = [KevaCondition.IsMissing("a")], Then = [KevaCommand.Delete("a")] })).Succeeded);
+        Assert.False((await keva.TransactAsync(
+            new KevaTransaction { If = [KevaCondition.IsMissing("a")], Then = [KevaCommand.Delete("a")] })).Succeeded);
 
         var tooLong = await Assert.ThrowsAsync<KevaException>(() => keva.SetAsync("a", new byte[(1 << 20) + 1]));
         Assert.Equal(("value_too_large", 413), (tooLong.Code, tooLong.Status));
@@ -129,7 +132,9 @@ public sealed class KevaClientTests : IAsyncLifetime
         var tooLong = new string('k', 4097);
         string[] keys = ["bytes", "quoted", "none", tooLong];
 
-        var reads = Enumerable.Range(0, 400).Select(i => (Key: keys[i % keys.Length], Task: keva.GetAsync(keys[i % keys.Length]))).ToArray();
+        var reads = Enumerable.Range(0, 400)
+            .Select(i => (Key: keys[i % keys.Length], Task: keva.GetAsync(keys[i % keys.Length])))
+            .ToArray();
 
         foreach (var (key, read) in reads)
         {

@@ -16,7 +16,8 @@ public sealed class KevaOperationsTests(GuardedNode node) : IClassFixture<Guarde
 
     public Task InitializeAsync()
     {
-        keva = new KevaClient(new KevaClientOptions { Addresses = node.Alone.Node.Addresses[0].ToString(), Token = node.SecretOf("admin") });
+        keva = new KevaClient(
+            new KevaClientOptions { Addresses = node.Alone.Node.Addresses[0].ToString(), Token = node.SecretOf("admin") });
         return Task.CompletedTask;
     }
 
@@ -26,11 +27,13 @@ public sealed class KevaOperationsTests(GuardedNode node) : IClassFixture<Guarde
     public async Task The_cluster_shows_itself_and_who_gossips()
     {
         var cluster = await Operations.GetClusterAsync();
-        Assert.Equal(("keva", Alone, Alone, true, null), (cluster.Name, cluster.Node, cluster.Leader, cluster.IsReady, cluster.NotReadyReason));
+        Assert.Equal(
+            ("keva", Alone, Alone, true, null), (cluster.Name, cluster.Node, cluster.Leader, cluster.IsReady, cluster.NotReadyReason));
         Assert.InRange(cluster.AppliedIndex, 1, cluster.CommitIndex);
         Assert.Empty(cluster.UpgradeWaitsFor);
         var member = Assert.Single(cluster.Members);
-        Assert.Equal((Alone, "leader", "up", node.Alone.Node.Addresses[0].Authority), (member.Name, member.Role, member.Status, member.HttpAddress));
+        Assert.Equal(
+            (Alone, "leader", "up", node.Alone.Node.Addresses[0].Authority), (member.Name, member.Role, member.Status, member.HttpAddress));
         Assert.NotNull(member.Version);
 
         var gossiping = Assert.Single(await Operations.GetGossipMembersAsync());
@@ -68,7 +71,8 @@ public sealed class KevaOperationsTests(GuardedNode node) : IClassFixture<Guarde
     {
         var secret = await Operations.CreateTokenAsync("ci", ["read:app/*"], TimeSpan.FromHours(1));
         Assert.StartsWith("keva_", secret, StringComparison.Ordinal);
-        Assert.Equal("precondition_failed", (await Assert.ThrowsAsync<KevaException>(() => Operations.CreateTokenAsync("ci", ["read:app/*"]))).Code);
+        Assert.Equal(
+            "precondition_failed", (await Assert.ThrowsAsync<KevaException>(() => Operations.CreateTokenAsync("ci", ["read:app/*"]))).Code);
 
         var token = Assert.Single(await Operations.GetTokensAsync(), token => token.Name == "ci");
         Assert.Equal(["read:app/*"], token.Allow);

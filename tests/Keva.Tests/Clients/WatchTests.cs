@@ -62,14 +62,18 @@ public sealed class WatchTests
         });
         var keva = nodes.CreateClient();
         await using var changes = keva.WatchAsync("a").GetAsyncEnumerator();
-        Task[] waits = [changes.MoveNextAsync().AsTask(), keva.WaitForChangeAsync("a", 0, TimeSpan.FromMinutes(10)), keva.AcquireLockAsync("a")];
+        Task[] waits =
+            [changes.MoveNextAsync().AsTask(), keva.WaitForChangeAsync("a", 0, TimeSpan.FromMinutes(10)), keva.AcquireLockAsync("a")];
         Assert.All(waits, wait => Assert.False(wait.IsCompleted));
 
         await keva.DisposeAsync();
 
         foreach (var wait in waits)
         {
-            Assert.Contains(nameof(KevaClient), (await Assert.ThrowsAsync<ObjectDisposedException>(() => wait.WaitAsync(Deadline))).ObjectName, StringComparison.Ordinal);
+            Assert.Contains(
+                nameof(KevaClient),
+                (await Assert.ThrowsAsync<ObjectDisposedException>(() => wait.WaitAsync(Deadline))).ObjectName,
+                StringComparison.Ordinal);
         }
     }
 

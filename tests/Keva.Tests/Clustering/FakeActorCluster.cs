@@ -4,7 +4,7 @@ using Keva.Raft.Membership;
 
 namespace Keva.Tests.Clustering;
 
-/// <summary>Records a node's calls to the cluster of actor systems.</summary>
+/// <summary>Records a node's calls to the Akka cluster.</summary>
 internal sealed class FakeActorCluster(NodeRun self) : IActorCluster
 {
     public NodeRun Self => self;
@@ -21,7 +21,8 @@ internal sealed class FakeActorCluster(NodeRun self) : IActorCluster
 
     public void JoinItself() => Asked.Add("join itself");
 
-    public void Join(IReadOnlyList<(string Name, NodeId Node)> nodes) => Asked.Add("join " + string.Join(", ", nodes.Select(node => node.Name)));
+    public void Join(IReadOnlyList<(string Name, NodeId Node)> nodes) =>
+        Asked.Add("join " + string.Join(", ", nodes.Select(node => node.Name)));
 
     public void Down(NodeRun run) => Asked.Add($"down {run.Node.Value}");
 }

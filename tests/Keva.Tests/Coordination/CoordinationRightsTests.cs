@@ -24,7 +24,8 @@ public sealed class CoordinationRightsTests(GuardedNode node) : IClassFixture<Gu
         Assert.NotNull(handle);
 
         var times = new TimeoutSettings(LeaseOwner.HeartbeatInterval, LeaseOwner.HeartbeatTimeout, LeaseOwner.OperationTimeout);
-        var lease = new KevaLease(new LeaseSettings("app-akka-sbr", "a", times, Config.Empty), client, TimeProvider.System, NoLogger.Instance);
+        var lease = new KevaLease(
+            new LeaseSettings("app-akka-sbr", "a", times, Config.Empty), client, TimeProvider.System, NoLogger.Instance);
         Assert.True(await lease.Acquire());
         Assert.True(await lease.Release());
 

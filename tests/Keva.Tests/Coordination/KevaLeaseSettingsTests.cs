@@ -20,7 +20,8 @@ public sealed class KevaLeaseSettingsTests
         Assert.Equal(typeof(KevaLease), Type.GetType(settings.GetString("lease-class"), throwOnError: true));
         Assert.Equal("http://a:3800,http://b:3800", settings.GetString("address"));
         var times = TimeoutSettings.Create(settings.WithFallback(LeaseProvider.DefaultConfig().GetConfig("akka.coordination.lease")));
-        Assert.Equal((120, 12, 5), (times.HeartbeatTimeout.TotalSeconds, times.HeartbeatInterval.TotalSeconds, times.OperationTimeout.TotalSeconds));
+        Assert.Equal(
+            (120, 12, 5), (times.HeartbeatTimeout.TotalSeconds, times.HeartbeatInterval.TotalSeconds, times.OperationTimeout.TotalSeconds));
     }
 
     [Fact]
@@ -33,7 +34,8 @@ public sealed class KevaLeaseSettingsTests
             lease.HeartbeatInterval = TimeSpan.FromSeconds(1);
         }));
         Assert.Equal("shop \"1\"/", settings.GetString("key-prefix"));
-        Assert.Equal((5, 1), (settings.GetTimeSpan("heartbeat-timeout").TotalSeconds, settings.GetTimeSpan("heartbeat-interval").TotalSeconds));
+        Assert.Equal(
+            (5, 1), (settings.GetTimeSpan("heartbeat-timeout").TotalSeconds, settings.GetTimeSpan("heartbeat-interval").TotalSeconds));
         Assert.Equal("", settings.GetString("address"));
     }
 
@@ -51,7 +53,8 @@ public sealed class KevaLeaseSettingsTests
         });
         using var client = refusing.CreateClient();
         var times = new TimeoutSettings(LeaseOwner.HeartbeatInterval, LeaseOwner.HeartbeatTimeout, LeaseOwner.OperationTimeout);
-        var lease = new KevaLease(new LeaseSettings("app-akka-sbr", "a", times, Config.Empty), client, TimeProvider.System, Logging.GetLogger(system, "test"));
+        var lease = new KevaLease(
+            new LeaseSettings("app-akka-sbr", "a", times, Config.Empty), client, TimeProvider.System, Logging.GetLogger(system, "test"));
         await lease.TryAddressAsync();
         Assert.Contains("unauthenticated", await warning.Task.WaitAsync(TimeSpan.FromSeconds(30)), StringComparison.Ordinal);
     }

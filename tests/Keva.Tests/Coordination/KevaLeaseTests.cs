@@ -255,7 +255,9 @@ public sealed class KevaLeaseTests : IDisposable
     {
         // Each owner has its own connections and its own clock. Some clocks run slower than the cluster's, and some faster.
         var dice = new Random(seed);
-        var places = Enumerable.Range(0, 3).Select(number => new Place($"owner{number}", new ManualTime(), 0.95 + (number * 0.05), new Wire(cluster, seed + number))).ToArray();
+        var places = Enumerable.Range(0, 3)
+            .Select(number => new Place($"owner{number}", new ManualTime(), 0.95 + (number * 0.05), new Wire(cluster, seed + number)))
+            .ToArray();
         var running = places.Select(place => place.Start()).ToArray();
         var believed = 0;
         for (var moment = 0; moment < 5000; moment++)

@@ -18,7 +18,11 @@ internal sealed class LeaseOwner : IDisposable
     public LeaseOwner(HttpMessageHandler cluster, TimeProvider clock, string name = "a", string lease = "app-akka-sbr")
     {
         client = new KevaClient(new KevaClientOptions { Handler = cluster }, clock);
-        Lease = new KevaLease(new LeaseSettings(lease, name, new TimeoutSettings(HeartbeatInterval, HeartbeatTimeout, OperationTimeout), Config.Empty), client, clock, NoLogger.Instance);
+        Lease = new KevaLease(
+            new LeaseSettings(lease, name, new TimeoutSettings(HeartbeatInterval, HeartbeatTimeout, OperationTimeout), Config.Empty),
+            client,
+            clock,
+            NoLogger.Instance);
     }
 
     public KevaLease Lease { get; }

@@ -13,7 +13,8 @@ public sealed class SerfDiscoveryTests
 {
     private static readonly KevaGossipMember[] Members =
     [
-        Member("host1", "10.0.0.1:3700", "alive", ("cluster", "keva/00000000000000aa"), ("http", "10.0.0.1:3800"), ("keva", "10.0.0.1:3700")),
+        Member(
+            "host1", "10.0.0.1:3700", "alive", ("cluster", "keva/00000000000000aa"), ("http", "10.0.0.1:3800"), ("keva", "10.0.0.1:3700")),
         Member("host2", "10.0.0.2:3700", "alive", ("cluster", "keva"), ("http", "host2.example:3801"), ("keva", "10.0.0.2:3700")),
         Member("host3", "10.0.0.3:3700", "failed", ("cluster", "keva/00000000000000aa"), ("http", "10.0.0.3:3800")),
         Member("host4", "[::1]:3700", "alive", ("cluster", "keva/00000000000000aa"), ("http", "[::1]:3800")),

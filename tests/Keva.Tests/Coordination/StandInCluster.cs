@@ -75,14 +75,18 @@ internal sealed class StandInCluster(ManualTime clock) : HttpMessageHandler
     private async Task<Answer> AnswerAsync(HttpRequestMessage request, string path, string body, CancellationToken cancellation)
     {
         var parts = path.Split('?');
-        var query = parts.Length < 2 ? [] : parts[1].Split('&').Select(pair => pair.Split('=')).ToDictionary(pair => pair[0], pair => pair[1], StringComparer.Ordinal);
+        var query = parts.Length < 2
+            ? []
+            : parts[1].Split('&').Select(pair => pair.Split('=')).ToDictionary(pair => pair[0], pair => pair[1], StringComparer.Ordinal);
         var name = parts[0][(parts[0].LastIndexOf('/') + 1)..];
         if (parts[0].StartsWith("/v1/locks/", StringComparison.Ordinal))
         {
             return await LockAsync(Uri.UnescapeDataString(parts[0]["/v1/locks/".Length..]), body, cancellation);
         }
 
-        return Look(() => parts[0].StartsWith("/v1/sessions", StringComparison.Ordinal) ? AboutSession(request, name, body) : Once(request, () => AboutKey(request, Uri.UnescapeDataString(name), query, body)));
+        return Look(() => parts[0].StartsWith("/v1/sessions", StringComparison.Ordinal)
+            ? AboutSession(request, name, body)
+            : Once(request, () => AboutKey(request, Uri.UnescapeDataString(name), query, body)));
     }
 
     private Answer AboutSession(HttpRequestMessage request, string id, string body)
@@ -91,7 +95,8 @@ internal sealed class StandInCluster(ManualTime clock) : HttpMessageHandler
         {
             var ttl = JsonDocument.Parse(body).RootElement.GetProperty("ttl").GetString()!;
             id = string.Create(CultureInfo.InvariantCulture, $"s{++revision}");
-            sessions[id] = new Session(TimeSpan.FromMilliseconds(long.Parse(ttl[..^2], CultureInfo.InvariantCulture)), clock.GetTimestamp());
+            sessions[id] = new Session(
+                TimeSpan.FromMilliseconds(long.Parse(ttl[..^2], CultureInfo.InvariantCulture)), clock.GetTimestamp());
             return new Answer(HttpStatusCode.OK, $$"""{"id":"{{id}}"}""");
         }
 
@@ -119,14 +124,17 @@ internal sealed class StandInCluster(ManualTime clock) : HttpMessageHandler
             return known is null ? new Answer(HttpStatusCode.NoContent, "") : new Answer(HttpStatusCode.OK, known.Value, known.Revision);
         }
 
-        if (request.Headers.TryGetValues("If-Match", out var wanted) && wanted.Single() != string.Create(CultureInfo.InvariantCulture, $"\"{known?.Revision ?? 0}\""))
+        if (request.Headers.TryGetValues("If-Match", out var wanted)
+            && wanted.Single() != string.Create(CultureInfo.InvariantCulture, $"\"{known?.Revision ?? 0}\""))
         {
             return Refused(HttpStatusCode.PreconditionFailed, "precondition_failed");
         }
 
         if (request.Method == HttpMethod.Delete)
         {
-            return keys.Remove(key) ? new Answer(HttpStatusCode.OK, $$"""{"revision":{{++revision}}}""") : new Answer(HttpStatusCode.NoContent, "");
+            return keys.Remove(key)
+                ? new Answer(HttpStatusCode.OK, $$"""{"revision":{{++revision}}}""")
+                : new Answer(HttpStatusCode.NoContent, "");
         }
 
         if (query.TryGetValue("session", out var session) && !sessions.ContainsKey(session))
@@ -152,7 +160,9 @@ internal sealed class StandInCluster(ManualTime clock) : HttpMessageHandler
     {
         var message = JsonDocument.Parse(body).RootElement;
         var session = message.GetProperty("session").GetString()!;
-        var wait = message.TryGetProperty("wait", out var text) ? TimeSpan.FromMilliseconds(long.Parse(text.GetString()![..^2], CultureInfo.InvariantCulture)) : TimeSpan.Zero;
+        var wait = message.TryGetProperty("wait", out var text)
+            ? TimeSpan.FromMilliseconds(long.Parse(text.GetString()![..^2], CultureInfo.InvariantCulture))
+            : TimeSpan.Zero;
         var over = Task.Delay(wait, clock, cancellation);
         while (true)
         {

@@ -54,7 +54,8 @@ public sealed class BackupEndpointTests
     [Fact]
     public async Task A_refusal_is_one_of_the_usual_errors()
     {
-        await using var gateway = await StartAsync(_ => Task.FromResult(new BackupOpening(null, new KevaFailure(KevaError.NoLeader, "no leader"))));
+        await using var gateway = await StartAsync(_ =>
+            Task.FromResult(new BackupOpening(null, new KevaFailure(KevaError.NoLeader, "no leader"))));
         using var response = await gateway.Client.GetAsync("/v1/backup");
 
         Assert.Equal(HttpStatusCode.ServiceUnavailable, response.StatusCode);
@@ -80,7 +81,8 @@ public sealed class BackupEndpointTests
 
         public TaskCompletionSource Closed { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-        public CheckpointMetadata Metadata { get; } = new(new EntryId(new LogIndex(9), new Term(1)), Revision: 7, StateHash: 0, ClusterConfiguration.Empty);
+        public CheckpointMetadata Metadata { get; } = new(
+            new EntryId(new LogIndex(9), new Term(1)), Revision: 7, StateHash: 0, ClusterConfiguration.Empty);
 
         public long RecordCount => records.Length;
 

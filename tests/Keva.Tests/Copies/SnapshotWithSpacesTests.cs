@@ -19,7 +19,11 @@ public sealed class SnapshotWithSpacesTests
         {
             var snapshot = new SnapshotWithSpaces(
                 new ListedSnapshot(Split(cluster, ' '), chunk, revision: 3),
-                [.. Split(spaces, ' ').Select(space => space.Split(':')).Select(space => ((ReadOnlyMemory<byte>)Bytes(space[0]), (ICheckpointSnapshot)new ListedSnapshot(Split(space[1], ','), chunk, revision: 9)))]);
+                [.. Split(spaces, ' ')
+                    .Select(space => space.Split(':'))
+                    .Select(space =>
+                        ((ReadOnlyMemory<byte>)Bytes(space[0]),
+                            (ICheckpointSnapshot)new ListedSnapshot(Split(space[1], ','), chunk, revision: 9)))]);
             var keys = new List<string>();
             CheckpointChunk? read = null;
             for (var number = 0; read is not { IsLast: true }; number++)

@@ -29,14 +29,18 @@ public sealed class DashboardPageTests
 
         var response = await gateway.SendAsync("GET", "/", AsBrowser);
 
-        Assert.Equal((200, "text/html; charset=utf-8", "Accept"), (response.Status, response.Headers["content-type"], response.Headers["vary"]));
+        Assert.Equal(
+            (200, "text/html; charset=utf-8", "Accept"), (response.Status, response.Headers["content-type"], response.Headers["vary"]));
         Assert.Equal(
             "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; "
             + "connect-src 'self' http://127.0.0.1:3801 http://127.0.0.1:3802; "
             + "base-uri 'none'; form-action 'none'; frame-ancestors 'none'",
             response.Headers["content-security-policy"]);
-        Assert.Equal(("nosniff", "no-referrer", "no-cache"), (response.Headers["x-content-type-options"], response.Headers["referrer-policy"], response.Headers["cache-control"]));
-        Assert.Contains("name=\"keva-members\" content=\"http://127.0.0.1:3801 http://127.0.0.1:3802\"", response.Text, StringComparison.Ordinal);
+        Assert.Equal(
+            ("nosniff", "no-referrer", "no-cache"),
+            (response.Headers["x-content-type-options"], response.Headers["referrer-policy"], response.Headers["cache-control"]));
+        Assert.Contains(
+            "name=\"keva-members\" content=\"http://127.0.0.1:3801 http://127.0.0.1:3802\"", response.Text, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -57,7 +61,8 @@ public sealed class DashboardPageTests
 
         var response = await gateway.SendAsync("GET", "/", AsBrowser);
 
-        Assert.Contains("connect-src 'self' http://good.example:3800; base-uri", response.Headers["content-security-policy"], StringComparison.Ordinal);
+        Assert.Contains(
+            "connect-src 'self' http://good.example:3800; base-uri", response.Headers["content-security-policy"], StringComparison.Ordinal);
         Assert.Contains("content=\"http://good.example:3800\"", response.Text, StringComparison.Ordinal);
     }
 
@@ -96,13 +101,15 @@ public sealed class DashboardPageTests
                 ".svg" => "image/svg+xml",
                 _ => "unknown",
             };
-            Assert.Equal((200, type, "nosniff"), (response.Status, response.Headers["content-type"], response.Headers["x-content-type-options"]));
+            Assert.Equal(
+                (200, type, "nosniff"), (response.Status, response.Headers["content-type"], response.Headers["x-content-type-options"]));
             Assert.Equal(file.Content.ToArray(), response.Body);
             Assert.Equal(304, again.Status);
         }
 
         var named = DashboardFile.LoadAll()
-            .SelectMany(file => Regex.Matches(TextOf(file), "(?:/dashboard/|from '\\./)(?<name>[a-z-]+\\.[a-z]+)", RegexOptions.None, TimeSpan.FromSeconds(1)))
+            .SelectMany(file => Regex.Matches(
+                TextOf(file), "(?:/dashboard/|from '\\./)(?<name>[a-z-]+\\.[a-z]+)", RegexOptions.None, TimeSpan.FromSeconds(1)))
             .Select(match => match.Groups["name"].Value);
         Assert.Empty(named.Except(files.Select(file => file.Name)));
         Assert.Equal(404, (await connection.SendAsync("GET", "/dashboard/index.html")).Status);
@@ -135,8 +142,10 @@ public sealed class DashboardPageTests
         var code = Between(files["tables.js"], $"const {columns} = [", "];");
 
         Assert.Equal(
-            Regex.Matches(code, "label: '(?<label>[^']+)'", RegexOptions.None, TimeSpan.FromSeconds(1)).Select(match => match.Groups["label"].Value),
-            Regex.Matches(headings, "<th[^>]*>(?<label>[^<]+)</th>", RegexOptions.None, TimeSpan.FromSeconds(1)).Select(match => match.Groups["label"].Value));
+            Regex.Matches(code, "label: '(?<label>[^']+)'", RegexOptions.None, TimeSpan.FromSeconds(1))
+                .Select(match => match.Groups["label"].Value),
+            Regex.Matches(headings, "<th[^>]*>(?<label>[^<]+)</th>", RegexOptions.None, TimeSpan.FromSeconds(1))
+                .Select(match => match.Groups["label"].Value));
     }
 
     private static string Between(string text, string start, string end) => text.Split(start, 2)[1].Split(end, 2)[0];

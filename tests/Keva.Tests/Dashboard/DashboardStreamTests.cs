@@ -13,7 +13,8 @@ public sealed class DashboardStreamTests : IAsyncLifetime
     private TestGateway gateway = null!;
 
     public async Task InitializeAsync() => gateway = await TestGateway.StartAsync(
-        moreRoutes: DashboardRoutes.Of(new DashboardFeed(() => source, time), events, new ListedStore().ListAsync, new ScriptedKeyValueService()));
+        moreRoutes: DashboardRoutes.Of(
+            new DashboardFeed(() => source, time), events, new ListedStore().ListAsync, new ScriptedKeyValueService()));
 
     public async Task DisposeAsync() => await gateway.DisposeAsync();
 
@@ -32,13 +33,21 @@ public sealed class DashboardStreamTests : IAsyncLifetime
             root.GetProperty("term").GetInt64(),
             root.GetProperty("commit_index").GetInt64(),
             root.GetProperty("applied_index").GetInt64()));
-        Assert.Equal(("host1", 1), (root.GetProperty("health").GetProperty("judged_by").GetString(), root.GetProperty("health").GetProperty("survives").GetInt32()));
-        Assert.Equal("""{"keys":2,"bytes":30,"revision":1,"checkpoint_index":9,"unsaved_keys":1,"unsaved_bytes":15}""", root.GetProperty("store").GetRawText());
-        Assert.Equal("""{"free_bytes":100,"total_bytes":1000,"journal_bytes":40,"checkpoint_bytes":20}""", root.GetProperty("disk").GetRawText());
+        Assert.Equal(
+            ("host1", 1),
+            (root.GetProperty("health").GetProperty("judged_by").GetString(),
+                root.GetProperty("health").GetProperty("survives").GetInt32()));
+        Assert.Equal(
+            """{"keys":2,"bytes":30,"revision":1,"checkpoint_index":9,"unsaved_keys":1,"unsaved_bytes":15}""",
+            root.GetProperty("store").GetRawText());
+        Assert.Equal(
+            """{"free_bytes":100,"total_bytes":1000,"journal_bytes":40,"checkpoint_bytes":20}""", root.GetProperty("disk").GetRawText());
         Assert.Equal("""{"queued_writes":3,"last_commit_ms":2,"stalled":false}""", root.GetProperty("journal").GetRawText());
         Assert.Equal("""{"interval_ms":1000,"reads":[[0.5,7]],"writes":[],"failed":1}""", root.GetProperty("traffic").GetRawText());
         Assert.Equal("slow_disk", root.GetProperty("warnings")[0].GetProperty("code").GetString());
-        Assert.Equal(["host1", "host2", "host3"], root.GetProperty("members").EnumerateArray().Select(member => member.GetProperty("name").GetString()!));
+        Assert.Equal(
+            ["host1", "host2", "host3"],
+            root.GetProperty("members").EnumerateArray().Select(member => member.GetProperty("name").GetString()!));
     }
 
     [Fact]
@@ -102,7 +111,8 @@ public sealed class DashboardStreamTests : IAsyncLifetime
     private async Task<StreamReader> OpenAsync(string path)
     {
         var response = await gateway.Client.GetAsync(path, HttpCompletionOption.ResponseHeadersRead);
-        Assert.Equal(("text/event-stream", true), (response.Content.Headers.ContentType?.ToString(), response.Headers.CacheControl?.NoStore));
+        Assert.Equal(
+            ("text/event-stream", true), (response.Content.Headers.ContentType?.ToString(), response.Headers.CacheControl?.NoStore));
         return new StreamReader(await response.Content.ReadAsStreamAsync());
     }
 

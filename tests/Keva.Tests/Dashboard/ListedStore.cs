@@ -13,5 +13,7 @@ internal sealed class ListedStore
     public bool IsThere { get; set; } = true;
 
     public Task<ListOutcome> ListAsync(KeyRange range) => Task.FromResult(
-        IsThere ? KeyListing.Of(Replica.Machine, range) : new ListOutcome { Error = new KevaFailure(KevaError.Joining, "This node has no data yet.") });
+        IsThere
+            ? KeyListing.Of(Replica.Machine, range)
+            : new ListOutcome { Error = new KevaFailure(KevaError.Joining, "This node has no data yet.") });
 }

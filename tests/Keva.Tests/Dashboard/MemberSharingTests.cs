@@ -36,7 +36,9 @@ public sealed class MemberSharingTests : IAsyncLifetime
         var preflight = await gateway.SendAsync(
             "OPTIONS", Key, "Origin: http://127.0.0.1:3802\r\nAccess-Control-Request-Method: DELETE\r\nSec-Fetch-Site: same-site\r\n");
 
-        Assert.Equal((204, "http://127.0.0.1:3802", "GET, PUT, DELETE"), (preflight.Status, preflight.Headers["access-control-allow-origin"], preflight.Headers["access-control-allow-methods"]));
+        Assert.Equal(
+            (204, "http://127.0.0.1:3802", "GET, PUT, DELETE"),
+            (preflight.Status, preflight.Headers["access-control-allow-origin"], preflight.Headers["access-control-allow-methods"]));
     }
 
     [Theory]
@@ -57,7 +59,8 @@ public sealed class MemberSharingTests : IAsyncLifetime
         var set = await gateway.SendAsync("PUT", Key, headers, "value");
         var preflight = await gateway.SendAsync("OPTIONS", Key, $"{headers}Access-Control-Request-Method: PUT\r\n");
 
-        Assert.All(new[] { get, list, set, preflight }, response => Assert.DoesNotContain("access-control-allow-origin", response.Headers.Keys));
+        Assert.All(
+            new[] { get, list, set, preflight }, response => Assert.DoesNotContain("access-control-allow-origin", response.Headers.Keys));
         Assert.Equal((403, 403), (set.Status, preflight.Status));
         Assert.Null(gateway.Service["a"]);
     }

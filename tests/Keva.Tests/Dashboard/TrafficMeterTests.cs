@@ -52,7 +52,8 @@ public sealed class TrafficMeterTests : IDisposable
     {
         using var traffic = new TrafficMeter(meter, time);
         using var other = new Meter("Keva");
-        other.CreateHistogram<double>("keva_http_request_duration_seconds").Record(1, new("method", "GET"), new("route", Key), new KeyValuePair<string, object?>("code", "200"));
+        other.CreateHistogram<double>("keva_http_request_duration_seconds")
+            .Record(1, new("method", "GET"), new("route", Key), new KeyValuePair<string, object?>("code", "200"));
 
         Assert.Empty(traffic.Take().Reads);
     }

@@ -31,7 +31,12 @@ public sealed class ActorSystemConfigurationTests : IDisposable
 
         Assert.Equal("INFO", config.GetString("akka.loglevel"));
         Assert.Equal(["One, Mine", "Two, Mine", "C:\\three"], config.GetStringList("akka.extensions"));
-        Assert.Equal("json", config.GetConfig("akka.actor.serialization-bindings").AsEnumerable().Single(binding => binding.Key == "System.Object").Value.GetString());
+        Assert.Equal(
+            "json",
+            config.GetConfig("akka.actor.serialization-bindings")
+                .AsEnumerable()
+                .Single(binding => binding.Key == "System.Object").Value
+                .GetString());
         Assert.Equal(5, config.GetConfig("akka.actor.deployment").GetInt("/worker.nr-of-instances"));
     }
 

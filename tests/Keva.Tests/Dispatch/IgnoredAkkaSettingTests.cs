@@ -34,18 +34,27 @@ public sealed class IgnoredAkkaSettingTests : IDisposable
 
         Assert.Equal(
             [
-                (" --set akka.cluster.split-brain-resolver.active-strategy", "The log decides which nodes are down; the time is cluster.down-after."),
+                (" --set akka.cluster.split-brain-resolver.active-strategy",
+                    "The log decides which nodes are down; the time is cluster.down-after."),
                 ($"{file}:3 akka.cluster.seed-nodes", "Nodes find each other through keva.toml or --join."),
-                ($"{file}:5 akka.remote.dot-netty.tcp.port", "Nodes connect through keva_port, with the settings of transport and the certificates of [security]."),
+                ($"{file}:5 akka.remote.dot-netty.tcp.port",
+                    "Nodes connect through keva_port, with the settings of transport and the certificates of [security]."),
                 ($"{file}:6 akka.remote.retry-gate-closed-for", "Keva needs its own value there."),
             ],
-            ignored.Select(one => (one.Place.StartsWith("--set", StringComparison.Ordinal) ? $" {one.Place}" : $"{one.Place} {one.Setting}", one.Instead)).Order());
+            ignored
+                .Select(one =>
+                    (one.Place.StartsWith("--set", StringComparison.Ordinal) ? $" {one.Place}" : $"{one.Place} {one.Setting}", one.Instead))
+                .Order());
     }
 
     [Fact]
     public void Whatever_Keva_needs_otherwise_is_named()
     {
-        var needed = Leaves(ActorClusterConfiguration.Common).Concat(Leaves(ActorClusterConfiguration.WithoutApplication)).Concat(Leaves(RemotingConfiguration.Hocon)).Distinct().ToArray();
+        var needed = Leaves(ActorClusterConfiguration.Common)
+            .Concat(Leaves(ActorClusterConfiguration.WithoutApplication))
+            .Concat(Leaves(RemotingConfiguration.Hocon))
+            .Distinct()
+            .ToArray();
         Assert.True(needed.Length > 20, string.Join(", ", needed));
 
         var ignored = Find(new StartOptions { Set = [.. needed.Select(path => $"{path}=mine")] });
@@ -69,7 +78,10 @@ public sealed class IgnoredAkkaSettingTests : IDisposable
     private static IgnoredAkkaSetting[] Find(StartOptions options)
     {
         var settings = Load(options);
-        return [.. IgnoredAkkaSettings.Find(settings.Akka, OwnActorSystem.ConfigurationOf(settings, Config.Empty).WithFallback(ConfigurationFactory.Default()), isInApplication: false)];
+        return [.. IgnoredAkkaSettings.Find(
+            settings.Akka,
+            OwnActorSystem.ConfigurationOf(settings, Config.Empty).WithFallback(ConfigurationFactory.Default()),
+            isInApplication: false)];
     }
 
     private static NodeSettings Load(StartOptions options)
@@ -82,6 +94,8 @@ public sealed class IgnoredAkkaSettingTests : IDisposable
     private static IEnumerable<string> Leaves(Config config) => Leaves("", config.Root);
 
     private static IEnumerable<string> Leaves(string path, Akka.Configuration.Hocon.HoconValue value) => value.IsObject()
-        ? value.GetObject().Items.SelectMany(item => Leaves($"{path}{(path.Length > 0 ? "." : "")}{(item.Key.Contains('.', StringComparison.Ordinal) ? $"\"{item.Key}\"" : item.Key)}", item.Value))
+        ? value.GetObject().Items.SelectMany(item => Leaves(
+            $"{path}{(path.Length > 0 ? "." : "")}{(item.Key.Contains('.', StringComparison.Ordinal) ? $"\"{item.Key}\"" : item.Key)}",
+            item.Value))
         : [path];
 }

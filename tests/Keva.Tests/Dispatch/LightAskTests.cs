@@ -40,9 +40,12 @@ public sealed class LightAskTests : IDisposable
     [Fact]
     public void A_failure_and_an_answer_of_another_kind_are_exceptions()
     {
-        var actor = actors.Puppet((self, message) => self.From.Tell(message is "fail" ? new Status.Failure(new IOException("no disk")) : 7));
+        var actor = actors.Puppet((self, message) =>
+            self.From.Tell(message is "fail" ? new Status.Failure(new IOException("no disk")) : 7));
 
-        Assert.Equal("no disk", Assert.Throws<IOException>(() => NodeActors.Wait(actor.AskLightly("fail", NodeActors.Deadline, inTurn: false, Late))).Message);
+        Assert.Equal(
+            "no disk",
+            Assert.Throws<IOException>(() => NodeActors.Wait(actor.AskLightly("fail", NodeActors.Deadline, inTurn: false, Late))).Message);
         Assert.Throws<ArgumentException>(() => NodeActors.Wait(actor.AskLightly("other", NodeActors.Deadline, inTurn: true, Late)));
     }
 }

@@ -9,7 +9,8 @@ internal sealed class NodeActors : IDisposable
 {
     public static readonly TimeSpan Deadline = TimeSpan.FromSeconds(20);
 
-    public ActorSystem System { get; } = ActorSystem.Create("test", ActorSystemConfiguration.Of(SettingsLoader.Load(new StartOptions()).Settings!));
+    public ActorSystem System { get; } = ActorSystem.Create(
+        "test", ActorSystemConfiguration.Of(SettingsLoader.Load(new StartOptions()).Settings!));
 
     public IActorRef Puppet(Action<Puppet, object> handle) => System.ActorOf(Tests.Puppet.Props(handle));
 

@@ -43,7 +43,8 @@ public sealed class SleepingSchedulerTests : IDisposable
         Assert.Empty(happened);
         for (var i = 1; i < order.Length; i++)
         {
-            Assert.All(order[..i], earlier => Assert.False(expected[order[i]].Latest < expected[earlier].Earliest, $"{earlier} came before {order[i]}, which was due before it"));
+            Assert.All(order[..i], earlier => Assert.False(
+                expected[order[i]].Latest < expected[earlier].Earliest, $"{earlier} came before {order[i]}, which was due before it"));
         }
     }
 

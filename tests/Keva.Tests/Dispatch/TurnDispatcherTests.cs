@@ -137,7 +137,9 @@ public sealed class TurnDispatcherTests
         });
 
         // Retry: if the answer arrives before the caller awaits it, the caller continues on its own thread.
-        Assert.True(SpinWait.SpinUntil(() => NodeActors.Wait(AskAsync()), NodeActors.Deadline), "the one who asked goes on after the turn, on its thread");
+        Assert.True(
+            SpinWait.SpinUntil(() => NodeActors.Wait(AskAsync()), NodeActors.Deadline),
+            "the one who asked goes on after the turn, on its thread");
 
         async Task<bool> AskAsync()
         {

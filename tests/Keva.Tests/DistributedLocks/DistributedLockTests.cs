@@ -182,7 +182,23 @@ public sealed class DistributedLockTests : IDisposable
         var most = new string('a', 5000);
         string[] names =
         [
-            "", " ", "a", "A", "a/b", "a//b", "..", "a?b=c#d%2F", "\0", "a\0", "ключ", "\ud800", "\udfff", "\ud800a", most, most + "a", most + "A",
+            "",
+            " ",
+            "a",
+            "A",
+            "a/b",
+            "a//b",
+            "..",
+            "a?b=c#d%2F",
+            "\0",
+            "a\0",
+            "ключ",
+            "\ud800",
+            "\udfff",
+            "\ud800a",
+            most,
+            most + "a",
+            most + "A",
             "sha256:e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855",
         ];
         var handles = new List<IDistributedSynchronizationHandle>();
@@ -207,7 +223,8 @@ public sealed class DistributedLockTests : IDisposable
             SynchronizationContext.SetSynchronizationContext(new NobodyRuns());
             using var handle = provider.CreateLock("a").Acquire();
             Assert.Null(provider.CreateLock("a").TryAcquire());
-        }) { IsBackground = true };
+        })
+        { IsBackground = true };
         thread.Start();
         Assert.True(thread.Join(Patience));
         Assert.Empty(cluster.Locks);

@@ -25,15 +25,21 @@ public sealed partial class PageLinkTests
 
     private static bool LeadsSomewhere(string page, string target)
     {
-        var (file, heading) = target.IndexOf('#', StringComparison.Ordinal) is var mark and >= 0 ? (target[..mark], target[(mark + 1)..]) : (target, "");
+        var (file, heading) = target.IndexOf('#', StringComparison.Ordinal) is var mark and >= 0
+            ? (target[..mark], target[(mark + 1)..])
+            : (target, "");
         var path = file.Length == 0 ? page : Path.Combine(Path.GetDirectoryName(page)!, file);
-        return heading.Length == 0 ? Path.Exists(path) : File.Exists(path) && File.ReadLines(path).Where(line => line.StartsWith('#')).Any(line => AnchorOf(line) == heading);
+        return heading.Length == 0
+            ? Path.Exists(path)
+            : File.Exists(path) && File.ReadLines(path).Where(line => line.StartsWith('#')).Any(line => AnchorOf(line) == heading);
     }
 
     // Builds the anchor in the same way as GitHub.
     private static string AnchorOf(string heading) =>
-        string.Concat(heading.TrimStart('#').Trim().ToLowerInvariant().Where(c => char.IsLetterOrDigit(c) || c is ' ' or '-' or '_')).Replace(' ', '-');
+        string.Concat(heading.TrimStart('#').Trim().ToLowerInvariant().Where(c => char.IsLetterOrDigit(c) || c is ' ' or '-' or '_'))
+            .Replace(' ', '-');
 
-    [GeneratedRegex(@"\]\((?<target>[^)\s]+)\)", RegexOptions.ExplicitCapture | RegexOptions.CultureInvariant, matchTimeoutMilliseconds: 10_000)]
+    [GeneratedRegex(
+        @"\]\((?<target>[^)\s]+)\)", RegexOptions.ExplicitCapture | RegexOptions.CultureInvariant, matchTimeoutMilliseconds: 10_000)]
     private static partial Regex Link();
 }

@@ -10,7 +10,8 @@ public sealed class CacheEntryTests
     [Fact]
     public void An_entry_is_read_as_it_was_written()
     {
-        CacheLifetime[] lifetimes = [new(TimeSpan.FromMinutes(1), Now + TimeSpan.FromHours(1), Now), new(TimeSpan.FromMinutes(1), null, Now)];
+        CacheLifetime[] lifetimes =
+            [new(TimeSpan.FromMinutes(1), Now + TimeSpan.FromHours(1), Now), new(TimeSpan.FromMinutes(1), null, Now)];
         Assert.All(lifetimes, lifetime =>
         {
             var read = CacheEntry.Read(CacheEntry.Write(lifetime, new ReadOnlySequence<byte>([1, 2])));

@@ -19,7 +19,8 @@ public sealed class CacheKeysTests
         var longest = new string('x', 4096 - "cache/".Length);
         string[] names =
         [
-            "", "\0", "a\0", "a", "\ud800", "\ud801", "\udc00a", "\ufffd", longest, longest + "x", longest + "y", new('ü', 2046), new('ü', 5000),
+            "", "\0", "a\0", "a", "\ud800", "\ud801", "\udc00a", "\ufffd", longest, longest + "x",
+            longest + "y", new('ü', 2046), new('ü', 5000),
             Keys.KeyOf("\0")["cache/".Length..], Keys.KeyOf("")["cache/".Length..],
         ];
         var keys = names.Select(Keys.KeyOf).ToArray();

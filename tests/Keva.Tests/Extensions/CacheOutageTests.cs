@@ -80,7 +80,8 @@ public sealed class CacheOutageTests
     public async Task A_write_that_a_busy_cluster_refuses_fails_alone()
     {
         var isBusy = true;
-        using var nodes = new StandIn((_, _) => Task.FromResult(isBusy ? StandIn.Refusal(HttpStatusCode.TooManyRequests, "busy") : StandIn.Json("""{"revision":1}""")));
+        using var nodes = new StandIn((_, _) =>
+            Task.FromResult(isBusy ? StandIn.Refusal(HttpStatusCode.TooManyRequests, "busy") : StandIn.Json("""{"revision":1}""")));
         await using var keva = nodes.CreateClient();
         var cache = new KevaCache(keva, new KevaCacheOptions { Timeout = TimeSpan.FromMilliseconds(100) }, clock);
         await FailsAsync(() => cache.SetAsync("a", [1], new()), "busy");
@@ -137,7 +138,9 @@ public sealed class CacheOutageTests
     {
         using var nodes = new StandIn(async (request, cancellation) =>
         {
-            await (request.RequestUri!.AbsolutePath.EndsWith("slow", StringComparison.Ordinal) ? Task.Delay(Timeout.Infinite, cancellation) : Task.CompletedTask);
+            await (request.RequestUri!.AbsolutePath.EndsWith("slow", StringComparison.Ordinal)
+                ? Task.Delay(Timeout.Infinite, cancellation)
+                : Task.CompletedTask);
             return StandIn.Node(new ByteArrayContent([0, 1]));
         });
         await using var keva = nodes.CreateClient();

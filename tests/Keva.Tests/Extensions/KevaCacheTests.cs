@@ -83,7 +83,9 @@ public sealed class KevaCacheTests : IAsyncLifetime
     [Fact]
     public async Task No_access_keeps_an_entry_beyond_its_absolute_end()
     {
-        var options = new DistributedCacheEntryOptions().SetSlidingExpiration(TimeSpan.FromSeconds(10)).SetAbsoluteExpiration(place.Now + TimeSpan.FromSeconds(25));
+        var options = new DistributedCacheEntryOptions()
+            .SetSlidingExpiration(TimeSpan.FromSeconds(10))
+            .SetAbsoluteExpiration(place.Now + TimeSpan.FromSeconds(25));
         await place.Cache.SetAsync("a", Value, options);
         for (var i = 0; i < 6; i++)
         {
@@ -98,7 +100,10 @@ public sealed class KevaCacheTests : IAsyncLifetime
     [Fact]
     public async Task An_end_relative_to_now_counts_before_one_that_is_a_date()
     {
-        await place.Cache.SetAsync("a", Value, new() { AbsoluteExpirationRelativeToNow = TimeSpan.FromSeconds(5), AbsoluteExpiration = place.Now + TimeSpan.FromHours(1) });
+        await place.Cache.SetAsync(
+            "a",
+            Value,
+            new() { AbsoluteExpirationRelativeToNow = TimeSpan.FromSeconds(5), AbsoluteExpiration = place.Now + TimeSpan.FromHours(1) });
         place.Pass(TimeSpan.FromSeconds(4.9));
         Assert.NotNull(await place.Cache.GetAsync("a"));
         place.Pass(TimeSpan.FromSeconds(0.1));
@@ -117,7 +122,8 @@ public sealed class KevaCacheTests : IAsyncLifetime
     public async Task The_longest_times_are_no_trouble()
     {
         await place.Cache.SetAsync("a", Value, new() { AbsoluteExpiration = DateTimeOffset.MaxValue });
-        await place.Cache.SetAsync("b", Value, new() { AbsoluteExpirationRelativeToNow = TimeSpan.MaxValue, SlidingExpiration = TimeSpan.MaxValue });
+        await place.Cache.SetAsync(
+            "b", Value, new() { AbsoluteExpirationRelativeToNow = TimeSpan.MaxValue, SlidingExpiration = TimeSpan.MaxValue });
         await place.Cache.SetAsync("c", Value, new() { SlidingExpiration = TimeSpan.FromTicks(1) });
         Assert.NotNull(await place.Cache.GetAsync("a"));
         Assert.NotNull(await place.Cache.GetAsync("b"));

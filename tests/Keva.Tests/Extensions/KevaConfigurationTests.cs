@@ -51,7 +51,8 @@ public sealed class KevaConfigurationTests : IAsyncLifetime
 
         await SetAsync("app/a", "1");
         await SetAsync("other", "1");
-        await gateway.SendAsync("POST", "/v1/storage/txn", body: """{"then":[{"cmd":"set","key":"app/a","val":"2"},{"cmd":"set","key":"app/b","val":"3"}]}""");
+        await gateway.SendAsync(
+            "POST", "/v1/storage/txn", body: """{"then":[{"cmd":"set","key":"app/a","val":"2"},{"cmd":"set","key":"app/b","val":"3"}]}""");
         await reloads.NextAsync();
         Assert.Equal(("2", "3"), (configuration["a"], configuration["b"]));
 
@@ -122,7 +123,8 @@ public sealed class KevaConfigurationTests : IAsyncLifetime
     {
         using var configuration = Build(new ConfigurationBuilder());
         using var reloads = new ReloadCount(configuration);
-        using var failing = configuration.GetReloadToken().RegisterChangeCallback(_ => throw new InvalidOperationException("I fail."), null);
+        using var failing = configuration.GetReloadToken()
+            .RegisterChangeCallback(_ => throw new InvalidOperationException("I fail."), null);
         await SetAsync("app/a", "1");
         await reloads.NextAsync();
         using var reloading = configuration.GetReloadToken().RegisterChangeCallback(_ => configuration.Reload(), null);
@@ -138,13 +140,18 @@ public sealed class KevaConfigurationTests : IAsyncLifetime
     public void An_application_does_not_start_without_settings_that_it_needs_and_hears_why()
     {
         gateway.Service.Failure = NoLeader;
-        var exception = Assert.Throws<InvalidOperationException>(() => Build(new ConfigurationBuilder(), source => source.LoadTimeout = TimeSpan.FromSeconds(1)));
+        var exception = Assert.Throws<InvalidOperationException>(() =>
+            Build(new ConfigurationBuilder(), source => source.LoadTimeout = TimeSpan.FromSeconds(1)));
         Assert.Contains("'app/'", exception.Message, StringComparison.Ordinal);
         Assert.Contains("There is no leader.", exception.Message, StringComparison.Ordinal);
 
         // After a permanent refusal, loading fails without waiting for the timeout.
         gateway.Service.Failure = new KevaFailure(KevaError.Forbidden, "You may not.");
-        Assert.Contains("You may not.", Assert.Throws<InvalidOperationException>(() => Build(new ConfigurationBuilder(), source => source.LoadTimeout = TimeSpan.FromHours(1))).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "You may not.",
+            Assert.Throws<InvalidOperationException>(() =>
+                Build(new ConfigurationBuilder(), source => source.LoadTimeout = TimeSpan.FromHours(1))).Message,
+            StringComparison.Ordinal);
     }
 
     [Fact]
@@ -180,7 +187,8 @@ public sealed class KevaConfigurationTests : IAsyncLifetime
             await SetAsync("app/a", "new");
         });
         var source = new KevaConfigurationSource("app/") { OnWarning = warnings.Enqueue };
-        using var provider = new KevaConfigurationProvider(source, new KevaClientOptions { Addresses = Url, Handler = handler }, TimeProvider.System);
+        using var provider = new KevaConfigurationProvider(
+            source, new KevaClientOptions { Addresses = Url, Handler = handler }, TimeProvider.System);
         provider.Load();
         var reloaded = new TaskCompletionSource();
         using var registration = provider.GetReloadToken().RegisterChangeCallback(_ => reloaded.SetResult(), null);

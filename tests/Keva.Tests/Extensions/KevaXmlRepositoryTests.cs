@@ -38,7 +38,8 @@ public sealed class KevaXmlRepositoryTests : IAsyncLifetime
         var began = Stopwatch.GetTimestamp();
         for (var i = 0; i < 20; i++)
         {
-            Assert.Contains("There is no leader.", Assert.Throws<KevaException>(() => repository.GetAllElements()).Message, StringComparison.Ordinal);
+            Assert.Contains(
+                "There is no leader.", Assert.Throws<KevaException>(() => repository.GetAllElements()).Message, StringComparison.Ordinal);
         }
 
         // If the calls waited for the cluster, each would take three seconds.
@@ -74,7 +75,8 @@ public sealed class KevaXmlRepositoryTests : IAsyncLifetime
     {
         repository.StoreElement(First, "key-1");
         repository.StoreElement(Second, "key-2");
-        Assert.True(repository.DeleteElements(elements => elements.Single(element => XNode.DeepEquals(element.Element, First)).DeletionOrder = 1));
+        Assert.True(
+            repository.DeleteElements(elements => elements.Single(element => XNode.DeepEquals(element.Element, First)).DeletionOrder = 1));
         Assert.True(XNode.DeepEquals(Second, Assert.Single(repository.GetAllElements())));
     }
 }

@@ -11,7 +11,8 @@ internal sealed class ReloadCount : IDisposable
     private readonly SemaphoreSlim reloads = new(0);
     private readonly IDisposable registration;
 
-    public ReloadCount(IConfiguration configuration) => registration = ChangeToken.OnChange(configuration.GetReloadToken, () => reloads.Release());
+    public ReloadCount(IConfiguration configuration) =>
+        registration = ChangeToken.OnChange(configuration.GetReloadToken, () => reloads.Release());
 
     /// <summary>The number of reloads that the test has not awaited yet.</summary>
     public int Left => reloads.CurrentCount;

@@ -22,7 +22,10 @@ public sealed class SettingKeysTests
             }
 
             Assert.Equal("app/feature", Assert.Single(keys.ToSettings(warnings.Add)).Value);
-            Assert.Equal("The keys 'app/feature' and 'app/Feature' are the same setting, feature. The value of 'app/feature' counts.", Assert.Single(warnings), ignoreCase: true);
+            Assert.Equal(
+                "The keys 'app/feature' and 'app/Feature' are the same setting, feature. The value of 'app/feature' counts.",
+                Assert.Single(warnings),
+                ignoreCase: true);
         }
     }
 

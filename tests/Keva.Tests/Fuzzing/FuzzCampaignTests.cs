@@ -58,7 +58,8 @@ public sealed class FuzzCampaignTests
         });
         var limits = new FuzzLimits { FixedTime = TimeSpan.FromMilliseconds(20) };
 
-        var finding = Assert.Throws<FuzzFinding>(() => new FuzzCampaign(target with { Limits = limits }, Seed).Run(tries => tries < 100_000));
+        var finding = Assert.Throws<FuzzFinding>(() =>
+            new FuzzCampaign(target with { Limits = limits }, Seed).Run(tries => tries < 100_000));
 
         Assert.Contains("it takes too long", finding.Message, StringComparison.Ordinal);
     }

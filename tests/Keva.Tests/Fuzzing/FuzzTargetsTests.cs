@@ -13,7 +13,8 @@ public sealed class FuzzTargetsTests
 {
     private static readonly Type[] Raw =
     [
-        typeof(string), typeof(byte[]), typeof(Stream), typeof(ReadOnlySpan<byte>), typeof(ReadOnlyMemory<byte>), typeof(ReadOnlySpan<char>), typeof(StringValues),
+        typeof(string), typeof(byte[]), typeof(Stream), typeof(ReadOnlySpan<byte>),
+        typeof(ReadOnlyMemory<byte>), typeof(ReadOnlySpan<char>), typeof(StringValues),
     ];
 
     private static readonly string[] ReaderNames =
@@ -31,9 +32,13 @@ public sealed class FuzzTargetsTests
     [Fact]
     public void Every_target_is_about_readers_that_exist()
     {
-        var known = Types().SelectMany(type => Methods(type).Select(method => $"{type.Name}.{method.Name}")).ToHashSet(StringComparer.Ordinal);
+        var known = Types()
+            .SelectMany(type => Methods(type).Select(method => $"{type.Name}.{method.Name}"))
+            .ToHashSet(StringComparer.Ordinal);
 
-        Assert.Equal([], FuzzTargets.All.SelectMany(target => target.Covers).Where(reader => !known.Contains(reader)).Distinct(StringComparer.Ordinal));
+        Assert.Equal(
+            [],
+            FuzzTargets.All.SelectMany(target => target.Covers).Where(reader => !known.Contains(reader)).Distinct(StringComparer.Ordinal));
     }
 
     [Fact]
@@ -60,5 +65,6 @@ public sealed class FuzzTargetsTests
                 && !type.IsAssignableTo(typeof(Stream)));
 
     private static IEnumerable<MethodInfo> Methods(Type type) =>
-        type.GetMethods(BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.Static | BindingFlags.Instance | BindingFlags.DeclaredOnly);
+        type.GetMethods(
+            BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.Static | BindingFlags.Instance | BindingFlags.DeclaredOnly);
 }

@@ -40,7 +40,9 @@ public sealed class ClusterEventLogTests
         Happen();
 
         var all = log.TryWatch(since: 0, Channel.CreateUnbounded<ClusterEvent>().Writer)!;
-        Assert.Equal(["host2 leads in term 11", "host2 leads in term 12", "host2 leads in term 13"], all.Events.Select(item => item.Change.Sentence));
+        Assert.Equal(
+            ["host2 leads in term 11", "host2 leads in term 12", "host2 leads in term 13"],
+            all.Events.Select(item => item.Change.Sentence));
         Assert.False(all.AreSomeLost);
         var later = log.TryWatch(since: all.Events[1].Id, Channel.CreateUnbounded<ClusterEvent>().Writer)!;
         Assert.Equal([all.Events[2]], later.Events);
@@ -90,7 +92,9 @@ public sealed class ClusterEventLogTests
     [Fact]
     public void Only_so_many_may_watch_until_one_goes()
     {
-        var writers = Enumerable.Range(0, ClusterEventLog.MostWatchers).Select(_ => Channel.CreateUnbounded<ClusterEvent>().Writer).ToArray();
+        var writers = Enumerable.Range(0, ClusterEventLog.MostWatchers)
+            .Select(_ => Channel.CreateUnbounded<ClusterEvent>().Writer)
+            .ToArray();
         Assert.All(writers, writer => Assert.NotNull(log.TryWatch(since: null, writer)));
 
         var another = Channel.CreateUnbounded<ClusterEvent>();

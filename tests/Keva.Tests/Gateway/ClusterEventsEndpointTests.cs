@@ -20,7 +20,8 @@ public sealed class ClusterEventsEndpointTests : IAsyncLifetime
     private TestGateway gateway = null!;
 
     public async Task InitializeAsync() =>
-        gateway = await TestGateway.StartAsync(moreRoutes: [new ClusterEventsEndpoint(events, keepAlive: TimeSpan.FromMilliseconds(20)).Route]);
+        gateway = await TestGateway.StartAsync(
+            moreRoutes: [new ClusterEventsEndpoint(events, keepAlive: TimeSpan.FromMilliseconds(20)).Route]);
 
     public async Task DisposeAsync() => await gateway.DisposeAsync();
 
@@ -33,7 +34,8 @@ public sealed class ClusterEventsEndpointTests : IAsyncLifetime
 
         Assert.Equal(": watching\n\n" + FailedText.ReplaceLineEndings("\n"), await ReadAsync(reader, pieces: 2));
         Assert.Contains("\"sentence\":\"host2 leads in term 4\"", await ReadAsync(reader, pieces: 1), StringComparison.Ordinal);
-        events.Events.TryWrite(ScriptedClusterEvents.EventOf(9, ClusterEventKind.TermChanged, member: null, "term 5 has begun; nobody leads yet"));
+        events.Events.TryWrite(
+            ScriptedClusterEvents.EventOf(9, ClusterEventKind.TermChanged, member: null, "term 5 has begun; nobody leads yet"));
         var next = await ReadAsync(reader, pieces: 1, skip: ": nothing new");
         Assert.Contains("event: term_changed\n", next, StringComparison.Ordinal);
         Assert.Contains("\"member\":null", next, StringComparison.Ordinal);
@@ -74,7 +76,10 @@ public sealed class ClusterEventsEndpointTests : IAsyncLifetime
     {
         events.Events.Complete();
 
-        Assert.Contains("event: lost\ndata: {\"sentence\":", await gateway.Client.GetStringAsync("/v1/cluster/events?since=5"), StringComparison.Ordinal);
+        Assert.Contains(
+            "event: lost\ndata: {\"sentence\":",
+            await gateway.Client.GetStringAsync("/v1/cluster/events?since=5"),
+            StringComparison.Ordinal);
     }
 
     [Fact]

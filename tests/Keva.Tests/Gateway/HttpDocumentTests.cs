@@ -39,7 +39,11 @@ public sealed class HttpDocumentTests
             // The page shows what a person sees; -s only silences the progress meter, which a terminal would not mix in.
             var printed = await RunAsync(Localize(command.Replace("curl ", "curl -s ", StringComparison.Ordinal), addresses));
 
-            var pattern = "^" + Regex.Escape(Localize(expected, addresses)).Replace("\\n…", "(\n.*)*", StringComparison.Ordinal).Replace("…", ".*", StringComparison.Ordinal) + "$";
+            var pattern = "^"
+                + Regex.Escape(Localize(expected, addresses))
+                    .Replace("\\n…", "(\n.*)*", StringComparison.Ordinal)
+                    .Replace("…", ".*", StringComparison.Ordinal)
+                + "$";
             if (command.Contains("%header{keva-ttl}", StringComparison.Ordinal))
             {
                 // The remaining time depends on the speed of the machine.
@@ -103,7 +107,8 @@ internal sealed class CurlTheoryAttribute : TheoryAttribute
     {
         try
         {
-            using var process = Process.Start(new ProcessStartInfo("curl", ["--version"]) { RedirectStandardOutput = true, UseShellExecute = false })!;
+            using var process = Process.Start(
+                new ProcessStartInfo("curl", ["--version"]) { RedirectStandardOutput = true, UseShellExecute = false })!;
             var words = process.StandardOutput.ReadToEnd().Split(' ');
             return words.Length > 1 && Version.TryParse(words[1], out var version) ? version : null;
         }

@@ -11,7 +11,8 @@ public sealed class KeyValueServiceTests
     public void A_node_that_stands_still_owes_reads_an_answer_and_leaves_open_what_became_of_writes()
     {
         using var actors = new NodeActors();
-        var service = new KeyValueService(actors.Puppet((_, _) => { }), new ClusterViewHolder(Views.Leading("host1")), TimeSpan.FromMilliseconds(1));
+        var service = new KeyValueService(
+            actors.Puppet((_, _) => { }), new ClusterViewHolder(Views.Leading("host1")), TimeSpan.FromMilliseconds(1));
 
         Assert.Equal(KevaError.NotReady, NodeActors.Wait(service.GetAsync("a"u8.ToArray())).Error?.Error);
         Assert.Equal(KevaError.NotReady, NodeActors.Wait(service.ListAsync(new KeyRange())).Error?.Error);
@@ -19,7 +20,10 @@ public sealed class KeyValueServiceTests
         Assert.Equal(KevaError.OutcomeUnknown, NodeActors.Wait(service.DeleteAsync("a"u8.ToArray())).Error?.Error);
 
         // A read-only transaction does not count as a write.
-        Assert.Equal(KevaError.NotReady, NodeActors.Wait(service.TransactAsync(Transaction.Of(TransactionStep.Get("a"u8.ToArray())))).Error?.Error);
-        Assert.Equal(KevaError.OutcomeUnknown, NodeActors.Wait(service.TransactAsync(Transaction.Of(TransactionStep.Delete("a"u8.ToArray())))).Error?.Error);
+        Assert.Equal(
+            KevaError.NotReady, NodeActors.Wait(service.TransactAsync(Transaction.Of(TransactionStep.Get("a"u8.ToArray())))).Error?.Error);
+        Assert.Equal(
+            KevaError.OutcomeUnknown,
+            NodeActors.Wait(service.TransactAsync(Transaction.Of(TransactionStep.Delete("a"u8.ToArray())))).Error?.Error);
     }
 }

@@ -71,9 +71,11 @@ public sealed class LifetimeEndpointTests : IAsyncLifetime
         var again = await gateway.SendAsync(method, target, "Idempotency-Key: one\r\n", body);
 
         Assert.Equal(200, first.Status);
-        Assert.Equal((first.Status, first.Text, first.Headers["keva-revision"]), (again.Status, again.Text, again.Headers["keva-revision"]));
+        Assert.Equal(
+            (first.Status, first.Text, first.Headers["keva-revision"]), (again.Status, again.Text, again.Headers["keva-revision"]));
         Assert.Equal("between"u8.ToArray(), gateway.Service["a"]);
-        Assert.Equal("idempotency_key_reused", (await gateway.SendAsync("PUT", "/v1/storage/key/b", "Idempotency-Key: one\r\n", "x")).Error.Code);
+        Assert.Equal(
+            "idempotency_key_reused", (await gateway.SendAsync("PUT", "/v1/storage/key/b", "Idempotency-Key: one\r\n", "x")).Error.Code);
     }
 
     [Fact]
@@ -134,6 +136,8 @@ public sealed class LifetimeEndpointTests : IAsyncLifetime
     public async Task A_read_waits_no_longer_than_it_was_told_and_not_at_all_for_what_is_there(string known, int status)
     {
         await gateway.SendAsync("PUT", Key, body: "0");
-        Assert.Equal(status, (await gateway.SendAsync("GET", Key + (status == 304 ? "?wait=10ms" : "?wait=10m"), $"If-None-Match: {known}\r\n")).Status);
+        Assert.Equal(
+            status,
+            (await gateway.SendAsync("GET", Key + (status == 304 ? "?wait=10ms" : "?wait=10m"), $"If-None-Match: {known}\r\n")).Status);
     }
 }

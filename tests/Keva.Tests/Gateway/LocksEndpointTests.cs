@@ -100,7 +100,8 @@ public sealed class LocksEndpointTests : IAsyncLifetime
         var waiting = AskAsync(bob, "20s");
         await WaitForQueueAsync(2);
 
-        await gateway.Service.TransactAsync(Transaction.Of(TransactionStep.Leave(Queue, UInt128.Parse(bob, NumberStyles.HexNumber, CultureInfo.InvariantCulture))));
+        await gateway.Service.TransactAsync(
+            Transaction.Of(TransactionStep.Leave(Queue, UInt128.Parse(bob, NumberStyles.HexNumber, CultureInfo.InvariantCulture))));
 
         await WaitForQueueAsync(2);
         await gateway.SendAsync("DELETE", $"{Lock}?session={ann}");
@@ -188,10 +189,16 @@ public sealed class LocksEndpointTests : IAsyncLifetime
     }
 
     private async Task<string> OpenAsync() =>
-        JsonDocument.Parse((await gateway.SendAsync("POST", "/v1/sessions", body: """{"ttl":"10s"}""")).Text).RootElement.GetProperty("id").GetString()!;
+        JsonDocument.Parse((await gateway.SendAsync("POST", "/v1/sessions", body: """{"ttl":"10s"}""")).Text).RootElement
+            .GetProperty("id")
+            .GetString()!;
 
     private Task<RawResponse> AskAsync(string session, string? wait = null, string headers = "") =>
-        gateway.SendAsync("POST", Lock, headers, body: wait is null ? $$"""{"session":"{{session}}"}""" : $$"""{"session":"{{session}}","wait":"{{wait}}"}""");
+        gateway.SendAsync(
+            "POST",
+            Lock,
+            headers,
+            body: wait is null ? $$"""{"session":"{{session}}"}""" : $$"""{"session":"{{session}}","wait":"{{wait}}"}""");
 
     private async Task<long> FenceAsync(string session) => FenceOf(await AskAsync(session));
 }

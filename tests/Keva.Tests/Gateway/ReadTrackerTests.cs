@@ -76,7 +76,9 @@ public sealed class ReadTrackerTests
         Read("a");
         tracker.AddSeveral(new ClientReadSeveral(["d"u8.ToArray()]), "one more", Start);
         var batch = Assert.Single(Wanted(leads: false));
-        Assert.Equal(["a", "b", "c", "d"], tracker.OnConfirmed(batch, new LogIndex(1))!.Value.Keys.Select(key => System.Text.Encoding.UTF8.GetString(key.Span)));
+        Assert.Equal(
+            ["a", "b", "c", "d"],
+            tracker.OnConfirmed(batch, new LogIndex(1))!.Value.Keys.Select(key => System.Text.Encoding.UTF8.GetString(key.Span)));
 
         var answers = tracker.OnRead(batch, [default, default, default, default], null, revision: 9, age: null);
 

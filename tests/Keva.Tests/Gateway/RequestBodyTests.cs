@@ -59,7 +59,8 @@ public sealed class RequestBodyTests
     {
         await using var gateway = await TestGateway.StartAsync(options => options with { BodyTimeout = TimeSpan.FromSeconds(1.5) });
         await using var connection = await gateway.ConnectAsync();
-        await connection.WriteAsync("PUT /v1/storage/key/a HTTP/1.1\r\nHost: a\r\nContent-Length: 100000\r\n\r\n" + new string('x', 99_999));
+        await connection.WriteAsync(
+            "PUT /v1/storage/key/a HTTP/1.1\r\nHost: a\r\nContent-Length: 100000\r\n\r\n" + new string('x', 99_999));
 
         var refused = await connection.ReadResponseAsync();
 
@@ -113,13 +114,20 @@ public sealed class RequestBodyTests
     [Fact]
     public async Task A_value_of_just_the_limit_is_taken_chunked_or_not()
     {
-        await using var gateway = await TestGateway.StartAsync(options => options with { MaxValueBytes = 1000, Settings = options.Settings with { MaxQueuedBytes = 1000 } });
+        await using var gateway = await TestGateway.StartAsync(options =>
+            options with { MaxValueBytes = 1000, Settings = options.Settings with { MaxQueuedBytes = 1000 } });
         await using var connection = await gateway.ConnectAsync();
 
         Assert.Equal(200, (await connection.SendAsync("PUT", Hello, body: new string('x', 1000))).Status);
         Assert.Equal(413, (await connection.SendAsync("PUT", Hello, body: new string('x', 1001))).Status);
-        Assert.Equal(200, (await connection.SendAsync("PUT", Hello, "Transfer-Encoding: chunked\r\n\r\n3e8\r\n" + new string('y', 1000) + "\r\n0\r\n")).Status);
-        Assert.Equal(413, (await connection.SendAsync("PUT", Hello, "Transfer-Encoding: chunked\r\n\r\n3e9\r\n" + new string('y', 1001) + "\r\n0\r\n")).Status);
+        Assert.Equal(
+            200,
+            (await connection.SendAsync(
+                "PUT", Hello, "Transfer-Encoding: chunked\r\n\r\n3e8\r\n" + new string('y', 1000) + "\r\n0\r\n")).Status);
+        Assert.Equal(
+            413,
+            (await connection.SendAsync(
+                "PUT", Hello, "Transfer-Encoding: chunked\r\n\r\n3e9\r\n" + new string('y', 1001) + "\r\n0\r\n")).Status);
     }
 
     [Fact]
@@ -166,7 +174,8 @@ public sealed class RequestBodyTests
     [Fact]
     public async Task Bodies_over_all_requests_are_bounded_and_the_bytes_are_given_back()
     {
-        await using var gateway = await TestGateway.StartAsync(options => options with { MaxValueBytes = 6000, Settings = options.Settings with { MaxQueuedBytes = 10_000 } });
+        await using var gateway = await TestGateway.StartAsync(options =>
+            options with { MaxValueBytes = 6000, Settings = options.Settings with { MaxQueuedBytes = 10_000 } });
         var release = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var entered = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         gateway.Service.Before = () =>
@@ -179,7 +188,8 @@ public sealed class RequestBodyTests
         await entered.Task.WaitAsync(TimeSpan.FromSeconds(10));
 
         var busy = await gateway.SendAsync("PUT", Hello, body: new string('b', 4001));
-        var busyChunked = await gateway.SendAsync("PUT", Hello, "Transfer-Encoding: chunked\r\n\r\nfa1\r\n" + new string('c', 4001) + "\r\n0\r\n");
+        var busyChunked = await gateway.SendAsync(
+            "PUT", Hello, "Transfer-Encoding: chunked\r\n\r\nfa1\r\n" + new string('c', 4001) + "\r\n0\r\n");
         gateway.Service.Before = null;
         var small = await gateway.SendAsync("PUT", "/v1/storage/key/small", body: new string('d', 4000));
         release.SetResult();
@@ -194,7 +204,8 @@ public sealed class RequestBodyTests
     [Fact]
     public async Task A_request_gives_its_bytes_back_before_its_answer_arrives_also_when_it_fails()
     {
-        await using var gateway = await TestGateway.StartAsync(options => options with { MaxValueBytes = 6000, Settings = options.Settings with { MaxQueuedBytes = 6000 } });
+        await using var gateway = await TestGateway.StartAsync(options =>
+            options with { MaxValueBytes = 6000, Settings = options.Settings with { MaxQueuedBytes = 6000 } });
         for (var i = 0; i < 30; i++)
         {
             var fails = i % 2 == 0;
@@ -206,7 +217,8 @@ public sealed class RequestBodyTests
     [Fact]
     public async Task A_body_that_never_ends_gives_its_bytes_back_when_its_connection_does()
     {
-        await using var gateway = await TestGateway.StartAsync(options => options with { MaxValueBytes = 6000, Settings = options.Settings with { MaxQueuedBytes = 6000 } });
+        await using var gateway = await TestGateway.StartAsync(options =>
+            options with { MaxValueBytes = 6000, Settings = options.Settings with { MaxQueuedBytes = 6000 } });
         await using (var connection = await gateway.ConnectAsync())
         {
             await connection.WriteAsync($"PUT {Hello} HTTP/1.1\r\nHost: a\r\nContent-Length: 6000\r\nExpect: 100-continue\r\n\r\n");

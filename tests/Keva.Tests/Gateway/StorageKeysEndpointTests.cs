@@ -23,12 +23,16 @@ public sealed class StorageKeysEndpointTests : IAsyncLifetime
         var last = await gateway.SendAsync("GET", Keys + "?prefix=a%2F&after=a%2Fy");
 
         Assert.Equal(
-            (200, """{"revision":5,"keys":[{"key":"a/y","revision":3,"created":2,"version":2,"size":5,"val":"hello"}],"more":true,"next":"a/y"}"""),
+            (200,
+                """{"revision":5,"keys":[{"key":"a/y","revision":3,"created":2,"version":2,"size":5,"val":"hello"}],"more":true,"next":"a/y"}"""),
             (first.Status, first.Text));
-        Assert.Equal((200, """{"revision":5,"keys":[{"key":"a/z","revision":4,"created":4,"version":1,"size":0}],"more":false}"""), (last.Status, last.Text));
+        Assert.Equal(
+            (200, """{"revision":5,"keys":[{"key":"a/z","revision":4,"created":4,"version":1,"size":0}],"more":false}"""),
+            (last.Status, last.Text));
         Assert.Equal(
             ("application/json", "no-cache", "5", "linearizable"),
-            (first.Headers["content-type"], first.Headers["cache-control"], first.Headers["keva-revision"], first.Headers["keva-consistency"]));
+            (first.Headers["content-type"], first.Headers["cache-control"],
+                first.Headers["keva-revision"], first.Headers["keva-consistency"]));
     }
 
     [Theory]
@@ -57,7 +61,9 @@ public sealed class StorageKeysEndpointTests : IAsyncLifetime
         Assert.Equal(
             """{"revision":4,"keys":[{"key":"a/c","revision":3,"created":3,"version":1,"size":0}],"prefixes":["a/b/"],"more":true,"next":"a/c"}""",
             (await gateway.SendAsync("GET", Keys + "?prefix=a/&delimiter=/&limit=2")).Text);
-        Assert.Equal("""{"revision":4,"keys":[],"prefixes":[],"more":false}""", (await gateway.SendAsync("GET", Keys + "?prefix=x&delimiter=%2F")).Text);
+        Assert.Equal(
+            """{"revision":4,"keys":[],"prefixes":[],"more":false}""",
+            (await gateway.SendAsync("GET", Keys + "?prefix=x&delimiter=%2F")).Text);
     }
 
     [Fact]
@@ -73,7 +79,8 @@ public sealed class StorageKeysEndpointTests : IAsyncLifetime
         string? next = "";
         while (next is not null)
         {
-            using var page = JsonDocument.Parse((await gateway.SendAsync("GET", $"{Keys}?limit=1&values=true&after={Uri.EscapeDataString(next)}")).Text);
+            using var page = JsonDocument.Parse(
+                (await gateway.SendAsync("GET", $"{Keys}?limit=1&values=true&after={Uri.EscapeDataString(next)}")).Text);
             var key = Assert.Single(page.RootElement.GetProperty("keys").EnumerateArray());
             Assert.Equal("/wD+", key.GetProperty("val64").GetString());
             listed.Add(key.GetProperty("key").GetString());

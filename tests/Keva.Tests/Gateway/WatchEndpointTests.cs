@@ -14,7 +14,10 @@ public sealed class WatchEndpointTests : IAsyncLifetime
         using var events = await OpenAsync("?prefix=a");
         Assert.Equal("id: 0", await events.ReadLineAsync());
         await gateway.SendAsync("PUT", "/v1/storage/key/b", body: "0");
-        await gateway.SendAsync("POST", "/v1/storage/txn", body: """{"then":[{"cmd":"set","key":"a1","val":"x","ttl":"1s"},{"cmd":"set","key":"a2","val64":"/w=="}]}""");
+        await gateway.SendAsync(
+            "POST",
+            "/v1/storage/txn",
+            body: """{"then":[{"cmd":"set","key":"a1","val":"x","ttl":"1s"},{"cmd":"set","key":"a2","val64":"/w=="}]}""");
         await gateway.SendAsync("DELETE", "/v1/storage/key/a2");
         gateway.Service.Now += TimeSpan.FromSeconds(1);
         gateway.Service.EndWhatIsDue();

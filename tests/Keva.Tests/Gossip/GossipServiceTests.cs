@@ -120,7 +120,8 @@ public sealed class GossipServiceTests : IAsyncLifetime
         Assert.Equal(2, keys.Keys[Convert.ToBase64String(NewKey)]);
         Assert.Single(keys.Keys);
         await UntilAsync(() => Task.FromResult(
-            directory.GetDirectories().All(node => KeyringFile.Open(node.FullName, Key).Initial is { Keys.Count: 1 } ring && ring.Contains(NewKey))));
+            directory.GetDirectories()
+                .All(node => KeyringFile.Open(node.FullName, Key).Initial is { Keys.Count: 1 } ring && ring.Contains(NewKey))));
     }
 
     [Fact]
@@ -138,7 +139,8 @@ public sealed class GossipServiceTests : IAsyncLifetime
     private async Task<MemberStatus?> StatusOfTwoAsync() =>
         (await one.Service.GetViewAsync()).Members.SingleOrDefault(member => member.Name == "two")?.Status;
 
-    private static Task UntilAsync(Func<Task<bool>> condition) => Keva.Tests.Serf.Interop.Patience.UntilAsync(condition, "it comes true", Deadline);
+    private static Task UntilAsync(Func<Task<bool>> condition) =>
+        Keva.Tests.Serf.Interop.Patience.UntilAsync(condition, "it comes true", Deadline);
 
     private sealed class RealNode : IAsyncDisposable
     {

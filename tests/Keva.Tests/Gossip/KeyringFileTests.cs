@@ -41,7 +41,9 @@ public sealed class KeyringFileTests : IDisposable
         Assert.All(await Task.WhenAll(saves), Assert.Null);
 
         Assert.Equal([Other, Key], KeyringFile.Open(directory.FullName, Key).Initial.Keys);
-        Assert.Equal([Convert.ToBase64String(Other), Convert.ToBase64String(Key)], JsonSerializer.Deserialize<string[]>(File.ReadAllText(FilePath))!);
+        Assert.Equal(
+            [Convert.ToBase64String(Other), Convert.ToBase64String(Key)],
+            JsonSerializer.Deserialize<string[]>(File.ReadAllText(FilePath))!);
         Assert.Equal(["keyring.json"], directory.GetFiles().Select(found => found.Name));
         if (!OperatingSystem.IsWindows())
         {

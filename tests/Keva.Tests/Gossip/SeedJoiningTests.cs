@@ -16,7 +16,16 @@ public sealed class SeedJoiningTests
     public SeedJoiningTests() => joining.Use(["host1:3700", .. Seeds]);
 
     private static GossipPeer Peer(ulong id) =>
-        new(new NodeId(id), $"host{id}", "keva", new ClusterId(1), $"host{id}:3700", $"host{id}:3800", "1", IsJoining: false, MemberStatus.Alive);
+        new(
+            new NodeId(id),
+            $"host{id}",
+            "keva",
+            new ClusterId(1),
+            $"host{id}:3700",
+            $"host{id}:3800",
+            "1",
+            IsJoining: false,
+            MemberStatus.Alive);
 
     [Fact]
     public void A_node_alone_joins_all_seeds_and_later_only_those_that_it_does_not_know()

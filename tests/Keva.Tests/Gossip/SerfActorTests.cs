@@ -17,7 +17,8 @@ public sealed class SerfActorTests
 
         AssertAllAlive(nodes);
         Assert.Equal(
-            new GossipPeer(GossipWorld.IdOf("n2"), "n2", "keva", ClusterId.None, "n2:3700", "n2:3800", "1.2.3", IsJoining: false, MemberStatus.Alive),
+            new GossipPeer(
+                GossipWorld.IdOf("n2"), "n2", "keva", ClusterId.None, "n2:3700", "n2:3800", "1.2.3", IsJoining: false, MemberStatus.Alive),
             nodes[0].Peers[1]);
     }
 
@@ -50,7 +51,8 @@ public sealed class SerfActorTests
         Assert.Equal(pauses.Count, pauses.Distinct().Count());
 
         var late = world.Start("n2");
-        Assert.True(world.Time.RunUntil(() => node.StatusOf("n2") == MemberStatus.Alive && late.StatusOf("n1") == MemberStatus.Alive, TimeSpan.FromSeconds(32)));
+        Assert.True(world.Time.RunUntil(
+            () => node.StatusOf("n2") == MemberStatus.Alive && late.StatusOf("n1") == MemberStatus.Alive, TimeSpan.FromSeconds(32)));
     }
 
     [Fact]
@@ -65,7 +67,8 @@ public sealed class SerfActorTests
 
         var seed = world.Start("seed");
 
-        Assert.True(world.Time.RunUntil(() => seed.StatusOf("another") == MemberStatus.Alive && another.StatusOf("seed") == MemberStatus.Alive, Soon));
+        Assert.True(world.Time.RunUntil(
+            () => seed.StatusOf("another") == MemberStatus.Alive && another.StatusOf("seed") == MemberStatus.Alive, Soon));
     }
 
     [Fact]
@@ -127,7 +130,8 @@ public sealed class SerfActorTests
         world.Time.AdvanceBy(Soon);
         others.ForEach(entry => world.Names[entry.Key] = entry.Value);
 
-        Assert.True(world.Time.RunUntil(() => nodes.All(node => names.All(name => node.StatusOf(name) == MemberStatus.Alive)), TimeSpan.FromMinutes(2)));
+        Assert.True(world.Time.RunUntil(
+            () => nodes.All(node => names.All(name => node.StatusOf(name) == MemberStatus.Alive)), TimeSpan.FromMinutes(2)));
     }
 
     [Fact]
@@ -139,7 +143,9 @@ public sealed class SerfActorTests
         nodes[0].Tell(new PeerConnectionLost("n2"));
         nodes[2].Tell(new PeerConnectionLost("n2"));
 
-        Assert.True(world.Time.RunUntil(() => nodes[0].StatusOf("n2") == MemberStatus.Failed && nodes[2].StatusOf("n2") == MemberStatus.Failed, TimeSpan.FromSeconds(6)));
+        Assert.True(world.Time.RunUntil(
+            () => nodes[0].StatusOf("n2") == MemberStatus.Failed && nodes[2].StatusOf("n2") == MemberStatus.Failed,
+            TimeSpan.FromSeconds(6)));
     }
 
     [Fact]
@@ -164,7 +170,8 @@ public sealed class SerfActorTests
         var nodes = StartThree();
         AssertAllAlive(nodes);
         nodes[1].Tell(LeaveGossip.Instance);
-        Assert.True(world.Time.RunUntil(() => nodes[0].StatusOf("n2") == MemberStatus.Left && nodes[1].Told.Contains(GossipLeft.Instance), Soon));
+        Assert.True(
+            world.Time.RunUntil(() => nodes[0].StatusOf("n2") == MemberStatus.Left && nodes[1].Told.Contains(GossipLeft.Instance), Soon));
         nodes[1].Kill();
 
         world.Start("n2", address: "elsewhere").Tell(new JoinGossip(["n1:3700"]));
@@ -183,7 +190,8 @@ public sealed class SerfActorTests
         second.Tell(new JoinGossip(["n1:3700"]));
 
         Assert.True(world.Time.RunUntil(() => second.Told.OfType<OwnNameLost>().Any(), TimeSpan.FromSeconds(30)));
-        Assert.Contains("another gossip node is also called 'n2'", second.Told.OfType<OwnNameLost>().Single().Reason, StringComparison.Ordinal);
+        Assert.Contains(
+            "another gossip node is also called 'n2'", second.Told.OfType<OwnNameLost>().Single().Reason, StringComparison.Ordinal);
         Assert.Empty(nodes[1].Told.OfType<OwnNameLost>());
     }
 

@@ -208,7 +208,8 @@ public sealed class SocketGossipTests : IAsyncLifetime
         await events.Connected;
     }
 
-    private static Task Patiently(Func<bool> condition) => Keva.Tests.Serf.Interop.Patience.UntilAsync(condition, "it comes true", Deadline);
+    private static Task Patiently(Func<bool> condition) =>
+        Keva.Tests.Serf.Interop.Patience.UntilAsync(condition, "it comes true", Deadline);
 
     private sealed class RecordingGossip : IInboundGossip
     {

@@ -14,13 +14,21 @@ public sealed class FollowerWatchTests
     private TimeSpan now = TimeSpan.FromHours(1);
     private long logEnd = 100;
     private FollowerStatus follower = new(
-        new NodeId(2), ReplicationState.Replicate, new LogIndex(100), new LogIndex(101), new LogIndex(100), StateHashMark.None, CanPersist: true, IsActive: true);
+        new NodeId(2),
+        ReplicationState.Replicate,
+        new LogIndex(100),
+        new LogIndex(101),
+        new LogIndex(100),
+        StateHashMark.None,
+        CanPersist: true,
+        IsActive: true);
 
     private bool isConnected = true;
     private JournalCondition? said = JournalCondition.TakesWrites;
 
     [Fact]
-    public void A_follower_that_has_all_serves_also_while_nobody_writes() => Assert.Equal(MemberStanding.Serves, After(TimeSpan.FromMinutes(1)));
+    public void A_follower_that_has_all_serves_also_while_nobody_writes() =>
+        Assert.Equal(MemberStanding.Serves, After(TimeSpan.FromMinutes(1)));
 
     [Fact]
     public void A_follower_serves_under_load_as_long_as_it_acknowledges_within_seconds()
@@ -55,7 +63,8 @@ public sealed class FollowerWatchTests
     [Theory]
     [InlineData(JournalCondition.DiskFull, MemberStanding.DiskFull)]
     [InlineData(JournalCondition.DiskStalls, MemberStanding.DiskStalls)]
-    public void What_a_follower_says_of_its_disk_counts_also_if_it_may_not_answer_heartbeats(JournalCondition condition, MemberStanding expected)
+    public void What_a_follower_says_of_its_disk_counts_also_if_it_may_not_answer_heartbeats(
+        JournalCondition condition, MemberStanding expected)
     {
         After(TimeSpan.FromSeconds(10));
         said = condition;

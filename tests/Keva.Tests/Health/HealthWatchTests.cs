@@ -98,7 +98,8 @@ public sealed class HealthWatchTests
 
         Assert.False(watches[Ids[0]].Current.HasMajority);
         Assert.Equal(
-            [MemberStanding.Serves, MemberStanding.Silent, MemberStanding.Silent], watches[Ids[0]].Current.Members.Select(member => member.Standing));
+            [MemberStanding.Serves, MemberStanding.Silent, MemberStanding.Silent],
+            watches[Ids[0]].Current.Members.Select(member => member.Standing));
     }
 
     [Fact]
@@ -160,5 +161,12 @@ public sealed class HealthWatchTests
     };
 
     private FollowerStatus StatusOf(NodeId id) => new(
-        id, ReplicationState.Replicate, new LogIndex(100), new LogIndex(101), new LogIndex(100), StateHashMark.None, CanPersist: true, !hung.Contains(id));
+        id,
+        ReplicationState.Replicate,
+        new LogIndex(100),
+        new LogIndex(101),
+        new LogIndex(100),
+        StateHashMark.None,
+        CanPersist: true,
+        !hung.Contains(id));
 }

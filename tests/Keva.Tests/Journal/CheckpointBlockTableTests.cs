@@ -67,7 +67,9 @@ public sealed class CheckpointBlockTableTests : IDisposable
             for (var i = 0; i < changes.Length; i++)
             {
                 var key = RandomKey(random);
-                changes[i] = random.Next(100) < deleting ? new CheckpointChange(key, Record: null) : Put(key, RandomValue(random), pass * 1000 + i);
+                changes[i] = random.Next(100) < deleting
+                    ? new CheckpointChange(key, Record: null)
+                    : Put(key, RandomValue(random), pass * 1000 + i);
                 if (changes[i].Record is { } record)
                 {
                     model[Convert.ToHexString(key)] = Describe(record);
@@ -88,7 +90,9 @@ public sealed class CheckpointBlockTableTests : IDisposable
             Assert.Equal(model.Values, ReadFrom([]).Select(Describe));
             Assert.Equal(model.Count, totals.Count);
             var from = RandomKey(random);
-            Assert.Equal(model.Where(pair => string.CompareOrdinal(pair.Key, Convert.ToHexString(from)) >= 0).Select(pair => pair.Value), ReadFrom(from).Select(Describe));
+            Assert.Equal(
+                model.Where(pair => string.CompareOrdinal(pair.Key, Convert.ToHexString(from)) >= 0).Select(pair => pair.Value),
+                ReadFrom(from).Select(Describe));
         }
     }
 
@@ -147,7 +151,8 @@ public sealed class CheckpointBlockTableTests : IDisposable
     {
         Apply(Put("a", "1"));
         var checksum = CheckpointBlock.Checksum([], new byte[4]);
-        database.Execute(string.Create(System.Globalization.CultureInfo.InvariantCulture, $"UPDATE block SET records = zeroblob(4), crc = {checksum}"));
+        database.Execute(
+            string.Create(System.Globalization.CultureInfo.InvariantCulture, $"UPDATE block SET records = zeroblob(4), crc = {checksum}"));
 
         var refusal = Assert.Throws<StorageException>(() => Apply(Put("b", "1")));
 
@@ -182,7 +187,8 @@ public sealed class CheckpointBlockTableTests : IDisposable
         return key;
     }
 
-    private static byte[] RandomValue(Random random) => new byte[random.Next(20) switch { 0 => random.Next(2000), < 4 => 0, _ => random.Next(60) }];
+    private static byte[] RandomValue(Random random) =>
+        new byte[random.Next(20) switch { 0 => random.Next(2000), < 4 => 0, _ => random.Next(60) }];
 
     private void Reopen()
     {

@@ -198,7 +198,8 @@ public abstract class JournalContract
         harness.Journal.Enqueue(new JournalWrite(Group, 1, Vote(1, 1), Reset: null, Batch(1, 3, 1)));
         harness.Journal.Enqueue(new JournalWrite(OtherGroup, 1, Vote(2, 2), Reset: null, Batch(1, 5, 2)));
         harness.Journal.Enqueue(Append(2, Batch(4, 1, 1)));
-        harness.Journal.Enqueue(new JournalWrite(OtherGroup, 2, HardState: null, new LogReset(Id(50, 2), ConfigurationOf(9)), Entries: null));
+        harness.Journal.Enqueue(
+            new JournalWrite(OtherGroup, 2, HardState: null, new LogReset(Id(50, 2), ConfigurationOf(9)), Entries: null));
         harness.Journal.Trim(Group, Id(2, 1), ConfigurationOf(1));
         harness.Close();
         harness.Open();
@@ -378,7 +379,9 @@ public abstract class OwnJournalContract : JournalContract
         Assert.Equal(20, harness.Events.Commits.Sum(commit => commit.Writes));
         Assert.All(harness.Events.Commits, commit => Assert.True(commit.Writes > 0));
         var told = harness.Events.Told.ToArray();
-        Assert.All(Enumerable.Range(1, told.Length - 1).Where(i => told[i] == "committed"), i => Assert.StartsWith("persisted", told[i - 1], StringComparison.Ordinal));
+        Assert.All(
+            Enumerable.Range(1, told.Length - 1).Where(i => told[i] == "committed"),
+            i => Assert.StartsWith("persisted", told[i - 1], StringComparison.Ordinal));
     }
 
     [Fact]
@@ -398,7 +401,8 @@ public abstract class OwnJournalContract : JournalContract
         Assert.Equal(2, statistics.Rows);
         Assert.Equal(batch.Encoded.Length + 8, statistics.PayloadBytes);
         Assert.True(statistics.LastCommitDuration > TimeSpan.Zero);
-        Assert.Equal(new JournalCommit(1, 2, batch.Encoded.Length + 8, statistics.LastCommitDuration, IsLast: true), harness.Events.Commits[0]);
+        Assert.Equal(
+            new JournalCommit(1, 2, batch.Encoded.Length + 8, statistics.LastCommitDuration, IsLast: true), harness.Events.Commits[0]);
     }
 }
 

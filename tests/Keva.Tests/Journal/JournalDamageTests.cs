@@ -27,7 +27,9 @@ public sealed class JournalDamageTests
             var content = image.WithFlippedBits(file, offset, bits).Recover();
 
             refused += content is null ? 1 : 0;
-            Assert.True(content is null || string.Equals(content, image.Content, StringComparison.Ordinal), $"{file}, byte {offset}, bits {bits:x2}: {content}");
+            Assert.True(
+                content is null || string.Equals(content, image.Content, StringComparison.Ordinal),
+                $"{file}, byte {offset}, bits {bits:x2}: {content}");
         }
 
         Assert.True(file == JournalImage.Tail || refused > samples / 10, $"only {refused} were refused");
@@ -44,7 +46,8 @@ public sealed class JournalDamageTests
         {
             var content = image.CutAt(file, length).Recover();
 
-            Assert.True(content is null || string.Equals(content, image.Content, StringComparison.Ordinal), $"{file}, {length} bytes: {content}");
+            Assert.True(
+                content is null || string.Equals(content, image.Content, StringComparison.Ordinal), $"{file}, {length} bytes: {content}");
         }
     }
 
@@ -146,7 +149,8 @@ public sealed class JournalDamageTests
         using var directory = new TemporaryDirectory();
         File.WriteAllText(directory.File("journal.db"), new string('?', 5000));
 
-        Assert.Throws<JournalCorruptException>(() => LogJournal.Open(directory.File("journal.db"), new RecordingEvents(), SqliteJournalHarness.Options));
+        Assert.Throws<JournalCorruptException>(() =>
+            LogJournal.Open(directory.File("journal.db"), new RecordingEvents(), SqliteJournalHarness.Options));
     }
 
     [Fact]
@@ -158,7 +162,8 @@ public sealed class JournalDamageTests
             database.Execute("CREATE TABLE journal (row_nr INTEGER PRIMARY KEY)");
         }
 
-        var refusal = Assert.Throws<JournalCorruptException>(() => LogJournal.Open(directory.File("journal.db"), new RecordingEvents(), SqliteJournalHarness.Options));
+        var refusal = Assert.Throws<JournalCorruptException>(() =>
+            LogJournal.Open(directory.File("journal.db"), new RecordingEvents(), SqliteJournalHarness.Options));
 
         Assert.Contains("is not a Keva journal", refusal.Message, StringComparison.Ordinal);
     }
@@ -173,7 +178,8 @@ public sealed class JournalDamageTests
             database.Execute("PRAGMA user_version=2");
         }
 
-        var refusal = Assert.Throws<StorageException>(() => LogJournal.Open(directory.File("journal.db"), new RecordingEvents(), SqliteJournalHarness.Options));
+        var refusal = Assert.Throws<StorageException>(() =>
+            LogJournal.Open(directory.File("journal.db"), new RecordingEvents(), SqliteJournalHarness.Options));
 
         Assert.Equal(StorageProblemKind.UnsupportedFormat, refusal.Problem.Kind);
         Assert.Contains("has format 2, and this program knows formats up to 1", refusal.Message, StringComparison.Ordinal);

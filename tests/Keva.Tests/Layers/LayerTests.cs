@@ -63,14 +63,17 @@ public sealed class LayerTests
             ("E.cs", "namespace One; class E { D d; }"),
         ]);
 
-        Assert.Equal([("A.cs", "B.cs"), ("C.cs", "A.cs"), ("D.cs", "C.cs"), ("D.cs", "E.cs"), ("E.cs", "D.cs")], references.Select(reference => (reference.From, reference.To)).Order());
+        Assert.Equal(
+            [("A.cs", "B.cs"), ("C.cs", "A.cs"), ("D.cs", "C.cs"), ("D.cs", "E.cs"), ("E.cs", "D.cs")],
+            references.Select(reference => (reference.From, reference.To)).Order());
         Assert.Equal(["D.cs", "E.cs"], FileReferences.LargestCircle(references));
     }
 
     private static IEnumerable<(string Path, string Text)> Sources()
     {
         var root = Repository.PathOf("src", "Keva.Node");
-        return Directory.GetFiles(root, "*.cs", SearchOption.AllDirectories).Select(path => (Path.GetRelativePath(root, path).Replace('\\', '/'), File.ReadAllText(path)));
+        return Directory.GetFiles(root, "*.cs", SearchOption.AllDirectories)
+            .Select(path => (Path.GetRelativePath(root, path).Replace('\\', '/'), File.ReadAllText(path)));
     }
 
     private static bool IsAllowed(FileReference reference)

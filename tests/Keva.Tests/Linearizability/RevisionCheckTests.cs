@@ -195,12 +195,14 @@ public sealed class RevisionCheckTests
         }
     }
 
-    private static void AssertVerdict(Verdict expected, string what, string history) => AssertVerdict(expected, what, HistoryNotation.Parse(history));
+    private static void AssertVerdict(Verdict expected, string what, string history) =>
+        AssertVerdict(expected, what, HistoryNotation.Parse(history));
 
     private static void AssertVerdict(Verdict expected, string what, Operation[] history)
     {
         var result = RevisionCheck.Check(history);
         Assert.True(result.Verdict == expected, $"{what}: {result}");
-        Assert.True(expected == Verdict.Ok || result.Violation!.Text.Contains("client", StringComparison.Ordinal), "the text shows operations");
+        Assert.True(
+            expected == Verdict.Ok || result.Violation!.Text.Contains("client", StringComparison.Ordinal), "the text shows operations");
     }
 }

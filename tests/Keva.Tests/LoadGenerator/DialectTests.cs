@@ -107,7 +107,8 @@ public sealed class DialectTests
     }
 
     private static byte[] Range(byte[] value) =>
-        Encoding.ASCII.GetBytes($$"""{"header":{"revision":"2"},"kvs":[{"key":"a2V5","version":"1","value":"{{Convert.ToBase64String(value)}}"}],"count":"1"}""");
+        Encoding.ASCII.GetBytes(
+            $$"""{"header":{"revision":"2"},"kvs":[{"key":"a2V5","version":"1","value":"{{Convert.ToBase64String(value)}}"}],"count":"1"}""");
 
     private static (string Head, string Body) Split(RequestTemplate request)
     {

@@ -120,7 +120,8 @@ public sealed class HttpResponseReaderTests
     public void Whatever_bytes_come_they_are_read_without_an_exception()
     {
         var random = new Random(1);
-        var response = Encoding.ASCII.GetBytes("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\nContent-Type: x\r\n\r\n2\r\nhe\r\n3\r\nllo\r\n0\r\n\r\n");
+        var response = Encoding.ASCII.GetBytes(
+            "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\nContent-Type: x\r\n\r\n2\r\nhe\r\n3\r\nllo\r\n0\r\n\r\n");
         for (var i = 0; i < 20_000; i++)
         {
             var damaged = response.ToArray();
@@ -140,6 +141,7 @@ public sealed class HttpResponseReaderTests
         var bytes = Encoding.ASCII.GetBytes(response);
         var reader = default(HttpResponseReader);
         var state = reader.Advance(bytes);
-        return (state, reader, state == HttpResponseState.Complete ? Encoding.ASCII.GetString(bytes, reader.BodyStart, reader.BodyLength) : "");
+        return (
+            state, reader, state == HttpResponseState.Complete ? Encoding.ASCII.GetString(bytes, reader.BodyStart, reader.BodyLength) : "");
     }
 }

@@ -34,7 +34,8 @@ public sealed class ClusterSearchTests
     public void A_cluster_of_another_name_or_of_nodes_that_are_gone_does_not_count()
     {
         var search = new ClusterSearch("keva", "a", expected: 0);
-        search.OnPeers([Self, Peer("b", cluster: 7) with { ClusterName = "other" }, Peer("c", cluster: 8) with { Status = GossipStatus.Failed }]);
+        search.OnPeers(
+            [Self, Peer("b", cluster: 7) with { ClusterName = "other" }, Peer("c", cluster: 8) with { Status = GossipStatus.Failed }]);
 
         Assert.True(search.Found.IsNone);
         Assert.Contains("no other node was found yet", search.Obstacle, StringComparison.Ordinal);
@@ -123,5 +124,13 @@ public sealed class ClusterSearchTests
     }
 
     private static GossipPeer Peer(string name, ulong cluster) => new(
-        new NodeId(name[0]), name, "keva", new ClusterId(cluster), $"{name}:3700", $"{name}:3800", "1", IsJoining: cluster == 0, GossipStatus.Alive);
+        new NodeId(name[0]),
+        name,
+        "keva",
+        new ClusterId(cluster),
+        $"{name}:3700",
+        $"{name}:3800",
+        "1",
+        IsJoining: cluster == 0,
+        GossipStatus.Alive);
 }

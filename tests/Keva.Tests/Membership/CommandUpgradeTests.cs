@@ -26,8 +26,11 @@ public sealed class CommandUpgradeTests
     public void The_version_rises_when_the_last_member_reads_it()
     {
         Assert.Null(upgrade.Next(Cluster(), Connected((2, CommandVersions.Latest), (3, CommandVersions.First)), CommandVersions.Latest));
-        Assert.Equal(CommandVersions.Latest, upgrade.Next(Cluster(), Connected((2, CommandVersions.Latest), (3, CommandVersions.Latest)), CommandVersions.Latest));
-        Assert.Null(upgrade.Next(Cluster(CommandVersions.Latest), Connected((2, CommandVersions.Latest), (3, CommandVersions.Latest)), CommandVersions.Latest));
+        Assert.Equal(
+            CommandVersions.Latest,
+            upgrade.Next(Cluster(), Connected((2, CommandVersions.Latest), (3, CommandVersions.Latest)), CommandVersions.Latest));
+        Assert.Null(upgrade.Next(
+            Cluster(CommandVersions.Latest), Connected((2, CommandVersions.Latest), (3, CommandVersions.Latest)), CommandVersions.Latest));
     }
 
     [Fact]
@@ -53,10 +56,14 @@ public sealed class CommandUpgradeTests
     [Fact]
     public void Who_cannot_read_what_is_in_the_log_gets_none_of_it()
     {
-        var old = new PeerHello("keva", new ClusterId(1), new NodeId(4), "host4", "host4:3700", "host4:3800", "0.1.0", FirstConfiguration: null);
+        var old = new PeerHello(
+            "keva", new ClusterId(1), new NodeId(4), "host4", "host4:3700", "host4:3800", "0.1.0", FirstConfiguration: null);
 
         Assert.Null(HelloPolicy.WhyTooOld(Cluster(), old));
-        Assert.StartsWith("'host4' runs Keva 0.1.0, which is too old to read", HelloPolicy.WhyTooOld(Cluster(CommandVersions.Latest), old), StringComparison.Ordinal);
+        Assert.StartsWith(
+            "'host4' runs Keva 0.1.0, which is too old to read",
+            HelloPolicy.WhyTooOld(Cluster(CommandVersions.Latest), old),
+            StringComparison.Ordinal);
         Assert.Null(HelloPolicy.WhyTooOld(Cluster(CommandVersions.Latest), old with { CommandVersion = CommandVersions.Latest }));
     }
 

@@ -86,7 +86,8 @@ public sealed class ConsensusStartTests
     {
         public NodeIdentity Current => throw new NotSupportedException();
 
-        public void Form(ulong cluster, string clusterName, ReadOnlyMemory<byte> firstConfiguration, Action<string?> completed) => throw new NotSupportedException();
+        public void Form(ulong cluster, string clusterName, ReadOnlyMemory<byte> firstConfiguration, Action<string?> completed) =>
+            throw new NotSupportedException();
 
         public void SetAdmitted(bool isAdmitted, Action<string?> completed) => throw new NotSupportedException();
 

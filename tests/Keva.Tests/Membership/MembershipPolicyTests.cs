@@ -12,7 +12,8 @@ namespace Keva.Tests.Membership;
 /// <summary>The membership changes that a leader makes automatically. Node 1 leads.</summary>
 public sealed class MembershipPolicyTests
 {
-    private static readonly MembershipSettings Settings = new() { Voters = 3, BootstrapExpect = 0, DeadServerCleanup = TimeSpan.Zero, FixedAddresses = false };
+    private static readonly MembershipSettings Settings =
+        new() { Voters = 3, BootstrapExpect = 0, DeadServerCleanup = TimeSpan.Zero, FixedAddresses = false };
 
     private readonly HashSet<NodeId> connected = [];
     private readonly Dictionary<NodeId, FollowerStatus> followers = [];
@@ -160,7 +161,14 @@ public sealed class MembershipPolicyTests
     {
         connected.Add(Id(number));
         followers[Id(number)] = new FollowerStatus(
-            Id(number), ReplicationState.Replicate, new LogIndex(match), new LogIndex(match + 1), LogIndex.Zero, StateHashMark.None, CanPersist: true, IsActive: true);
+            Id(number),
+            ReplicationState.Replicate,
+            new LogIndex(match),
+            new LogIndex(match + 1),
+            LogIndex.Zero,
+            StateHashMark.None,
+            CanPersist: true,
+            IsActive: true);
     }
 
     [Fact]
@@ -171,7 +179,8 @@ public sealed class MembershipPolicyTests
         {
             // The log grows by a thousand entries a second. The learner lags half a second behind.
             Follow(2, match: 1000 * second);
-            var picture = new MembershipPicture(learner, new LogIndex((1000 * second) + 500), [], followers, connected.Contains, TimeSpan.FromSeconds(second));
+            var picture = new MembershipPicture(
+                learner, new LogIndex((1000 * second) + 500), [], followers, connected.Contains, TimeSpan.FromSeconds(second));
             Assert.Equal(second == 1, policy.Next(picture) is { Promote: [var promoted] } && promoted == Id(2));
         }
     }
@@ -187,7 +196,8 @@ public sealed class MembershipPolicyTests
         Assert.Null(Next(Voters(1, 2, 3, 4), TimeSpan.FromHours(1)));
     }
 
-    private ConfigurationChange? Next(ClusterConfiguration configuration, params GossipPeer[] peers) => Next(configuration, TimeSpan.Zero, peers);
+    private ConfigurationChange? Next(ClusterConfiguration configuration, params GossipPeer[] peers) =>
+        Next(configuration, TimeSpan.Zero, peers);
 
     private ConfigurationChange? Next(ClusterConfiguration configuration, TimeSpan now, params GossipPeer[] peers) =>
         policy.Next(new MembershipPicture(configuration, new LogIndex(1000), peers, followers, connected.Contains, now));

@@ -94,7 +94,8 @@ public sealed class PeerDirectoryTests
     public void Those_that_only_say_that_they_belong_here_are_dialled_up_to_a_limit()
     {
         directory.SetConfiguration(ClusterConfiguration.OfVoters([MemberOf(1), MemberOf(2)]));
-        directory.SetGossip([.. Enumerable.Range(10, 1000).Select(number => Peer(number, "anywhere:1")), Peer(3, "n3:1") with { Name = "not a name" }]);
+        directory.SetGossip(
+            [.. Enumerable.Range(10, 1000).Select(number => Peer(number, "anywhere:1")), Peer(3, "n3:1") with { Name = "not a name" }]);
 
         var names = directory.Targets().Select(target => target.Name).ToArray();
         Assert.InRange(names.Length, 50, 200);

@@ -47,7 +47,9 @@ public sealed class ClusterRecoveryTests
         var recovery = Plan(LogOf(term: 4, Three, Command(1, 4), Command(2, 4, space)));
 
         Assert.Equal(1u, Assert.Single(recovery.State.Spaces.All).Group);
-        Assert.Equal(["key 1", Encoding.UTF8.GetString(SystemKeys.Spaces.Span)], recovery.Records.Select(record => Encoding.UTF8.GetString(record.Key.Span)));
+        Assert.Equal(
+            ["key 1", Encoding.UTF8.GetString(SystemKeys.Spaces.Span)],
+            recovery.Records.Select(record => Encoding.UTF8.GetString(record.Key.Span)));
     }
 
     [Fact]
@@ -212,7 +214,8 @@ public sealed class ClusterRecoveryTests
         new LogIndex(index),
         new Term(term),
         EntryKind.Command,
-        (command ?? new SetCommand(Encoding.UTF8.GetBytes(string.Create(CultureInfo.InvariantCulture, $"key {index}")), default)).Encode(new ProposalOrigin(1, 1)));
+        (command ?? new SetCommand(Encoding.UTF8.GetBytes(string.Create(CultureInfo.InvariantCulture, $"key {index}")), default))
+            .Encode(new ProposalOrigin(1, 1)));
 
     private static LogEntry Entry(long index, long term, ClusterConfiguration configuration) =>
         new(new LogIndex(index), new Term(term), EntryKind.Configuration, ClusterConfigurationCodec.Encode(configuration));

@@ -15,7 +15,8 @@ namespace Keva.Tests.Offline;
 
 public sealed class ClusterRestoreTests : IDisposable
 {
-    private static readonly RestoredNode Self = new("host1", new NodeId(5), new ClusterId(0xbeef), new DateTimeOffset(2026, 1, 2, 12, 0, 0, TimeSpan.Zero));
+    private static readonly RestoredNode Self = new(
+        "host1", new NodeId(5), new ClusterId(0xbeef), new DateTimeOffset(2026, 1, 2, 12, 0, 0, TimeSpan.Zero));
 
     private readonly TemporaryDirectory parent = new();
 
@@ -61,7 +62,8 @@ public sealed class ClusterRestoreTests : IDisposable
     public async Task A_crash_at_any_step_leaves_a_directory_that_says_so_and_the_next_restore_begins_anew()
     {
         var images = new List<string>();
-        await RestoreAsync(SampleBackup.Of(SampleBackup.State(), recordsInPart: 1), () => images.Add(CopyOf(DirectoryPath, $"image{images.Count}")));
+        await RestoreAsync(
+            SampleBackup.Of(SampleBackup.State(), recordsInPart: 1), () => images.Add(CopyOf(DirectoryPath, $"image{images.Count}")));
         Assert.InRange(images.Count, 5, int.MaxValue);
 
         // The second-to-last step: the identity exists, and the restore-unfinished marker has not been deleted yet.
@@ -112,7 +114,8 @@ public sealed class ClusterRestoreTests : IDisposable
     private string CopyOf(string directory, string name)
     {
         var copy = Directory.CreateDirectory(parent.File(name)).FullName;
-        foreach (var file in Directory.GetFiles(directory).Where(file => !Path.GetFileName(file).StartsWith("lock", StringComparison.Ordinal)))
+        foreach (var file in Directory.GetFiles(directory)
+            .Where(file => !Path.GetFileName(file).StartsWith("lock", StringComparison.Ordinal)))
         {
             File.Copy(file, Path.Combine(copy, Path.GetFileName(file)));
         }

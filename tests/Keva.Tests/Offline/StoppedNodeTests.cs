@@ -124,7 +124,8 @@ public sealed class StoppedNodeTests : IDisposable
         using (var checkpoints = SqliteCheckpointStore.Open(Path.Combine(DirectoryPath, "space-1.db")))
         using (var arrived = await NewCheckpoint.BeginAsync(checkpoints))
         {
-            await arrived.AddAsync([KeyValueRecord.Create(new RecordView("cache/a"u8, default, createRevision: 3, modRevision: 3, version: 1))]);
+            await arrived.AddAsync(
+                [KeyValueRecord.Create(new RecordView("cache/a"u8, default, createRevision: 3, modRevision: 3, version: 1))]);
             await arrived.InstallAsync(Samples.Id(9, 3), revision: 3, Three);
         }
 
@@ -197,7 +198,8 @@ public sealed class StoppedNodeTests : IDisposable
     public async Task A_full_disk_is_told_and_it_can_be_done_again()
     {
         MakeMember();
-        using (var node = await StoppedNode.OpenAsync(DirectoryPath, (path, events) => new FullJournal(SqliteJournal.Open(path, events), events)))
+        using (var node = await StoppedNode.OpenAsync(
+            DirectoryPath, (path, events) => new FullJournal(SqliteJournal.Open(path, events), events)))
         {
             var refusal = await Assert.ThrowsAsync<ClusterRecoveryException>(() => node.RecoverAsync(New, Now).WaitAsync(Deadline));
             Assert.Contains("the disk is full", refusal.Message, StringComparison.Ordinal);
@@ -282,7 +284,8 @@ public sealed class StoppedNodeTests : IDisposable
                 1,
                 term: 3,
                 Set("a"),
-                Transaction.Of(TransactionStep.CreateSpace("cache/"u8.ToArray(), ClusterConfigurationCodec.Encode(isInSpace ? Three : Others))),
+                Transaction.Of(
+                    TransactionStep.CreateSpace("cache/"u8.ToArray(), ClusterConfigurationCodec.Encode(isInSpace ? Three : Others))),
                 Set("d"),
                 Set("e"),
                 Set("f"))));
@@ -292,7 +295,12 @@ public sealed class StoppedNodeTests : IDisposable
                 journal.Recover(Space);
                 Assert.True(events.Wait(told => told.RecoveredLogs.Count == 2, Deadline));
                 var begin = new LogReset(Samples.Id(2, 3), Three);
-                journal.Enqueue(new JournalWrite(Space, 1, Samples.Vote(4, 2), begin, Entries(3, term: 4, [.. Enumerable.Range(3, 5).Select(i => Set(i < 6 ? "cache/6" : $"cache/{i}"))])));
+                journal.Enqueue(new JournalWrite(
+                    Space,
+                    1,
+                    Samples.Vote(4, 2),
+                    begin,
+                    Entries(3, term: 4, [.. Enumerable.Range(3, 5).Select(i => Set(i < 6 ? "cache/6" : $"cache/{i}"))])));
                 Assert.True(events.Wait(told => told.PersistedWrites.Count == 2, Deadline));
             }
         }
@@ -303,7 +311,8 @@ public sealed class StoppedNodeTests : IDisposable
     private static ICommand Set(string key) => new SetCommand(Encoding.UTF8.GetBytes(key), default);
 
     private static EntryBatch Entries(long first, long term, params ICommand[] commands) => new(
-        [.. commands.Select((command, i) => new LogEntry(new LogIndex(first + i), new Term(term), EntryKind.Command, command.Encode(new ProposalOrigin(1, 1))))]);
+        [.. commands.Select((command, i) =>
+            new LogEntry(new LogIndex(first + i), new Term(term), EntryKind.Command, command.Encode(new ProposalOrigin(1, 1))))]);
 
     private string ReadJournal(GroupId group = default)
     {
@@ -328,7 +337,8 @@ public sealed class StoppedNodeTests : IDisposable
 
     private async Task DieAsync(bool isWritten)
     {
-        using var node = await StoppedNode.OpenAsync(DirectoryPath, (path, events) => new DyingJournal(SqliteJournal.Open(path, events), isWritten));
+        using var node = await StoppedNode.OpenAsync(
+            DirectoryPath, (path, events) => new DyingJournal(SqliteJournal.Open(path, events), isWritten));
         await Assert.ThrowsAsync<ProcessDiedException>(() => node.RecoverAsync(New, Now));
     }
 

@@ -100,7 +100,9 @@ public sealed class FramingTests
     {
         var other = RandomBytes(Small.Length);
         using var reader = new FrameReader(
-            new ChoppedStream([.. Samples.FrameOf(FrameType.Payload, Small, 1), .. Samples.FrameOf(FrameType.Payload, other, 1)], pieceLength: 90), bufferBytes: 100);
+            new ChoppedStream(
+                [.. Samples.FrameOf(FrameType.Payload, Small, 1), .. Samples.FrameOf(FrameType.Payload, other, 1)], pieceLength: 90),
+            bufferBytes: 100);
 
         var first = await reader.ReadAsync(1, Limit, CancellationToken.None);
         await reader.ReadAsync(1, Limit, CancellationToken.None);
@@ -146,7 +148,8 @@ public sealed class FramingTests
     [Fact]
     public async Task A_frame_of_another_version_or_with_something_unknown_in_its_header_is_refused()
     {
-        Assert.Contains("version 2", (await ReadAsync(Samples.FrameOf(FrameType.Payload, Small, version: 2))).Problem, StringComparison.Ordinal);
+        Assert.Contains(
+            "version 2", (await ReadAsync(Samples.FrameOf(FrameType.Payload, Small, version: 2))).Problem, StringComparison.Ordinal);
 
         foreach (var place in Enumerable.Range(6, 6))
         {

@@ -20,7 +20,9 @@ public sealed class GoldenFramesTests
 
     [Fact]
     public void The_bytes_on_the_wire_are_the_golden_ones() =>
-        Assert.Equal(File.ReadAllText(Repository.PathOf(GoldenFile)), string.Concat(AllFrames().Select(frame => $"{frame.Name}: {Hex(frame.Bytes)}\n")));
+        Assert.Equal(
+            File.ReadAllText(Repository.PathOf(GoldenFile)),
+            string.Concat(AllFrames().Select(frame => $"{frame.Name}: {Hex(frame.Bytes)}\n")));
 
     [Fact]
     public void The_dumps_in_the_protocol_page_are_what_the_code_sends()

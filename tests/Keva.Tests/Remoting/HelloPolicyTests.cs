@@ -57,7 +57,10 @@ public sealed class HelloPolicyTests
 
     [Fact]
     public void Two_nodes_of_one_name_are_refused() =>
-        Assert.Contains("two nodes are called 'host1'", WhyRefused(Host1, configuration: null, Stranger with { Name = "host1" }), StringComparison.Ordinal);
+        Assert.Contains(
+            "two nodes are called 'host1'",
+            WhyRefused(Host1, configuration: null, Stranger with { Name = "host1" }),
+            StringComparison.Ordinal);
 
     [Fact]
     public void A_wiped_node_may_talk_while_its_old_self_is_gone()
@@ -73,7 +76,8 @@ public sealed class HelloPolicyTests
     {
         var second = Host2 with { Node = new NodeId(3), PeerAddress = "elsewhere:3701" };
 
-        var reason = HelloPolicy.WhyRefused(FormedHost1, Samples.Configuration, node => node == Samples.Host2.Id ? Host2.PeerAddress : null, second);
+        var reason = HelloPolicy.WhyRefused(
+            FormedHost1, Samples.Configuration, node => node == Samples.Host2.Id ? Host2.PeerAddress : null, second);
 
         Assert.Contains("'host2' is running already", reason, StringComparison.Ordinal);
         Assert.Contains("elsewhere:3701", reason, StringComparison.Ordinal);

@@ -12,14 +12,16 @@ namespace Keva.Tests.Remoting;
 /// <summary>Whatever a peer sends, the node closes only that peer's connection, and says why.</summary>
 public sealed class HostilePeerTests : IAsyncLifetime
 {
-    private static readonly PeerNetworkOptions Patient = TestNetwork.OptionsWith(settings => settings with { HandshakeTimeout = RecordingPeers.Deadline, MaxFrameBytes = 10_000 }) with
-    {
-        MaxPendingConnections = 4,
-        MaxConnections = 8,
-        MaxGreetingBytes = 2000,
-    };
+    private static readonly PeerNetworkOptions Patient =
+        TestNetwork.OptionsWith(settings => settings with { HandshakeTimeout = RecordingPeers.Deadline, MaxFrameBytes = 10_000 }) with
+        {
+            MaxPendingConnections = 4,
+            MaxConnections = 8,
+            MaxGreetingBytes = 2000,
+        };
 
-    private static readonly PeerNetworkOptions Impatient = Patient with { Settings = Patient.Settings with { HandshakeTimeout = TimeSpan.FromMilliseconds(200) } };
+    private static readonly PeerNetworkOptions Impatient =
+        Patient with { Settings = Patient.Settings with { HandshakeTimeout = TimeSpan.FromMilliseconds(200) } };
 
     private static readonly PeerHello Stranger =
         Samples.HelloOf(new RaftMember(new NodeId(3), "host3", "localhost:3702", "localhost:3802"));
@@ -42,7 +44,8 @@ public sealed class HostilePeerTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData("GET / HTTP/1.1\r\nHost: localhost\r\n\r\n", "not a Keva node; if it is an HTTP client, it must connect to the node's user_port")]
+    [InlineData(
+        "GET / HTTP/1.1\r\nHost: localhost\r\n\r\n", "not a Keva node; if it is an HTTP client, it must connect to the node's user_port")]
     [InlineData("\u0016\u0003\u0001", "it speaks TLS")]
     [InlineData("\u0000", "it speaks the gossip protocol")]
     [InlineData("\u000d", "it speaks the gossip protocol")]
@@ -128,7 +131,10 @@ public sealed class HostilePeerTests : IAsyncLifetime
     [Fact]
     public async Task A_malformed_greeting_is_refused_with_the_reason() =>
         await AssertRefusedAsync(
-            Samples.FrameOf(FrameType.Greeting, GreetingCodec.Encode(Samples.Unformed with { Name = "" }, PeerLane.Control), FrameHeader.HandshakeVersion),
+            Samples.FrameOf(
+                FrameType.Greeting,
+                GreetingCodec.Encode(Samples.Unformed with { Name = "" }, PeerLane.Control),
+                FrameHeader.HandshakeVersion),
             "the node name is missing");
 
     [Fact]
@@ -172,7 +178,8 @@ public sealed class HostilePeerTests : IAsyncLifetime
     public async Task Nonsense_that_only_Akka_could_read_ends_that_connection_only()
     {
         using var stranger = await RawPeer.DialAsync(server);
-        await stranger.SendAsync((byte[])[.. Samples.GreetingOf(Stranger, PeerLane.Control), .. Samples.FrameOf(FrameType.Payload, [1, 2, 3])]);
+        await stranger.SendAsync(
+            (byte[])[.. Samples.GreetingOf(Stranger, PeerLane.Control), .. Samples.FrameOf(FrameType.Payload, [1, 2, 3])]);
 
         await stranger.ReadToEndAsync();
         await AssertBystanderIsServedAsync();
@@ -203,7 +210,8 @@ public sealed class HostilePeerTests : IAsyncLifetime
         await silent.ReadToEndAsync();
 
         const string Expected = "it did not introduce itself within 0.2 s";
-        Assert.Equal([Expected, Expected], [(await impatientInbound.NextRejection()).Reason, (await impatientInbound.NextRejection()).Reason]);
+        Assert.Equal(
+            [Expected, Expected], [(await impatientInbound.NextRejection()).Reason, (await impatientInbound.NextRejection()).Reason]);
     }
 
     [Fact]
@@ -281,7 +289,8 @@ public sealed class HostilePeerTests : IAsyncLifetime
             .. Samples.FrameOf(FrameType.Greeting, GreetingCodec.Encode(Samples.Formed, PeerLane.Control), FrameHeader.HandshakeVersion),
         ]);
 
-        Assert.Equal($"{mute.Address}: no common protocol version: this node speaks versions 2 to 3, the peer versions 4 to 5", await events.Closed);
+        Assert.Equal(
+            $"{mute.Address}: no common protocol version: this node speaks versions 2 to 3, the peer versions 4 to 5", await events.Closed);
     }
 
     [Fact]

@@ -20,14 +20,17 @@ public sealed class LoopbackTrapTests
 
         var problem = await LoopbackTrap.FindProblemAsync(listening, Own, [new HostAndPort("localhost", 3701), Elsewhere]);
 
-        Assert.Equal("no other machine reaches this node, because 'kv1' is 127.0.1.1 here, but 192.0.2.7:3700 is on another machine", problem);
+        Assert.Equal(
+            "no other machine reaches this node, because 'kv1' is 127.0.1.1 here, but 192.0.2.7:3700 is on another machine", problem);
     }
 
     [Fact]
     public async Task Nodes_on_one_machine_and_nodes_that_listen_for_others_are_well()
     {
-        Assert.Null(await LoopbackTrap.FindProblemAsync([new(IPAddress.Loopback, 3700)], Own, [new HostAndPort("localhost", 3701), new HostAndPort("127.0.0.1", 3702)]));
-        Assert.Null(await LoopbackTrap.FindProblemAsync([new(IPAddress.Loopback, 3700), new(IPAddress.Parse("192.0.2.6"), 3700)], Own, [Elsewhere]));
+        Assert.Null(await LoopbackTrap.FindProblemAsync(
+            [new(IPAddress.Loopback, 3700)], Own, [new HostAndPort("localhost", 3701), new HostAndPort("127.0.0.1", 3702)]));
+        Assert.Null(await LoopbackTrap.FindProblemAsync(
+            [new(IPAddress.Loopback, 3700), new(IPAddress.Parse("192.0.2.6"), 3700)], Own, [Elsewhere]));
     }
 
     [Fact]

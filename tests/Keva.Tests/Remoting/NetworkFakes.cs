@@ -13,7 +13,8 @@ internal sealed class RecordingPeers(PeerHello answer, string? refusal = null) :
 {
     public static readonly TimeSpan Deadline = TimeSpan.FromSeconds(20);
 
-    private readonly Channel<(NodeId From, GroupId Group, RaftMessage Message)> messages = Channel.CreateUnbounded<(NodeId, GroupId, RaftMessage)>();
+    private readonly Channel<(NodeId From, GroupId Group, RaftMessage Message)> messages =
+        Channel.CreateUnbounded<(NodeId, GroupId, RaftMessage)>();
     private readonly Channel<(string RemoteEndPoint, string Reason)> rejections = Channel.CreateUnbounded<(string, string)>();
     private readonly Channel<PeerHello> greetings = Channel.CreateUnbounded<PeerHello>();
 
@@ -30,7 +31,8 @@ internal sealed class RecordingPeers(PeerHello answer, string? refusal = null) :
 
     public bool HasRejections => rejections.Reader.TryPeek(out _);
 
-    public Task<(NodeId From, GroupId Group, RaftMessage Message)> NextMessage() => messages.Reader.ReadAsync().AsTask().WaitAsync(Deadline);
+    public Task<(NodeId From, GroupId Group, RaftMessage Message)> NextMessage() =>
+        messages.Reader.ReadAsync().AsTask().WaitAsync(Deadline);
 
     public Task<(string RemoteEndPoint, string Reason)> NextRejection() => rejections.Reader.ReadAsync().AsTask().WaitAsync(Deadline);
 

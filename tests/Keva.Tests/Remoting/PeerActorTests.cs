@@ -73,7 +73,8 @@ public sealed class PeerActorTests
         var settings = SettingsLoader.Load(new StartOptions()).Settings!.Transport;
         var node = system.ActorOf(ActorProps.Of(() => new Recorder(told)), "node");
         var peer = system.ActorOf(
-            ActorProps.Of(() => new PeerActor("host2:4000", New, Hello(new NodeId(1)), network, settings, new Random(1), _ => null, node)), "peer");
+            ActorProps.Of(() => new PeerActor("host2:4000", New, Hello(new NodeId(1)), network, settings, new Random(1), _ => null, node)),
+            "peer");
         Array.ForEach(early, message => peer.Tell(message));
         world.RunUntilIdle();
         Assert.Equal(2, network.Events.Count);

@@ -17,7 +17,8 @@ public sealed class PeerMessageCodecTests
     {
         var message = Find(name);
 
-        Assert.True(PeerMessageCodec.TryDecode(Samples.TypeOf(message), Samples.BodyOf(message), out var decoded, out var problem), problem);
+        Assert.True(
+            PeerMessageCodec.TryDecode(Samples.TypeOf(message), Samples.BodyOf(message), out var decoded, out var problem), problem);
 
         Samples.AssertSame(message, decoded);
     }
@@ -29,7 +30,10 @@ public sealed class PeerMessageCodecTests
 
         Assert.Equal(
             all.Select(type => type.Name).Order(StringComparer.Ordinal),
-            Samples.Messages.Select(sample => sample.Message.GetType().Name).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal));
+            Samples.Messages
+                .Select(sample => sample.Message.GetType().Name)
+                .Distinct(StringComparer.Ordinal)
+                .Order(StringComparer.Ordinal));
     }
 
     [Theory]

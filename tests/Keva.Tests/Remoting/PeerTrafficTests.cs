@@ -18,7 +18,10 @@ public sealed class PeerTrafficTests
         var connection = await ConnectAsync(client, server);
         for (var i = 1; i <= 100; i++)
         {
-            Assert.True(connection.TrySend(GroupId.Zero, new AppendEntriesRequest(new Term(7), Samples.Id(i, 7), new EntryBatch([Samples.Command(i + 1, 7, new byte[i * 100])]), LogIndex.Zero)));
+            Assert.True(connection.TrySend(
+                GroupId.Zero,
+                new AppendEntriesRequest(
+                    new Term(7), Samples.Id(i, 7), new EntryBatch([Samples.Command(i + 1, 7, new byte[i * 100])]), LogIndex.Zero)));
         }
 
         for (var i = 0; i < 100; i++)
@@ -49,7 +52,8 @@ public sealed class PeerTrafficTests
         server.Listen("127.0.0.1", 0, new RecordingPeers(Samples.Formed));
         await using var client = new TestNetwork(TestNetwork.OptionsWith(settings => settings with { SendBufferBytes = 1_000 }));
         var connection = await ConnectAsync(client, server);
-        var message = new AppendEntriesRequest(new Term(7), Samples.Id(1, 7), new EntryBatch([Samples.Command(2, 7, new byte[900])]), LogIndex.Zero);
+        var message = new AppendEntriesRequest(
+            new Term(7), Samples.Id(1, 7), new EntryBatch([Samples.Command(2, 7, new byte[900])]), LogIndex.Zero);
         var refused = Enumerable.Range(0, 1_000).Count(_ => !connection.TrySend(GroupId.Zero, message));
         Assert.True(refused > 0, "the buffer is small");
         Assert.Equal(refused, Assert.Single(client.Traffic.All).Value.DroppedMessages);

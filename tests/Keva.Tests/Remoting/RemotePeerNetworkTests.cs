@@ -55,7 +55,8 @@ public sealed class RemotePeerNetworkTests
         {
             var payload = new byte[i % 20 == 0 ? 2_000_000 : random.Next(i % 3 == 0 ? 60_000 : 200)];
             random.NextBytes(payload);
-            sent.Add(new AppendEntriesRequest(new Term(7), Samples.Id(i, 7), new EntryBatch([Samples.Command(i + 1, 7, payload)]), LogIndex.Zero));
+            sent.Add(new AppendEntriesRequest(
+                new Term(7), Samples.Id(i, 7), new EntryBatch([Samples.Command(i + 1, 7, payload)]), LogIndex.Zero));
             Assert.True(connection.TrySend(GroupId.Zero, sent[^1]));
         }
 
@@ -102,7 +103,9 @@ public sealed class RemotePeerNetworkTests
         server.Listen("localhost", 0, new RecordingPeers(Samples.Formed));
 
         var hasIPv6 = HasIPv6Loopback();
-        Assert.Equal(hasIPv6 ? [IPAddress.Loopback, IPAddress.IPv6Loopback] : [IPAddress.Loopback], server.LocalEndPoints.Select(local => local.Address));
+        Assert.Equal(
+            hasIPv6 ? [IPAddress.Loopback, IPAddress.IPv6Loopback] : [IPAddress.Loopback],
+            server.LocalEndPoints.Select(local => local.Address));
         Assert.Single(server.LocalEndPoints.Select(local => local.Port).Distinct());
         foreach (var local in server.LocalEndPoints)
         {
@@ -120,7 +123,9 @@ public sealed class RemotePeerNetworkTests
 
         var exception = Assert.Throws<IOException>(() => second.Listen("127.0.0.1", port, new RecordingPeers(Samples.Formed)));
 
-        Assert.Equal($"cannot listen on 127.0.0.1:{port}: the port is in use, perhaps by another node; stop it, or choose another keva_port", exception.Message);
+        Assert.Equal(
+            $"cannot listen on 127.0.0.1:{port}: the port is in use, perhaps by another node; stop it, or choose another keva_port",
+            exception.Message);
     }
 
     [Fact]

@@ -15,7 +15,8 @@ internal sealed class CertificateFolder : IDisposable
     /// <param name="issuer">The issuer of the authority; null for a root authority.</param>
     public CertificateFolder(TestAuthority? issuer = null)
     {
-        var issued = issuer?.CreateIssuer("Test authority").Export() ?? CertificateAuthority.Create("Test authority", TimeProvider.System.GetUtcNow() - Year, 2 * Year);
+        var issued = issuer?.CreateIssuer("Test authority").Export()
+            ?? CertificateAuthority.Create("Test authority", TimeProvider.System.GetUtcNow() - Year, 2 * Year);
         Ca = directory.Write("ca.pem", issued.Certificate);
         authority = CertificateAuthority.Open(PemFile.Read("ca", Ca), PemFile.Read("key", directory.Write("ca-key.pem", issued.Key)));
     }
@@ -43,7 +44,8 @@ internal sealed class CertificateFolder : IDisposable
     /// <param name="validity">How long the certificate is valid after it was made.</param>
     public void Issue(string node, string? file = null, TimeSpan age = default, TimeSpan? validity = null)
     {
-        var issued = authority.Issue([node, "localhost", "127.0.0.1"], TimeProvider.System.GetUtcNow() - age, validity ?? TimeSpan.FromDays(90));
+        var issued = authority.Issue(
+            [node, "localhost", "127.0.0.1"], TimeProvider.System.GetUtcNow() - age, validity ?? TimeSpan.FromDays(90));
         directory.Write($"{file ?? node}-key.pem", issued.Key);
         directory.Write($"{file ?? node}.pem", issued.Certificate);
     }

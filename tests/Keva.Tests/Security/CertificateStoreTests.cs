@@ -47,11 +47,16 @@ public sealed class CertificateStoreTests : IDisposable
 
         folder.Issue("host1");
         store.Look();
-        Assert.True(lines.Has("host1", $"This node now uses the renewed certificate in {CertificateFile}. It expires on {store.Current.Ends:yyyy-MM-dd HH:mm} UTC"));
+        Assert.True(lines.Has(
+            "host1",
+            $"This node now uses the renewed certificate in {CertificateFile}. It expires on {store.Current.Ends:yyyy-MM-dd HH:mm} UTC"));
 
         File.AppendAllText(folder.Ca, TestAuthority.CreateRoot("Next authority").Export().Certificate);
         store.Look();
-        Assert.True(lines.Has("host1", $"This node now trusts the changed authorities in {folder.Ca}: CN=Test authority until ", ", CN=Next authority until "));
+        Assert.True(lines.Has(
+            "host1",
+            $"This node now trusts the changed authorities in {folder.Ca}: CN=Test authority until ",
+            ", CN=Next authority until "));
         Assert.Equal(2, lines.All.Count);
     }
 

@@ -18,13 +18,17 @@ public sealed class OwnAuthorityTests
     public void Whatever_key_and_issuer_the_authority_has_its_certificates_are_good_for_nodes(string algorithm, bool isRoot)
     {
         AsymmetricAlgorithm key = algorithm == "RSA" ? RSA.Create(2048) : ECDsa.Create(ECCurve.NamedCurves.nistP384);
-        var own = (isRoot ? TestAuthority.CreateRoot("Own", key: key) : TestAuthority.CreateRoot("Company").CreateIssuer("Own", key: key)).Export();
+        var own = (isRoot ? TestAuthority.CreateRoot("Own", key: key) : TestAuthority.CreateRoot("Company").CreateIssuer("Own", key: key))
+            .Export();
         using var authority = CertificateAuthority.Open(File("ca", own.Certificate), File("key", own.Key));
 
         var issued = authority.Issue(["host1"], Now, TimeSpan.FromDays(10));
 
         Assert.Equal(isRoot ? 1 : 2, File("certificate", issued.Certificate).LoadCertificates().Count);
-        Assert.Equal("CN=host1", NodeCertificate.Of(File("certificate", issued.Certificate), File("key", issued.Key), File("ca", own.Certificate)).Certificate.Subject);
+        Assert.Equal(
+            "CN=host1",
+            NodeCertificate.Of(File("certificate", issued.Certificate), File("key", issued.Key), File("ca", own.Certificate)).Certificate
+                .Subject);
     }
 
     [Fact]
@@ -32,7 +36,8 @@ public sealed class OwnAuthorityTests
     {
         var server = TestAuthority.CreateRoot("Company").CreateIssuer("server", isAuthority: false).Export();
 
-        var exception = Assert.Throws<TlsFileException>(() => CertificateAuthority.Open(File("ca", server.Certificate), File("key", server.Key)));
+        var exception = Assert.Throws<TlsFileException>(() =>
+            CertificateAuthority.Open(File("ca", server.Certificate), File("key", server.Key)));
 
         Assert.Equal("ca: ca.pem: it is no authority: it may not issue certificates (basic constraints)", exception.Message);
     }

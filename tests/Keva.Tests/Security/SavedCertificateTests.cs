@@ -13,9 +13,11 @@ public sealed class SavedCertificateTests : IDisposable
         ["line ends of Windows"] = text => Encoding.UTF8.GetBytes(text.ReplaceLineEndings("\r\n")),
         ["line ends of old programs"] = text => Encoding.UTF8.GetBytes(text.ReplaceLineEndings("\r")),
         ["no end of the last line"] = text => Encoding.UTF8.GetBytes(text.TrimEnd()),
-        ["UTF-16 as PowerShell writes it"] = text => [.. Encoding.Unicode.Preamble, .. Encoding.Unicode.GetBytes(text.ReplaceLineEndings("\r\n"))],
+        ["UTF-16 as PowerShell writes it"] = text =>
+            [.. Encoding.Unicode.Preamble, .. Encoding.Unicode.GetBytes(text.ReplaceLineEndings("\r\n"))],
         ["UTF-16 the other way round"] = text => [.. Encoding.BigEndianUnicode.Preamble, .. Encoding.BigEndianUnicode.GetBytes(text)],
-        ["text around it, as OpenSSL writes"] = text => Encoding.UTF8.GetBytes($"Bag Attributes\n    friendlyName: host1\nsubject=CN=host1\n{text}\n\nthat was all\n"),
+        ["text around it, as OpenSSL writes"] = text =>
+            Encoding.UTF8.GetBytes($"Bag Attributes\n    friendlyName: host1\nsubject=CN=host1\n{text}\n\nthat was all\n"),
         ["spaces behind lines"] = text => Encoding.UTF8.GetBytes(text.Replace("\n", "  \n", StringComparison.Ordinal)),
     };
 
@@ -34,7 +36,9 @@ public sealed class SavedCertificateTests : IDisposable
         var save = Forms[form];
 
         var read = NodeCertificate.Of(
-            new PemFile("certificate", "c", save(TextOf("host1.pem"))), new PemFile("key", "k", save(TextOf("host1-key.pem"))), new PemFile("ca", "a", save(TextOf("ca.pem"))));
+            new PemFile("certificate", "c", save(TextOf("host1.pem"))),
+            new PemFile("key", "k", save(TextOf("host1-key.pem"))),
+            new PemFile("ca", "a", save(TextOf("ca.pem"))));
 
         Assert.Equal("CN=host1", read.Certificate.Subject);
         Assert.True(read.Certificate.HasPrivateKey);
@@ -54,7 +58,8 @@ public sealed class SavedCertificateTests : IDisposable
         var joined = new PemFile("ca", "a", Encoding.UTF8.GetBytes(TextOf("host1.pem").TrimEnd() + TextOf("ca.pem")));
 
         Assert.Equal(2, joined.LoadCertificates().Count);
-        Assert.Equal("CN=host1", NodeCertificate.Of(Read("certificate", "host1.pem"), Read("key", "host1-key.pem"), joined).Certificate.Subject);
+        Assert.Equal(
+            "CN=host1", NodeCertificate.Of(Read("certificate", "host1.pem"), Read("key", "host1-key.pem"), joined).Certificate.Subject);
     }
 
     [Fact]
@@ -73,7 +78,9 @@ public sealed class SavedCertificateTests : IDisposable
         var exception = Assert.Throws<TlsFileException>(() => NodeCertificate.Of(
             Read("certificate", "host1.pem"), Read("key", "host1-key.pem"), new PemFile("ca", "others.pem", File.ReadAllBytes(others.Ca))));
 
-        Assert.Equal("certificate: host1.pem: other nodes would refuse it: it was issued by CN=Test authority, which is not in others.pem", exception.Message);
+        Assert.Equal(
+            "certificate: host1.pem: other nodes would refuse it: it was issued by CN=Test authority, which is not in others.pem",
+            exception.Message);
     }
 
     private PemFile Read(string setting, string name) => new(setting, name, File.ReadAllBytes(Path.Combine(folder.Path, name)));

@@ -20,7 +20,8 @@ public sealed class SecurityRuleTests
     {
         var ends = Now.AddDays(left);
 
-        var finding = new CertificateEndRule().Judge(With(new SecuritySigns(OpenAt: null, IsInTransition: false, (ends.AddDays(-days), ends), CertificateProblem: null)));
+        var finding = new CertificateEndRule()
+            .Judge(With(new SecuritySigns(OpenAt: null, IsInTransition: false, (ends.AddDays(-days), ends), CertificateProblem: null)));
 
         Assert.Equal(isTold, finding is not null);
         Assert.Equal(left < 0, finding?.Text.Contains("refuse it", StringComparison.Ordinal) ?? false);
@@ -33,7 +34,8 @@ public sealed class SecurityRuleTests
         var open = new SecuritySigns("10.0.0.1:3700", IsInTransition: false, Certificate: null, CertificateProblem: null);
 
         Assert.Contains("open at 10.0.0.1:3700", rule.Judge(With(open))!.Text, StringComparison.Ordinal);
-        Assert.Contains("still accepts connections without TLS", rule.Judge(With(open with { IsInTransition = true }))!.Text, StringComparison.Ordinal);
+        Assert.Contains(
+            "still accepts connections without TLS", rule.Judge(With(open with { IsInTransition = true }))!.Text, StringComparison.Ordinal);
         Assert.Null(rule.Judge(With(open with { OpenAt = null })));
     }
 
@@ -58,7 +60,8 @@ public sealed class SecurityRuleTests
     [Fact]
     public void Files_that_cannot_be_used_are_told()
     {
-        var signs = new SecuritySigns(OpenAt: null, IsInTransition: false, (Now, Now.AddYears(1)), "security.key: k.pem: it has no private key");
+        var signs = new SecuritySigns(
+            OpenAt: null, IsInTransition: false, (Now, Now.AddYears(1)), "security.key: k.pem: it has no private key");
 
         Assert.Contains("k.pem", new CertificateFileRule().Judge(With(signs))!.Text, StringComparison.Ordinal);
         Assert.Null(new CertificateFileRule().Judge(With(signs with { CertificateProblem = null })));

@@ -34,9 +34,14 @@ public sealed class SecuritySettingsTests : IDisposable
     public void Without_certificates_there_is_no_TLS() => Assert.Equal(TlsMode.Off, Load(Node).Settings!.Security.Mode);
 
     [Theory]
-    [InlineData(Files, "certificates do not encrypt gossip: set gossip.encrypt-key, too (gossip_key in [security]); keva keygen creates a key")]
-    [InlineData("[security]\ncertificate='c'\n", "security.certificate, security.key and security.ca belong together; security.key and security.ca is missing")]
-    [InlineData("[security]\ntransition='send'\n", "security.transition leads to TLS, which needs security.certificate, security.key and security.ca")]
+    [InlineData(
+        Files, "certificates do not encrypt gossip: set gossip.encrypt-key, too (gossip_key in [security]); keva keygen creates a key")]
+    [InlineData(
+        "[security]\ncertificate='c'\n",
+        "security.certificate, security.key and security.ca belong together; security.key and security.ca is missing")]
+    [InlineData(
+        "[security]\ntransition='send'\n",
+        "security.transition leads to TLS, which needs security.certificate, security.key and security.ca")]
     [InlineData("[security]\ntransition='now'\n", "security.transition must be none or accept or send; it is 'now'")]
     [InlineData("[security]\ncertificat='c'\n", "unknown setting 'security.certificat'; did you mean 'security.certificate'?")]
     [InlineData("[security]\ngosip_key='c'\n", "unknown setting 'security.gosip_key'; did you mean 'security.gossip_key'?")]
@@ -58,5 +63,6 @@ public sealed class SecuritySettingsTests : IDisposable
         Assert.DoesNotContain(Key, result.Settings!.ToString(), StringComparison.Ordinal);
     }
 
-    private SettingsLoadResult Load(string text) => SettingsLoader.Load(new StartOptions { ConfigFile = directory.Write("keva.toml", text) });
+    private SettingsLoadResult Load(string text) =>
+        SettingsLoader.Load(new StartOptions { ConfigFile = directory.Write("keva.toml", text) });
 }

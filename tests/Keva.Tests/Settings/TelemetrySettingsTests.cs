@@ -26,13 +26,15 @@ public sealed class TelemetrySettingsTests
     public void Anything_else_is_refused_by_name(string address)
     {
         var problem = Assert.Single(Load($"telemetry.otlp-endpoint={address}").Problems);
-        Assert.StartsWith("telemetry.otlp-endpoint must be an address such as http://127.0.0.1:4318", problem.Message, StringComparison.Ordinal);
+        Assert.StartsWith(
+            "telemetry.otlp-endpoint must be an address such as http://127.0.0.1:4318", problem.Message, StringComparison.Ordinal);
     }
 
     [Theory]
     [InlineData("text", LogFormat.Text)]
     [InlineData("json", LogFormat.Json)]
-    public void A_log_is_text_or_JSON(string word, LogFormat format) => Assert.Equal(format, Load($"logging.format={word}").Settings!.Logging.Format);
+    public void A_log_is_text_or_JSON(string word, LogFormat format) =>
+        Assert.Equal(format, Load($"logging.format={word}").Settings!.Logging.Format);
 
     [Fact]
     public void Another_format_is_refused_by_name() =>

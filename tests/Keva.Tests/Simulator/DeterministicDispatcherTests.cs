@@ -56,7 +56,9 @@ public sealed class DeterministicDispatcherTests
 
             world.RunUntilIdle();
             orders.Add(order);
-            Assert.All(new[] { "a", "b", "c" }, name => Assert.True(order.IndexOf(name + 1, StringComparison.Ordinal) < order.IndexOf(name + 2, StringComparison.Ordinal)));
+            Assert.All(
+                new[] { "a", "b", "c" },
+                name => Assert.True(order.IndexOf(name + 1, StringComparison.Ordinal) < order.IndexOf(name + 2, StringComparison.Ordinal)));
         }
 
         Assert.True(orders.Count > 20, $"Only {orders.Count} of 90 orders in 50 runs");

@@ -33,7 +33,14 @@ internal sealed record MovingGroup(Memory Memory, Replica A, Replica B, Replica 
     {
         var nowhere = new Replica(IsHosted: false, 0, Nobody, "");
         return new MovingGroup(
-            memory, new Replica(IsHosted: true, 2, 'B', "1x"), new Replica(IsHosted: true, 2, 'B', "1x2x"), new Replica(IsHosted: true, 1, Nobody, "1x"), nowhere, nowhere, "2B", "1x");
+            memory,
+            new Replica(IsHosted: true, 2, 'B', "1x"),
+            new Replica(IsHosted: true, 2, 'B', "1x2x"),
+            new Replica(IsHosted: true, 1, Nobody, "1x"),
+            nowhere,
+            nowhere,
+            "2B",
+            "1x");
     }
 
     public IEnumerable<(string Step, MovingGroup State)> Next()
@@ -59,14 +66,18 @@ internal sealed record MovingGroup(Memory Memory, Replica A, Replica B, Replica 
 
                 if (Committed == this[id].Log && Committed.Length < LongestLog && NextConfiguration(Committed[^1]) is { } next)
                 {
-                    yield return ($"{id} changes the members to {MembersOf($"{next}")}", With(id, this[id] with { Log = $"{Committed}{this[id].Term}{next}" }));
+                    yield return (
+                        $"{id} changes the members to {MembersOf($"{next}")}",
+                        With(id, this[id] with { Log = $"{Committed}{this[id].Term}{next}" }));
                 }
             }
         }
 
         if (A.IsHosted && !MembersOf(Committed).Contains('A', StringComparison.Ordinal))
         {
-            yield return ("A's node gives A up", this with { A = A with { IsHosted = false, Term = RememberedTerm, Log = "", Forgotten = RememberedEnd } });
+            yield return (
+                "A's node gives A up",
+                this with { A = A with { IsHosted = false, Term = RememberedTerm, Log = "", Forgotten = RememberedEnd } });
         }
     }
 
@@ -77,7 +88,8 @@ internal sealed record MovingGroup(Memory Memory, Replica A, Replica B, Replica 
 
     private Replica this[char id] => id switch { 'A' => A, 'B' => B, 'C' => C, 'D' => D, _ => E };
 
-    private static string MembersOf(string log) => log.Length == 0 ? "" : log[^1] switch { 'x' => "ABC", 'v' => "ABCD", 'z' => "BCD", _ => "BCDE" };
+    private static string MembersOf(string log) =>
+        log.Length == 0 ? "" : log[^1] switch { 'x' => "ABC", 'v' => "ABCD", 'z' => "BCD", _ => "BCDE" };
 
     private char? NextConfiguration(char current) => current switch
     {
@@ -113,7 +125,9 @@ internal sealed record MovingGroup(Memory Memory, Replica A, Replica B, Replica 
     }
 
     private bool Grants(Replica voter, char candidate, int term) =>
-        voter.IsHosted && (voter.Term < term || (voter.Term == term && (voter.Vote == Nobody || voter.Vote == candidate))) && IsUpToDate(this[candidate].Log, voter.Log)
+        voter.IsHosted
+        && (voter.Term < term || (voter.Term == term && (voter.Vote == Nobody || voter.Vote == candidate)))
+        && IsUpToDate(this[candidate].Log, voter.Log)
         && IsUpToDate(this[candidate].Log, voter.Forgotten);
 
     private static bool IsUpToDate(string log, string other) =>

@@ -52,7 +52,8 @@ public sealed class RemoteSnapshotTests : IDisposable
     [Fact]
     public async Task If_the_member_dies_the_rest_cannot_be_read_although_another_member_could_serve()
     {
-        Connect((2, Serving(new ListedSnapshot(Keys, chunk: 2, revision: 7))), (3, Serving(new ListedSnapshot(Keys, chunk: 2, revision: 8))));
+        Connect(
+            (2, Serving(new ListedSnapshot(Keys, chunk: 2, revision: 7))), (3, Serving(new ListedSnapshot(Keys, chunk: 2, revision: 8))));
         using var snapshot = await OpenAsync();
         Assert.NotNull((await ReadAsync(snapshot, 0)).Chunk);
 
@@ -177,7 +178,8 @@ public sealed class RemoteSnapshotTests : IDisposable
     private IActorRef Member(Func<CancellationToken, Task<BackupOpening>> open, long firstNumber = 0)
     {
         var begin = time.GetTimestamp();
-        return actors.System.ActorOf(ActorProps.Of(() => new SpaceSnapshotsActor(new NodeId(2), open, () => time.GetElapsedTime(begin), firstNumber)));
+        return actors.System.ActorOf(
+            ActorProps.Of(() => new SpaceSnapshotsActor(new NodeId(2), open, () => time.GetElapsedTime(begin), firstNumber)));
     }
 
     /// <summary>Connects the node to these members. Requests and answers travel as bytes.</summary>

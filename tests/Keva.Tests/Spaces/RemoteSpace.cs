@@ -25,7 +25,8 @@ internal static class RemoteSpace
         var options = new GatewayOptions(requestTimeout, LeaderWait: TimeSpan.FromMilliseconds(300), MaxQueuedBytes: 1 << 20, session);
         var setup = new SpaceReplicaSetup(
             self, null!, null!, null!, null!, options, 0, null!, ActorRefs.Nobody, ActorRefs.Nobody, ActorRefs.Nobody, null!, null!, null!,
-            () => Stopwatch.GetElapsedTime(begin), TimeProvider.System, null!) { JournalBusyFor = null! };
+            () => Stopwatch.GetElapsedTime(begin), TimeProvider.System, null!)
+        { JournalBusyFor = null! };
         return system.ActorOf(ActorProps.Of(() => new RemoteSpaceActor(setup, changed)));
     }
 

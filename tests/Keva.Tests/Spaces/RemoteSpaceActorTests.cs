@@ -29,7 +29,8 @@ public sealed class RemoteSpaceActorTests : IDisposable
             if (message is SendToPeer { Message: ClientRequest request } sent && sent.To != hung)
             {
                 var answer = new ReadOutcome(null, Found: false, default, 0, 9, ReadConsistency.Linearizable, null);
-                me.From.Tell(new PeerMessageReceived(sent.To, new ClientAnswer(request.Number, SpaceRequests.EncodeAnswer(answer, default))));
+                me.From.Tell(
+                    new PeerMessageReceived(sent.To, new ClientAnswer(request.Number, SpaceRequests.EncodeAnswer(answer, default))));
             }
         });
         RemoteSpace.Connect(space, network, [hung, healthy]);
@@ -84,7 +85,8 @@ public sealed class RemoteSpaceActorTests : IDisposable
     private static long NumberOf(object message) => ((ClientRequest)((SendToPeer)message).Message).Number;
 
     private static ClientAnswer AnswerTo(long request, long revision) => new(
-        request, SpaceRequests.EncodeAnswer(new ReadOutcome(null, Found: false, default, 0, revision, ReadConsistency.Linearizable, null), default));
+        request,
+        SpaceRequests.EncodeAnswer(new ReadOutcome(null, Found: false, default, 0, revision, ReadConsistency.Linearizable, null), default));
 
     private static Task<ReadOutcome> ReadAsync(IActorRef space) =>
         space.Ask<ReadOutcome>(new ClientRead("s/1"u8.ToArray(), ReadConsistency.Linearizable), NodeActors.Deadline);

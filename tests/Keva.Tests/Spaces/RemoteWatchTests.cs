@@ -77,7 +77,8 @@ public sealed class RemoteWatchTests
             heard.AddRange(ReadAll());
         }
 
-        Assert.Equal(log.SelectMany(message => message.Changes).Where(change => change.Record.Key.Span.StartsWith(Prefix)).Select(Show), heard);
+        Assert.Equal(
+            log.SelectMany(message => message.Changes).Where(change => change.Record.Key.Span.StartsWith(Prefix)).Select(Show), heard);
     }
 
     [Fact]
@@ -168,13 +169,18 @@ public sealed class RemoteWatchTests
     private static (string, long) Show(KeyChange change) => (Encoding.UTF8.GetString(change.Record.Key.Span), change.Revision);
 
     private static KeyChange Change(string key, int valueBytes, long revision) => new(
-        KeyChangeKind.Set, revision, KeyValueRecord.Create(new RecordView(Encoding.UTF8.GetBytes(key), new byte[valueBytes], revision, revision, 1)));
+        KeyChangeKind.Set,
+        revision,
+        KeyValueRecord.Create(new RecordView(Encoding.UTF8.GetBytes(key), new byte[valueBytes], revision, revision, 1)));
 
     private Member StartMember(int number)
     {
         var statistics = new StoreStatistics();
         var keys = system.ActorOf(ActorProps.Of(() => new KeyWatchActor(historyBytes: 500_000, statistics)), $"keys{number}");
-        return new Member(keys, system.ActorOf(ActorProps.Of(() => new WatchPagesActor(keys, MostBytesOfPage, () => world.Now)), $"pages{number}"), statistics);
+        return new Member(
+            keys,
+            system.ActorOf(ActorProps.Of(() => new WatchPagesActor(keys, MostBytesOfPage, () => world.Now)), $"pages{number}"),
+            statistics);
     }
 
     private void Watch(long? since) => Tell(watches, new WatchKeys(Prefix, since, client.Writer));
@@ -183,7 +189,8 @@ public sealed class RemoteWatchTests
     private void Write(int keys, int valueBytes)
     {
         revision++;
-        log.Add(new KeysChanged([.. Enumerable.Range(0, keys).Select(key => Change($"{(key % 2 == 0 ? "s" : "t")}/{key}", valueBytes, revision))], revision));
+        log.Add(new KeysChanged(
+            [.. Enumerable.Range(0, keys).Select(key => Change($"{(key % 2 == 0 ? "s" : "t")}/{key}", valueBytes, revision))], revision));
     }
 
     private void CatchUp(Member member, int most)
@@ -223,14 +230,16 @@ public sealed class RemoteWatchTests
     private void Pass(ReadWatch request, IActorRef asker)
     {
         var member = served;
-        members[member].Pages.Tell(SpaceRequests.Decode(SpaceRequests.Encode(request))!, new ReplyRef(((IInternalActorRef)watches).Provider, answer =>
-        {
-            if (member == served && waiting is { } open && ReferenceEquals(open.Request, request))
+        members[member].Pages.Tell(
+            SpaceRequests.Decode(SpaceRequests.Encode(request))!,
+            new ReplyRef(((IInternalActorRef)watches).Provider, answer =>
             {
-                waiting = null;
-                asker.Tell(SpaceRequests.DecodeAnswer(request, SpaceRequests.EncodeAnswer(answer, default), default)!);
-            }
-        }));
+                if (member == served && waiting is { } open && ReferenceEquals(open.Request, request))
+                {
+                    waiting = null;
+                    asker.Tell(SpaceRequests.DecodeAnswer(request, SpaceRequests.EncodeAnswer(answer, default), default)!);
+                }
+            }));
     }
 
     private List<(string, long)> ReadAll()
@@ -247,7 +256,8 @@ public sealed class RemoteWatchTests
 
     private void Tell(IActorRef actor, object message)
     {
-        world.Execute(() => actor.Tell(message, new ReplyRef(((IInternalActorRef)watches).Provider, answer => answers.Add((KeysWatched)answer))));
+        world.Execute(() =>
+            actor.Tell(message, new ReplyRef(((IInternalActorRef)watches).Provider, answer => answers.Add((KeysWatched)answer))));
         world.RunUntilIdle();
     }
 

@@ -20,14 +20,16 @@ public sealed class SpacePlacementTests
     private readonly List<MemberView> members = [];
     private TimeSpan now;
 
-    private ClusterView View => new("keva", null, new NodeId(1), "host1", new NodeId(1), new Term(1), 0, 0, IsReady: true, null, IsStopping: false, members);
+    private ClusterView View =>
+        new("keva", null, new NodeId(1), "host1", new NodeId(1), new Term(1), 0, 0, IsReady: true, null, IsStopping: false, members);
 
     private SpaceTable Spaces => cluster.Machine.Spaces;
 
     private void Add(int number, MemberStatus status = MemberStatus.Up, string zone = "")
     {
         members.RemoveAll(member => member.Name == $"host{number}");
-        members.Add(new MemberView(new NodeId((ulong)number), $"host{number}", $"h{number}:1", $"h{number}:2", MemberRole.Voter, status, 0, 0, null, null)
+        members.Add(new MemberView(
+            new NodeId((ulong)number), $"host{number}", $"h{number}:1", $"h{number}:2", MemberRole.Voter, status, 0, 0, null, null)
         {
             Standing = status == MemberStatus.Up ? MemberStanding.Serves : MemberStanding.Silent,
             Zone = zone,
@@ -35,9 +37,11 @@ public sealed class SpacePlacementTests
     }
 
     private void Create(string prefix) => Apply(Transaction.Of(
-        TransactionStep.CreateSpace(Encoding.UTF8.GetBytes(prefix), ClusterConfigurationCodec.Encode(SpacePlacement.Choose(View, Spaces)!))));
+        TransactionStep.CreateSpace(
+            Encoding.UTF8.GetBytes(prefix), ClusterConfigurationCodec.Encode(SpacePlacement.Choose(View, Spaces)!))));
 
-    private void Apply(Transaction transaction) => Assert.True(cluster.Apply(transaction.Encode(new ProposalOrigin(1, 1))).Transaction!.Succeeded);
+    private void Apply(Transaction transaction) =>
+        Assert.True(cluster.Apply(transaction.Encode(new ProposalOrigin(1, 1))).Transaction!.Succeeded);
 
     /// <summary>Does all moves until nothing is left to do, and returns how many there were.</summary>
     private int Settle()
@@ -141,7 +145,8 @@ public sealed class SpacePlacementTests
         Enumerable.Range(1, 4).ToList().ForEach(number => Create($"new{number}/"));
 
         Assert.All(Spaces.All, space => Assert.Equal(each, ZonesOf(space)));
-        Assert.All(Loads().Index().GroupBy(load => zones[load.Index], load => load.Item), zone => Assert.InRange(zone.Max() - zone.Min(), 0, 1));
+        Assert.All(
+            Loads().Index().GroupBy(load => zones[load.Index], load => load.Item), zone => Assert.InRange(zone.Max() - zone.Min(), 0, 1));
     }
 
     [Fact]

@@ -176,7 +176,8 @@ public sealed class SpaceStoreTests
 
         var outcome = await store.TransactAsync(new Transaction([], [Get("b/1"), Get("none"), Get("a/1"), Get("x"), Get("b/none")], []));
 
-        Assert.Equal(["b/1", null, "a/1", "x", null], outcome.Transaction!.Steps.Select(record => record.IsNone ? null : Text(record.Value)));
+        Assert.Equal(
+            ["b/1", null, "a/1", "x", null], outcome.Transaction!.Steps.Select(record => record.IsNone ? null : Text(record.Value)));
     }
 
     [Fact]
@@ -186,7 +187,8 @@ public sealed class SpaceStoreTests
         await SetAsync("cache/x", "c");
 
         Assert.Equal(KevaError.BadRequest, (await store.TransactAsync(Transaction.Of(Set("cache/y") with { Session = 5 }))).Error?.Error);
-        Assert.Equal(KevaError.BadRequest, (await store.TransactAsync(Transaction.Of(TransactionStep.DeletePrefix(Bytes("c"))))).Error?.Error);
+        Assert.Equal(
+            KevaError.BadRequest, (await store.TransactAsync(Transaction.Of(TransactionStep.DeletePrefix(Bytes("c"))))).Error?.Error);
         Assert.Equal(["cache/x"], cache.Keys);
         Assert.Null((await store.TransactAsync(Transaction.Of(TransactionStep.DeletePrefix(Bytes("cache/"))))).Error);
         Assert.Empty(cache.Keys);
@@ -238,7 +240,8 @@ public sealed class SpaceStoreTests
         ReadOnlyMemory<byte>? after = ReadOnlyMemory<byte>.Empty;
         while (after is { } last)
         {
-            var page = await store.ListAsync(new KeyRange { Prefix = Bytes(prefix), After = last, Delimiter = Bytes(delimiter), Limit = limit });
+            var page = await store.ListAsync(
+                new KeyRange { Prefix = Bytes(prefix), After = last, Delimiter = Bytes(delimiter), Limit = limit });
             Assert.Null(page.Error);
             Assert.InRange(page.Keys.Count + page.Prefixes.Count, page.Next is null ? 0 : 1, limit);
             found.AddRange(page.Keys.Select(key => key.Key).Concat(page.Prefixes).Select(Text).Order(StringComparer.Ordinal));

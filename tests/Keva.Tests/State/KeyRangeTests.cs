@@ -101,7 +101,10 @@ public sealed class KeyRangeTests
         for (var round = 0; round < 300; round++)
         {
             var store = new StoreReplica();
-            var keys = Enumerable.Range(0, random.Next(60)).Select(_ => RandomText(random, 6)).Where(key => key.Length > 0).ToHashSet(StringComparer.Ordinal);
+            var keys = Enumerable.Range(0, random.Next(60))
+                .Select(_ => RandomText(random, 6))
+                .Where(key => key.Length > 0)
+                .ToHashSet(StringComparer.Ordinal);
             foreach (var key in keys)
             {
                 store.Set(key, "");
@@ -121,13 +124,16 @@ public sealed class KeyRangeTests
     /// </summary>
     private static IEnumerable<string> Naive(IEnumerable<string> keys, string prefix, string after, string delimiter) => keys
         .Where(key => key.StartsWith(prefix, StringComparison.Ordinal))
-        .Select(key => delimiter.Length > 0 && key.IndexOf(delimiter, prefix.Length, StringComparison.Ordinal) is >= 0 and var at ? key[..(at + delimiter.Length)] : key)
+        .Select(key => delimiter.Length > 0 && key.IndexOf(delimiter, prefix.Length, StringComparison.Ordinal) is >= 0 and var at
+            ? key[..(at + delimiter.Length)]
+            : key)
         .Distinct(StringComparer.Ordinal)
         .Where(name => string.CompareOrdinal(name, after) > 0)
         .Order(StringComparer.Ordinal);
 
     /// <summary>Uses few distinct letters, so that the texts have much in common.</summary>
-    private static string RandomText(Random random, int longest) => string.Concat(Enumerable.Range(0, random.Next(longest + 1)).Select(_ => "/ab"[random.Next(3)]));
+    private static string RandomText(Random random, int longest) =>
+        string.Concat(Enumerable.Range(0, random.Next(longest + 1)).Select(_ => "/ab"[random.Next(3)]));
 
     private static KeyRange RangeOf(string prefix, string after, string delimiter, int limit) => new()
     {

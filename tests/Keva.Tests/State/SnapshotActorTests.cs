@@ -88,7 +88,8 @@ public sealed class SnapshotActorTests
 
         public void Load(ICheckpointLoad load) => throw new NotSupportedException();
 
-        public void Write(Func<ReadOnlyMemory<CheckpointChange>> changes, CheckpointMetadata metadata, Action<StorageProblem?> completed) => throw new NotSupportedException();
+        public void Write(Func<ReadOnlyMemory<CheckpointChange>> changes, CheckpointMetadata metadata, Action<StorageProblem?> completed) =>
+            throw new NotSupportedException();
 
         public void OpenSnapshot(int chunkBytes, Action<SnapshotOpening> completed) => throw new NotSupportedException();
 

@@ -37,7 +37,15 @@ public sealed class StoreActorTests
         var system = host.StartSystem("keva");
         other = system.ActorOf(ActorProps.Of(() => new Recorder(told)), "other");
         var setup = new StoreActorSetup(
-            new StateMachine(), Session: 1, ClusterConfiguration.Empty, checkpoints, Settings, HistoryBytes: 0, host.TimeProvider, NullLogger.Instance, new StoreStatistics());
+            new StateMachine(),
+            Session: 1,
+            ClusterConfiguration.Empty,
+            checkpoints,
+            Settings,
+            HistoryBytes: 0,
+            host.TimeProvider,
+            NullLogger.Instance,
+            new StoreStatistics());
         store = system.ActorOf(ActorProps.Of(() => new StoreActor(setup, other, other)), "store");
         world.RunUntilIdle();
     }
@@ -190,7 +198,8 @@ public sealed class StoreActorTests
         Assert.Single(checkpoints.Waiting);
     }
 
-    private static ReadOnlyMemory<byte> Write(int valueBytes) => CommandCodec.Encode(new ProposalOrigin(2, 1), new SetCommand("k"u8.ToArray(), new byte[valueBytes]));
+    private static ReadOnlyMemory<byte> Write(int valueBytes) =>
+        CommandCodec.Encode(new ProposalOrigin(2, 1), new SetCommand("k"u8.ToArray(), new byte[valueBytes]));
 
     private void Apply(long first, long last)
     {
@@ -208,7 +217,11 @@ public sealed class StoreActorTests
 
     private void Apply(long index, ReadOnlyMemory<byte>? command = null)
     {
-        var entry = new LogEntry(new LogIndex(index), new Term(1), command is null ? EntryKind.NoOperation : EntryKind.Command, command ?? ReadOnlyMemory<byte>.Empty);
+        var entry = new LogEntry(
+            new LogIndex(index),
+            new Term(1),
+            command is null ? EntryKind.NoOperation : EntryKind.Command,
+            command ?? ReadOnlyMemory<byte>.Empty);
         Tell(new ApplyEntries(new EntryBatch([entry])));
     }
 
@@ -228,7 +241,8 @@ public sealed class StoreActorTests
     {
         public List<Action<StorageProblem?>> Waiting { get; } = [];
 
-        public void Write(Func<ReadOnlyMemory<CheckpointChange>> changes, CheckpointMetadata metadata, Action<StorageProblem?> completed) => Waiting.Add(completed);
+        public void Write(Func<ReadOnlyMemory<CheckpointChange>> changes, CheckpointMetadata metadata, Action<StorageProblem?> completed) =>
+            Waiting.Add(completed);
 
         public void Load(ICheckpointLoad load) => throw new NotSupportedException();
 

@@ -56,7 +56,8 @@ public sealed class KeyValueMapTests
                 Assert.Equal(model.Count, map.Count);
                 Assert.Equal(model.Sum(pair => (long)pair.Key.Length + pair.Value.Value.Length), map.ContentBytes);
                 var from = RandomKeys.Next(random, family);
-                Assert.Equal(model.Where(pair => ByteOrder.Instance.Compare(pair.Key, from) >= 0).Select(pair => pair.Value), map.From(from));
+                Assert.Equal(
+                    model.Where(pair => ByteOrder.Instance.Compare(pair.Key, from) >= 0).Select(pair => pair.Value), map.From(from));
             }
         }
     }

@@ -69,8 +69,12 @@ public sealed class StateMachineTests
         var deleted = replica.Apply(CommandCodec.Encode(origin, new DeleteCommand(key)));
 
         Assert.Equal((origin, CommandKind.Set, 1L, false, ""), (set.Origin, set.Kind, set.Revision, set.Existed, Text(set.Previous)));
-        Assert.Equal((origin, CommandKind.Set, 2L, true, ""), (replaced.Origin, replaced.Kind, replaced.Revision, replaced.Existed, Text(replaced.Previous)));
-        Assert.Equal((origin, CommandKind.Delete, 3L, true, "new"), (deleted.Origin, deleted.Kind, deleted.Revision, deleted.Existed, Text(deleted.Previous)));
+        Assert.Equal(
+            (origin, CommandKind.Set, 2L, true, ""),
+            (replaced.Origin, replaced.Kind, replaced.Revision, replaced.Existed, Text(replaced.Previous)));
+        Assert.Equal(
+            (origin, CommandKind.Delete, 3L, true, "new"),
+            (deleted.Origin, deleted.Kind, deleted.Revision, deleted.Existed, Text(deleted.Previous)));
     }
 
     [Fact]
@@ -142,7 +146,9 @@ public sealed class StateMachineTests
         var hash = replica.Machine.StateHash;
         replica.ApplyEmpty(term: 5);
 
-        Assert.Equal((2L, 5L, 1L, hash), (replica.Machine.AppliedIndex, replica.Machine.AppliedTerm, replica.Machine.Revision, replica.Machine.StateHash));
+        Assert.Equal(
+            (2L, 5L, 1L, hash),
+            (replica.Machine.AppliedIndex, replica.Machine.AppliedTerm, replica.Machine.Revision, replica.Machine.StateHash));
     }
 
     [Theory]
@@ -212,7 +218,11 @@ public sealed class StateMachineTests
 
         replica.Machine.CheckInvariants();
         Assert.Equal(
-            model.Select(pair => (Convert.ToHexString(pair.Key), Convert.ToHexString(pair.Value.Value), pair.Value.Create, pair.Value.Mod, pair.Value.Version)),
-            replica.Machine.From(default).Select(record => (Convert.ToHexString(record.Key.Span), Convert.ToHexString(record.Value.Span), record.CreateRevision, record.ModRevision, record.Version)));
+            model.Select(pair =>
+                (Convert.ToHexString(pair.Key), Convert.ToHexString(pair.Value.Value),
+                    pair.Value.Create, pair.Value.Mod, pair.Value.Version)),
+            replica.Machine.From(default).Select(record =>
+                (Convert.ToHexString(record.Key.Span), Convert.ToHexString(record.Value.Span),
+                    record.CreateRevision, record.ModRevision, record.Version)));
     }
 }

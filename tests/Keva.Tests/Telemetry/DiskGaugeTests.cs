@@ -43,7 +43,8 @@ public sealed class DiskGaugeTests
         using var directory = new TemporaryDirectory();
         directory.Write("journal.db", new string('x', 100));
         directory.Write("journal.db-wal", new string('x', 50));
-        var usage = DiskUsage.Of(directory.Path, Path.Combine(directory.Path, "journal.db"), Path.Combine(directory.Path, "checkpoint.db"))!;
+        var usage = DiskUsage.Of(
+            directory.Path, Path.Combine(directory.Path, "journal.db"), Path.Combine(directory.Path, "checkpoint.db"))!;
         Assert.Equal((150, 0), (usage.JournalBytes, usage.CheckpointBytes));
         Assert.InRange(usage.FreeBytes, 1, usage.SizeBytes);
     }

@@ -71,13 +71,16 @@ public sealed class MetricAggregatorTests : IDisposable
     [Fact]
     public void A_histogram_counts_a_value_in_the_bucket_whose_bound_is_not_below_it()
     {
-        var histogram = meter.CreateHistogram("time_seconds", "s", null, null, new InstrumentAdvice<double> { HistogramBucketBoundaries = [0.1, 0.5, 1] });
+        var histogram = meter.CreateHistogram(
+            "time_seconds", "s", null, null, new InstrumentAdvice<double> { HistogramBucketBoundaries = [0.1, 0.5, 1] });
         foreach (var value in (double[])[0.05, 0.1, 0.10001, 0.5, 1, 1.5, double.PositiveInfinity])
         {
             histogram.Record(value);
         }
 
-        var buckets = Scrape()["time_seconds"].Samples.Where(sample => sample.Name == "time_seconds_bucket").Select(sample => (sample["le"], sample.Value));
+        var buckets = Scrape()["time_seconds"].Samples
+            .Where(sample => sample.Name == "time_seconds_bucket")
+            .Select(sample => (sample["le"], sample.Value));
         Assert.Equal([("0.1", 2), ("0.5", 4), ("1", 5), ("+Inf", 7)], buckets);
     }
 
@@ -194,7 +197,8 @@ public sealed class MetricAggregatorTests : IDisposable
     {
         meter.CreateObservableGauge("level", () => (Measurement<double>[])
         [
-            new(double.PositiveInfinity, Tag("is", "high")), new(double.NegativeInfinity, Tag("is", "low")), new(double.NaN, Tag("is", "nothing")), new(1e-9, Tag("is", "little")),
+            new(double.PositiveInfinity, Tag("is", "high")), new(double.NegativeInfinity, Tag("is", "low")),
+            new(double.NaN, Tag("is", "nothing")), new(1e-9, Tag("is", "little")),
         ]);
         Assert.Equal(
             [("high", double.PositiveInfinity), ("little", 1e-9), ("low", double.NegativeInfinity), ("nothing", double.NaN)],

@@ -60,7 +60,11 @@ internal sealed class PrometheusParser
             var parts = line["# HELP ".Length..].Split(' ', 2);
             Require(IsName(parts[0], colon: true), "HELP is about a metric");
             Require(help is null, "one HELP, then its TYPE");
-            Require(!parts[1].Replace("\\\\", "", StringComparison.Ordinal).Replace("\\n", "", StringComparison.Ordinal).Contains('\\', StringComparison.Ordinal), "HELP has known escapes");
+            Require(
+                !parts[1].Replace("\\\\", "", StringComparison.Ordinal)
+                    .Replace("\\n", "", StringComparison.Ordinal)
+                    .Contains('\\', StringComparison.Ordinal),
+                "HELP has known escapes");
             help = (parts[0], parts[1]);
         }
         else if (line.StartsWith("# TYPE ", StringComparison.Ordinal))
@@ -156,7 +160,10 @@ internal sealed record ParsedSample(string Name, IReadOnlyList<(string Name, str
 
     /// <summary>The same for the same labels, in whatever order they stand.</summary>
     public string Key(bool withBound) => Name + "|" + string.Join(
-        ",", Labels.Where(label => withBound || label.Name != "le").OrderBy(label => label.Name, StringComparer.Ordinal).Select(label => $"{label.Name}={label.Value}"));
+        ",",
+        Labels.Where(label => withBound || label.Name != "le")
+            .OrderBy(label => label.Name, StringComparer.Ordinal)
+            .Select(label => $"{label.Name}={label.Value}"));
 }
 
 /// <summary>All lines of a metric.</summary>
@@ -211,7 +218,9 @@ internal sealed class ParsedMetric(string name, string type, string? help)
     }
 
     private double ValueOf(string sampleName, (string Name, string Value)[] labels) =>
-        samples.Where(sample => sample.Name == sampleName && Array.TrueForAll(labels, label => sample[label.Name] == label.Value)).Sum(sample => sample.Value);
+        samples
+            .Where(sample => sample.Name == sampleName && Array.TrueForAll(labels, label => sample[label.Name] == label.Value))
+            .Sum(sample => sample.Value);
 
     private void CheckHistogram()
     {

@@ -28,6 +28,9 @@ public sealed class ServerInstrumentTests
         views.Publish(new ViewPublished(ready with { IsReady = false }, null));
         Assert.Equal(70, Assert.Single(Samples()));
 
-        double[] Samples() => [.. aggregator.Collect().Where(family => family.Name == name).SelectMany(family => family.Samples).Select(sample => sample.Value)];
+        double[] Samples() => [.. aggregator.Collect()
+            .Where(family => family.Name == name)
+            .SelectMany(family => family.Samples)
+            .Select(sample => sample.Value)];
     }
 }

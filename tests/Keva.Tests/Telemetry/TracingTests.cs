@@ -80,7 +80,8 @@ public sealed class TracingTests : IDisposable
         var (host2, host3) = (Peer(2), Peer(3));
         foreach (var peer in (PeerHello[])[host2, host3])
         {
-            var message = new AppendEntriesRequest(new Term(1), new EntryId(new LogIndex(9), new Term(1)), Entries(Traced), new LogIndex(9));
+            var message = new AppendEntriesRequest(
+                new Term(1), new EntryId(new LogIndex(9), new Term(1)), Entries(Traced), new LogIndex(9));
             spans.Sent(message, spans.Begin(peer, message)!, wasSent: true);
         }
 
@@ -91,7 +92,8 @@ public sealed class TracingTests : IDisposable
         spans.Lost(host3.Node);
         Assert.Equal(("replicate", "host3", ActivityStatusCode.Error), Described(ended.Last()));
 
-        static (string Name, object? Peer, ActivityStatusCode Status) Described(Activity span) => (span.DisplayName, span.GetTagItem("keva.peer"), span.Status);
+        static (string Name, object? Peer, ActivityStatusCode Status) Described(Activity span) =>
+            (span.DisplayName, span.GetTagItem("keva.peer"), span.Status);
     }
 
     [Fact]
@@ -150,7 +152,8 @@ public sealed class TracingTests : IDisposable
     private static EntryBatch Entries(params ProposalOrigin[] origins) => new(
         [.. origins.Select((origin, i) => new LogEntry(new LogIndex(10 + i), new Term(1), EntryKind.Command, Command(origin)))]);
 
-    private static byte[] Command(ProposalOrigin origin) => CommandCodec.Encode(origin, new SetCommand("key"u8.ToArray(), "value"u8.ToArray()));
+    private static byte[] Command(ProposalOrigin origin) =>
+        CommandCodec.Encode(origin, new SetCommand("key"u8.ToArray(), "value"u8.ToArray()));
 
     private async Task WaitForAsync(int spans)
     {

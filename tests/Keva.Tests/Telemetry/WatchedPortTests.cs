@@ -17,7 +17,8 @@ public sealed class WatchedJournalTests : OwnJournalContract, IDisposable
     {
         var times = new JournalTimes(meter.CreateHistogram<double>("time"));
         var spans = new JournalSpans(new TracedWrites());
-        return new SimulatedJournalHarness(seed, events => new MeasuredJournalEvents(events, times, spans), journal => new TracedJournal(journal, spans));
+        return new SimulatedJournalHarness(
+            seed, events => new MeasuredJournalEvents(events, times, spans), journal => new TracedJournal(journal, spans));
     }
 }
 

@@ -56,7 +56,11 @@ public sealed class KeyHistoryTests
                 if (Since(known, prefix) is { } missed)
                 {
                     proved += known < history.From ? 1 : 0;
-                    Assert.Equal(written.Where(change => change.Revision > known && change.Key.StartsWith(prefix, StringComparison.Ordinal)).Select(change => change.Key), missed);
+                    Assert.Equal(
+                        written
+                            .Where(change => change.Revision > known && change.Key.StartsWith(prefix, StringComparison.Ordinal))
+                            .Select(change => change.Key),
+                        missed);
                 }
             }
         }
@@ -83,7 +87,9 @@ public sealed class KeyHistoryTests
     {
         Write("t");
         var known = history.Revision;
-        history.Add([new KeyChange(KeyChangeKind.Deleted, 9, KeyValueRecord.Create(new RecordView(SystemKeys.Space("s/"u8), default, 9, 9, 1)))], 9);
+        history.Add(
+            [new KeyChange(KeyChangeKind.Deleted, 9, KeyValueRecord.Create(new RecordView(SystemKeys.Space("s/"u8), default, 9, 9, 1)))],
+            9);
         for (var i = 0; i < laterChanges; i++)
         {
             Write("u");

@@ -94,7 +94,8 @@ public sealed class KeyWatchActorTests
     private void Write(int valueBytes)
     {
         revision++;
-        var record = KeyValueRecord.Create(new RecordView(Encoding.UTF8.GetBytes($"key{revision}"), new byte[valueBytes], revision, revision, 1));
+        var record = KeyValueRecord.Create(
+            new RecordView(Encoding.UTF8.GetBytes($"key{revision}"), new byte[valueBytes], revision, revision, 1));
         Tell(new KeysChanged([new KeyChange(KeyChangeKind.Set, revision, record)], revision));
     }
 

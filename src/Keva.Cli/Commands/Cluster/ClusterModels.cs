@@ -2,7 +2,7 @@ using System.Text.Json.Serialization;
 
 namespace Keva.Cli.Commands.Cluster;
 
-// The answers of a node about its cluster.
+// The response bodies in which a node describes its cluster.
 
 /// <summary>The answer of <c>GET /v1/cluster</c>.</summary>
 /// <param name="Node">The name of the answering node; null if the node has an older release.</param>
@@ -42,16 +42,19 @@ internal sealed record ClusterMember(
     string? StateHash,
     string? Version)
 {
-    /// <summary>The member's status in Akka.Cluster; null if the member does not take part in it.</summary>
+    /// <summary>The member's status in Akka.Cluster; null if the member is not part of the Akka cluster.</summary>
     public string? Akka { get; init; }
 
     /// <summary>
-    /// The member's step in the change from plain connections to TLS: off, accept, send or required. Null if the answering node does not
-    /// know, or has an older release.
+    /// The member's TLS mode. A cluster changes from plain connections to TLS through the modes off, accept, send and required. Null if the
+    /// answering node does not know, or has an older release.
     /// </summary>
     public string? Tls { get; init; }
 
-    /// <summary>Whether the member serves, or why not, such as <c>disk_full</c>; null if the node has an older release.</summary>
+    /// <summary>
+    /// A code that says whether the member serves requests. If the member does not, the code is the reason, such as <c>disk_full</c>. Null
+    /// if the answering node has an older release.
+    /// </summary>
     public string? Standing { get; init; }
 
     [JsonIgnore]
@@ -60,12 +63,14 @@ internal sealed record ClusterMember(
     [JsonIgnore]
     public bool IsUp => Status is "up" or "leaving";
 
-    /// <summary>The text that Petabridge.Cmd shows: empty if the member is reachable.</summary>
+    /// <summary>
+    /// The member's reachability, worded as in Petabridge.Cmd, the command-line tool for Akka.NET. Empty if the member is reachable.
+    /// </summary>
     public string Reachability => Status == "failed" ? "unreachable" : "";
 }
 
 /// <summary>The health of a cluster.</summary>
-/// <param name="JudgedBy">The leader that has determined the health; null if the answering node had to estimate it.</param>
+/// <param name="JudgedBy">The leader that has determined the health; null if the answering node had to estimate the health itself.</param>
 /// <param name="BrokenLinks">Pairs of members that cannot reach each other.</param>
 internal sealed record HealthModel(string? JudgedBy, IReadOnlyList<IReadOnlyList<string>> BrokenLinks);
 

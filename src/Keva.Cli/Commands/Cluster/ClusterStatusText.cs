@@ -13,8 +13,10 @@ internal sealed class ClusterStatusText(ClusterStatusReport report)
     public string ToText()
     {
         var facts = Columns.Align([.. Facts().Select(fact => new[] { fact.Label, fact.Text })]);
-        var members = Columns.Align([Headings, .. report.Members.Select(member => CellsOf(member).Select(cell => cell.Length > 0 ? cell : "-").ToArray())]);
-        return string.Join("\n\n", new[] { facts, members, string.Join('\n', Notes().Select(note => note.Text)) }.Where(part => part.Length > 0));
+        var members = Columns.Align(
+            [Headings, .. report.Members.Select(member => CellsOf(member).Select(cell => cell.Length > 0 ? cell : "-").ToArray())]);
+        return string.Join(
+            "\n\n", new[] { facts, members, string.Join('\n', Notes().Select(note => note.Text)) }.Where(part => part.Length > 0));
     }
 
     public IRenderable ToTable()
@@ -45,9 +47,17 @@ internal sealed class ClusterStatusText(ClusterStatusReport report)
         yield return ("cluster", seen.ClusterId is { } id ? $"{seen.Cluster} ({id})" : seen.Cluster ?? "", Style.Plain);
         yield return report.Leader is { } leader
             ? ("leader", string.Create(CultureInfo.InvariantCulture, $"{leader} in term {report.Term}"), Style.Plain)
-            : ("leader", string.Create(CultureInfo.InvariantCulture, $"NONE in term {report.Term}, as far as {seen.Node ?? "the node"} and those that answer know"), TerminalTable.Bad);
+            : (
+                "leader",
+                string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"NONE in term {report.Term}, as far as {seen.Node ?? "the node"} and those that answer know"),
+                TerminalTable.Bad);
         yield return ("committed", string.Create(CultureInfo.InvariantCulture, $"entry {report.CommitIndex}"), Style.Plain);
-        yield return ("quorum", report.QuorumSentence, !report.HasQuorum ? TerminalTable.Bad : report.Health.Spare == 0 ? TerminalTable.Doubtful : TerminalTable.Good);
+        yield return (
+            "quorum",
+            report.QuorumSentence,
+            !report.HasQuorum ? TerminalTable.Bad : report.Health.Spare == 0 ? TerminalTable.Doubtful : TerminalTable.Good);
         yield return ("state", report.State.Sentence, report.State.HasDiverged ? TerminalTable.Bad : Style.Plain);
         var label = "spaces";
         foreach (var sentence in report.Spaces.Sentences)
@@ -96,7 +106,9 @@ internal sealed class ClusterStatusText(ClusterStatusReport report)
         foreach (var warning in report.Warnings)
         {
             var since = warning.Since is null ? "" : $" (since {warning.Since})";
-            yield return ($"{warning.Node} warns: {warning.Text.TrimEnd('.')}{since}{(warning.Hint is null ? "" : $". {warning.Hint}")}", TerminalTable.Doubtful);
+            yield return (
+                $"{warning.Node} warns: {warning.Text.TrimEnd('.')}{since}{(warning.Hint is null ? "" : $". {warning.Hint}")}",
+                TerminalTable.Doubtful);
         }
     }
 

@@ -4,8 +4,8 @@ using Spectre.Console;
 namespace Keva.Cli.Commands.Cluster;
 
 /// <summary>
-/// Shows the state of the cluster again and again. On a terminal, each report replaces the one before; in a pipe, the reports follow each
-/// other. If the node does not answer, asks another member.
+/// Shows the state of the cluster repeatedly. On a terminal, each report replaces the one before; in a pipe, the reports follow each other.
+/// If the queried node does not answer, the next request goes to another member.
 /// </summary>
 internal sealed class ClusterStatusWatch(NodeAddress first, CommandOutput output)
 {
@@ -65,12 +65,15 @@ internal sealed class ClusterStatusWatch(NodeAddress first, CommandOutput output
     }
 
     /// <summary>
-    /// Moves the node that has answered to the front of the list, so that it gets the next request. Also adds all members that this node
-    /// knows.
+    /// Moves the node that has answered to the front of the list, so that it gets the next request. Also adds to the list all members that
+    /// this node knows.
     /// </summary>
     private void Remember(NodeAddress answered, ClusterModel seen)
     {
-        var others = seen.Members.Where(member => member.Name != seen.Node).Select(member => answered.OfMember(member.HttpAddress, member.Tls)).OfType<NodeAddress>();
+        var others = seen.Members
+            .Where(member => member.Name != seen.Node)
+            .Select(member => answered.OfMember(member.HttpAddress, member.Tls))
+            .OfType<NodeAddress>();
         NodeAddress[] all = [answered, .. known, .. others];
         known.Clear();
         known.AddRange(all.DistinctBy(address => address.Url));

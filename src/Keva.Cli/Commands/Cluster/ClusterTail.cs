@@ -5,10 +5,12 @@ using Keva.Client.Watching;
 
 namespace Keva.Cli.Commands.Cluster;
 
-/// <summary>Shows the events of one node. If that node stops, continues at another member, from the last event that was shown.</summary>
+/// <summary>
+/// Shows the events of one node. If that node stops, switches to another member and resumes after the last event that was shown.
+/// </summary>
 /// <param name="first">The node that the user has named. If it does not answer at the beginning, the command fails.</param>
 /// <param name="printer">Prints the events.</param>
-/// <param name="since">Begin with the events after this moment, by this program's clock; null to begin now.</param>
+/// <param name="since">Begin with the events after this moment, by this program's clock; null to show only new events.</param>
 internal sealed class ClusterTail(NodeConnection first, ClusterTailPrinter printer, long? since)
 {
     private static readonly TimeSpan ConnectPatience = TimeSpan.FromSeconds(5);
@@ -18,8 +20,8 @@ internal sealed class ClusterTail(NodeConnection first, ClusterTailPrinter print
     private string followed = "";
 
     /// <summary>
-    /// The id of the last event that was shown. Ids begin with the time on the clock of the node that sent the event. The next node's clock
-    /// may differ from that clock.
+    /// The id of the last event that was shown. An id is based on the time of the event, by the clock of the node that sent it. Another
+    /// node's clock may differ, so the id is converted when the command switches to another node.
     /// </summary>
     private long? lastSeen = since;
     private NodeClock clock;
@@ -78,7 +80,8 @@ internal sealed class ClusterTail(NodeConnection first, ClusterTailPrinter print
         await using var events = new NodeEvents<ClusterEventModel>(connection.Requester, CliJson.TypeOf<ClusterEventModel>());
         await events.OpenAsync(new NodeRequest("cluster.watch", HttpMethod.Get, "/v1/cluster/events" + query), cancellation);
 
-        // If this node stops before its first event, the next node must continue from the present moment.
+        // If this node stops before it sends an event, the next node must resume from the position at which this node's event stream began.
+        // So record that position now.
         (lastSeen, clock) = (from ?? NodeClock.Now + itsClock.Least, itsClock);
         Remember(address, picture);
         printer.Following(picture, address, followed);

@@ -2,7 +2,7 @@ using Keva.Client;
 
 namespace Keva.Cli.Commands.Cluster;
 
-/// <summary>What a member has answered about itself and the cluster.</summary>
+/// <summary>What a member has reported about itself and the cluster.</summary>
 /// <param name="Name">The name of the member.</param>
 /// <param name="Picture">The cluster as the member sees it; null if the member does not answer.</param>
 /// <param name="Problem">Why the member has not answered.</param>
@@ -15,18 +15,20 @@ internal static class MemberSurvey
     /// <summary>A member that hangs must not delay the report about the others for long.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
 
-    public static async Task<IReadOnlyList<MemberAnswer>> AskAllAsync(NodeConnection asked, ClusterModel seen, CancellationToken cancellation) =>
+    public static async Task<IReadOnlyList<MemberAnswer>> AskAllAsync(
+        NodeConnection asked, ClusterModel seen, CancellationToken cancellation) =>
         await Task.WhenAll(seen.Members.Select(member => AskAsync(asked, seen, member, cancellation)));
 
-    private static async Task<MemberAnswer> AskAsync(NodeConnection asked, ClusterModel seen, ClusterMember member, CancellationToken cancellation)
+    private static async Task<MemberAnswer> AskAsync(
+        NodeConnection asked, ClusterModel seen, ClusterMember member, CancellationToken cancellation)
     {
         var address = asked.Node.OfMember(member.HttpAddress, member.Tls);
         try
         {
             if (member.Name == seen.Node)
             {
-                // This node has answered already. Do not use the address that it announces, because this machine may not reach that
-                // address.
+                // This node has answered already. Keep using the same connection, because the address that the node advertises may be
+                // unreachable from this machine.
                 return new MemberAnswer(member.Name, seen, null, await new ClusterClient(asked).GetWarningsAsync(cancellation));
             }
 

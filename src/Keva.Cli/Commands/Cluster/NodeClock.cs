@@ -4,8 +4,8 @@ namespace Keva.Cli.Commands.Cluster;
 
 /// <summary>
 /// The difference between a node's wall clock and this program's clock, in milliseconds. The difference is known only as a lower and an
-/// upper bound, because nodes report their time in whole seconds and update it once a second. With the differences of two nodes, a time on
-/// one node's clock can be converted to the other node's clock.
+/// upper bound, because nodes report their time in whole seconds and update the reported time only once a second. If this difference is
+/// known for two nodes, a time on one node's clock can be converted to the other node's clock.
 /// </summary>
 internal readonly record struct NodeClock(long Least, long Most)
 {
@@ -27,7 +27,8 @@ internal readonly record struct NodeClock(long Least, long Most)
     }
 
     /// <summary>
-    /// Converts a moment on another node's clock to this clock. The result may be a little too early, but never too late.
+    /// Converts a time on another node's clock to a time on the clock that this object describes. The result may be a little too early, but
+    /// never too late.
     /// </summary>
     public long TimeOf(long moment, NodeClock itsClock) => Math.Max(0, moment - itsClock.Most + Least);
 }

@@ -6,8 +6,8 @@ using Keva.Raft.Messages;
 namespace Keva.Cli.Commands.Cluster;
 
 /// <summary>
-/// Finds out the health of a cluster from what the leader says about each member, and from what each member says about itself. A voter that
-/// does not answer the CLI, or is not ready, does not count as serving, whatever the leader says.
+/// Determines the health of a cluster from what the leader says about each member, and from what each member says about itself. A voter
+/// counts as serving only if it answers the CLI and is ready, whatever the leader says about it.
 /// </summary>
 internal static class SurveyedHealth
 {
@@ -20,7 +20,8 @@ internal static class SurveyedHealth
     public static ClusterHealth Of(
         ClusterModel basis, IReadOnlyList<ClusterModel> pictures, IReadOnlyList<MemberAnswer> answers, bool hasLeader)
     {
-        // Every member repeats what it has heard from the leader. So the leader's view is known even if the leader does not answer the CLI.
+        // Every member repeats what it has heard from the leader. So the leader's assessment of the members is known even if the leader
+        // does not answer the CLI.
         var judged = pictures
             .Where(picture => picture.Health?.JudgedBy is not null && picture.Term >= basis.Term)
             .MaxBy(picture => picture.Term);
@@ -43,7 +44,7 @@ internal static class SurveyedHealth
         return new ClusterHealth(members, [.. links], hasLeader);
     }
 
-    // Leaders of older releases know only whether a member is connected. Everything else comes from the members' own answers.
+    // Leaders of older releases report only whether a member is connected. Everything else comes from the members' own answers.
     private static MemberStanding OfOlderRelease(ClusterMember member) => member.IsUp ? MemberStanding.Serves : MemberStanding.Silent;
 
     private static MemberStanding StandingOf(string? name) =>

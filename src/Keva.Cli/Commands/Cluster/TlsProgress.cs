@@ -1,14 +1,15 @@
 namespace Keva.Cli.Commands.Cluster;
 
 /// <summary>
-/// Guides a cluster through the steps from plain connections to TLS. Nodes can talk to each other only if they are at most one step apart.
+/// Guides the operator through the steps from plain connections to TLS: off, accept, send and required. Nodes can talk to each other only
+/// if they are at most one step apart.
 /// </summary>
 internal static class TlsProgress
 {
     private static readonly string[] Steps = ["off", "accept", "send", "required"];
 
     /// <summary>Returns what to do next; null if the cluster is not changing to TLS.</summary>
-    /// <param name="members">The members with their steps. The step is null if the member does not answer.</param>
+    /// <param name="members">Each member's name and current TLS step. The step is null if the member does not answer.</param>
     public static string? Advise(IReadOnlyList<(string Name, string? Step)> members)
     {
         var known = members.Where(member => member.Step is not null).Select(member => Array.IndexOf(Steps, member.Step)).ToList();

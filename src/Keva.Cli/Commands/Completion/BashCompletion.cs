@@ -3,8 +3,8 @@ using System.Text;
 namespace Keva.Cli.Commands.Completion;
 
 /// <summary>
-/// Creates a script that completes the program's commands and options in bash. The script contains all words, so pressing Tab does not
-/// start the program.
+/// Creates a script that completes the program's commands and options in bash. The script contains all possible completions, so pressing
+/// Tab does not start the program.
 /// </summary>
 internal static class BashCompletion
 {
@@ -21,7 +21,9 @@ internal static class BashCompletion
                     case "$at ${COMP_WORDS[i]}" in
 
             """);
-        script.Append("            ").AppendJoin('|', nodes.Skip(1).Select(node => $"\"{node.Path}\"")).Append(") at=\"$at ${COMP_WORDS[i]}\" ;;\n");
+        script.Append("            ")
+            .AppendJoin('|', nodes.Skip(1).Select(node => $"\"{node.Path}\""))
+            .Append(") at=\"$at ${COMP_WORDS[i]}\" ;;\n");
         script.Append("""
                     esac
                 done
@@ -30,7 +32,9 @@ internal static class BashCompletion
 
             """);
         foreach (var values in nodes
-            .SelectMany(node => node.Options.Where(option => option.TakesValue).SelectMany(option => option.Names.Select(name => (Pattern: $"\"{node.Path} {name}\"", Reply: ReplyFor(option)))))
+            .SelectMany(node => node.Options
+                .Where(option => option.TakesValue)
+                .SelectMany(option => option.Names.Select(name => (Pattern: $"\"{node.Path} {name}\"", Reply: ReplyFor(option)))))
             .GroupBy(entry => entry.Reply, entry => entry.Pattern, StringComparer.Ordinal))
         {
             script.Append("        ").AppendJoin('|', values).Append(") ").Append(values.Key).Append("return ;;\n");
@@ -39,7 +43,10 @@ internal static class BashCompletion
         script.Append("    esac\n    case \"$at\" in\n");
         foreach (var node in nodes)
         {
-            var words = node.Commands.Select(command => command.Name).Concat(node.Values).Concat(node.Options.Select(option => option.Name));
+            var words = node.Commands
+                .Select(command => command.Name)
+                .Concat(node.Values)
+                .Concat(node.Options.Select(option => option.Name));
             script.Append($"        \"{node.Path}\") words=\"{string.Join(' ', words)}\" ;;\n");
         }
 

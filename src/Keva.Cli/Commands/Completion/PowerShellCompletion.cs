@@ -24,9 +24,14 @@ internal static class PowerShellCompletion
         }
 
         script.Append("    }\n    $values = @{\n");
-        foreach (var (path, option) in root.All.SelectMany(node => node.Options.Where(option => option.Values.Count > 0).Select(option => (node.Path, option))))
+        foreach (var (path, option) in root.All.SelectMany(node =>
+            node.Options.Where(option => option.Values.Count > 0).Select(option => (node.Path, option))))
         {
-            script.Append("        ").Append(Quote($"{path} {option.Name}")).Append(" = @(").AppendJoin(", ", option.Values.Select(value => Offer(value, value))).Append(")\n");
+            script.Append("        ")
+                .Append(Quote($"{path} {option.Name}"))
+                .Append(" = @(")
+                .AppendJoin(", ", option.Values.Select(value => Offer(value, value)))
+                .Append(")\n");
         }
 
         script.Append("""

@@ -2,7 +2,9 @@ using System.Text;
 
 namespace Keva.Cli.Commands.Completion;
 
-/// <summary>Creates a script that completes the program's commands and options in zsh, and shows what each word means.</summary>
+/// <summary>
+/// Creates a script that completes the program's commands and options in zsh. The script also shows a description of each suggestion.
+/// </summary>
 internal static class ZshCompletion
 {
     public static string Of(CompletionNode root)
@@ -27,7 +29,9 @@ internal static class ZshCompletion
 
             """);
         foreach (var values in nodes
-            .SelectMany(node => node.Options.Where(option => option.TakesValue).SelectMany(option => option.Names.Select(name => (Pattern: Quote($"{node.Path} {name}"), Reply: ReplyFor(option)))))
+            .SelectMany(node => node.Options
+                .Where(option => option.TakesValue)
+                .SelectMany(option => option.Names.Select(name => (Pattern: Quote($"{node.Path} {name}"), Reply: ReplyFor(option)))))
             .GroupBy(entry => entry.Reply, entry => entry.Pattern, StringComparer.Ordinal))
         {
             script.Append("        ").AppendJoin('|', values).Append(") ").Append(values.Key).Append("; return ;;\n");

@@ -3,7 +3,7 @@ using Keva.Node.Copies;
 
 namespace Keva.Cli.Commands.Copies;
 
-/// <summary>Describes a complete backup. Text and JSON contain the same facts.</summary>
+/// <summary>Describes a complete backup. The text output and the JSON output contain the same facts.</summary>
 internal sealed record BackupFacts(BackupDescription Description, long Keys, long Length)
 {
     public object ToJson(string file) => new
@@ -18,5 +18,6 @@ internal sealed record BackupFacts(BackupDescription Description, long Keys, lon
         bytes = Length,
     };
 
-    public string ToText() => string.Create(CultureInfo.InvariantCulture, $"revision {Description.Revision}: {Keys} keys, {ProgressLine.SizeOf(Length)}");
+    public string ToText() =>
+        string.Create(CultureInfo.InvariantCulture, $"revision {Description.Revision}: {Keys} keys, {ProgressLine.SizeOf(Length)}");
 }

@@ -7,15 +7,15 @@ using Keva.Node.Copies;
 namespace Keva.Cli.Commands.Copies;
 
 /// <summary>Reads the keys with a given prefix from a backup, to write them into a running cluster.</summary>
-/// <param name="backup">The backup, read up to the end of its description.</param>
+/// <param name="backup">The reader of the backup. It must already have read the description at the beginning of the backup.</param>
 /// <param name="prefix">The prefix of the keys.</param>
-/// <param name="clock">Tells which keys have expired since the backup.</param>
+/// <param name="clock">Used to determine which keys have expired since the backup was taken.</param>
 internal sealed class BackupKeys(BackupReader backup, string prefix, TimeProvider clock)
 {
     private readonly byte[] begin = Encoding.UTF8.GetBytes(prefix);
 
     /// <summary>
-    /// Returns the keys in the order of their bytes. If the enumeration ends without an exception, the whole backup has been read and is
+    /// Returns the keys in bytewise order. If the enumeration ends without an exception, the whole backup has been read and is
     /// undamaged.
     /// </summary>
     /// <exception cref="BackupException">The backup is incomplete or damaged.</exception>
@@ -52,7 +52,7 @@ internal sealed class BackupKeys(BackupReader backup, string prefix, TimeProvide
 }
 
 /// <summary>A key in a backup.</summary>
-/// <param name="Entry">The key with its value and the rest of its time to live.</param>
+/// <param name="Entry">The key with its value and its remaining time to live.</param>
 /// <param name="Revision">The revision of the key's last change.</param>
 /// <param name="HasExpired">Whether the key has expired since the backup.</param>
 internal readonly record struct BackupKey(ImportedEntry Entry, long Revision, bool HasExpired);

@@ -1,7 +1,8 @@
 namespace Keva.Cli.Commands.Copies;
 
 /// <summary>
-/// Reads the answer of a node, and writes everything that was read to a file, too. If the node sends nothing for a minute, reading fails.
+/// A stream that reads a node's HTTP response, and copies every byte it reads to a file. If the node sends nothing for a minute, reading
+/// fails.
 /// </summary>
 internal sealed class CopyingStream(Stream source, Stream target) : ReadOnlyStream
 {

@@ -6,7 +6,7 @@ namespace Keva.Cli.Commands.Copies;
 /// <summary>Takes a backup from the working directory of a stopped node.</summary>
 internal static class DirectoryBackup
 {
-    /// <summary>Writes the backup, and checks it at the same time, like a backup from a running node.</summary>
+    /// <summary>Writes the backup and checks it at the same time. A backup from a running node is checked in the same way.</summary>
     /// <exception cref="IOException">The target cannot be written.</exception>
     public static async Task<BackupFacts> WriteAsync(StoppedNode node, Stream target, CancellationToken cancellation)
     {
@@ -25,7 +25,7 @@ internal static class DirectoryBackup
         }
     }
 
-    /// <summary>Writes the backup into the pipe. Never throws: the reader of the pipe gets any exception.</summary>
+    /// <summary>Writes the backup into the pipe. Never throws: an exception is passed to the reader of the pipe instead.</summary>
     private static async Task ReadAsync(StoppedNode node, PipeWriter writer, CancellationToken cancellation)
     {
         Exception? problem = null;

@@ -10,7 +10,7 @@ namespace Keva.Cli.Commands.Copies;
 
 /// <summary>
 /// Formats keys as lines of JSON. Each line has the same JSON properties as a <c>set</c> command of the HTTP API. The lines contain only
-/// ASCII characters, because some shells, such as PowerShell, read the output of a program in another encoding.
+/// ASCII characters, because some shells, such as PowerShell, do not decode the output of a program as UTF-8.
 /// </summary>
 internal sealed class ExportLines
 {

@@ -8,11 +8,12 @@ namespace Keva.Cli.Commands.Copies;
 /// <param name="first">The position of the first key in the file, counted from 0.</param>
 internal sealed class ImportBatch(long first)
 {
-    /// <summary>The most commands that a transaction can have.</summary>
+    /// <summary>The maximum number of commands in a transaction.</summary>
     private const int MostKeys = 128;
 
     /// <summary>
-    /// The size limit of a batch, well below the longest request that a node accepts by default. A batch with a single key may exceed it.
+    /// The size limit of a batch. It is well below the longest request that a node accepts by default. A batch with a single key may exceed
+    /// this limit.
     /// </summary>
     private const int MostBytes = 256 << 10;
 
@@ -40,10 +41,13 @@ internal sealed class ImportBatch(long first)
     }
 
     /// <param name="entries">The keys to set.</param>
-    /// <param name="isCreation">Whether to set the keys only if none of them exists. If some exist, the answer says which.</param>
+    /// <param name="isCreation">
+    /// Whether to set the keys only if none of them exists. If some of the keys exist, the node's answer says which ones.
+    /// </param>
     /// <param name="isTrial">
-    /// Whether to change nothing. The commands are then in <c>else</c>. The cluster checks these commands as strictly as those in
-    /// <c>then</c>. But it never runs them, because the transaction has no conditions.
+    /// Whether this is a dry run, which changes nothing. If so, the commands go into the <c>else</c> branch of the transaction. The cluster
+    /// checks these commands as strictly as those in <c>then</c>. But it never runs them, because a transaction without conditions always
+    /// takes the <c>then</c> branch.
     /// </param>
     public static ReadOnlyMemory<byte> BodyOf(IReadOnlyList<ImportedEntry> entries, bool isCreation, bool isTrial = false)
     {

@@ -4,15 +4,18 @@ using System.Text.Json;
 namespace Keva.Cli.Commands.Copies;
 
 /// <summary>
-/// Reads JSON of any length piece by piece, and holds only one piece in memory. Several values may follow each other, as in JSON Lines.
+/// Reads JSON of any length piece by piece, and holds only one piece in memory. The input may contain several top-level values, as in JSON
+/// Lines.
 /// </summary>
 internal sealed class JsonPieces(Stream utf8)
 {
-    // Long enough for the longest value that a node can be configured to accept, even if every byte is escaped.
+    // The size limit of one piece. The limit is large enough for the longest value that a node can be configured to accept, even if every
+    // byte is escaped.
     private const int LongestPiece = 200 << 20;
 
-    // The message of the JSON reader names methods of .NET, which does not help a user.
-    private const string NoText = "this is not UTF-8, or has half a character; if it was saved in another encoding, such as Windows-1252, save it as UTF-8";
+    // This text replaces the JSON reader's own error message, which names methods of .NET and does not help a user.
+    private const string NoText =
+        "this is not UTF-8, or has half a character; if it was saved in another encoding, such as Windows-1252, save it as UTF-8";
 
     private static readonly JsonReaderOptions Options = new() { AllowMultipleValues = true, AllowTrailingCommas = true };
 
@@ -90,7 +93,8 @@ internal sealed class JsonPieces(Stream utf8)
         catch (JsonException exception)
         {
             throw new ImportException(
-                "this is no JSON", FormattableString.Invariant($"line {(exception.LineNumber ?? 0) + 1}, byte {(exception.BytePositionInLine ?? 0) + 1}"));
+                "this is no JSON",
+                FormattableString.Invariant($"line {(exception.LineNumber ?? 0) + 1}, byte {(exception.BytePositionInLine ?? 0) + 1}"));
         }
         catch (InvalidOperationException)
         {

@@ -17,7 +17,7 @@ internal sealed class ProgressLine(bool isAlone = true) : IDisposable
     private TimeSpan next = Pause;
     private int length;
 
-    /// <summary>Formats a size for people.</summary>
+    /// <summary>Formats a size in human-readable units.</summary>
     public static string SizeOf(long bytes) => bytes switch
     {
         < 1 << 10 => string.Create(CultureInfo.InvariantCulture, $"{bytes} B"),

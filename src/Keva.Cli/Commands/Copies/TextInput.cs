@@ -3,8 +3,8 @@ using System.Text;
 namespace Keva.Cli.Commands.Copies;
 
 /// <summary>
-/// Converts a text file to UTF-8 without a byte order mark. Files may begin with such a mark, and may be in UTF-16: in Windows PowerShell,
-/// <c>&gt;</c> writes such files.
+/// Converts a text file to UTF-8 without a byte order mark. The file may begin with a byte order mark, and may be in UTF-16. For example,
+/// the redirection <c>&gt;</c> of Windows PowerShell writes UTF-16 with a byte order mark.
 /// </summary>
 internal static class TextInput
 {
@@ -17,7 +17,9 @@ internal static class TextInput
         var length = await input.ReadAtLeastAsync(begin, BeginSize, throwOnEndOfStream: false, cancellation);
         var (mark, encoding) = Recognise(begin.AsSpan(0, length), name);
         var rest = new JoinedStream(begin.AsMemory(mark, length - mark), input);
-        return encoding is null ? rest : Encoding.CreateTranscodingStream(rest, encoding, new UTF8Encoding(encoderShouldEmitUTF8Identifier: false));
+        return encoding is null
+            ? rest
+            : Encoding.CreateTranscodingStream(rest, encoding, new UTF8Encoding(encoderShouldEmitUTF8Identifier: false));
     }
 
     private static (int Mark, Encoding? Encoding) Recognise(ReadOnlySpan<byte> begin, string name) => begin switch
@@ -27,16 +29,17 @@ internal static class TextInput
         [0xff, 0xfe, ..] => (2, new UnicodeEncoding(bigEndian: false, byteOrderMark: false, throwOnInvalidBytes: true)),
         [0xfe, 0xff, ..] => (2, new UnicodeEncoding(bigEndian: true, byteOrderMark: false, throwOnInvalidBytes: true)),
 
-        // JSON begins with an ASCII character. In UTF-16, one of its two bytes is zero.
+        // JSON begins with an ASCII character. In UTF-16, one of that character's two bytes is zero.
         [> 0, 0, ..] => (0, new UnicodeEncoding(bigEndian: false, byteOrderMark: false, throwOnInvalidBytes: true)),
         [0, > 0, ..] => (0, new UnicodeEncoding(bigEndian: true, byteOrderMark: false, throwOnInvalidBytes: true)),
         [0x1f, 0x8b, ..] => throw new ImportException($"{name} is compressed. Unpack it on the way: gzip -dc FILE | keva import"),
         [0x28, 0xb5, 0x2f, 0xfd] => throw new ImportException($"{name} is compressed. Unpack it on the way: zstd -dc FILE | keva import"),
-        [0x89, (byte)'K', (byte)'e', (byte)'v'] => throw new ImportException($"{name} is a backup; 'keva restore' makes a new cluster from it"),
+        [0x89, (byte)'K', (byte)'e', (byte)'v'] =>
+            throw new ImportException($"{name} is a backup; 'keva restore' makes a new cluster from it"),
         _ => (0, null),
     };
 
-    /// <summary>Joins the bytes that have been read already with the rest of the stream.</summary>
+    /// <summary>A stream that returns the bytes that have been read already, followed by the rest of the input.</summary>
     private sealed class JoinedStream(ReadOnlyMemory<byte> begin, Stream rest) : ReadOnlyStream
     {
         private ReadOnlyMemory<byte> left = begin;

@@ -3,8 +3,8 @@ using System.Text;
 namespace Keva.Cli.Commands.Gossip;
 
 /// <summary>
-/// Aligns text in columns in the same way as Serf's program. Columns are two spaces apart. The last column of a line is not padded, and
-/// nothing follows the last line.
+/// Aligns text in columns in the same way as the <c>serf</c> CLI. Columns are two spaces apart. The last column of a line is not padded,
+/// and the last line has no trailing newline.
 /// </summary>
 internal static class Columns
 {

@@ -2,10 +2,11 @@ using System.Globalization;
 
 namespace Keva.Cli.Commands.Gossip;
 
-/// <summary>Reads durations in the format of Serf's program: <c>15s</c>, <c>1m30s</c>, <c>500ms</c>, <c>1.5h</c>.</summary>
+/// <summary>Reads durations in the format of the <c>serf</c> CLI: <c>15s</c>, <c>1m30s</c>, <c>500ms</c>, <c>1.5h</c>.</summary>
 internal static class GoDuration
 {
-    private static readonly (string Unit, double Milliseconds)[] Units = [("ms", 1), ("us", 0.001), ("µs", 0.001), ("ns", 0.000_001), ("s", 1_000), ("m", 60_000), ("h", 3_600_000)];
+    private static readonly (string Unit, double Milliseconds)[] Units =
+        [("ms", 1), ("us", 0.001), ("µs", 0.001), ("ns", 0.000_001), ("s", 1_000), ("m", 60_000), ("h", 3_600_000)];
 
     /// <summary>Returns null if the text is not a duration.</summary>
     public static TimeSpan? Parse(string text)
@@ -20,7 +21,8 @@ internal static class GoDuration
         while (!rest.IsEmpty)
         {
             var digits = rest.IndexOfAnyExcept("0123456789.");
-            if (digits <= 0 || !double.TryParse(rest[..digits], NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var number))
+            if (digits <= 0
+                || !double.TryParse(rest[..digits], NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var number))
             {
                 return null;
             }

@@ -9,7 +9,7 @@ namespace Keva.Cli.Commands.Gossip;
 /// <summary>An HTTP client for the gossip API of one node.</summary>
 internal sealed class GossipClient(NodeConnection node)
 {
-    /// <summary>A Keva node never sends longer lines.</summary>
+    /// <summary>No line in a Keva node's streamed response is longer than this.</summary>
     private const int MostLineCharacters = 1 << 20;
 
     public Task<MemberList> GetMembersAsync(IEnumerable<(string Name, string Value)> filters, CancellationToken cancellation)
@@ -18,7 +18,7 @@ internal sealed class GossipClient(NodeConnection node)
         return node.GetAsync<MemberList>("/v1/members" + (query.Length > 0 ? "?" + query : ""), cancellation);
     }
 
-    /// <summary>Sends a query. The task ends when the node has accepted the query. The answers follow as they arrive.</summary>
+    /// <summary>Sends a query. The task completes when the node has accepted the query. The answers follow as they arrive.</summary>
     public async Task<IAsyncEnumerable<QueryLine>> QueryAsync(object question, CancellationToken cancellation)
     {
         var response = await node.OpenAsync(HttpMethod.Post, "/v1/query", cancellation, question);
@@ -34,7 +34,8 @@ internal sealed class GossipClient(NodeConnection node)
         return ReadLinesAsync<JsonElement>(response, cancellation);
     }
 
-    private async IAsyncEnumerable<QueryLine> ReadQueryAsync(HttpResponseMessage response, [EnumeratorCancellation] CancellationToken cancellation)
+    private async IAsyncEnumerable<QueryLine> ReadQueryAsync(
+        HttpResponseMessage response, [EnumeratorCancellation] CancellationToken cancellation)
     {
         var isWhole = false;
         await foreach (var line in ReadLinesAsync<QueryLine>(response, cancellation))
@@ -49,7 +50,8 @@ internal sealed class GossipClient(NodeConnection node)
         }
     }
 
-    private async IAsyncEnumerable<T> ReadLinesAsync<T>(HttpResponseMessage response, [EnumeratorCancellation] CancellationToken cancellation)
+    private async IAsyncEnumerable<T> ReadLinesAsync<T>(
+        HttpResponseMessage response, [EnumeratorCancellation] CancellationToken cancellation)
     {
         using (response)
         {
@@ -62,7 +64,7 @@ internal sealed class GossipClient(NodeConnection node)
         }
     }
 
-    /// <summary>Returns null at the end of the answer. A broken connection counts as the end, too.</summary>
+    /// <summary>Returns null at the end of the HTTP response. A broken connection counts as the end, too.</summary>
     private static async Task<string?> ReadLineAsync(StreamReader reader, CancellationToken cancellation)
     {
         try
@@ -76,5 +78,7 @@ internal sealed class GossipClient(NodeConnection node)
     }
 
     private static T Parse<T>(string line) =>
-        line.Length <= MostLineCharacters ? KevaJson.Read(Encoding.UTF8.GetBytes(line), CliJson.TypeOf<T>()) : throw KevaJson.NotReadable(null);
+        line.Length <= MostLineCharacters
+            ? KevaJson.Read(Encoding.UTF8.GetBytes(line), CliJson.TypeOf<T>())
+            : throw KevaJson.NotReadable(null);
 }

@@ -2,7 +2,7 @@ using System.Text.Json.Serialization;
 
 namespace Keva.Cli.Commands.Gossip;
 
-// The answers of a node, and the parts of them that --format json prints.
+// The response bodies of a node's gossip API, and the parts of those responses that --format json prints.
 
 internal sealed record MemberList(IReadOnlyList<MemberModel> Members);
 
@@ -32,7 +32,7 @@ internal sealed record KeysModel(
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] IReadOnlyDictionary<string, int>? Keys,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] IReadOnlyDictionary<string, int>? PrimaryKeys)
 {
-    /// <summary>The problem in the words of Serf's program; null if there is none.</summary>
+    /// <summary>The error message that <c>serf keys</c> would print; null if all nodes reported success.</summary>
     [JsonIgnore]
     public string? Problem =>
         Failures.Count > 0 ? $"{Failures.Count}/{Nodes} nodes reported failure"

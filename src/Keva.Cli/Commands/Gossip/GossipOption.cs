@@ -2,12 +2,14 @@ using System.CommandLine;
 
 namespace Keva.Cli.Commands.Gossip;
 
-/// <summary>Creates options that work with one dash, as in Serf's program, and with two, as in all other commands of Keva.</summary>
+/// <summary>
+/// Creates options that can be written with one dash, as in the <c>serf</c> CLI, or with two dashes, as in all other commands of Keva.
+/// </summary>
 internal static class GossipOption
 {
     public static Option<T> Of<T>(string name, string description) => new("--" + name, "-" + name) { Description = description };
 
-    /// <summary><c>-tag key=expression</c>, any number of times.</summary>
+    /// <summary>Creates the option <c>-tag key=expression</c>, which may be repeated.</summary>
     public static Option<string[]> Tags()
     {
         var option = Of<string[]>("tag", "only members whose tag matches the regular expression, as in -tag role=web; may be repeated");

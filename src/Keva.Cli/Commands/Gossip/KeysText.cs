@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace Keva.Cli.Commands.Gossip;
 
-/// <summary>The messages of <c>serf keys</c>.</summary>
+/// <summary>The messages of <c>keva keys</c>, which are worded like those of <c>serf keys</c>.</summary>
 internal sealed class KeysText(string operation)
 {
     public string Beginning => operation switch

@@ -3,7 +3,7 @@ using System.Text.Json;
 
 namespace Keva.Cli.Commands.Gossip;
 
-/// <summary>Prints events in the format of <c>serf monitor</c>: a heading, and each property on a line.</summary>
+/// <summary>Prints events in the format of <c>serf monitor</c>: a heading, followed by one line for each property.</summary>
 internal static class MonitorText
 {
     public static string Of(JsonElement news)

@@ -3,7 +3,9 @@ using System.Text;
 
 namespace Keva.Cli.Commands.Gossip;
 
-/// <summary>Compares the live members with those that answered, and explains the result in the words of <c>serf reachability</c>.</summary>
+/// <summary>
+/// Compares the live members with those that answered, and explains the result with the same wording as <c>serf reachability</c>.
+/// </summary>
 internal sealed class ReachabilityReport(IReadOnlyList<MemberModel> members)
 {
     private const string Hints = """
@@ -16,7 +18,8 @@ internal sealed class ReachabilityReport(IReadOnlyList<MemberModel> members)
         * Verify networking equipment is functional
         """;
 
-    private readonly SortedSet<string> live = new(members.Where(member => member.IsAlive).Select(member => member.Name), StringComparer.Ordinal);
+    private readonly SortedSet<string> live = new(
+        members.Where(member => member.IsAlive).Select(member => member.Name), StringComparer.Ordinal);
     private readonly SortedSet<string> answered = new(StringComparer.Ordinal);
     private int acknowledgements;
 
@@ -35,13 +38,17 @@ internal sealed class ReachabilityReport(IReadOnlyList<MemberModel> members)
         return (isVerbose ? new[] { $"\tAck from '{from}'" } : []).Concat(isFirst ? [] : [$"Duplicate response from '{from}'"]);
     }
 
-    /// <param name="times">How long the whole test took, and when the last answer arrived; null to leave this out.</param>
+    /// <param name="times">
+    /// How long the whole test took, and when the last answer arrived; null to leave these times out of the text.
+    /// </param>
     public string Conclusion((TimeSpan Total, TimeSpan Last)? times)
     {
         var text = new StringBuilder();
         if (times is var (total, last))
         {
-            text.Append(CultureInfo.InvariantCulture, $"Query time: {total.TotalSeconds:0.00} sec, time to last response: {last.TotalSeconds:0.00} sec\n");
+            text.Append(
+                CultureInfo.InvariantCulture,
+                $"Query time: {total.TotalSeconds:0.00} sec, time to last response: {last.TotalSeconds:0.00} sec\n");
         }
 
         if (acknowledgements > answered.Count)
@@ -55,7 +62,9 @@ internal sealed class ReachabilityReport(IReadOnlyList<MemberModel> members)
         }
 
         var isMore = acknowledgements > live.Count;
-        text.Append(isMore ? "Received more acks than live nodes! Acks from non-live nodes:\n" : "Received less acks than live nodes! Missing acks from:\n");
+        text.Append(isMore
+            ? "Received more acks than live nodes! Acks from non-live nodes:\n"
+            : "Received less acks than live nodes! Missing acks from:\n");
         foreach (var name in isMore ? Unexpected : Missing)
         {
             text.Append('\t').Append(name).Append('\n');

@@ -5,12 +5,12 @@ using Keva.Cli.Hosting;
 namespace Keva.Cli.Commands.Locks;
 
 /// <summary>
-/// Handles the signals that this program gets. Before the command has started, a signal ends the wait for the lock. After that, this
-/// program passes signals on to the command, and runs until the command has ended.
+/// Handles the signals that <c>keva lock</c> gets. Before the user's command has started, a signal cancels the wait for the lock. Once the
+/// command has started, this program passes signals on to the command, and runs until the command has ended.
 /// </summary>
 internal sealed class CommandSignals : IDisposable
 {
-    // The signals that the command gets, with their numbers on this system. .NET has names only for the first four.
+    // The signals that are passed on to the command, with their numbers on this system. .NET has names only for the first four.
     private static readonly (PosixSignal Signal, int Number)[] PassedOn =
     [
         (PosixSignal.SIGHUP, 1), (PosixSignal.SIGINT, 2), (PosixSignal.SIGQUIT, 3), (PosixSignal.SIGTERM, 15),
@@ -31,13 +31,13 @@ internal sealed class CommandSignals : IDisposable
     /// <summary>Cancelled by a signal that comes before the command has started.</summary>
     public CancellationToken Stop => stop.Token;
 
-    /// <summary>Whether the command has got a signal.</summary>
+    /// <summary>Whether the user's command has received a signal.</summary>
     public bool HaveReachedCommand { get; private set; }
 
     /// <summary>Whether the last signal also reached the command's descendants.</summary>
     public bool HaveReachedAll { get; private set; }
 
-    /// <summary>Starts the command, to which signals go from now on.</summary>
+    /// <summary>Starts the user's command. From then on, signals are forwarded to that command.</summary>
     /// <exception cref="OperationCanceledException">A signal arrived before the command could start.</exception>
     public Process Start(ProcessStartInfo start)
     {
@@ -71,8 +71,8 @@ internal sealed class CommandSignals : IDisposable
                 return;
             }
 
-            // On Ctrl-C or Ctrl-\, a terminal sends the signal to all processes in its foreground. So do not send it again: many programs
-            // treat a second signal as "stop at once".
+            // On Ctrl-C or Ctrl-\, a terminal sends the signal to its whole foreground process group, which includes the command. So do not
+            // send it again: many programs treat a second signal as "stop at once".
             HaveReachedAll = context.Signal is PosixSignal.SIGINT or PosixSignal.SIGQUIT && ProcessFamily.IsInForeground();
             HaveReachedCommand = true;
             if (!HaveReachedAll)

@@ -5,13 +5,14 @@ using System.Globalization;
 namespace Keva.Cli.Commands.Locks;
 
 /// <summary>
-/// Ends the command if this program is killed (<c>kill -9</c>, or the system has no memory left), because nobody renews the lock then. The
-/// guard is a shell that waits for the end of a pipe. The system closes the pipe when this program ends. If the system has no shell, the
+/// Ends the user's command if <c>keva lock</c> is killed, for example by <c>kill -9</c> or for lack of memory. The command must not keep
+/// running, because nothing renews the lock any more. The guard is a shell process that reads from a pipe, to which this program writes.
+/// When this program ends, the operating system closes the pipe, and the guard then ends the command. If the system has no shell, the
 /// command runs without a guard.
 /// </summary>
 internal sealed class LockGuard : IDisposable
 {
-    /// <summary>The most seconds between the guard's SIGTERM and its SIGKILL.</summary>
+    /// <summary>The maximum number of seconds between the guard's SIGTERM and its SIGKILL.</summary>
     private const int LongestGrace = 5;
 
     // The script reads lines from the pipe, and acts only on the last one. A line contains the seconds between SIGTERM and SIGKILL, and
@@ -42,7 +43,7 @@ internal sealed class LockGuard : IDisposable
     /// <summary>The process id of the guard; 0 if there is no guard.</summary>
     public int ProcessId => shell?.Id ?? 0;
 
-    /// <summary>Tells the guard what to do if this program is killed now.</summary>
+    /// <summary>Tells the guard which processes to end if this program is killed. Replaces the previous instruction.</summary>
     /// <param name="processes">The processes to end, together with their descendants.</param>
     /// <param name="time">How long these processes may still run.</param>
     public void Watch(IEnumerable<int> processes, TimeSpan time)

@@ -6,21 +6,23 @@ using Keva.Client;
 namespace Keva.Cli.Commands.Locks;
 
 /// <summary>
-/// Runs a command while a lock is held. If the lock cannot be renewed, ends the command before anybody else can have the lock.
+/// Runs a command while a lock is held. If the lock cannot be renewed, ends the command before another client can acquire the lock.
 /// </summary>
 internal static class LockedCommand
 {
-    /// <summary>For this long after the last renewal, no other holder can have the lock.</summary>
+    /// <summary>For this long after the last renewal, no other client can acquire the lock.</summary>
     public static readonly TimeSpan TimeToLive = TimeSpan.FromSeconds(15);
 
     /// <summary>
-    /// The command is asked to end when <see cref="TimeToEnd"/> is left of the lock's time to live, and is killed when
-    /// <see cref="TimeToDie"/> is left.
+    /// If renewals fail, the lock's remaining time to live shrinks. When it reaches <see cref="TimeToEnd"/>, the command is asked to end.
+    /// When it reaches <see cref="TimeToDie"/>, the command is killed.
     /// </summary>
     private static readonly TimeSpan TimeToEnd = TimeSpan.FromSeconds(6);
     private static readonly TimeSpan TimeToDie = TimeSpan.FromSeconds(2);
 
-    /// <summary>How often to check the clock. If the machine was suspended, a single timer for the right moment would fire late.</summary>
+    /// <summary>
+    /// How often to check the lock's remaining time. A single timer set for the deadline would fire late if the machine was suspended.
+    /// </summary>
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(200);
 
     /// <summary>Runs the command and returns its exit code.</summary>
@@ -52,8 +54,8 @@ internal static class LockedCommand
     }
 
     /// <summary>
-    /// Waits until the command has ended. If a signal has ended the command, also waits for all processes that the command has started. For
-    /// example, a shell that gets a signal ends at once, and leaves its child processes running.
+    /// Waits until the command has ended. If a signal has ended the command, also waits for all processes that the command has started.
+    /// These may outlive the command: for example, a shell that gets a signal ends at once, and leaves its child processes running.
     /// </summary>
     private static async Task WaitForEndAsync(
         Process command, KevaLock held, CommandSignals signals, SuspendSignals suspensions, LockGuard guard)
@@ -80,8 +82,8 @@ internal static class LockedCommand
             {
                 areAllAsked = true;
 
-                // Writing blocks if the reader of a pipe lags behind, or after Ctrl-S. Write on another thread, so that the signals are not
-                // delayed.
+                // Printing the message can block if the output is a full pipe, or if the user has paused the terminal with Ctrl-S. So print
+                // on another thread, and send the signals to the command without delay.
                 report = Task.Run(() => Report(left));
                 family.Terminate();
             }

@@ -7,7 +7,7 @@ namespace Keva.Cli.Commands.Locks;
 
 /// <summary>
 /// A command with all its descendants: its child processes, their children, and so on. The descendants can be listed only on Linux. On
-/// other systems, only the command gets SIGTERM, but killing it also kills its descendants.
+/// other systems, SIGTERM goes only to the command itself, but a forced kill still includes the descendants.
 /// </summary>
 /// <param name="command">The command.</param>
 /// <param name="stranger">The id of another child process of this program, which does not belong to the command; 0 for none.</param>
@@ -20,7 +20,7 @@ internal sealed class ProcessFamily(Process command, int stranger)
     private const int Exited = 4;
     private const int LeaveAsZombie = 0x0100_0000;
 
-    /// <summary>Whether all of these processes have ended.</summary>
+    /// <summary>Whether the command and all its descendants have ended.</summary>
     public bool HasEnded => OperatingSystem.IsLinux() ? FindLiving().Count == 0 : command.HasExited;
 
     /// <summary>The ids of the processes that still run.</summary>
@@ -56,8 +56,8 @@ internal sealed class ProcessFamily(Process command, int stranger)
     }
 
     /// <summary>
-    /// Resumes processes that a terminal has suspended. If this program is still in the foreground, the shell waits for the whole job. In
-    /// that case, this method also resumes the other programs of the job, such as <c>tee</c> behind a pipe.
+    /// Resumes processes that a terminal has suspended. If this program is still in the foreground, the user's shell waits for the whole
+    /// pipeline that contains this program. In that case, this method also resumes the other programs of the pipeline, such as <c>tee</c>.
     /// </summary>
     public void Resume()
     {
@@ -84,7 +84,8 @@ internal sealed class ProcessFamily(Process command, int stranger)
     }
 
     /// <summary>
-    /// Removes adopted processes that have ended. The system keeps an entry for each of them until its parent has asked for its exit code.
+    /// Reaps the orphans that this program has adopted and that have ended. Each of them remains a zombie until its parent asks for its
+    /// exit code.
     /// </summary>
     public void BuryOrphans()
     {
@@ -121,8 +122,8 @@ internal sealed class ProcessFamily(Process command, int stranger)
     }
 
     /// <summary>
-    /// Returns the running processes, with parents in front of their children. A shell must get a signal before its child does; otherwise
-    /// it would start the next line of its script.
+    /// Returns the running processes, with each parent listed before its children. A shell must get a signal before its child does;
+    /// otherwise the shell would start the next line of its script.
     /// </summary>
     private List<int> FindLiving()
     {

@@ -3,9 +3,9 @@ using System.Runtime.InteropServices;
 namespace Keva.Cli.Commands.Locks;
 
 /// <summary>
-/// Keeps the signals of job control (Ctrl-Z, or a background job that uses its terminal) from suspending this program. While suspended,
-/// this program would neither renew the lock nor end the command. Suspending the command, too, would not help: <c>fg</c> resumes the
-/// command at once, even if another client has the lock by then.
+/// Prevents job control signals from suspending this program. These signals are sent on Ctrl-Z, or when a background job uses its terminal.
+/// While suspended, this program would neither renew the lock nor end the command. Suspending the command together with this program would
+/// not be safe either: <c>fg</c> resumes the command at once, even if another client has the lock by then.
 /// </summary>
 internal sealed class SuspendSignals : IDisposable
 {
@@ -22,7 +22,8 @@ internal sealed class SuspendSignals : IDisposable
         ];
 
     /// <summary>
-    /// Returns whether a signal has come since the last call. If so, resume the command: a terminal has sent the signal to it, too.
+    /// Returns whether a signal has come since the last call. If so, the caller must resume the command, because the terminal has sent the
+    /// same signal to the command.
     /// </summary>
     public bool Take() => Interlocked.Exchange(ref hasCome, 0) != 0;
 

@@ -9,7 +9,7 @@ internal enum KeyOutcome
     /// <summary>Run the line.</summary>
     Entered,
 
-    /// <summary>Drop the line.</summary>
+    /// <summary>Discard the line without running it.</summary>
     Abandoned,
 
     /// <summary>End the shell.</summary>

@@ -5,10 +5,10 @@ namespace Keva.Cli.Commands.Shell;
 /// <summary>The possible completions of the word at the cursor.</summary>
 /// <param name="From">The index at which that word begins.</param>
 /// <param name="Typed">The part of the word that the user has typed.</param>
-/// <param name="Words">All words that fit, in the order in which they are listed.</param>
+/// <param name="Words">All matching words, in the order in which they are listed.</param>
 internal sealed record Completions(int From, string Typed, IReadOnlyList<string> Words)
 {
-    /// <summary>The longest text with which all of these words begin.</summary>
+    /// <summary>The longest common prefix of these words.</summary>
     public string Common => Words.Count == 0
         ? ""
         : Words.Aggregate((one, other) => one[..one.Zip(other).TakeWhile(pair => pair.First == pair.Second).Count()]);
@@ -19,7 +19,7 @@ internal static class ShellCompleter
 {
     /// <param name="root">The program's commands.</param>
     /// <param name="typed">The line up to the cursor.</param>
-    /// <param name="more">Further words that the line may begin with.</param>
+    /// <param name="more">Additional words to suggest at the beginning of the line, such as <c>exit</c>.</param>
     public static Completions Complete(CompletionNode root, string typed, IEnumerable<string> more)
     {
         var parsed = ShellWords.Part(typed);
@@ -37,7 +37,9 @@ internal static class ShellCompleter
             node = node.Commands.FirstOrDefault(command => command.Name == word) ?? node;
         }
 
-        var option = before.Count > 0 ? node.Options.FirstOrDefault(option => option.TakesValue && option.Names.Contains(before[^1], StringComparer.Ordinal)) : null;
+        var option = before.Count > 0
+            ? node.Options.FirstOrDefault(option => option.TakesValue && option.Names.Contains(before[^1], StringComparer.Ordinal))
+            : null;
         var names = node.Commands.Select(command => command.Name).Concat(node.Values).Concat(before.Count == 0 ? more : []).ToList();
         var words = option is not null ? option.Values
             : current.StartsWith('-') || names.Count == 0 ? node.Options.Select(known => known.Name)

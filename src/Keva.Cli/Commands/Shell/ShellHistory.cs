@@ -3,9 +3,9 @@ using System.CommandLine;
 namespace Keva.Cli.Commands.Shell;
 
 /// <summary>
-/// Remembers the lines that the user has entered. In memory, lines are complete. The file, which only the user can read, contains nothing
-/// that may be secret: no values of <c>kv set</c>, no encryption keys given to <c>keys</c>, no lines that begin with a space, and no lines
-/// that cannot be parsed.
+/// Remembers the lines that the user has entered. The history in memory contains the complete lines. The file, which only the user can
+/// read, contains nothing that may be secret: no values of <c>kv set</c>, no arguments of the <c>keys</c> command (they may be encryption
+/// keys), no lines that begin with a space, and no lines that cannot be parsed.
 /// </summary>
 internal sealed class ShellHistory
 {
@@ -28,7 +28,8 @@ internal sealed class ShellHistory
 
     /// <summary>The history file in the user's configuration directory; null if there is no such directory.</summary>
     public static string? DefaultFile =>
-        Environment.GetFolderPath(Environment.SpecialFolder.ApplicationData, Environment.SpecialFolderOption.DoNotVerify) is { Length: > 0 } directory
+        Environment.GetFolderPath(Environment.SpecialFolder.ApplicationData, Environment.SpecialFolderOption.DoNotVerify)
+            is { Length: > 0 } directory
             ? Path.Combine(directory, "keva", "shell_history")
             : null;
 
@@ -46,7 +47,7 @@ internal sealed class ShellHistory
         }
     }
 
-    /// <summary>The part of a line that may go into the file; null if nothing may.</summary>
+    /// <summary>The part of a line that may be saved in the history file; null if no part may be saved.</summary>
     internal string? Presentable(string line)
     {
         var parsed = ShellWords.Part(line);

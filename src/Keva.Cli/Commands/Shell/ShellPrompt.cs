@@ -11,10 +11,10 @@ internal sealed class ShellPrompt(string prompt, ShellHistory history, Func<stri
 {
     private int cursorRow;
 
-    /// <summary>Returns the next line. It is empty if the user dropped the line, and null if the user ended the shell.</summary>
+    /// <summary>Returns the next line. It is empty if the user discarded the line, and null if the user ended the shell.</summary>
     public string? ReadLine()
     {
-        // Ctrl-C drops the line, but does not end the shell.
+        // Ctrl-C discards the line, but does not end the shell.
         Console.TreatControlCAsInput = true;
         try
         {
@@ -52,7 +52,7 @@ internal sealed class ShellPrompt(string prompt, ShellHistory history, Func<stri
                     break;
             }
 
-            // Draw pasted text only once, and not after each character.
+            // If more input is waiting, as during a paste, do not redraw the line until the last character has arrived.
             if (!Console.KeyAvailable)
             {
                 Draw(editor.Line);
@@ -93,7 +93,7 @@ internal sealed class ShellPrompt(string prompt, ShellHistory history, Func<stri
         var end = WidthOf(prompt) + WidthOf(line.Text);
         var at = WidthOf(prompt) + WidthOf(line.Text[..line.Cursor]);
 
-        // If the text ends at the right edge, the terminal has not moved to the next row yet.
+        // If the text ends at the right edge, the terminal has not moved the cursor to the next row yet.
         var edge = end % width == 0 ? "\r\n" : "";
         Console.Out.Write($"{Up(cursorRow)}\r\u001b[J{prompt}{line.Text}{edge}{Up((end / width) - (at / width))}\r{Forward(at % width)}");
         cursorRow = at / width;
@@ -108,6 +108,8 @@ internal sealed class ShellPrompt(string prompt, ShellHistory history, Func<stri
     private static string InColumns(IReadOnlyList<string> words, int width)
     {
         var column = words.Max(word => word.Length) + 2;
-        return string.Join('\n', words.Chunk(Math.Max(1, width / column)).Select(row => string.Concat(row.Select(word => word.PadRight(column))).TrimEnd()));
+        return string.Join(
+            '\n',
+            words.Chunk(Math.Max(1, width / column)).Select(row => string.Concat(row.Select(word => word.PadRight(column))).TrimEnd()));
     }
 }

@@ -3,17 +3,18 @@ using Keva.Client;
 
 namespace Keva.Cli.Commands.Verification;
 
-/// <summary><c>keva dev --verify</c>: verifies a cluster on this machine, and makes its nodes fail meanwhile.</summary>
+/// <summary><c>keva dev --verify</c>: verifies a cluster on this machine while killing and pausing its nodes.</summary>
 internal static class DevVerification
 {
     /// <param name="cluster">The cluster. All its nodes must be running.</param>
     /// <param name="duration">For how long faults are injected; null for no limit.</param>
-    /// <param name="stop">Ends the run. The report follows.</param>
+    /// <param name="stop">Ends the run. The report is still printed.</param>
     /// <returns>The exit code.</returns>
     public static async Task<int> RunAsync(DevCluster cluster, TimeSpan? duration, CancellationToken stop)
     {
         // If the cluster has tokens from an earlier start, the user must pass one in KEVA_TOKEN.
-        if (!NodeAddress.TryFind(string.Join(',', cluster.Nodes.Select(node => node.Url)), ca: null, tokenFile: null, out var address, out var problem))
+        if (!NodeAddress.TryFind(
+            string.Join(',', cluster.Nodes.Select(node => node.Url)), ca: null, tokenFile: null, out var address, out var problem))
         {
             Terminal.Error(problem);
             return ExitCode.Usage;

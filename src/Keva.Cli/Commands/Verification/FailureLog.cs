@@ -1,19 +1,23 @@
 namespace Keva.Cli.Commands.Verification;
 
-/// <summary>Keeps the failures of nodes, and for each failure the longest pause between acknowledged writes.</summary>
+/// <summary>Records the failures of nodes. For each failure, it also records the longest time in which no write was acknowledged.</summary>
 /// <param name="ticksPerSecond">The frequency of the run's clock.</param>
 internal sealed class FailureLog(long ticksPerSecond)
 {
-    /// <summary>The most failures that are kept. A run of several days may have more, which are only counted.</summary>
+    /// <summary>
+    /// The maximum number of failures that are stored. In a run of several days, any further failures are only counted.
+    /// </summary>
     public const int MostKept = 1000;
 
-    // Pauses shorter than this are normal, so they are not saved for failures that are noticed later.
+    // A pause is a period in which no write was acknowledged. Pauses shorter than this are normal, so they are never attributed to a
+    // failure.
     private readonly long shortest = ticksPerSecond / 20;
 
     // How long pauses are remembered. A hung node is noticed only when a request times out, which can be long after the pause began.
     private readonly long memory = 30 * ticksPerSecond;
 
-    // The last writes before a failure may be acknowledged slightly after the first request has failed.
+    // A pause that begins up to this long after a failure is still attributed to that failure. The last writes before a failure may be
+    // acknowledged slightly after the first request has failed.
     private readonly long slack = ticksPerSecond;
 
     private readonly List<NodeOutage> failures = [];
@@ -57,6 +61,6 @@ internal sealed class FailureLog(long ticksPerSecond)
         }
     }
 
-    /// <summary>Whether the failure can have caused the pause: the failure began during the pause, or just before it.</summary>
+    /// <summary>Whether the failure could have caused the pause: the failure began during the pause, or just before it.</summary>
     private bool CanBelong(WritePause pause, NodeOutage failure) => failure.Began <= pause.Ended && failure.Began >= pause.Began - slack;
 }

@@ -2,7 +2,7 @@ using Keva.Linearizability;
 
 namespace Keva.Cli.Commands.Verification;
 
-/// <summary>A promise that the answers of the cluster contradict.</summary>
+/// <summary>A consistency guarantee that the answers of the cluster violate.</summary>
 internal enum BrokenPromise
 {
     /// <summary>An acknowledged write is gone.</summary>
@@ -15,25 +15,27 @@ internal enum BrokenPromise
 }
 
 /// <summary>The result of checking the history of one key.</summary>
-/// <param name="Verdict">Whether an order of the operations explains all answers.</param>
-/// <param name="Broken">The broken promise; null if there is none.</param>
+/// <param name="Verdict">Whether some sequential order of the operations explains all answers.</param>
+/// <param name="Broken">The violated guarantee; null if there is none.</param>
 /// <param name="Violation">The operations that contradict each other; null if none do.</param>
 internal sealed record KeyResult(Verdict Verdict, BrokenPromise? Broken = null, Violation? Violation = null);
 
 /// <summary>
-/// Checks the history of one key. If the answers contradict each other, it finds out whether a write was lost or a read was wrong. Both can
-/// look the same: a read does not show an acknowledged write.
+/// Checks the history of one key. If the answers contradict each other, it finds out whether a write was lost or a read was wrong. The two
+/// cases are hard to tell apart, because in both a read misses an acknowledged write.
 /// </summary>
 internal static class KeyCheck
 {
     /// <summary>
-    /// Limits the search for a valid order of operations, because the search keeps all its steps in memory. A short history needs far fewer
-    /// steps.
+    /// The maximum number of steps in the search for a valid order of operations. A limit is needed because every step stays in memory. A
+    /// short history needs far fewer steps than this.
     /// </summary>
     private const long StepLimit = 100_000;
 
-    /// <param name="operations">The operations of the clients. The note of an operation is the name of its node.</param>
-    /// <param name="lastReads">Reads through different nodes, after all these operations.</param>
+    /// <param name="operations">
+    /// The operations of the clients. Each <see cref="Operation.Note"/> is the name of the node that was asked.
+    /// </param>
+    /// <param name="lastReads">The final reads of the key, which were sent to different nodes after all other operations had ended.</param>
     public static KeyResult Check(IReadOnlyList<Operation> operations, IReadOnlyList<Operation> lastReads)
     {
         var verdict = LinearizabilityChecker.Judge([.. operations, .. lastReads], StepLimit);
@@ -42,31 +44,41 @@ internal static class KeyCheck
             return new KeyResult(verdict);
         }
 
-        // People can follow a contradiction more easily if it does not depend on whether deletes found the key.
+        // The answer to a delete says whether the key existed. If the contradiction remains without that detail, leave the detail out, so
+        // that the explanation is easier to follow.
         Operation[] simpler = [.. operations.Select(operation => operation with { Existed = null })];
         return Explain(IsWrong([.. simpler, .. lastReads]) ? simpler : operations, lastReads);
     }
 
     /// <summary>Whether the operations violate linearizability.</summary>
-    public static bool IsWrong(IEnumerable<Operation> operations) => LinearizabilityChecker.Judge(operations, StepLimit) == Verdict.Violation;
+    public static bool IsWrong(IEnumerable<Operation> operations) =>
+        LinearizabilityChecker.Judge(operations, StepLimit) == Verdict.Violation;
 
     private static KeyResult Explain(IReadOnlyList<Operation> operations, IReadOnlyList<Operation> lastReads)
     {
-        // If the final read of every node contradicts the writes, a write was lost. The other reads are not needed to show that.
+        // If the final read on every node contradicts the writes, a write was lost. The other reads are not needed to show that.
         var writes = operations.Where(operation => operation.IsWrite).ToArray();
         if (lastReads.Count > 0 && lastReads.All(read => IsWrong([.. writes, read])))
         {
-            return new KeyResult(Verdict.Violation, BrokenPromise.AcknowledgedWrites, LinearizabilityChecker.Check([.. writes, .. lastReads], StepLimit).Violation);
+            return new KeyResult(
+                Verdict.Violation,
+                BrokenPromise.AcknowledgedWrites,
+                LinearizabilityChecker.Check([.. writes, .. lastReads], StepLimit).Violation);
         }
 
         Operation[] all = [.. operations, .. lastReads];
-        var isLost = !IsWrong(WithDoubtfulWrites(all)) && !NodesOf(all).Any(node => !IsWrong(all.Where(each => each.IsWrite || each.Note != node)));
-        return new KeyResult(Verdict.Violation, isLost ? BrokenPromise.AcknowledgedWrites : BrokenPromise.Linearizability, LinearizabilityChecker.Check(all, StepLimit).Violation);
+        var isLost = !IsWrong(WithDoubtfulWrites(all))
+            && !NodesOf(all).Any(node => !IsWrong(all.Where(each => each.IsWrite || each.Note != node)));
+        return new KeyResult(
+            Verdict.Violation,
+            isLost ? BrokenPromise.AcknowledgedWrites : BrokenPromise.Linearizability,
+            LinearizabilityChecker.Check(all, StepLimit).Violation);
     }
 
     /// <summary>
-    /// Treats a write as unacknowledged if no read returned its value. If that explains all answers, one of these writes was lost. The
-    /// exception: if a single node has returned all the wrong answers, the reads of that node count as wrong instead.
+    /// Returns a changed copy of the history. If no read returned the value of a write, the copy treats that write as unacknowledged. If
+    /// the changed history is linearizable, the caller concludes that one of the writes that no read saw was lost. But if a single node has
+    /// returned all the wrong answers, the caller blames the reads of that node instead.
     /// </summary>
     private static IEnumerable<Operation> WithDoubtfulWrites(Operation[] all)
     {

@@ -7,14 +7,15 @@ namespace Keva.Cli.Commands.Verification;
 /// <summary>
 /// Checks the keys that the clients no longer use. A key first rests: it waits in a queue for a while, so that node failures can happen
 /// between its last write and its final reads. Then the key is read through every node, its history is checked, and the key is deleted and
-/// forgotten. If the answers contradict each other already, the key does not rest, so that the user learns of the contradiction at once.
+/// forgotten. If the key's history already contains a contradiction, the key does not rest, so that the user learns of the contradiction at
+/// once.
 /// </summary>
 internal sealed class KeyJudge(NodeRoster nodes, KevaClient keva, VerifyTally tally, TimeProvider clock)
 {
     private static readonly TimeSpan Rest = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
 
-    // With 100 operations for each key, this many histories take some 20 MB.
+    // At 100 operations per key, the histories of this many queued keys take about 20 MB.
     private const int MostResting = 1000;
     private const int MostWaiting = 2 * MostResting;
     private const int Lanes = 8;
@@ -26,7 +27,7 @@ internal sealed class KeyJudge(NodeRoster nodes, KevaClient keva, VerifyTally ta
     private readonly ConcurrentQueue<VerifiedKey> urgent = new();
     private IReadOnlyList<VerifiedNode>? lastReaders;
 
-    /// <summary>Called for each promise that was broken.</summary>
+    /// <summary>Called for each violation of a consistency guarantee.</summary>
     public required Action<VerifyFinding> Found { private get; init; }
 
     /// <summary>Whether the clients must pause, because too many keys are waiting for their final reads.</summary>
@@ -44,7 +45,7 @@ internal sealed class KeyJudge(NodeRoster nodes, KevaClient keva, VerifyTally ta
         }
     }
 
-    /// <summary>Judges keys that have rested, until cancelled.</summary>
+    /// <summary>Checks the keys that have waited in the queue long enough. Runs until cancelled.</summary>
     public async Task RunAsync(CancellationToken stop)
     {
         while (!stop.IsCancellationRequested)
@@ -55,10 +56,11 @@ internal sealed class KeyJudge(NodeRoster nodes, KevaClient keva, VerifyTally ta
     }
 
     /// <summary>
-    /// Judges all keys that are left, and leaves their deletion to the caller. When cancelled, it judges them without the final reads.
+    /// Checks all remaining keys, but does not delete them: the caller does that. If cancelled, it skips the final reads, and checks only
+    /// the operations recorded so far.
     /// </summary>
     /// <param name="readers">The nodes that answer now. If there are none, all nodes are asked.</param>
-    /// <param name="hurry">Skips the final reads.</param>
+    /// <param name="hurry">If cancelled, the remaining final reads are skipped.</param>
     public async Task FinishAsync(IReadOnlyList<VerifiedNode> readers, CancellationToken hurry)
     {
         lastReaders = readers.Count > 0 ? readers : nodes.Nodes;
@@ -88,9 +90,10 @@ internal sealed class KeyJudge(NodeRoster nodes, KevaClient keva, VerifyTally ta
     }
 
     private Task JudgeAsync(List<VerifiedKey> keys, CancellationToken stop, Func<string, Task> end) =>
-        Parallel.ForEachAsync(keys, new ParallelOptions { MaxDegreeOfParallelism = Lanes }, async (key, _) => await JudgeAsync(key, stop, end));
+        Parallel.ForEachAsync(
+            keys, new ParallelOptions { MaxDegreeOfParallelism = Lanes }, async (key, _) => await JudgeAsync(key, stop, end));
 
-    /// <summary>Reads the key until a node answers. When cancelled, puts the key back into the queue.</summary>
+    /// <summary>Retries the read of the key until a node answers. When cancelled, puts the key back into the queue.</summary>
     private async Task JudgeAsync(VerifiedKey key, CancellationToken stop, Func<string, Task> end)
     {
         while (!stop.IsCancellationRequested)
@@ -118,7 +121,8 @@ internal sealed class KeyJudge(NodeRoster nodes, KevaClient keva, VerifyTally ta
 
     private async Task<Operation> ReadAsync(VerifiedNode node, string key)
     {
-        var (read, _) = await node.AskAsync(new Operation { Client = LastReader, Key = key, Kind = OperationKind.Read, Note = node.Name, Invoked = clock.GetTimestamp() });
+        var (read, _) = await node.AskAsync(
+            new Operation { Client = LastReader, Key = key, Kind = OperationKind.Read, Note = node.Name, Invoked = clock.GetTimestamp() });
         node.HasLastRead |= lastReaders is not null && read.IsOutcomeKnown;
         return read;
     }

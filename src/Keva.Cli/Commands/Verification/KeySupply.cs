@@ -4,8 +4,8 @@ using Keva.Linearizability;
 namespace Keva.Cli.Commands.Verification;
 
 /// <summary>
-/// Gives keys to the clients. After a limited number of operations, a new key takes the place of the old one. So each history is short: it
-/// can be checked quickly, and forgotten while the clients go on.
+/// Chooses the key for each operation of the clients. After a limited number of operations, a new key takes the place of the old one. So
+/// the history of each key is short. It can be checked quickly and then discarded, while the clients continue with other keys.
 /// </summary>
 /// <param name="prefix">The prefix of all keys.</param>
 /// <param name="count">How many keys are in use at the same time.</param>
@@ -35,7 +35,7 @@ internal sealed class KeySupply(string prefix, int count)
 
     /// <summary>Adds the operation to the history of its key.</summary>
     /// <param name="history">What <see cref="Take"/> returned.</param>
-    /// <param name="operation">The operation; null if it cannot have had a visible effect.</param>
+    /// <param name="operation">The operation; null if it had no visible effect, such as a read that got no answer.</param>
     /// <returns>Whether this was the last operation on the key.</returns>
     public bool Return(VerifiedKey history, Operation? operation)
     {

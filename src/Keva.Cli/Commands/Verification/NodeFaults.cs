@@ -4,11 +4,12 @@ using Keva.Journal.Directories;
 namespace Keva.Cli.Commands.Verification;
 
 /// <summary>
-/// Kills and pauses the nodes of a cluster on this machine: mostly the leader, at times another node, and at times all of them.
+/// Kills and pauses the nodes of a cluster on this machine. The target is usually the leader, but sometimes it is another node, or all
+/// nodes at once.
 /// </summary>
 /// <param name="cluster">The cluster.</param>
 /// <param name="tell">Tells the user what happens.</param>
-/// <param name="random">Chooses what happens.</param>
+/// <param name="random">Chooses the faults.</param>
 internal sealed class NodeFaults(DevCluster cluster, Action<string> tell, Random random)
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
@@ -91,7 +92,9 @@ internal sealed class NodeFaults(DevCluster cluster, Action<string> tell, Random
 
     private async Task WaitUntilReadyAsync(CancellationToken stop)
     {
-        while (!stop.IsCancellationRequested && (await Task.WhenAll(cluster.Nodes.Select(node => node.AskAsync(CancellationToken.None)))).Any(answer => answer.Leader is null))
+        while (!stop.IsCancellationRequested
+            && (await Task.WhenAll(cluster.Nodes.Select(node => node.AskAsync(CancellationToken.None))))
+                .Any(answer => answer.Leader is null))
         {
             await Task.Delay(PollInterval, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
@@ -100,7 +103,8 @@ internal sealed class NodeFaults(DevCluster cluster, Action<string> tell, Random
     /// <summary>Waits for some seconds. Returns false if the run ends meanwhile.</summary>
     private async Task<bool> PauseAsync(int shortest, int longest, CancellationToken stop)
     {
-        await Task.Delay(TimeSpan.FromSeconds(shortest + (random.NextDouble() * (longest - shortest))), stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.Delay(TimeSpan.FromSeconds(shortest + (random.NextDouble() * (longest - shortest))), stop)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return !stop.IsCancellationRequested;
     }
 }

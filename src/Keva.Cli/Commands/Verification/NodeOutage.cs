@@ -1,6 +1,8 @@
 namespace Keva.Cli.Commands.Verification;
 
-/// <summary>A time in which a node did not serve. The moments are timestamps of the run's clock.</summary>
+/// <summary>
+/// A period in which a node did not serve requests. Its start and end are timestamps from the clock of the verification run.
+/// </summary>
 /// <param name="node">The name of the node.</param>
 /// <param name="wasLeader">Whether the node was the leader when it failed.</param>
 /// <param name="reason">The error of the first failed request.</param>
@@ -15,9 +17,9 @@ internal sealed class NodeOutage(string node, bool wasLeader, string reason, lon
 
     public long Began => began;
 
-    /// <summary>When the node served again; null if it has not yet.</summary>
+    /// <summary>When the node recovered; null if it has not recovered yet.</summary>
     public long? Ended { get; set; }
 
-    /// <summary>The longest pause between acknowledged writes that this failure can have caused.</summary>
+    /// <summary>The longest pause between acknowledged writes that this failure could have caused.</summary>
     public long LongestPause { get; set; }
 }

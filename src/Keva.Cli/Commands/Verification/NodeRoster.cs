@@ -3,10 +3,11 @@ using Keva.Client;
 namespace Keva.Cli.Commands.Verification;
 
 /// <summary>
-/// Spreads the requests of all clients over the nodes, and notices when a node fails. A hung node can hold up only its share of the
-/// clients, and a failed node still gets a request from time to time, to detect its return.
+/// Spreads the requests of all clients over the nodes, and notices when a node fails. Each node gets at most an equal share of the requests
+/// in flight, so a hung node cannot block all clients. A failed node still gets a request from time to time, so that the run notices when
+/// the node recovers.
 /// </summary>
-/// <param name="clients">How many requests there are at the same time.</param>
+/// <param name="clients">The number of clients, and thus of concurrent requests.</param>
 /// <param name="clock">The clock of the run.</param>
 internal sealed class NodeRoster(int clients, TimeProvider clock)
 {
@@ -21,7 +22,7 @@ internal sealed class NodeRoster(int clients, TimeProvider clock)
     private readonly List<(string? Name, long Since)> leaders = [];
     private VerifiedNode[] nodes = [];
 
-    /// <summary>Called when a node fails and when it serves again.</summary>
+    /// <summary>Called when a node fails and when it recovers.</summary>
     public required Action<NodeOutage> Changed { private get; init; }
 
     public IReadOnlyList<VerifiedNode> Nodes => nodes;
@@ -38,7 +39,9 @@ internal sealed class NodeRoster(int clients, TimeProvider clock)
         }
     }
 
-    /// <summary>Records a change of the members or of the leader. For a known member, pass the same object as before.</summary>
+    /// <summary>
+    /// Records a change of the members or of the leader. For a known member, pass the same <see cref="VerifiedNode"/> as in earlier calls.
+    /// </summary>
     public void Update(IReadOnlyList<VerifiedNode> members, string? leader)
     {
         lock (gate)
@@ -52,7 +55,7 @@ internal sealed class NodeRoster(int clients, TimeProvider clock)
         }
     }
 
-    /// <summary>Chooses a node for a request; null if each node already has its share of the running requests.</summary>
+    /// <summary>Chooses a node for a request; null if each node already has its share of the requests in flight.</summary>
     public VerifiedNode? TryTake(Random random, bool isWrite)
     {
         lock (gate)
@@ -141,7 +144,9 @@ internal sealed class NodeRoster(int clients, TimeProvider clock)
         node.FailingSince ??= began;
         node.NextTry = now + (long)(RetryPause.TotalSeconds * clock.TimestampFrequency);
         var isSilent = failure.Code == KevaException.NoAnswer;
-        if (!node.HasServed || node.Failure is not null || (!isSilent && clock.GetElapsedTime(node.FailingSince.Value, now) < LongestRefusal))
+        if (!node.HasServed
+            || node.Failure is not null
+            || (!isSilent && clock.GetElapsedTime(node.FailingSince.Value, now) < LongestRefusal))
         {
             return null;
         }
@@ -152,14 +157,18 @@ internal sealed class NodeRoster(int clients, TimeProvider clock)
         return node.Failure;
     }
 
-    /// <summary>Returns the reason without the address, because the user sees the name of the node beside it.</summary>
+    /// <summary>
+    /// Returns the reason for a failed request, without the node's address, because the output already shows the name of the node.
+    /// </summary>
     private static string ReasonOf(KevaException failure) => failure switch
     {
-        { Code: KevaException.NoAnswer, InnerException: OperationCanceledException { InnerException: TimeoutException } } => "it takes no connection",
+        { Code: KevaException.NoAnswer, InnerException: OperationCanceledException { InnerException: TimeoutException } } =>
+            "it takes no connection",
         { Code: KevaException.NoAnswer, InnerException: OperationCanceledException } => "it takes requests, but does not answer",
         { Code: KevaException.NoAnswer, InnerException: { } cause } => cause.GetBaseException().Message.TrimEnd('.'),
 
-        // After a semicolon, a node's message gives advice that is meant for the caller of a single request.
+        // Truncate the node's error message at the first semicolon. The rest is advice for the caller of a single request, and does not fit
+        // into the report.
         _ => failure.Message.Split("; ")[0].TrimEnd('.'),
     };
 

@@ -5,7 +5,8 @@ namespace Keva.Cli.Commands.Verification;
 /// <summary>Converts timestamps of a run's clock to times that people and programs can read.</summary>
 /// <param name="clock">The clock of the run.</param>
 /// <param name="isLocal">
-/// Whether people read the times on this machine. If not, the times are in UTC and have a date, as in the events of the cluster.
+/// Whether to format times in this machine's time zone, without a date. If false, times are in UTC and include the date, like the times of
+/// cluster events.
 /// </param>
 internal sealed class RunTime(TimeProvider clock, bool isLocal)
 {

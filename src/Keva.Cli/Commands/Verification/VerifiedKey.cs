@@ -3,8 +3,8 @@ using Keva.Linearizability;
 namespace Keva.Cli.Commands.Verification;
 
 /// <summary>
-/// A key, and all operations on it. <see cref="KeySupply"/> changes this object while clients use the key. Afterwards, only one task uses
-/// the object at a time.
+/// A key, and all operations on it. <see cref="KeySupply"/> changes this object while clients use the key. After the clients have finished
+/// with the key, only one task uses the object at a time.
 /// </summary>
 internal sealed class VerifiedKey(string key)
 {

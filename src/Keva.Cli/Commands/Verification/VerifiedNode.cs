@@ -4,7 +4,10 @@ using Keva.Linearizability;
 
 namespace Keva.Cli.Commands.Verification;
 
-/// <summary>A node under verification. It gets each request directly, so that the history shows which node gave which answer.</summary>
+/// <summary>
+/// A node under verification. Requests are sent to this node alone, without failover, so that the history shows which node gave which
+/// answer.
+/// </summary>
 /// <param name="name">The name of the node.</param>
 /// <param name="url">The address of the node, as text.</param>
 /// <param name="keva">A client that asks only this node.</param>
@@ -14,37 +17,40 @@ internal sealed class VerifiedNode(string name, string url, KevaClient keva, Tim
     /// <summary>Stands for a value that no client of this run has written.</summary>
     public const long ForeignValue = -1;
 
-    // If this program is killed, or if a hung node carries out a write after the run has ended, the keys still expire. The time to live is
-    // long, because a leader whose clock is ahead expires keys early, and that would look like a lost write.
+    // The keys have a time to live, so that they disappear even if the run cannot delete them. Keys are left behind if this program is
+    // killed, or if a hung node resumes and carries out a write after the run has ended. The time to live is long, because a leader whose
+    // clock is ahead expires keys early, and that would look like a lost write.
     public static readonly TimeSpan TimeToLive = TimeSpan.FromDays(30);
 
     public string Name => name;
 
     public string Url => url;
 
-    /// <summary>How many requests are under way. Only <see cref="NodeRoster"/> uses this and the following properties.</summary>
+    /// <summary>How many requests are in flight. Only <see cref="NodeRoster"/> uses this and the following properties.</summary>
     public int UnderWay { get; set; }
 
     /// <summary>Whether the node has ever answered.</summary>
     public bool HasServed { get; set; }
 
-    /// <summary>When the first of the current series of failed requests was sent; null if the last request was answered.</summary>
+    /// <summary>
+    /// If the latest requests have all failed, the time at which the first of them was sent; null if the last request was answered.
+    /// </summary>
     public long? FailingSince { get; set; }
 
-    /// <summary>The failure that still lasts; null if the node serves.</summary>
+    /// <summary>The node's current outage; null if the node serves requests.</summary>
     public NodeOutage? Failure { get; set; }
 
     /// <summary>Whether the node counts as failed. A failed node gets only one request at a time.</summary>
     public bool IsOut => Failure is not null || (!HasServed && FailingSince is not null);
 
-    /// <summary>A node that does not serve gets no request before this moment.</summary>
+    /// <summary>If the node has failed, this is the earliest time at which it gets another request.</summary>
     public long NextTry { get; set; }
 
     /// <summary>Whether the node has answered one of the final reads after the clients had ended.</summary>
     public bool HasLastRead { get; set; }
 
     /// <summary>Sends a request.</summary>
-    /// <param name="asked">The operation without its answer.</param>
+    /// <param name="asked">The operation to send, with its answer not filled in yet.</param>
     /// <returns>
     /// The operation with its answer. If the request has failed, the operation has no answer, and its outcome counts as unknown. Whatever
     /// the error says, a write may have taken effect, because a proxy or the HTTP client may have sent it twice.

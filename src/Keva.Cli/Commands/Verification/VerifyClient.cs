@@ -7,15 +7,18 @@ namespace Keva.Cli.Commands.Verification;
 /// One client in a run of <c>keva verify</c>. It reads, sets and deletes keys that it shares with the other clients, one request after the
 /// other.
 /// </summary>
-/// <param name="number">The number of the client in histories, from 1.</param>
-/// <param name="pace">The time between the starts of two successive requests. A slow answer makes it longer.</param>
-internal sealed class VerifyClient(int number, TimeSpan pace, KeySupply keys, NodeRoster nodes, KeyJudge judge, VerifyTally tally, TimeProvider clock)
+/// <param name="number">The number that identifies the client in histories. The first client is 1.</param>
+/// <param name="pace">
+/// The time between the starts of two successive requests. If an answer takes longer than this, the next request is delayed.
+/// </param>
+internal sealed class VerifyClient(
+    int number, TimeSpan pace, KeySupply keys, NodeRoster nodes, KeyJudge judge, VerifyTally tally, TimeProvider clock)
 {
     private readonly Random random = new(number);
 
     /// <summary>
-    /// Sends requests until cancelled, but at least one, so that a run has something to judge. Cancellation does not interrupt a request
-    /// that is under way.
+    /// Sends requests until cancelled, but at least one, so that a run has something to check. Cancellation does not interrupt a request
+    /// that is in flight.
     /// </summary>
     /// <param name="nextValue">Returns a number that no client has written yet.</param>
     /// <param name="stop">Ends the client.</param>

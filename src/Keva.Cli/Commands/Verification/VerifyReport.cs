@@ -5,13 +5,13 @@ namespace Keva.Cli.Commands.Verification;
 /// <summary>The result of a run.</summary>
 internal enum RunVerdict
 {
-    /// <summary>The cluster has kept all promises.</summary>
+    /// <summary>The cluster has met all its consistency guarantees.</summary>
     Held,
 
-    /// <summary>The answers of the cluster contradict a promise.</summary>
+    /// <summary>The answers of the cluster violate a guarantee.</summary>
     Broken,
 
-    /// <summary>Nothing contradicts a promise, but the check is incomplete, because some answers are missing.</summary>
+    /// <summary>No answer violates a guarantee, but the check is incomplete, because some answers are missing.</summary>
     Undecided,
 }
 
@@ -35,7 +35,7 @@ internal sealed class VerifyReport(
 
     public RunTime Time => time;
 
-    /// <summary>The broken promises. The cases that are easy to follow come first.</summary>
+    /// <summary>The violations of guarantees, with those that are easy to understand first.</summary>
     public IReadOnlyList<FindingText> Findings { get; } =
     [
         .. tally.Findings
@@ -56,7 +56,7 @@ internal sealed class VerifyReport(
         _ => Cli.ExitCode.Undecided,
     };
 
-    /// <summary>Why it is not certain that the cluster has kept its promises.</summary>
+    /// <summary>The reasons why the run cannot confirm that the cluster has met its guarantees.</summary>
     public IEnumerable<string> Doubts
     {
         get
@@ -78,7 +78,8 @@ internal sealed class VerifyReport(
 
             if (tally.Undecided > 0)
             {
-                yield return string.Create(CultureInfo.InvariantCulture, $"the requests on {tally.Undecided} keys overlap too much to be checked");
+                yield return string.Create(
+                    CultureInfo.InvariantCulture, $"the requests on {tally.Undecided} keys overlap too much to be checked");
             }
         }
     }

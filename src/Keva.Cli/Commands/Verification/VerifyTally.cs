@@ -2,13 +2,13 @@ using Keva.Linearizability;
 
 namespace Keva.Cli.Commands.Verification;
 
-/// <summary>A promise that was broken, with the operations that show it.</summary>
+/// <summary>A violated consistency guarantee, with the operations that show the violation.</summary>
 internal sealed record VerifyFinding(BrokenPromise Promise, Violation Violation);
 
 /// <summary>Counts what a run did and found. Several threads use it.</summary>
 internal sealed class VerifyTally
 {
-    /// <summary>The most findings that are kept. Further findings would say nothing new, and are only counted.</summary>
+    /// <summary>The maximum number of findings that are stored. Further findings would add little, so they are only counted.</summary>
     private const int MostFindings = 20;
 
     private readonly Lock gate = new();
@@ -26,13 +26,15 @@ internal sealed class VerifyTally
     /// <summary>Keys whose histories were checked.</summary>
     public long Keys { get; private set; }
 
-    /// <summary>Keys from which an acknowledged write was lost.</summary>
+    /// <summary>The number of keys that lost an acknowledged write.</summary>
     public long KeysWithLostWrites { get; private set; }
 
-    /// <summary>Keys whose answers contradict each other for another reason.</summary>
+    /// <summary>The number of keys whose answers contradict each other for a reason other than a lost write.</summary>
     public long KeysWithWrongAnswers { get; private set; }
 
-    /// <summary>Keys whose histories were too difficult to check.</summary>
+    /// <summary>
+    /// The number of keys for which the linearizability check gave up without a verdict, because the search took too many steps.
+    /// </summary>
     public long Undecided { get; private set; }
 
     /// <summary>Keys that could not be read at the end.</summary>

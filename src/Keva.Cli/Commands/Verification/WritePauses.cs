@@ -1,12 +1,15 @@
 namespace Keva.Cli.Commands.Verification;
 
-/// <summary>A time in which clients tried to write, and no write was acknowledged. The moments are timestamps of the run's clock.</summary>
+/// <summary>
+/// A period in which clients tried to write, but no write was acknowledged. Its start and end are timestamps from the clock of the
+/// verification run.
+/// </summary>
 internal readonly record struct WritePause(long Began, long Ended)
 {
     public long Length => Ended - Began;
 }
 
-/// <summary>Finds the pauses between acknowledged writes. A time in which no client wants to write does not count.</summary>
+/// <summary>Finds the pauses between acknowledged writes. A period in which no client tries to write does not count.</summary>
 internal sealed class WritePauses
 {
     private int underWay;
@@ -34,6 +37,6 @@ internal sealed class WritePauses
         return pause;
     }
 
-    /// <summary>Returns the pause that still lasts; null if no client waits.</summary>
+    /// <summary>Returns the ongoing pause; null if there is none.</summary>
     public WritePause? Unfinished(long now) => waitingSince is { } began ? new WritePause(began, now) : null;
 }

@@ -6,9 +6,9 @@ using System.Text;
 
 namespace Keva.Client.Requests.Blocking;
 
-/// <summary>A connection over which one thread at a time sends a request of HTTP/1.1 and reads the answer.</summary>
+/// <summary>A connection over which one thread at a time sends an HTTP/1.1 request and reads the answer.</summary>
 /// <param name="connection">The connection to the node.</param>
-/// <param name="stream">What to read and write: the connection itself, or TLS over it.</param>
+/// <param name="stream">The stream to read and write. It is either the connection itself or a TLS stream on top of the connection.</param>
 internal sealed class BlockingConnection(TimedConnection connection, Stream stream) : IDisposable
 {
     private readonly long opened = Environment.TickCount64;
@@ -17,10 +17,12 @@ internal sealed class BlockingConnection(TimedConnection connection, Stream stre
     /// <summary>Whether the node keeps the connection open for another request after the last answer.</summary>
     public bool IsKeptAlive { get; private set; }
 
-    /// <summary>Whether anything of the current answer has arrived.</summary>
+    /// <summary>Whether any part of the current answer has arrived.</summary>
     public bool HasAnswered => reader.HasBegun;
 
-    /// <summary>Whether an idle connection can take a request. If there is something to read, the node has closed the connection.</summary>
+    /// <summary>
+    /// Whether an idle connection can take a request. If the idle socket is readable, that means that the node has closed the connection.
+    /// </summary>
     public bool IsUsable(TimeSpan lifetime)
     {
         try
@@ -34,8 +36,8 @@ internal sealed class BlockingConnection(TimedConnection connection, Stream stre
     }
 
     /// <param name="request">The request.</param>
-    /// <param name="end">When the answer must be complete, in the time of <see cref="Environment.TickCount64"/>.</param>
-    /// <exception cref="IOException">The connection has ended, the time is over, or the answer is not HTTP.</exception>
+    /// <param name="end">The deadline for the complete answer, as a value of <see cref="Environment.TickCount64"/>.</param>
+    /// <exception cref="IOException">The connection has ended, the time limit is reached, or the answer is not HTTP.</exception>
     public HttpResponseMessage Exchange(HttpRequestMessage request, long end)
     {
         connection.End = end;
@@ -54,7 +56,8 @@ internal sealed class BlockingConnection(TimedConnection connection, Stream stre
             : long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number
             : throw new IOException("the length of the answer is not a number");
         var isChunked = response.Headers.TransferEncodingChunked == true;
-        var hasBody = request.Method != HttpMethod.Head && response.StatusCode is not (HttpStatusCode.NoContent or HttpStatusCode.NotModified);
+        var hasBody = request.Method != HttpMethod.Head
+            && response.StatusCode is not (HttpStatusCode.NoContent or HttpStatusCode.NotModified);
         response.Content = new ByteArrayContent(
             !hasBody ? [] : isChunked ? reader.ReadChunks() : length is { } known ? reader.ReadBody(known) : reader.ReadToEnd());
         IsKeptAlive = isHttp11 && response.Headers.ConnectionClose != true && (!hasBody || isChunked || length is not null);

@@ -5,14 +5,14 @@ using System.Security.Authentication;
 namespace Keva.Client.Requests.Blocking;
 
 /// <summary>
-/// Sends requests on the calling thread. <see cref="SocketsHttpHandler"/> opens connections on the thread pool, also for
-/// synchronous requests. If all threads of the pool wait for such requests, it takes a minute until the pool has enough
-/// threads to go on.
+/// Sends requests on the calling thread. <see cref="SocketsHttpHandler"/> is not suitable for that, because it opens connections on the
+/// thread pool even for synchronous requests. If all threads of the pool wait for such requests, it takes a minute until the pool has
+/// enough threads to make progress.
 /// </summary>
 internal sealed class BlockingHandler(ClientSettings settings) : HttpMessageHandler
 {
     /// <summary>
-    /// How long a request may take. The cancellation token is not enough, because its timer needs a thread of the pool.
+    /// How long a request may take. The cancellation token is not enough, because its timer needs a thread-pool thread.
     /// </summary>
     public static readonly HttpRequestOptionsKey<TimeSpan> Patience = new("Keva.Patience");
 
@@ -40,9 +40,10 @@ internal sealed class BlockingHandler(ClientSettings settings) : HttpMessageHand
         var end = Environment.TickCount64 + (long)Math.Min(patience.TotalMilliseconds, int.MaxValue);
         while (idle.TryTake(node.GetLeftPart(UriPartial.Authority)) is { } connection)
         {
-            // The node may have closed the connection just now. If the node has sent nothing, either it has not seen the request, or the
-            // request is safe to send again.
-            if (connection.IsUsable(settings.ConnectionLifetime) && Exchange(connection, request, end, mayFail: true, cancellationToken) is { } response)
+            // The node may have closed this idle connection just now. If the connection ends before any of the answer arrives, try the next
+            // connection. Resending does no harm: either the node has not seen the request, or the request is idempotent.
+            if (connection.IsUsable(settings.ConnectionLifetime)
+                && Exchange(connection, request, end, mayFail: true, cancellationToken) is { } response)
             {
                 return response;
             }
@@ -60,9 +61,11 @@ internal sealed class BlockingHandler(ClientSettings settings) : HttpMessageHand
     }
 
     /// <summary>
-    /// Sends the request and reads the answer. Returns null if the connection had ended before, and <paramref name="mayFail"/> is true.
+    /// Sends the request and reads the answer. If <paramref name="mayFail"/> is true and the connection ends before any of the answer
+    /// arrives, returns null instead of throwing.
     /// </summary>
-    private HttpResponseMessage? Exchange(BlockingConnection connection, HttpRequestMessage request, long end, bool mayFail, CancellationToken cancellation)
+    private HttpResponseMessage? Exchange(
+        BlockingConnection connection, HttpRequestMessage request, long end, bool mayFail, CancellationToken cancellation)
     {
         try
         {
@@ -94,9 +97,11 @@ internal sealed class BlockingHandler(ClientSettings settings) : HttpMessageHand
         TimedConnection? connection = null;
         try
         {
-            connection = TimedConnection.Open(node.IdnHost, node.Port, Math.Min(end, Environment.TickCount64 + (long)LongestConnect.TotalMilliseconds), cancellation);
+            connection = TimedConnection.Open(
+                node.IdnHost, node.Port, Math.Min(end, Environment.TickCount64 + (long)LongestConnect.TotalMilliseconds), cancellation);
             connection.End = end;
-            return new BlockingConnection(connection, node.Scheme == Uri.UriSchemeHttps ? Secure(connection, node.IdnHost, cancellation) : connection);
+            return new BlockingConnection(
+                connection, node.Scheme == Uri.UriSchemeHttps ? Secure(connection, node.IdnHost, cancellation) : connection);
         }
         catch (Exception exception) when (TimedConnection.IsTimeout(exception))
         {

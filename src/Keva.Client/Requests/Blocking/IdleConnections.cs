@@ -1,12 +1,12 @@
 namespace Keva.Client.Requests.Blocking;
 
-/// <summary>Keeps connections between two requests, and closes those that nobody uses any more.</summary>
-/// <param name="lifetime">After this time, a connection takes no new requests.</param>
+/// <summary>Keeps connections open between requests, and closes the connections that are no longer used.</summary>
+/// <param name="lifetime">The age at which a connection stops taking new requests.</param>
 internal sealed class IdleConnections(TimeSpan lifetime) : IDisposable
 {
     /// <summary>
-    /// The most idle connections for each node. Threads that send requests at the same time need a connection each, but not all of these
-    /// stay open.
+    /// The maximum number of idle connections per node. More connections can be in use at the same time, one for each thread, but the
+    /// surplus is closed after use.
     /// </summary>
     private const int MostForNode = 64;
 
@@ -15,7 +15,7 @@ internal sealed class IdleConnections(TimeSpan lifetime) : IDisposable
     private CancellationTokenSource? cleaning;
     private bool isDisposed;
 
-    /// <summary>Returns the connection to this node that was used last; null if there is none.</summary>
+    /// <summary>Returns the connection to this node that was used most recently; null if there is none.</summary>
     public BlockingConnection? TryTake(string node)
     {
         lock (gate)

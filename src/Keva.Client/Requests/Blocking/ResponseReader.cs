@@ -14,10 +14,10 @@ internal sealed class ResponseReader(Stream stream)
     private int end;
     private int headBytes;
 
-    /// <summary>Whether anything of the response has arrived.</summary>
+    /// <summary>Whether any part of the response has arrived.</summary>
     public bool HasBegun { get; private set; }
 
-    /// <summary>Forgets the last response.</summary>
+    /// <summary>Resets the reader for the next response.</summary>
     public void Begin() => (HasBegun, headBytes) = (false, 0);
 
     /// <summary>Reads the first line. Skips interim responses, such as "100 Continue".</summary>
@@ -93,7 +93,7 @@ internal sealed class ResponseReader(Stream stream)
         }
     }
 
-    /// <summary>Reads a body that ends with the connection.</summary>
+    /// <summary>Reads a body that ends when the server closes the connection.</summary>
     public byte[] ReadToEnd()
     {
         using var body = new MemoryStream();
@@ -137,7 +137,7 @@ internal sealed class ResponseReader(Stream stream)
         }
     }
 
-    /// <summary>Replaces what is in the buffer. Returns false at the end of the connection.</summary>
+    /// <summary>Refills the buffer. Returns false if the server has closed the connection.</summary>
     private bool Fill()
     {
         start = 0;

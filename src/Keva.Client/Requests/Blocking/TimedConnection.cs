@@ -15,11 +15,11 @@ internal sealed class TimedConnection : NetworkStream
     private TimedConnection(Socket socket, long end)
         : base(socket, ownsSocket: true) => End = end;
 
-    /// <summary>When reads and writes fail, in the time of <see cref="Environment.TickCount64"/>.</summary>
+    /// <summary>The deadline after which reads and writes fail, as a value of <see cref="Environment.TickCount64"/>.</summary>
     public long End { get; set; }
 
     /// <summary>Connects to the first address that accepts the connection.</summary>
-    /// <exception cref="SocketException">No address accepts the connection, or the time is over.</exception>
+    /// <exception cref="SocketException">No address accepts the connection, or the time limit is reached.</exception>
     public static TimedConnection Open(string host, int port, long end, CancellationToken cancellation)
     {
         SocketException? problem = null;
@@ -47,7 +47,8 @@ internal sealed class TimedConnection : NetworkStream
     }
 
     /// <summary>Whether a connection has timed out.</summary>
-    public static bool IsTimeout(Exception exception) => exception.GetBaseException() is SocketException { SocketErrorCode: SocketError.TimedOut };
+    public static bool IsTimeout(Exception exception) =>
+        exception.GetBaseException() is SocketException { SocketErrorCode: SocketError.TimedOut };
 
     public override int Read(byte[] buffer, int offset, int count)
     {
@@ -64,7 +65,7 @@ internal sealed class TimedConnection : NetworkStream
     /// <summary>Never returns zero, because sockets treat a timeout of zero as "no limit".</summary>
     private static int TimeLeft(long end) => (int)Math.Clamp(end - Environment.TickCount64, 1, int.MaxValue);
 
-    /// <summary>A socket that blocks would connect without a time limit.</summary>
+    /// <summary>Connects in non-blocking mode, because a blocking connect has no time limit.</summary>
     private static void Connect(Socket socket, IPEndPoint address, long end, CancellationToken cancellation)
     {
         socket.Blocking = false;

@@ -36,7 +36,7 @@ public static class ByteSizeFormat
         return true;
     }
 
-    /// <summary>Returns the shortest text in powers of two that <see cref="TryParse"/> reads as the same size.</summary>
+    /// <summary>Returns the shortest text with a binary unit (such as KiB) that <see cref="TryParse"/> reads as the same size.</summary>
     public static string Render(long bytes)
     {
         for (var power = 6; power > 0; power--)
@@ -52,7 +52,10 @@ public static class ByteSizeFormat
         return string.Create(CultureInfo.InvariantCulture, $"{bytes}B");
     }
 
-    /// <summary>Returns zero if there is no such unit. The type decimal can represent all powers up to yobi exactly.</summary>
+    /// <summary>
+    /// Returns zero if there is no such unit. The result is a decimal, because that type holds the exact size of every unit up to a
+    /// yobibyte.
+    /// </summary>
     private static decimal BytesIn(string unit)
     {
         if (unit is "" or "B" or "b" or "byte" or "bytes")

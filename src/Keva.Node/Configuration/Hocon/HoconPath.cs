@@ -1,6 +1,6 @@
 namespace Keva.Node.Configuration.Hocon;
 
-/// <summary>Writes paths through objects as text.</summary>
+/// <summary>Formats a path of keys as text.</summary>
 internal static class HoconPath
 {
     /// <summary>Joins the keys with dots. Puts a key in quotes if it could be misread.</summary>

@@ -9,7 +9,7 @@ namespace Keva.Node.Configuration.Hocon;
 /// </summary>
 public static class HoconReader
 {
-    /// <summary>The maximum nesting depth of objects and arrays in a file, including the elements of paths.</summary>
+    /// <summary>The maximum nesting depth of objects and arrays in a file. Each element of a dotted path counts as one level.</summary>
     public const int MaxDepth = 128;
 
     /// <summary>The maximum depth of files nested by <c>include</c>.</summary>
@@ -19,8 +19,8 @@ public static class HoconReader
     public const int MaxIncludes = 64;
 
     /// <summary>
-    /// Reads several files as one configuration, as if their texts stood one after the other. Later values override earlier ones, and
-    /// substitutions see all files.
+    /// Reads several files as one configuration, as if they were concatenated. Later values override earlier ones, and a substitution can
+    /// refer to a value in any of the files.
     /// </summary>
     /// <exception cref="ConfigurationSyntaxException">One of the files is not valid, or a substitution has no value.</exception>
     public static HoconObject Read(IEnumerable<HoconSource> sources, HoconReaderOptions? options = null)

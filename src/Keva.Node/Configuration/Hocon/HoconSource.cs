@@ -3,7 +3,7 @@ using System.Collections.Immutable;
 namespace Keva.Node.Configuration.Hocon;
 
 /// <summary>The text of a configuration file, and its name.</summary>
-/// <param name="Name">The name in messages and positions.</param>
+/// <param name="Name">The file name to show in error messages and source positions.</param>
 /// <param name="Utf8">The content of the file.</param>
 /// <param name="FullPath">The path on the disk; null if the text is built in. Only files on the disk can include others.</param>
 public sealed record HoconSource(string Name, ReadOnlyMemory<byte> Utf8, string? FullPath = null);
@@ -15,10 +15,12 @@ public sealed record HoconSource(string Name, ReadOnlyMemory<byte> Utf8, string?
 /// <exception cref="IOException">The file exists but cannot be read. The message says why.</exception>
 public delegate HoconSource? HoconIncludeReader(HoconSource includingFile, string name);
 
-/// <summary>What a <see cref="HoconReader"/> may use in addition to the given files.</summary>
+/// <summary>Gives a <see cref="HoconReader"/> access to environment variables and included files.</summary>
 public sealed record HoconReaderOptions
 {
-    /// <summary>Variables for substitutions whose path is in no file. A variable with an empty value is empty text.</summary>
+    /// <summary>
+    /// The variables that a substitution falls back to if no file defines its path. An empty variable yields an empty string.
+    /// </summary>
     public IReadOnlyDictionary<string, string> Environment { get; init; } = ImmutableDictionary<string, string>.Empty;
 
     /// <summary>Reads included files. If this is null, every include is refused.</summary>

@@ -26,7 +26,7 @@ internal static class HoconText
     public static bool IsUnquotedCharacter(int c) =>
         c != TextCursor.End && !IsWhitespace(c) && !ReservedCharacters.Contains((char)c, StringComparison.Ordinal);
 
-    /// <summary>Takes white space up to the end of the line.</summary>
+    /// <summary>Consumes and returns white space, but stops at the end of the line.</summary>
     public static string TakeSpaces(TextCursor cursor)
     {
         var start = cursor.Offset;
@@ -68,8 +68,8 @@ internal static class HoconText
     }
 
     /// <summary>
-    /// Reads characters that need no quotes; returns an empty string if there are none. A plus sign is allowed only in the exponent of a
-    /// number, as in JSON.
+    /// Reads an unquoted string. Returns an empty string if the next character cannot be part of one. A plus sign is allowed only in the
+    /// exponent of a number, as in JSON.
     /// </summary>
     public static string TakeUnquoted(TextCursor cursor)
     {
@@ -90,7 +90,7 @@ internal static class HoconText
         }
     }
 
-    /// <summary>Reads a string in one or three pairs of quotes. The cursor must be at the first quote.</summary>
+    /// <summary>Reads a quoted or triple-quoted string. The cursor must be at the first quote.</summary>
     public static string ReadQuoted(TextCursor cursor)
     {
         var start = cursor.Position;
@@ -173,7 +173,9 @@ internal static class HoconText
         return elements;
     }
 
-    /// <summary>Refuses a carriage return, unless it is at the end of a line or of the file. There it counts as white space.</summary>
+    /// <summary>
+    /// Refuses a carriage return, unless it is at the end of a line or of the file. In those two places it counts as white space.
+    /// </summary>
     private static void RefuseLoneCarriageReturn(TextCursor cursor)
     {
         if (cursor.Peek() == '\r' && cursor.Peek(1) is not ('\n' or '\r' or TextCursor.End))
@@ -261,7 +263,7 @@ internal static class HoconText
         cursor.Advance();
     }
 
-    /// <summary>Refuses half of a surrogate pair. Escapes can produce it, but UTF-8 cannot represent it.</summary>
+    /// <summary>Refuses a lone surrogate. An escape sequence can produce one, but UTF-8 cannot represent it.</summary>
     private static void RefuseLoneSurrogates(StringBuilder text, SourcePosition start)
     {
         for (var i = 0; i < text.Length; i++)

@@ -6,7 +6,8 @@ namespace Keva.Node.Configuration.Hocon;
 /// <summary>Writes values as JSON, which every reader of HOCON accepts.</summary>
 internal static class HoconWriter
 {
-    public static string Quote(string text) => $"\"{JsonEncodedText.Encode(text, System.Text.Encodings.Web.JavaScriptEncoder.UnsafeRelaxedJsonEscaping)}\"";
+    public static string Quote(string text) =>
+        $"\"{JsonEncodedText.Encode(text, System.Text.Encodings.Web.JavaScriptEncoder.UnsafeRelaxedJsonEscaping)}\"";
 
     public static string Write(HoconValue value)
     {

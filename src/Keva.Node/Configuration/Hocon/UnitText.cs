@@ -7,7 +7,7 @@ namespace Keva.Node.Configuration.Hocon;
 /// </summary>
 internal static class UnitText
 {
-    /// <summary>No unit needs a number with more digits.</summary>
+    /// <summary>The maximum length of the number. No duration or size needs more digits, whatever its unit.</summary>
     private const int LongestNumber = 25;
 
     public static bool TrySplit(string text, out decimal number, out string unit)
@@ -39,6 +39,7 @@ internal static class UnitText
         number = 0;
         return numeric.Length is > 0 and <= LongestNumber
             && char.IsAsciiDigit(numeric[^1])
-            && decimal.TryParse(numeric, NumberStyles.AllowLeadingSign | NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out number);
+            && decimal.TryParse(
+                numeric, NumberStyles.AllowLeadingSign | NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out number);
     }
 }

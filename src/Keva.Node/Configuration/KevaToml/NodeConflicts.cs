@@ -1,6 +1,6 @@
 namespace Keva.Node.Configuration;
 
-/// <summary>Finds nodes of one file that have the same name or the same socket.</summary>
+/// <summary>Finds nodes in one keva.toml that have the same name, or that would listen on the same address and port.</summary>
 internal sealed class NodeConflicts(Action<ConfigurationOrigin, string> report)
 {
     public void Check(IReadOnlyList<ConfiguredNode> nodes)

@@ -87,11 +87,18 @@ internal sealed class NodeTableReader(TomlTable table, Action<SourcePosition, st
         }
         else if (!DurationFormat.TryParse(text, out var time, out var hasUnit) || !hasUnit || time <= TimeSpan.Zero)
         {
-            report(member.KeyPosition, "wait_time: it must be a number of seconds above zero, such as 5 or 0.8, or a time with its unit, such as '800ms'");
+            report(
+                member.KeyPosition,
+                "wait_time: it must be a number of seconds above zero, such as 5 or 0.8, or a time with its unit, such as '800ms'");
             return null;
         }
 
-        return new SettingValue("raft.election-timeout", "wait_time", text, NotSimple: null, new ConfigurationOrigin(OriginKind.Toml, member.KeyPosition.ToString()));
+        return new SettingValue(
+            "raft.election-timeout",
+            "wait_time",
+            text,
+            NotSimple: null,
+            new ConfigurationOrigin(OriginKind.Toml, member.KeyPosition.ToString()));
     }
 
     private TomlMember? Require(string key)

@@ -3,7 +3,7 @@ using Keva.Node.Configuration.Hocon;
 
 namespace Keva.Node.Configuration;
 
-/// <summary>The files of the folder <c>hocon</c>. They are part of the program.</summary>
+/// <summary>The files of the folder <c>hocon</c>. They are embedded in the program.</summary>
 internal static class BuiltInConfiguration
 {
     /// <summary>The names of profiles that <c>--hocon</c> accepts instead of a path.</summary>

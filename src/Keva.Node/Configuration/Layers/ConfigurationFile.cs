@@ -2,7 +2,7 @@ using Keva.Node.Configuration.Hocon;
 
 namespace Keva.Node.Configuration;
 
-/// <summary>Reads configuration files from the disk, and limits their size.</summary>
+/// <summary>Reads configuration files from the disk, and refuses files that are too large.</summary>
 internal static class ConfigurationFile
 {
     public const int MaxBytes = 1024 * 1024;

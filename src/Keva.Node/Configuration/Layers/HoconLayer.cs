@@ -7,14 +7,15 @@ namespace Keva.Node.Configuration;
 internal static class HoconLayer
 {
     /// <summary>
-    /// The maximum number of characters that the paths of all settings may have together. Each path repeats the names above the setting.
-    /// Without this limit, a long name above many settings would take memory that grows with the square of the file's length.
+    /// The maximum number of characters that the paths of all settings may have together. Each path repeats the names of all sections that
+    /// enclose the setting. Without this limit, a section with a long name and many settings would take memory that grows with the square
+    /// of the file's length.
     /// </summary>
     private const int MaxPathCharacters = 16 * 1024 * 1024;
 
     /// <summary>
-    /// Merges the given files over the defaults. The result begins with the defaults alone, so that each setting has a value even if a file
-    /// hides a whole section (<c>raft = null</c>).
+    /// Merges the given files over the defaults. The result lists the plain defaults first and the merged values after them. This way, each
+    /// setting has a value even if a file erases a whole section (<c>raft = null</c>).
     /// </summary>
     public static IEnumerable<SettingValue> Read(StartOptions options, List<ConfigurationProblem> problems)
     {
@@ -45,8 +46,9 @@ internal static class HoconLayer
     }
 
     /// <summary>
-    /// Reads the files twice: with and without the environment variables whose value is empty. If a setting must not be empty, its value
-    /// comes from the reading without those variables.
+    /// Makes an empty environment variable count as not set, except for settings that allow an empty value. To do so, this method reads the
+    /// files twice: once with the empty variables and once without them. A setting that allows an empty value gets the value that was read
+    /// with these variables. Every other setting gets the value that was read without them.
     /// </summary>
     private static List<SettingValue> Read(List<HoconSource> sources, IReadOnlyDictionary<string, string> environment)
     {
@@ -67,7 +69,8 @@ internal static class HoconLayer
         return settings;
     }
 
-    private static bool TryReadValues(List<HoconSource> sources, IReadOnlyDictionary<string, string> environment, [NotNullWhen(true)] out List<SettingValue>? values)
+    private static bool TryReadValues(
+        List<HoconSource> sources, IReadOnlyDictionary<string, string> environment, [NotNullWhen(true)] out List<SettingValue>? values)
     {
         try
         {

@@ -5,8 +5,8 @@ using Keva.Node.Configuration.Hocon;
 namespace Keva.Node.Configuration;
 
 /// <summary>
-/// What the settings mean: the comments of <c>hocon/reference.conf</c>. No other place describes a setting, so that no two descriptions can
-/// contradict each other.
+/// Provides the description of each setting, taken from the comments in <c>hocon/reference.conf</c>. No other place describes a setting, so
+/// that no two descriptions can contradict each other.
 /// </summary>
 internal static class SettingDescriptions
 {
@@ -22,11 +22,16 @@ internal static class SettingDescriptions
             .ToImmutableDictionary(setting => setting.Path, setting => CommentAbove(lines, setting.Line), StringComparer.Ordinal);
     }
 
-    private static IEnumerable<(string Path, int Line)> SettingsIn(HoconObject group, ImmutableList<string> above) => group.Fields.SelectMany(field =>
-        field.Value is HoconObject inner
-            ? SettingsIn(inner, above.Add(field.Key))
-            : [(HoconPath.Render(above.Add(field.Key)), field.Value.Position.Line)]);
+    private static IEnumerable<(string Path, int Line)> SettingsIn(HoconObject group, ImmutableList<string> above) =>
+        group.Fields.SelectMany(field =>
+            field.Value is HoconObject inner
+                ? SettingsIn(inner, above.Add(field.Key))
+                : [(HoconPath.Render(above.Add(field.Key)), field.Value.Position.Line)]);
 
     private static ImmutableArray<string> CommentAbove(string[] lines, int line) =>
-        [.. lines.Take(line - 1).Reverse().TakeWhile(above => above.StartsWith('#')).Reverse().Select(comment => comment.TrimStart('#').Trim())];
+        [.. lines.Take(line - 1)
+            .Reverse()
+            .TakeWhile(above => above.StartsWith('#'))
+            .Reverse()
+            .Select(comment => comment.TrimStart('#').Trim())];
 }

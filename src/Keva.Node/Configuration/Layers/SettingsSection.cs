@@ -4,8 +4,8 @@ using Keva.Node.Configuration.Hocon;
 namespace Keva.Node.Configuration;
 
 /// <summary>
-/// Reads the settings of one group and checks their types. If a value is not valid, it is reported, and a valid one is returned in its
-/// place. So one run shows all problems.
+/// Reads one group of settings, such as <c>raft</c>, and checks their types. For an invalid value, a method reports the problem and returns
+/// a valid substitute. So reading continues, and the user sees all problems at once.
 /// </summary>
 internal sealed class SettingsSection(SettingsBinder binder, string name)
 {
@@ -23,8 +23,8 @@ internal sealed class SettingsSection(SettingsBinder binder, string name)
             return Refuse(value, $"must be a time such as {min} (units: us, ms, s, m, h)", least);
         }
 
-        // In keva.toml, the number of wait_time means seconds, but a number in HOCON means milliseconds. Require a unit, so that nobody has
-        // to guess.
+        // In keva.toml, a plain number for wait_time means seconds, but in HOCON a plain number means milliseconds. So other durations in
+        // keva.toml must have a unit, and nobody has to guess which is meant.
         if (!hasUnit && value.Origin.Kind == OriginKind.Toml)
         {
             return Refuse(value, $"needs a unit, as in '{value.Text}s' or '{value.Text}ms'", least);
@@ -82,8 +82,8 @@ internal sealed class SettingsSection(SettingsBinder binder, string name)
     }
 
     /// <summary>
-    /// Accepts the six words of HOCON ("Automatic type conversions"). Ignores case, because some programs write "True" into environment
-    /// variables.
+    /// Reads a boolean: true, yes, on, false, no or off (HOCON, "Automatic type conversions"). Ignores case, because some programs write
+    /// "True" into environment variables.
     /// </summary>
     public bool Switch(string key)
     {
@@ -156,7 +156,7 @@ internal sealed class SettingsSection(SettingsBinder binder, string name)
         return value.NotSimple is null ? value.Text : Refuse(value, "must be text", "");
     }
 
-    /// <summary>Like <see cref="Text"/>, for a secret: no message and no list shows the value.</summary>
+    /// <summary>Like <see cref="Text"/>, for a secret. The value never appears in error messages or in <c>keva config show</c>.</summary>
     public string SecretText(string key)
     {
         var value = binder.TakeSecret($"{name}.{key}");
@@ -169,7 +169,10 @@ internal sealed class SettingsSection(SettingsBinder binder, string name)
         return "";
     }
 
-    /// <summary>Reads an AES key in base 64; empty if there is none. The key is a secret: no message and no list shows it.</summary>
+    /// <summary>
+    /// Reads an AES key in base64; empty if there is none. The key is a secret, so it never appears in error messages or in
+    /// <c>keva config show</c>.
+    /// </summary>
     public ReadOnlyMemory<byte> EncryptionKey(string key)
     {
         var value = binder.TakeSecret($"{name}.{key}");
@@ -190,7 +193,7 @@ internal sealed class SettingsSection(SettingsBinder binder, string name)
 
     private T Refuse<T>(SettingValue value, string rule, T instead)
     {
-        // Single quotes mark a string in keva.toml. In HOCON, they belong to the text.
+        // In keva.toml, single quotes delimit a string. In HOCON, they become part of the value.
         var advice = value is { Origin.Kind: OriginKind.Hocon, Text: ['\'', .., '\''] } ? "; write double quotes, or none" : "";
         binder.Report(value, $"{value.WrittenAs} {rule}; it is {value.NotSimple ?? $"'{value.Text}'"}{advice}");
         return instead;

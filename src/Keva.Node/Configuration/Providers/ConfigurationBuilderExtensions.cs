@@ -26,8 +26,10 @@ public static class ConfigurationBuilderExtensions
     /// <param name="builder">The builder to which the file is added.</param>
     /// <param name="path">The path of the file, relative to the base path of the builder.</param>
     /// <param name="optional">Whether the file may be missing.</param>
-    /// <param name="reloadOnChange">Whether to read the file again when it changes. Changes of included files do not count.</param>
-    /// <param name="environment">Variables for substitutions whose path is not in the file.</param>
+    /// <param name="reloadOnChange">
+    /// Whether to read the file again when it changes. A change to an included file does not trigger a reload.
+    /// </param>
+    /// <param name="environment">The variables that a substitution falls back to if the file does not define its path.</param>
     public static IConfigurationBuilder AddHoconFile(
         this IConfigurationBuilder builder,
         string path,

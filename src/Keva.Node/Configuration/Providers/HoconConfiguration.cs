@@ -7,7 +7,7 @@ namespace Keva.Node.Configuration;
 /// <summary>Reads settings from a HOCON file, for any .NET host.</summary>
 public sealed class HoconConfigurationSource : FileConfigurationSource
 {
-    /// <summary>Variables for substitutions whose path is not in the file. Empty by default.</summary>
+    /// <summary>The variables that a substitution falls back to if the file does not define its path. Empty by default.</summary>
     public IReadOnlyDictionary<string, string> Environment { get; set; } = ImmutableDictionary<string, string>.Empty;
 
     public override IConfigurationProvider Build(IConfigurationBuilder builder)
@@ -18,8 +18,8 @@ public sealed class HoconConfigurationSource : FileConfigurationSource
 }
 
 /// <summary>
-/// Provides the values of a HOCON file as text. Numbers stay as written, and a null in the file has no value. The elements of an array have
-/// their numbers as keys. An empty object or array is a key without a value. Only files on the disk can include others.
+/// Provides the values of a HOCON file as text. Numbers stay as written, and a null in the file becomes a key without a value. The elements
+/// of an array have their indexes as keys. An empty object or array is a key without a value. Only files on the disk can include others.
 /// </summary>
 public sealed class HoconConfigurationProvider(HoconConfigurationSource source) : FileConfigurationProvider(source)
 {

@@ -14,8 +14,8 @@ public sealed class TomlConfigurationSource : FileConfigurationSource
 }
 
 /// <summary>
-/// Provides the values of a TOML file as text. Numbers and booleans have the format of TOML, and dates that of RFC 3339. The elements of an
-/// array have their numbers as keys. An empty table or array is a key without a value.
+/// Provides the values of a TOML file as text. Numbers and booleans have the format of TOML, and dates have the format of RFC 3339. The
+/// elements of an array have their indexes as keys. An empty table or array is a key without a value.
 /// </summary>
 public sealed class TomlConfigurationProvider(TomlConfigurationSource source) : FileConfigurationProvider(source)
 {

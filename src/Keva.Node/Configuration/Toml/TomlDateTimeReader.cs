@@ -11,7 +11,10 @@ internal static class TomlDateTimeReader
     /// <summary>Whether the token begins like a date or a time. Such a token cannot be a number.</summary>
     public static bool LooksLikeOne(ReadOnlySpan<char> token) => IsDateFirst(token) || IsTimeFirst(token);
 
-    /// <summary>Whether the token has exactly the length of a date. After a date, a space and a time may follow.</summary>
+    /// <summary>
+    /// Whether the token has exactly the length of a date. Such a token may be only the first part of the value, because a space and a time
+    /// may follow it.
+    /// </summary>
     public static bool IsDateOnly(ReadOnlySpan<char> token) => token.Length == 10 && IsDateFirst(token);
 
     /// <exception cref="ConfigurationSyntaxException">The token is neither a date nor a time.</exception>

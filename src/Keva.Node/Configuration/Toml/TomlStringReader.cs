@@ -45,12 +45,14 @@ internal static class TomlStringReader
         {
             if (cursor.AtEnd)
             {
-                throw new ConfigurationSyntaxException(start, $"this string is not closed: {new string(quote, 3)} is missing at the end of it");
+                throw new ConfigurationSyntaxException(
+                    start, $"this string is not closed: {new string(quote, 3)} is missing at the end of it");
             }
 
             if (TomlText.TryTakeNewline(cursor))
             {
-                // The specification lets the parser choose the newline. With '\n', the value does not depend on how the file was saved.
+                // The specification lets the parser normalize line endings. Always use '\n', so that the value does not depend on the
+                // file's line endings.
                 text.Append('\n');
             }
             else if (quote != '"' || !TrySkipEscapedLineEnd(cursor))
@@ -63,8 +65,8 @@ internal static class TomlStringReader
     }
 
     /// <summary>
-    /// Reads consecutive quotes. Three quotes close the string, and up to two more before them belong to the string. If there are fewer
-    /// than three, they are ordinary characters.
+    /// Reads consecutive quotes. If there are three to five quotes, the last three close the string, and the others are part of the string.
+    /// If there are only one or two, they are ordinary characters.
     /// </summary>
     private static bool TryClose(TextCursor cursor, char quote, StringBuilder text)
     {
@@ -153,7 +155,8 @@ internal static class TomlStringReader
         {
             if (cursor.Peek() is not (>= 0 and < 128 and var c) || !char.IsAsciiHexDigit((char)c))
             {
-                throw new ConfigurationSyntaxException(start, $"\\{(length == 4 ? 'u' : 'U')} must be followed by {length} hexadecimal digits");
+                throw new ConfigurationSyntaxException(
+                    start, $"\\{(length == 4 ? 'u' : 'U')} must be followed by {length} hexadecimal digits");
             }
 
             cursor.Advance();

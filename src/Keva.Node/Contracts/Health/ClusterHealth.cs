@@ -5,19 +5,20 @@ using Keva.Raft.Messages;
 namespace Keva.Node.Health;
 
 /// <summary>
-/// The health of a cluster: how many more failures the cluster survives, and which members an operator can safely stop. All answers for
-/// people and programs come from this class, so that they agree. A voter counts only if it is known to serve: it answers the leader, keeps
-/// up with the log, and its disk takes writes.
+/// The health of a cluster: how many more failures the cluster survives, and which members an operator can safely stop. Every health
+/// report, for people or for programs, comes from this class, so that the reports agree. A voter counts only if it is known to be healthy:
+/// it answers the leader, keeps up with the log, and can write to its disk.
 /// </summary>
 /// <param name="members">All members.</param>
-/// <param name="brokenLinks">The members that do not reach each other.</param>
+/// <param name="brokenLinks">The pairs of members that cannot reach each other.</param>
 /// <param name="hasLeader">Whether a leader is known.</param>
 internal sealed class ClusterHealth(IReadOnlyList<MemberHealth> members, IReadOnlyList<BrokenLink> brokenLinks, bool hasLeader)
 {
     /// <summary>The health of a cluster about which the node knows nothing yet.</summary>
     public static readonly ClusterHealth Nothing = new([], [], hasLeader: false);
 
-    // How many failures the cluster survives: 'least' if no voter of unknown health serves, 'most' if all such voters serve.
+    // How many failures the cluster survives. Some voters' health may be unknown: 'least' assumes that none of these voters is healthy, and
+    // 'most' assumes that all of them are.
     private readonly int least = SpareAmong(members, brokenLinks, Serves);
     private readonly int most = SpareAmong(members, brokenLinks, member => Serves(member) || member.Standing == MemberStanding.Unknown);
 
@@ -27,28 +28,32 @@ internal sealed class ClusterHealth(IReadOnlyList<MemberHealth> members, IReadOn
 
     public bool HasLeader => hasLeader;
 
-    /// <summary>The leader that assessed the health of the members. None if there was no such leader and this node had to guess.</summary>
+    /// <summary>
+    /// The leader that assessed the health of the members. None if this node had no recent report from a leader, and had to estimate their
+    /// health itself.
+    /// </summary>
     public NodeId Judge { get; init; }
 
     public int Voters { get; } = members.Count(IsVoter);
 
-    /// <summary>The number of voters that are known to serve.</summary>
+    /// <summary>The number of voters that are known to be healthy.</summary>
     public int Serving { get; } = members.Count(member => IsVoter(member) && Serves(member));
 
     /// <summary>The number of voters that make a majority.</summary>
     public int Needed => (Voters / 2) + 1;
 
-    /// <summary>Whether a majority of the voters serves, so that the cluster accepts writes. Null if this is not known.</summary>
+    /// <summary>Whether a majority of the voters is healthy, so that the cluster accepts writes. Null if this is not known.</summary>
     public bool? HasMajority => least >= 0 ? true : most < 0 && Voters > 0 ? false : null;
 
     /// <summary>
-    /// The number of further failures that the cluster survives, whichever voters fail. If it is negative, the cluster accepts no writes
-    /// until that many more voters serve. Zero if this is not known.
+    /// The number of further failures that the cluster survives, no matter which voters fail. A negative value, -N, means that the cluster
+    /// accepts no writes until N more voters are healthy. The value is also zero if it is unknown whether a majority is healthy.
     /// </summary>
     public int Spare => least >= 0 ? least : Math.Min(most, 0);
 
     /// <summary>
-    /// The members that an operator can safely stop, one at a time: the cluster keeps accepting writes without any single one of them.
+    /// The members that an operator can safely stop. The cluster keeps accepting writes if any one of them stops, but not necessarily if
+    /// several stop.
     /// </summary>
     public IEnumerable<MemberHealth> MayStop => HasMajority == true ? members.Where(member => GoesOnWithout(member.Id)) : [];
 
@@ -63,7 +68,8 @@ internal sealed class ClusterHealth(IReadOnlyList<MemberHealth> members, IReadOn
     public override string ToString()
     {
         var verb = HasUnknown ? Serving == 1 ? "is known to serve" : "are known to serve" : "serve";
-        return string.Create(CultureInfo.InvariantCulture, $"{Serving} of {Voters} voters {verb}, {Needed} {(Needed == 1 ? "is" : "are")} needed");
+        return string.Create(
+            CultureInfo.InvariantCulture, $"{Serving} of {Voters} voters {verb}, {Needed} {(Needed == 1 ? "is" : "are")} needed");
     }
 
     private bool HasUnknown => members.Any(member => IsVoter(member) && member.Standing == MemberStanding.Unknown);
@@ -73,9 +79,9 @@ internal sealed class ClusterHealth(IReadOnlyList<MemberHealth> members, IReadOn
     private static bool Serves(MemberHealth member) => member.Standing == MemberStanding.Serves;
 
     /// <summary>
-    /// The number of failures that the cluster survives, whichever of the counted members fail. To survive N failures, the cluster needs
-    /// more than N members each of which could, as leader, lose N other members and still reach a majority. Then at least one possible
-    /// leader remains after N failures.
+    /// The number of failures that the cluster survives, no matter which voters fail. Only voters for which <paramref name="counts"/> is
+    /// true count as healthy. To survive N failures, the cluster needs more than N possible leaders, so that at least one of them remains.
+    /// A voter is a possible leader if it would still reach a majority after N other voters have failed.
     /// </summary>
     private static int SpareAmong(
         IReadOnlyList<MemberHealth> members, IReadOnlyList<BrokenLink> brokenLinks, Func<MemberHealth, bool> counts)
@@ -100,7 +106,7 @@ internal sealed class ClusterHealth(IReadOnlyList<MemberHealth> members, IReadOn
             .ToHashSet();
         var reached = serving.Where(member => !outOfReach.Contains(member.Id)).ToArray();
 
-        // While two configurations overlap, the leader needs a majority of each (§4.3).
+        // During joint consensus, the leader needs a majority of both the old and the new configuration (§4.3).
         return members.Any(member => member.Part.HasFlag(VotingPart.OutgoingVoter))
             ? Math.Min(SpareIn(VotingPart.Voter), SpareIn(VotingPart.OutgoingVoter))
             : SpareIn(VotingPart.Voter);

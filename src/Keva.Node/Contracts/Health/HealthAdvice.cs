@@ -11,13 +11,16 @@ internal sealed class HealthAdvice(ClusterHealth health)
 {
     private const int FewestThatSurviveOne = 3;
 
-    /// <summary>How many more failures every space survives; null if there are no spaces, or if this is not known.</summary>
+    /// <summary>
+    /// How many more failures the weakest space survives. A space is a key prefix with a Raft group of its own. Null if there are no
+    /// spaces, or if the number is not known.
+    /// </summary>
     public int? SpacesSurvive { get; init; }
 
     /// <summary>The members that must not stop, because some space would then accept no writes.</summary>
     public string[] NeededBySpaces { get; init; } = [];
 
-    /// <summary>How many voters serve, and how many more failures the cluster survives.</summary>
+    /// <summary>How many voters are healthy, and how many more failures the cluster survives.</summary>
     public string Sentence => health switch
     {
         { Voters: 0 } => "no voters are known",
@@ -29,7 +32,7 @@ internal sealed class HealthAdvice(ClusterHealth health)
         _ => string.Create(CultureInfo.InvariantCulture, $"{health}: survives {health.Spare} more failure{(health.Spare == 1 ? "" : "s")}"),
     };
 
-    /// <summary>What is wrong. Empty if all voters serve, and reach each other.</summary>
+    /// <summary>What is wrong. Empty if all voters are healthy and reach each other.</summary>
     public IEnumerable<string> Problems =>
     [
         .. health.HasLeader || health.Voters == 0 ? [] : new[] { "no leader is known" },
@@ -46,8 +49,8 @@ internal sealed class HealthAdvice(ClusterHealth health)
         : health.HasLeader ? [.. Remedies(), WhatMayStop()]
         : [.. DiskRemedies(), .. WaysToALeader()];
 
-    // If each node was asked whether it runs, the sentence can count the running voters. Otherwise it cannot, because a node without a
-    // leader knows nothing about the other nodes.
+    // A node without a leader knows nothing about the other nodes. So this text gives the number of running voters only if the caller has
+    // asked each node directly, as 'keva cluster status' does.
     private string LeaderlessSentence => (Running.Length, health.Needed - Running.Length) switch
     {
         (0, _) => $"{health}: this node knows no leader",
@@ -77,8 +80,10 @@ internal sealed class HealthAdvice(ClusterHealth health)
     private string WhatMayStop() => health switch
     {
         { HasMajority: not true } => "until then, stop no node",
-        _ when NeededBySpaces is { Length: > 0 } needed => $"do not stop {List(needed, "or")}: a space would take no writes (keva space list)",
-        { Spare: > 0 } when !Problems.Any() => $"safe: stopping any {Count(Math.Min(health.Spare, SpacesSurvive ?? int.MaxValue))} at a time",
+        _ when NeededBySpaces is { Length: > 0 } needed =>
+            $"do not stop {List(needed, "or")}: a space would take no writes (keva space list)",
+        { Spare: > 0 } when !Problems.Any() =>
+            $"safe: stopping any {Count(Math.Min(health.Spare, SpacesSurvive ?? int.MaxValue))} at a time",
         _ when !Problems.Any() =>
             $"any failure stops writes: add nodes until there are {FewestThatSurviveOne} voters "
             + $"(keva start --join {health.Members[0].Address})",
@@ -96,7 +101,8 @@ internal sealed class HealthAdvice(ClusterHealth health)
 
         if (Names(member => member is { Standing: MemberStanding.Silent, Answered: not true }) is { Length: > 0 } gone)
         {
-            // Only somebody on the silent member's machine can find out whether the network or the process is to blame.
+            // This node cannot tell whether a member is silent because its process has stopped or because the network has failed. So the
+            // advice covers both cases.
             yield return $"start {List(gone)} again with {Verb(gone, "its directory", "their directories")}, "
                 + "and kill a process that hangs first; "
                 + $"if {Verb(gone, "it answers on its own machine", "they answer on their own machines")}, look at the network instead; "
@@ -108,7 +114,8 @@ internal sealed class HealthAdvice(ClusterHealth health)
             yield return remedy;
         }
 
-        if (Names(member => member.Standing == MemberStanding.LagsBehind || member is { Standing: MemberStanding.Unknown, Answered: not false })
+        if (Names(member =>
+            member.Standing == MemberStanding.LagsBehind || member is { Standing: MemberStanding.Unknown, Answered: not false })
             is { Length: > 0 } behind)
         {
             yield return $"wait until {List(behind)} {Verb(behind, "is", "are")} ready";
@@ -156,7 +163,7 @@ internal sealed class HealthAdvice(ClusterHealth health)
         }
         else
         {
-            // A node without a leader only knows that it gets no messages from the others.
+            // Without a leader, this node knows only which nodes it does not hear from. It cannot tell whether those nodes are down.
             yield return silent.Length == 0
                 ? "wait for an election, which takes a second or two"
                 : $"see whether {List(silent)} {Verb(silent, "runs", "run")}; if so, look at the network between the nodes, on keva_port";

@@ -7,11 +7,14 @@ namespace Keva.Node.Health;
 /// <param name="Id">The member.</param>
 /// <param name="Name">The member's name.</param>
 /// <param name="Address">The member's address for other nodes, <c>host:port</c>.</param>
-/// <param name="Part">The configurations in which the member votes.</param>
-/// <param name="Standing">Whether the member serves, or why it does not.</param>
+/// <param name="Part">Whether the member votes in the current Raft configuration, and in the outgoing one during joint consensus.</param>
+/// <param name="Standing">Whether the member is healthy, and if not, why.</param>
 internal sealed record MemberHealth(NodeId Id, string Name, string Address, VotingPart Part, MemberStanding Standing)
 {
-    /// <summary>Whether the member's process answered when each node was asked; null if the nodes were not asked.</summary>
+    /// <summary>
+    /// Whether the member's process answered when it was asked directly; null if it was not asked. <c>keva cluster status</c> asks each
+    /// node directly.
+    /// </summary>
     public bool? Answered { get; init; }
 
     public bool IsVoter => Part != VotingPart.None;

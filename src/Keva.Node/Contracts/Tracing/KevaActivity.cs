@@ -13,11 +13,12 @@ public static class KevaActivity
 
     private static readonly ActivitySource Source = new(SourceName, NodeVersion.Text);
 
-    /// <summary>Whether anybody listens to spans.</summary>
+    /// <summary>Whether any listener has subscribed to the spans.</summary>
     internal static bool HasListeners => Source.HasListeners();
 
     /// <summary>Starts a span and makes it the current one. Returns null if no listener samples this span.</summary>
-    internal static Activity? Start(string name, ActivityKind kind, ActivityContext parent = default) => Source.StartActivity(name, kind, parent);
+    internal static Activity? Start(string name, ActivityKind kind, ActivityContext parent = default) =>
+        Source.StartActivity(name, kind, parent);
 
     /// <summary>
     /// Starts a span that ends on another thread. It does not become the current span, so other work on this thread is not part of it.

@@ -7,15 +7,15 @@ using Keva.Store.Commands;
 namespace Keva.Node.Telemetry.Tracing;
 
 /// <summary>
-/// The traced writes of this node's clients, from their arrival to their answer. The journal and the connections to peers look up here
-/// whether a write is traced, so no other code needs to pass this information along. Thread-safe.
+/// Tracks each traced write of this node's clients from the time it arrives until it is answered. The journal and the connections to peers
+/// ask this class whether a write is traced, so no other code needs to pass this information along. Thread-safe.
 /// </summary>
 public sealed class TracedWrites
 {
     private readonly ConcurrentDictionary<ProposalOrigin, ActivityContext> open = new();
     private int count;
 
-    /// <summary>Whether no write is being traced. This is nearly always true, and cheap to check.</summary>
+    /// <summary>True if no write is being traced, which is nearly always the case. This check is cheap.</summary>
     internal bool IsEmpty => Volatile.Read(ref count) == 0;
 
     internal void Begin(ProposalOrigin origin, Activity trace)

@@ -8,12 +8,12 @@ using Microsoft.AspNetCore.Http;
 namespace Keva.Node.Gateway.Http;
 
 /// <summary>
-/// <c>GET /v1/cluster/events</c>: reports events in the cluster, from now on or after a given event, until the client disconnects. Works
-/// without a leader, too.
+/// <c>GET /v1/cluster/events</c>: streams cluster events until the client disconnects. The stream begins with the next new event, or after
+/// the event that the client names. Works without a leader, too.
 /// </summary>
 /// <param name="events">Supplies the events.</param>
 /// <param name="keepAlive">
-/// After this time without an event, the node sends a comment, so that both sides notice a broken connection.
+/// After this time without an event, the node sends a comment line in the event stream, so that both sides notice a broken connection.
 /// </param>
 internal sealed class ClusterEventsEndpoint(IClusterEvents events, TimeSpan? keepAlive = null)
 {
@@ -22,7 +22,7 @@ internal sealed class ClusterEventsEndpoint(IClusterEvents events, TimeSpan? kee
 
     public HttpRoute Route => new("/v1/cluster/events", RouteAccess.Operators, ("GET", HandleAsync));
 
-    /// <summary>The name of this kind of event in the HTTP interface.</summary>
+    /// <summary>Returns the name that the HTTP API uses for this kind of event.</summary>
     public static string NameOf(ClusterEventKind kind) => kind switch
     {
         ClusterEventKind.MembersKnown => "members_known",
@@ -63,17 +63,19 @@ internal sealed class ClusterEventsEndpoint(IClusterEvents events, TimeSpan? kee
         using var watch = await events.WatchAsync(since, exchange.Aborted);
         if (watch is null)
         {
-            await exchange.SendErrorAsync(KevaError.Busy, $"{ClusterEventLog.MostWatchers} clients watch this node already; watch another node.");
+            await exchange.SendErrorAsync(
+                KevaError.Busy, $"{ClusterEventLog.MostWatchers} clients watch this node already; watch another node.");
             return;
         }
 
         var stream = new ServerSentEvents(exchange);
 
-        // This comment tells the client that it misses no event from here on.
+        // This comment line in the stream tells the client that it will get every event from now on.
         await stream.SendCommentAsync("watching");
         if (watch.Missed.AreSomeLost)
         {
-            await stream.SendAsync(id: null, "lost", json => json.WriteString("sentence"u8, "some events are missing here: the node no longer keeps them"u8));
+            await stream.SendAsync(
+                id: null, "lost", json => json.WriteString("sentence"u8, "some events are missing here: the node no longer keeps them"u8));
         }
 
         foreach (var item in watch.Missed.Events)
@@ -125,7 +127,7 @@ internal sealed class ClusterEventsEndpoint(IClusterEvents events, TimeSpan? kee
     }
 
     /// <summary>
-    /// Reads the id of the last event that the client knows. When a browser reconnects, it gives this id in a header. The header takes
+    /// Reads the id of the last event that the client knows. When a browser reconnects, it sends this id in a header. The header takes
     /// precedence over the URL, because the browser repeats the URL of its first request.
     /// </summary>
     private static bool TryReadSince(HttpExchange exchange, out long? since, out KevaFailure? failure)

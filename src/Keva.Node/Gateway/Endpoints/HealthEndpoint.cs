@@ -1,7 +1,7 @@
 namespace Keva.Node.Gateway.Http;
 
 /// <summary>
-/// <c>/health/live</c> succeeds as long as the process answers, because there is then no reason to kill the process. <c>/health/ready</c>
+/// <c>/health/live</c> always succeeds, because there is no reason to kill a process that still answers. <c>/health/ready</c>
 /// succeeds if a leader is known and this node has caught up. Otherwise the error gives the reason.
 /// </summary>
 internal sealed class HealthEndpoint(IKeyValueService service)

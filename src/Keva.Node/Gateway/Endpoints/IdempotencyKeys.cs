@@ -6,8 +6,8 @@ using Microsoft.AspNetCore.Http;
 namespace Keva.Node.Gateway.Http;
 
 /// <summary>
-/// Reads two headers: the idempotency key that makes it safe to repeat a write, and the keys of earlier writes that the client will not
-/// repeat.
+/// Reads two request headers. <c>Idempotency-Key</c> makes it safe to retry a write. <c>Idempotency-Answered</c> lists the idempotency keys
+/// of earlier writes that the client will not retry.
 /// </summary>
 internal static class IdempotencyKeys
 {
@@ -15,19 +15,23 @@ internal static class IdempotencyKeys
     private const int MostAnswered = 128;
 
     private static readonly KevaFailure Bad = new(
-        KevaError.BadRequest, $"An Idempotency-Key is one text of 1 to {MostCharacters} characters, such as a new UUID for each write; nothing was done.");
+        KevaError.BadRequest,
+        $"An Idempotency-Key is one text of 1 to {MostCharacters} characters, such as a new UUID for each write; nothing was done.");
 
     /// <summary>Returns an error if the idempotency key is invalid; otherwise null.</summary>
     public static KevaFailure? Check(IHeaderDictionary headers) =>
-        headers[KevaHeaders.IdempotencyKey] is { Count: > 0 } given && (given.Count > 1 || given[0]!.Trim().Length is 0 or > MostCharacters) ? Bad : null;
+        headers[KevaHeaders.IdempotencyKey] is { Count: > 0 } given && (given.Count > 1 || given[0]!.Trim().Length is 0 or > MostCharacters)
+            ? Bad
+            : null;
 
-    /// <summary>Returns the idempotency key, which must be valid; empty if there is none.</summary>
+    /// <summary>Returns the idempotency key; empty if there is none. Call <see cref="Check"/> first.</summary>
     public static ReadOnlyMemory<byte> Of(IHeaderDictionary headers) =>
         headers[KevaHeaders.IdempotencyKey] is { Count: > 0 } given ? Encoding.UTF8.GetBytes(given[0]!.Trim()) : default;
 
     /// <summary>
-    /// Deletes the kept answers to writes that the client will not repeat. This request does not wait for the result, and ignores invalid
-    /// keys, because the store deletes kept answers after some time anyway.
+    /// The store keeps the answers to writes in case a client retries. This method deletes the answers to the writes that the client will
+    /// not retry. It does not wait for the deletion, and ignores invalid idempotency keys, because a stored answer that is not deleted
+    /// expires anyway.
     /// </summary>
     public static void ForgetAnswered(HttpExchange exchange)
     {

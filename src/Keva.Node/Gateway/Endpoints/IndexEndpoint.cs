@@ -4,9 +4,9 @@ using Keva.Node.Dashboard;
 namespace Keva.Node.Gateway.Http;
 
 /// <summary>
-/// <c>GET /</c>: returns the dashboard to a browser. Other clients get a list of all paths, and examples of the most frequent requests.
+/// <c>GET /</c>: returns the dashboard to a browser. Other clients get a list of all paths, and examples of common requests.
 /// </summary>
-/// <param name="writeRoutes">Writes the list of paths as a property.</param>
+/// <param name="writeRoutes">Writes the list of paths as a JSON property.</param>
 internal sealed class IndexEndpoint(IKeyValueService service, DashboardPage page, Action<Utf8JsonWriter> writeRoutes)
 {
     public ValueTask HandleAsync(HttpExchange exchange)
@@ -37,7 +37,8 @@ internal sealed class IndexEndpoint(IKeyValueService service, DashboardPage page
         json.WriteString("locks"u8, """POST /v1/locks/{name} {"session":"…","wait":"10s"}; DELETE /v1/locks/{name}?session="""u8);
         json.WriteString("command"u8, $$"""POST / {"cmd":"{{string.Join('|', CommandForm.Names)}}","key":"…","val":"…"}""");
         json.WriteString("cluster"u8, "GET /v1/cluster, /v1/cluster/events; POST /v1/cluster/join, /leave, /remove, /down, /transfer"u8);
-        json.WriteString("gossip"u8, "GET /v1/members, /v1/monitor, /v1/rtt, /v1/info; POST /v1/event, /v1/query, /v1/keys, /v1/members/force-leave"u8);
+        json.WriteString(
+            "gossip"u8, "GET /v1/members, /v1/monitor, /v1/rtt, /v1/info; POST /v1/event, /v1/query, /v1/keys, /v1/members/force-leave"u8);
         json.WriteString("dashboard"u8, "GET / with Accept: text/html; GET /v1/dashboard, /v1/dashboard/keys?prefix=&after=&limit="u8);
         json.WriteString("health"u8, "GET /health/live, GET /health/ready, GET /v1/warnings, GET /metrics"u8);
         json.WriteString("description"u8, "GET /openapi.json"u8);

@@ -45,7 +45,7 @@ internal sealed class KeyPreconditions
     /// <param name="revision">The revision of the key's last change; 0 if the key does not exist.</param>
     public bool Allow(long revision) => match?.Has(revision) != false && noneMatch?.Has(revision) != true;
 
-    /// <summary>Returns the same conditions as a single condition for the store; null if a single one cannot express them.</summary>
+    /// <summary>Combines the conditions into a single condition for the store. Returns null if that is not possible.</summary>
     public Condition? AsCondition(ReadOnlyMemory<byte> key) => (match, noneMatch) switch
     {
         ({ IsAny: true }, null) => Condition.Exists(key),
@@ -54,7 +54,9 @@ internal sealed class KeyPreconditions
         _ => null,
     };
 
-    /// <summary>The revisions in a header. Leaves out tags that no key can have.</summary>
+    /// <summary>
+    /// The revisions that an <c>If-Match</c> or <c>If-None-Match</c> header lists. Entity tags that cannot be a key's revision are ignored.
+    /// </summary>
     private sealed record TagList(bool IsAny, long[] Revisions)
     {
         public static TagList? Read(StringValues header, bool takesWeak)
@@ -77,7 +79,9 @@ internal sealed class KeyPreconditions
         private static long? RevisionOf(EntityTagHeaderValue tag)
         {
             var text = tag.Tag.AsSpan().Trim('"');
-            return text is not ['0', _, ..] && long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var revision) ? revision : null;
+            return text is not ['0', _, ..] && long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var revision)
+                ? revision
+                : null;
         }
     }
 }

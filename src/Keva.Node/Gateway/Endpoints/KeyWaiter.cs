@@ -9,7 +9,10 @@ internal sealed class KeyWaiter(IKeyValueStore store)
     public static bool IsUnchanged(HttpExchange exchange, in ReadOutcome outcome) =>
         EntityTags.Matches(exchange.RequestHeaders.IfNoneMatch, exchange.EntityTagOf(outcome.Found ? outcome.ModRevision : 0));
 
-    /// <summary>Returns the key as soon as it differs from the state that the client knows, or unchanged when the time is over.</summary>
+    /// <summary>
+    /// Waits until the key differs from the state that the client knows, and returns the new state. If the wait times out, returns the
+    /// unchanged state.
+    /// </summary>
     /// <param name="exchange">The request. Its headers contain the state that the client knows.</param>
     /// <param name="outcome">The present state of the key.</param>
     public async Task<ReadOutcome> WaitAsync(HttpExchange exchange, ReadOnlyMemory<byte> key, ReadOutcome outcome, TimeSpan wait)
@@ -29,8 +32,8 @@ internal sealed class KeyWaiter(IKeyValueStore store)
                 return outcome with { Error = error };
             }
 
-            // The watch may report changes of other keys that begin with this key, or the node may no longer keep the changes. So read the
-            // key itself, which costs little.
+            // Do not rely on the changes that the watch reports. The watch also covers longer keys that begin with this key, and the node
+            // may have dropped the changes from its history. Read the key itself instead, which is cheap.
             do
             {
                 outcome = await store.GetAsync(key, outcome.Served);

@@ -4,7 +4,7 @@ using System.Security.Cryptography;
 
 namespace Keva.Node.Gateway.Http;
 
-/// <summary>Converts the ids of sessions to and from the form that clients use: 32 hexadecimal digits.</summary>
+/// <summary>Converts session ids to and from the form that clients use: 32 hexadecimal digits.</summary>
 internal static class SessionText
 {
     private const int Digits = 32;
@@ -12,7 +12,8 @@ internal static class SessionText
     public static string Of(UInt128 session) => session.ToString("x32", CultureInfo.InvariantCulture);
 
     /// <summary>
-    /// Returns a hash of the id in the same form. The hash lets people tell sessions apart, but cannot be used to end a session.
+    /// Returns a hash of the id, also as 32 hexadecimal digits. The hash lets people tell sessions apart, but cannot be used to end a
+    /// session.
     /// </summary>
     public static string HashOf(UInt128 session)
     {
@@ -23,13 +24,17 @@ internal static class SessionText
 
     /// <returns>An error, or null.</returns>
     public static KevaFailure? Read(ReadOnlySpan<char> text, out UInt128 session) =>
-        text.Length == Digits && UInt128.TryParse(text, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out session) && session != UInt128.Zero
+        text.Length == Digits
+        && UInt128.TryParse(text, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out session)
+        && session != UInt128.Zero
             ? null
             : RefuseAndClear(text, out session);
 
     private static KevaFailure RefuseAndClear(ReadOnlySpan<char> text, out UInt128 session)
     {
         session = UInt128.Zero;
-        return new KevaFailure(KevaError.BadRequest, $"'{ReadParameters.Shorten(text)}' is not the id of a session; POST /v1/sessions returns the id of a new session.");
+        return new KevaFailure(
+            KevaError.BadRequest,
+            $"'{ReadParameters.Shorten(text)}' is not the id of a session; POST /v1/sessions returns the id of a new session.");
     }
 }

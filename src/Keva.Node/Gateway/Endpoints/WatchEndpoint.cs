@@ -7,8 +7,9 @@ using Microsoft.AspNetCore.Http;
 namespace Keva.Node.Gateway.Http;
 
 /// <summary>
-/// <c>GET /v1/storage/watch</c>: reports changes of keys as they happen, until the client disconnects. The last event of a revision has the
-/// revision as its id. If a client reconnects to any node with this id, it misses no change and gets none twice.
+/// <c>GET /v1/storage/watch</c>: reports changes of keys as they happen, until the client disconnects. One revision can produce several
+/// events. The last of them has the revision as its event id. If a client reconnects to any node with this id, it misses no change and gets
+/// none twice.
 /// </summary>
 internal sealed class WatchEndpoint(KevaHttpOptions options)
 {
@@ -45,7 +46,7 @@ internal sealed class WatchEndpoint(KevaHttpOptions options)
             return;
         }
 
-        // The first event tells the client the revision after which it will miss no change.
+        // The first event gives the client a revision. The client will get every change after that revision.
         var stream = new ServerSentEvents(exchange);
         var sent = Math.Max(since ?? 0, watch.Missed.Revision);
         await SendAsync(stream, watch.Missed, since ?? 0);
@@ -60,8 +61,8 @@ internal sealed class WatchEndpoint(KevaHttpOptions options)
         {
             while (watch.Changes.TryRead(out var next))
             {
-                // If this node lags behind the one that the client watched before, the client would get changes that it already knows.
-                // Leave those changes out.
+                // This node may lag behind the node that served the client's previous watch. Skip the changes that the client has already
+                // received from that node.
                 await SendAsync(stream, next, sent);
                 sent = Math.Max(sent, next.Revision);
             }
@@ -80,7 +81,8 @@ internal sealed class WatchEndpoint(KevaHttpOptions options)
             var change = next.Changes[i];
             if (change.Revision > known)
             {
-                var isLast = change.Revision <= next.Revision && (i + 1 == next.Changes.Count || next.Changes[i + 1].Revision > change.Revision);
+                var isLast = change.Revision <= next.Revision
+                    && (i + 1 == next.Changes.Count || next.Changes[i + 1].Revision > change.Revision);
                 await stream.SendAsync(isLast ? change.Revision : null, NameOf(change.Kind), json =>
                 {
                     json.WriteString("key"u8, change.Record.Key.Span);
@@ -94,7 +96,7 @@ internal sealed class WatchEndpoint(KevaHttpOptions options)
         }
     }
 
-    // When a browser reconnects, it gives the last revision that it knows in a header. The header takes precedence over the URL, because
+    // When a browser reconnects, it sends the last revision that it knows in a header. The header takes precedence over the URL, because
     // the browser repeats the URL of its first request.
     private KevaFailure? Read(HttpExchange exchange, out byte[] prefix, out long? since)
     {
@@ -117,7 +119,9 @@ internal sealed class WatchEndpoint(KevaHttpOptions options)
                     failure = ReadRevision(value, out since);
                     break;
                 default:
-                    failure = new KevaFailure(KevaError.BadRequest, $"There is no query parameter '{ReadParameters.Shorten(name)}'; a watch takes 'prefix' and 'since'.");
+                    failure = new KevaFailure(
+                        KevaError.BadRequest,
+                        $"There is no query parameter '{ReadParameters.Shorten(name)}'; a watch takes 'prefix' and 'since'.");
                     break;
             }
         }
@@ -131,6 +135,8 @@ internal sealed class WatchEndpoint(KevaHttpOptions options)
     {
         var isNumber = long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number);
         revision = isNumber ? number : null;
-        return isNumber ? null : new KevaFailure(KevaError.BadRequest, "'since' must be a revision; the watch reports all changes after this revision.");
+        return isNumber
+            ? null
+            : new KevaFailure(KevaError.BadRequest, "'since' must be a revision; the watch reports all changes after this revision.");
     }
 }

@@ -3,16 +3,16 @@ using System.Threading.Channels;
 namespace Keva.Node.Gateway.Events;
 
 /// <summary>
-/// Keeps the latest events in the cluster, and reports new ones to watchers. Belongs to one actor. If a watcher does not read, its watch
-/// ends. The watcher may then start a new watch after the last event that it has read.
+/// Keeps the latest events in the cluster, and reports new ones to watchers. Only one actor may use an instance. If a watcher stops reading
+/// its events, its watch ends. The watcher may then start a new watch after the last event that it has read.
 /// </summary>
 /// <param name="wallClock">Returns the time for new events.</param>
 public sealed class ClusterEventLog(Func<DateTimeOffset> wallClock)
 {
-    /// <summary>How many events are kept for watchers that start later.</summary>
+    /// <summary>How many past events are kept, so that a watcher that starts later can still get them.</summary>
     public const int Kept = 200;
 
-    /// <summary>How many watchers there may be at a time.</summary>
+    /// <summary>The maximum number of concurrent watchers.</summary>
     public const int MostWatchers = 64;
 
     private readonly ClusterChangeDetector detector = new();

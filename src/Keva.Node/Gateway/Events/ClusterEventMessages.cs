@@ -2,12 +2,12 @@ using System.Threading.Channels;
 
 namespace Keva.Node.Gateway.Events;
 
-/// <summary>Report events in the cluster. The answer is <see cref="ClusterEventsWatched"/>.</summary>
+/// <summary>Asks the gateway to report events in the cluster. The answer is <see cref="ClusterEventsWatched"/>.</summary>
 /// <param name="Since">The last event that the watcher knows; null to get only new events.</param>
 /// <param name="Events">Receives the events. Only the actor that gets this message may write to the channel.</param>
 public sealed record WatchClusterEvents(long? Since, ChannelWriter<ClusterEvent> Events);
 
-/// <param name="Missed">The events after the given one; null if there are too many watchers.</param>
+/// <param name="Missed">The events after <see cref="WatchClusterEvents.Since"/>; null if there are too many watchers.</param>
 public sealed record ClusterEventsWatched(MissedEvents? Missed);
 
 /// <summary>The watcher does not need events any more.</summary>

@@ -2,13 +2,15 @@ namespace Keva.Node.Gateway.Locks;
 
 /// <summary>
 /// Keeps track of the requests for locks on this node. All requests of one session for the same lock share one place in the lock's queue.
-/// Only the last request that gives up may remove that place. If there is no leader at that time, this class removes the place later.
-/// Otherwise the session would get the lock without knowing it.
+/// That place is removed only when the last of these requests gives up. If there is no leader at that time, this class removes the place
+/// later. If the place stayed in the queue, the session would get the lock without knowing it.
 /// </summary>
 /// <param name="clock">Measures the pauses between attempts.</param>
 internal sealed class LockRequests(TimeProvider clock)
 {
-    /// <summary>How long this node tries to remove a place. After that, the place remains until its session ends.</summary>
+    /// <summary>
+    /// How long this node keeps trying to remove a place from a queue. After that, the place remains until its session ends.
+    /// </summary>
     private static readonly TimeSpan LongestTrying = TimeSpan.FromMinutes(10);
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
@@ -34,7 +36,7 @@ internal sealed class LockRequests(TimeProvider clock)
     }
 
     /// <summary>
-    /// Ends all waits. Returns when the sessions have left their queues, or when <paramref name="patience"/> is cancelled.
+    /// Ends all waits. Returns when the sessions have left the lock queues, or when <paramref name="patience"/> is cancelled.
     /// </summary>
     public async Task StopAsync(CancellationToken patience)
     {
@@ -48,7 +50,8 @@ internal sealed class LockRequests(TimeProvider clock)
     }
 
     /// <summary>
-    /// The request has a place in the queue. If an earlier request left this place behind, the new request is now responsible for it.
+    /// Called when the request gets a place in the queue. If an earlier request gave up but could not remove this place, the new request
+    /// takes the place over.
     /// </summary>
     internal void OnJoined(LockRequest request)
     {
@@ -58,7 +61,7 @@ internal sealed class LockRequests(TimeProvider clock)
         }
     }
 
-    /// <returns>Whether this was the last request of the session for the lock.</returns>
+    /// <returns>True if the session has no other open request for the lock.</returns>
     internal bool OnGivenUp(LockRequest request)
     {
         var who = (request.Session, request.Name);
@@ -84,7 +87,10 @@ internal sealed class LockRequests(TimeProvider clock)
         }
     }
 
-    /// <summary>Tries to remove the place again and again, until a newer request of the session takes the place over.</summary>
+    /// <summary>
+    /// Keeps trying to remove the request's place from the queue, for up to <see cref="LongestTrying"/>. Stops early if a newer request of
+    /// the session takes over the place.
+    /// </summary>
     /// <param name="request">The request that had the place.</param>
     /// <param name="leave">Removes the place. Returns false if that failed.</param>
     internal async Task LeaveLaterAsync(LockRequest request, Func<Task<bool>> leave)
@@ -136,7 +142,7 @@ internal sealed class LockRequests(TimeProvider clock)
     }
 }
 
-/// <summary>A request for a lock, until it gets the lock or gives up.</summary>
+/// <summary>A request for a lock. It lasts until it gets the lock or gives up.</summary>
 internal sealed class LockRequest(LockRequests requests, UInt128 session, string name) : IDisposable
 {
     private bool hasGivenUp;
@@ -145,10 +151,10 @@ internal sealed class LockRequest(LockRequests requests, UInt128 session, string
 
     public string Name => name;
 
-    /// <summary>The request has a place in the queue. An earlier request may have left this place behind.</summary>
+    /// <summary>Records that the request has a place in the queue. The place may be left over from an earlier request.</summary>
     public void Join() => requests.OnJoined(this);
 
-    /// <returns>Whether no other request of the session needs the place in the queue.</returns>
+    /// <returns>True if no other request of the session needs the place in the queue.</returns>
     public bool GiveUp()
     {
         hasGivenUp = true;

@@ -5,7 +5,9 @@ using GossipStatus = Keva.Serf.MemberStatus;
 
 namespace Keva.Node.Gossip.Http;
 
-/// <summary>Writes the gossip's data as JSON. Members have the same JSON as in Serf's own program.</summary>
+/// <summary>
+/// Writes the gossip's data as JSON. A member is written in the same JSON format as in the output of HashiCorp's <c>serf</c> command.
+/// </summary>
 internal static class GossipJson
 {
     public static void WriteMember(Utf8JsonWriter json, Member member)
@@ -35,7 +37,7 @@ internal static class GossipJson
         json.WriteEndObject();
     }
 
-    /// <summary>Writes the payload as text, or in base 64 if it is not valid UTF-8.</summary>
+    /// <summary>Writes the payload as text, or in base64 if it is not valid UTF-8.</summary>
     public static void WritePayload(Utf8JsonWriter json, ReadOnlySpan<byte> payload)
     {
         if (Utf8.IsValid(payload))

@@ -6,7 +6,7 @@ namespace Keva.Node.Gossip.Http;
 
 /// <summary>
 /// Reads the JSON object in the body of a request, strictly: a property that is unknown, appears twice or has the wrong type is refused,
-/// and the error names it. First read all properties, then check <see cref="Failure"/>.
+/// and the error names it. The caller should first read all properties, and then check <see cref="Failure"/>.
 /// </summary>
 internal sealed class GossipRequest
 {
@@ -35,7 +35,8 @@ internal sealed class GossipRequest
             var unknown = properties.Keys.FirstOrDefault(name => !known.Contains(name, StringComparer.Ordinal));
             return unknown is null
                 ? problem
-                : Bad($"There is no property '{Shorten(unknown)}'; this request has {string.Join(", ", known.Select(name => $"'{name}'"))}.");
+                : Bad(
+                    $"There is no property '{Shorten(unknown)}'; this request has {string.Join(", ", known.Select(name => $"'{name}'"))}.");
         }
     }
 
@@ -53,10 +54,10 @@ internal sealed class GossipRequest
         return body.Failure is { } failure ? (null, failure) : Parse(body.Bytes);
     }
 
-    /// <summary>Returns the text; null if there is none.</summary>
+    /// <summary>Returns the property's text; null if the property is missing.</summary>
     public string? Text(string name) => Find(name) is { } value ? TextOf(name, value) : null;
 
-    /// <summary>Returns the text. It is a failure if the text is missing or empty.</summary>
+    /// <summary>Returns the property's text. Sets <see cref="Failure"/> if the text is missing or empty.</summary>
     public string RequiredText(string name)
     {
         var text = Text(name);
@@ -79,7 +80,7 @@ internal sealed class GossipRequest
         return value is { ValueKind: JsonValueKind.True };
     }
 
-    /// <summary>Returns the whole number; null if there is none.</summary>
+    /// <summary>Returns the property's integer; null if the property is missing or invalid.</summary>
     public int? Number(string name, int least, int most)
     {
         if (Find(name) is not { } value)
@@ -96,7 +97,9 @@ internal sealed class GossipRequest
         return null;
     }
 
-    /// <summary>Returns bytes that are given as text in one property or as base 64 in the other; empty if both are missing.</summary>
+    /// <summary>
+    /// Reads bytes that the client may send either as text in one property, or as base64 in another. Empty if both properties are missing.
+    /// </summary>
     public byte[] Bytes(string textName, string base64Name)
     {
         var text = Text(textName);
@@ -109,7 +112,10 @@ internal sealed class GossipRequest
         return bytes ?? System.Text.Encoding.UTF8.GetBytes(text ?? "");
     }
 
-    /// <summary>Returns the bytes; null if there are none. An error does not repeat them, because they may be a secret.</summary>
+    /// <summary>
+    /// Decodes the property from base64; null if the property is missing or invalid. An error message never quotes the value, which may be
+    /// a secret.
+    /// </summary>
     public byte[]? Base64(string name)
     {
         if (Find(name) is not { } value)

@@ -31,7 +31,9 @@ internal sealed class InfoEndpoint(IGossipService gossip)
         WriteRuntime(json);
         WriteGossip(json, view);
         GossipJson.WriteTags(
-            json, view.Members.FirstOrDefault(member => member.Name == view.Name)?.Tags ?? new Dictionary<string, string>(StringComparer.Ordinal));
+            json,
+            view.Members.FirstOrDefault(member => member.Name == view.Name)?.Tags
+                ?? new Dictionary<string, string>(StringComparer.Ordinal));
         json.WriteEndObject();
         await exchange.SendJsonAsync();
     }
@@ -64,7 +66,7 @@ internal sealed class InfoEndpoint(IGossipService gossip)
         json.WriteEndObject();
     }
 
-    /// <summary>The architecture, by the name that Serf's program uses.</summary>
+    /// <summary>The architecture, by the name that HashiCorp's <c>serf</c> command uses.</summary>
     private static string ArchitectureName() => RuntimeInformation.OSArchitecture switch
     {
         Architecture.X64 => "amd64",

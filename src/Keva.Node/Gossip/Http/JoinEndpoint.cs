@@ -5,7 +5,7 @@ using Keva.Node.Remoting.Tcp;
 namespace Keva.Node.Gossip.Http;
 
 /// <summary>
-/// <c>POST /v1/cluster/join</c>: connects the gossip of this node with the node at an address, and with all nodes which that node knows.
+/// <c>POST /v1/cluster/join</c>: makes this node gossip with the node at the given address, and with all nodes which that node knows.
 /// </summary>
 internal sealed class JoinEndpoint(IGossipService gossip)
 {
@@ -36,5 +36,7 @@ internal sealed class JoinEndpoint(IGossipService gossip)
 
     private static KevaFailure? Refuse(string address) => PeerAddress.TryParse(address, out _, out _)
         ? null
-        : new KevaFailure(KevaError.BadRequest, "The property 'address' must be the address at which other nodes reach the node to join, as in 127.0.0.1:3700.");
+        : new KevaFailure(
+            KevaError.BadRequest,
+            "The property 'address' must be the address at which other nodes reach the node to join, as in 127.0.0.1:3700.");
 }

@@ -53,7 +53,8 @@ internal sealed class KeysEndpoint(IGossipService gossip)
         "list" when key is null => null,
         "list" => new KevaFailure(KevaError.BadRequest, "A list takes no 'key'."),
         "install" or "use" or "remove" when key is { Length: 16 or 24 or 32 } => null,
-        "install" or "use" or "remove" => new KevaFailure(KevaError.BadRequest, "The property 'key' must be 16, 24 or 32 bytes in base 64."),
+        "install" or "use" or "remove" =>
+            new KevaFailure(KevaError.BadRequest, "The property 'key' must be 16, 24 or 32 bytes in base 64."),
         _ => new KevaFailure(KevaError.BadRequest, "The property 'operation' is one of install, use, remove and list."),
     };
 

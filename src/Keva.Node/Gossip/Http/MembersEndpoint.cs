@@ -2,7 +2,9 @@ using Keva.Node.Gateway.Http;
 
 namespace Keva.Node.Gossip.Http;
 
-/// <summary><c>GET /v1/members</c>: returns the members as this node sees them, either all of them or those that match.</summary>
+/// <summary>
+/// <c>GET /v1/members</c>: returns the members as this node sees them, either all of them or those that match the request's filters.
+/// </summary>
 internal sealed class MembersEndpoint(IGossipService gossip)
 {
     private static readonly string[] Parameters = ["name", "status", "tag"];

@@ -25,7 +25,7 @@ internal sealed class MonitorEndpoint(IGossipService gossip)
         using var watch = await gossip.StartWatchingAsync(exchange.Aborted);
         var lines = new JsonLines(exchange);
 
-        // This line tells the client that it misses no event from here on.
+        // This first line of the response tells the client that the subscription is active, so all later events will be reported.
         await lines.WriteAsync(json => json.WriteString("event"u8, "watching"u8));
         await foreach (var news in watch.News.ReadAllAsync(exchange.Aborted))
         {

@@ -39,7 +39,10 @@ internal sealed class QueryEndpoint(IGossipService gossip)
         WantsAcknowledgements = !request.Flag("no_ack"),
     };
 
-    /// <summary>Refuses invalid regular expressions here, because other nodes would treat them as expressions that match no node.</summary>
+    /// <summary>
+    /// Refuses invalid regular expressions before the query is sent. The receiving nodes would report no error: the query would simply
+    /// match none of them.
+    /// </summary>
     private static KevaFailure? Refuse(QueryParameters parameters) =>
         parameters.Tags.Values.All(expression => BoundedExpression.TryCompile(expression, matchesWhole: false, out _))
             ? null

@@ -18,14 +18,16 @@ internal sealed class RoundTripEndpoint(IGossipService gossip)
 
         if (parameters.Last("from") is not { Length: > 0 } from)
         {
-            await exchange.SendErrorAsync(KevaError.BadRequest, "The query parameter 'from' is missing. The parameter 'to' is optional; its default is this node.");
+            await exchange.SendErrorAsync(
+                KevaError.BadRequest, "The query parameter 'from' is missing. The parameter 'to' is optional; its default is this node.");
             return;
         }
 
         var to = parameters.Last("to") ?? (await gossip.GetViewAsync(exchange.Aborted)).Name;
         foreach (var name in new[] { from, to })
         {
-            // The estimate from a member to itself exists as soon as the member has a coordinate.
+            // To check whether the member has a network coordinate, ask for the estimate from the member to itself. That estimate exists
+            // only if the coordinate does.
             if (await gossip.EstimateRoundTripAsync(name, name, exchange.Aborted) is null)
             {
                 await exchange.SendErrorAsync(KevaError.NotFound, $"Could not find a coordinate for node \"{name}\".");

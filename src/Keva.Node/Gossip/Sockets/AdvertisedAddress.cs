@@ -5,9 +5,9 @@ using System.Net.Sockets;
 namespace Keva.Node.Gossip.Sockets;
 
 /// <summary>
-/// Chooses the address at which other nodes reach this one. That is the address on which the node listens or, if it listens on all
-/// addresses, an address of this machine. If there are several, an IPv4 address that other machines can reach comes first, because not
-/// every node has IPv6.
+/// Chooses the address at which other nodes reach this one. Normally that is the address on which the node listens. If the node listens on
+/// all addresses, one of this machine's addresses is chosen. If there are several candidates, an IPv4 address that other machines can reach
+/// is preferred, because not every node has IPv6.
 /// </summary>
 internal static class AdvertisedAddress
 {

@@ -40,7 +40,8 @@ internal sealed class DatagramSockets : IAsyncDisposable
             {
                 bound.ForEach(static socket => socket.Dispose());
                 throw new IOException(
-                    $"cannot gossip on {endPoint} over UDP: {exception.Message}; stop what uses the port, or choose another keva_port", exception);
+                    $"cannot gossip on {endPoint} over UDP: {exception.Message}; stop what uses the port, or choose another keva_port",
+                    exception);
             }
         }
 
@@ -90,7 +91,8 @@ internal sealed class DatagramSockets : IAsyncDisposable
             {
                 try
                 {
-                    var received = await socket.ReceiveFromAsync(buffer.AsMemory(0, LongestDatagram), SocketFlags.None, anyone, stopping.Token);
+                    var received = await socket.ReceiveFromAsync(
+                        buffer.AsMemory(0, LongestDatagram), SocketFlags.None, anyone, stopping.Token);
                     using (Turns.BeginTurn())
                     {
                         onDatagram(Unmapped((IPEndPoint)received.RemoteEndPoint), buffer.AsMemory(0, received.ReceivedBytes).ToArray());
@@ -98,8 +100,8 @@ internal sealed class DatagramSockets : IAsyncDisposable
                 }
                 catch (SocketException) when (!stopping.IsCancellationRequested)
                 {
-                    // Some systems report here that an earlier datagram did not arrive. In case of a lasting error, the pause keeps this
-                    // loop from spinning.
+                    // On some operating systems, receiving fails if a datagram that this socket sent earlier was not delivered. If the
+                    // error persists, the pause keeps this loop from spinning.
                     await Task.Delay(PauseAfterError, stopping.Token);
                 }
             }

@@ -5,10 +5,10 @@ public sealed record GossipNetworkOptions
 {
     public static readonly GossipNetworkOptions Default = new();
 
-    /// <summary>How many streams that other nodes opened may exist at a time. The protocol code has the same limit.</summary>
+    /// <summary>The maximum number of incoming streams that are open at the same time. The protocol code has the same limit.</summary>
     public int MaxInboundStreams { get; init; } = 128;
 
-    /// <summary>How many streams that this node opened may exist at a time.</summary>
+    /// <summary>The maximum number of outgoing streams that are open at the same time.</summary>
     public int MaxOutboundStreams { get; init; } = 256;
 
     /// <summary>How many bytes may arrive on one stream: the largest message of the protocol, and its header.</summary>

@@ -5,8 +5,8 @@ using Keva.Node.Remoting.Tcp;
 namespace Keva.Node.Gossip.Sockets;
 
 /// <summary>
-/// Gossip over UDP and TCP, on the port to which other nodes connect. If a TCP connection on that port speaks gossip, the listener hands it
-/// over to this class.
+/// Gossip over UDP and TCP, on the same port as all other traffic between nodes. If a TCP connection on that port speaks the gossip
+/// protocol, the port's listener hands the connection over to this class.
 /// </summary>
 public sealed class SocketGossipNetwork(GossipNetworkOptions? options = null) : IGossipNetwork
 {
@@ -71,7 +71,8 @@ public sealed class SocketGossipNetwork(GossipNetworkOptions? options = null) : 
         return stream;
     }
 
-    public void Resolve(string address, Action<IReadOnlyList<IPEndPoint>, string?> resolved) => _ = Task.Run(() => ResolveAsync(address, resolved));
+    public void Resolve(string address, Action<IReadOnlyList<IPEndPoint>, string?> resolved) =>
+        _ = Task.Run(() => ResolveAsync(address, resolved));
 
     public async ValueTask DisposeAsync()
     {
@@ -96,7 +97,7 @@ public sealed class SocketGossipNetwork(GossipNetworkOptions? options = null) : 
     }
 
     /// <summary>Takes over a connection that the listener has accepted and that speaks gossip.</summary>
-    /// <param name="socket">Owned by the gossip from now on. If the connection is not taken, it is closed.</param>
+    /// <param name="socket">Owned by the gossip from now on. If this method returns false, it has closed the socket.</param>
     /// <param name="first">The bytes that were already read. The stream owns them from now on.</param>
     /// <returns>False if there are too many streams, or if the gossip has not started.</returns>
     internal bool TryAdopt(Socket socket, ReadOnlyMemory<byte> first)
@@ -154,7 +155,8 @@ public sealed class SocketGossipNetwork(GossipNetworkOptions? options = null) : 
         }
     }
 
-    private async Task RunAsync(SocketStream stream, IPEndPoint? dial, ReadOnlyMemory<byte> first, IGossipStreamEvents events, bool isInbound)
+    private async Task RunAsync(
+        SocketStream stream, IPEndPoint? dial, ReadOnlyMemory<byte> first, IGossipStreamEvents events, bool isInbound)
     {
         if (!await stream.RunAsync(dial, first, events))
         {
@@ -184,11 +186,16 @@ public sealed class SocketGossipNetwork(GossipNetworkOptions? options = null) : 
         }
         catch (Exception exception) when (exception is SocketException or OperationCanceledException or ObjectDisposedException)
         {
-            resolved([], exception is SocketException ? $"the name cannot be resolved: {exception.Message}" : "the name was not resolved in time");
+            resolved(
+                [],
+                exception is SocketException ? $"the name cannot be resolved: {exception.Message}" : "the name was not resolved in time");
         }
     }
 
-    /// <summary>Resolves a name. <c>localhost</c> becomes a single address, so that this machine is not joined twice.</summary>
+    /// <summary>
+    /// Resolves a name. <c>localhost</c> becomes a single address, so that the gossip does not contact the same node once over IPv4 and
+    /// again over IPv6.
+    /// </summary>
     private async Task<IPAddress[]> LookUpAsync(string host, CancellationToken cancellation)
     {
         if (string.Equals(host, "localhost", StringComparison.OrdinalIgnoreCase))

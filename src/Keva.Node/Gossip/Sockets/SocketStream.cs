@@ -6,7 +6,9 @@ using Keva.Node.Remoting.Tcp;
 
 namespace Keva.Node.Gossip.Sockets;
 
-/// <summary>A TCP connection that carries gossip, opened by either side. It has a limit on its bytes and on its lifetime.</summary>
+/// <summary>
+/// A TCP connection that carries gossip, opened by either side. Both the number of bytes that it may receive and its lifetime are limited.
+/// </summary>
 internal sealed class SocketStream : IGossipStream, IDisposable
 {
     private const int BufferBytes = 16 * 1024;
@@ -15,12 +17,12 @@ internal sealed class SocketStream : IGossipStream, IDisposable
     private readonly GossipNetworkOptions options;
     private readonly CancellationTokenSource lifetime;
 
-    // No limit is needed: the protocol writes only one or two messages, and limits their size itself.
+    // The channel needs no limit, because the protocol writes only one or two messages, and limits their size itself.
     private readonly Channel<ReadOnlyMemory<byte>> unsent = Channel.CreateUnbounded<ReadOnlyMemory<byte>>(new() { SingleReader = true });
     private volatile bool isConnected;
     private volatile bool isClosed;
 
-    /// <param name="socket">Connected or not. Owned by the stream.</param>
+    /// <param name="socket">The socket, which need not be connected yet. The stream owns it.</param>
     /// <param name="options">Limits and timeouts.</param>
     /// <param name="stopping">Cancelled when the network stops.</param>
     public SocketStream(Socket socket, GossipNetworkOptions options, CancellationToken stopping)
@@ -70,7 +72,7 @@ internal sealed class SocketStream : IGossipStream, IDisposable
         }
         catch (Exception exception) when (ConnectionErrors.Include(exception))
         {
-            // Peers crash, leave and are too slow. Gossip expects that.
+            // The peer may have crashed, left, or been too slow. Gossip tolerates a broken stream.
         }
 
         events.OnEnded();
@@ -99,8 +101,8 @@ internal sealed class SocketStream : IGossipStream, IDisposable
             }
         }
 
-        // If this side closed the socket while the other side is still sending, the connection would be reset, and bytes already sent could
-        // get lost.
+        // Shut down only the sending direction. Closing the socket while the other side is still sending would reset the connection, and
+        // bytes already sent could get lost.
         socket.Shutdown(SocketShutdown.Send);
         lifetime.CancelAfter(options.LingerTime);
     }

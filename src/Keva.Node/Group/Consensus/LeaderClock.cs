@@ -6,7 +6,7 @@ namespace Keva.Node.Consensus;
 
 /// <summary>
 /// The time with which a leader stamps time-dependent commands. Within a term, this time advances at a steady rate, even if somebody
-/// changes the machine's clock. So such a change makes no key expire too early.
+/// changes the machine's clock. So setting the clock ahead does not make keys expire too early.
 /// </summary>
 internal sealed class LeaderClock(TimeProvider clock)
 {
@@ -15,7 +15,7 @@ internal sealed class LeaderClock(TimeProvider clock)
     private long beganAt;
 
     /// <summary>
-    /// Returns the proposals as they enter the leader's log in this term: commands that depend on time contain the leader's time.
+    /// Returns the proposals with the leader's time stamped on each time-dependent command, ready to be appended to the log in this term.
     /// </summary>
     public IReadOnlyList<Proposal> Stamp(IReadOnlyList<Proposal> proposals, Term current)
     {
@@ -33,7 +33,9 @@ internal sealed class LeaderClock(TimeProvider clock)
         return [.. proposals.Select(proposal => proposal with { Payload = CommandCodec.WithTime(proposal.Payload, now) })];
     }
 
-    /// <summary>The time for a command that enters the leader's log in this term now, in milliseconds since 1970.</summary>
+    /// <summary>
+    /// Returns the leader's current time in this term, in milliseconds since 1970. New commands are stamped with this time.
+    /// </summary>
     public long NowIn(Term current)
     {
         if (current != term)

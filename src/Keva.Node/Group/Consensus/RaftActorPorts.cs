@@ -11,7 +11,7 @@ using Keva.Raft.Messages;
 namespace Keva.Node.Consensus;
 
 /// <summary>The actors that the consensus actor works with.</summary>
-/// <param name="Membership">Connects to the other nodes, and is told who is a member.</param>
+/// <param name="Membership">The actor that connects to the other nodes. The consensus tells it who is a member.</param>
 public sealed record RaftCollaborators(IActorRef Journal, IActorRef Store, IActorRef Snapshots, IActorRef Gateway, IActorRef Membership);
 
 /// <summary>Turns the driver's requests into messages to the actors that carry them out.</summary>
@@ -48,7 +48,8 @@ internal sealed class RaftActorPorts(RaftCollaborators actors, IActorRef self, A
 
     public void GiveUpReceive() => actors.Snapshots.Tell(GiveUpSnapshotReceive.Instance, self);
 
-    public void WriteChunk(long chunkNumber, ReadOnlyMemory<byte> data) => actors.Snapshots.Tell(new WriteSnapshotChunk(chunkNumber, data), self);
+    public void WriteChunk(long chunkNumber, ReadOnlyMemory<byte> data) =>
+        actors.Snapshots.Tell(new WriteSnapshotChunk(chunkNumber, data), self);
 
     public void Install(SnapshotDescription snapshot) => actors.Snapshots.Tell(new InstallSnapshot(snapshot), self);
 
@@ -67,5 +68,6 @@ internal sealed class RaftActorPorts(RaftCollaborators actors, IActorRef self, A
 
     void IMembershipPort.MembershipEnded() => actors.Membership.Tell(MembershipHasEnded.Instance, self);
 
-    void IMembershipPort.ChangeEnded(long requestId, ConfigurationRefusal refusal, string problem) => changeEnded(requestId, refusal, problem);
+    void IMembershipPort.ChangeEnded(long requestId, ConfigurationRefusal refusal, string problem) =>
+        changeEnded(requestId, refusal, problem);
 }

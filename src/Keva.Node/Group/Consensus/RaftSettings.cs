@@ -15,27 +15,29 @@ public sealed record RaftSettings
     public required TimeSpan HeartbeatInterval { get; init; }
 
     /// <summary>
-    /// If a node hears from no leader for this long, it becomes a candidate. A random time of up to the same length is added (§3.4). 10 ms
-    /// to 10 min. If keva.toml contains a <c>wait_time</c> for a node, that value counts for the node.
+    /// If a node hears from no leader for this long, it becomes a candidate. The node adds a random delay of up to the same length (Raft
+    /// dissertation, §3.4). 10 ms to 10 min. If keva.toml contains a <c>wait_time</c> for a node, that node uses it instead of this
+    /// setting.
     /// </summary>
     public required TimeSpan ElectionTimeout { get; init; }
 
-    /// <summary>The maximum size of the entries in one AppendEntries. A larger entry is sent alone. 1 KiB to 64 MiB.</summary>
+    /// <summary>The maximum total size of the entries in one AppendEntries. A larger entry is sent alone. 1 KiB to 64 MiB.</summary>
     public required int MaxAppendBytes { get; init; }
 
     /// <summary>The maximum number of unanswered AppendEntries per follower. 1 to 4096.</summary>
     public required int MaxInflightAppends { get; init; }
 
-    /// <summary>The maximum size of the unanswered AppendEntries per follower. 1 KiB to 1 GiB.</summary>
+    /// <summary>The maximum total size of the unanswered AppendEntries per follower. 1 KiB to 1 GiB.</summary>
     public required long MaxInflightBytes { get; init; }
 
     /// <summary>
-    /// The maximum size of the uncommitted entries that a leader holds. Beyond this, it refuses writes as busy. 64 KiB to 16 GiB.
+    /// The maximum total size of the uncommitted entries that a leader holds. Beyond this, it refuses writes as busy. 64 KiB to 16 GiB.
     /// </summary>
     public required long MaxUncommittedBytes { get; init; }
 
     /// <summary>
-    /// The maximum size of the committed entries that the store may still have to apply. Further entries wait in the log. 64 KiB to 16 GiB.
+    /// The maximum total size of the committed entries that the store has received but not applied yet. Further entries wait in the log. 64
+    /// KiB to 16 GiB.
     /// </summary>
     public required long MaxUnappliedBytes { get; init; }
 
@@ -48,22 +50,25 @@ public sealed record RaftSettings
     public required TimeSpan SnapshotRetryInterval { get; init; }
 
     /// <summary>
-    /// If a follower acknowledges nothing for this long, the leader gives up the transfer of the snapshot and begins a new one. 1 s to 1 h.
+    /// If a follower acknowledges nothing for this long, the leader abandons the snapshot transfer and starts a new transfer. 1 s to 1 h.
     /// </summary>
     public required TimeSpan SnapshotTransferTimeout { get; init; }
 
-    /// <summary>How many entries that are already in the checkpoint stay in the log, for slow followers. 0 to 100,000,000.</summary>
+    /// <summary>
+    /// How many entries the log keeps even though the checkpoint already covers them, so that slow followers can catch up from the log. 0
+    /// to 100,000,000.
+    /// </summary>
     public required long RetainedLogEntries { get; init; }
 
     /// <summary>
-    /// The maximum size of the entries that <see cref="RetainedLogEntries"/> keeps. Whichever of the two limits is reached first applies. 0
-    /// to 64 GiB.
+    /// The maximum total size of the entries that <see cref="RetainedLogEntries"/> keeps. Whichever of the two limits is reached first
+    /// applies. 0 to 64 GiB.
     /// </summary>
     public required long RetainedLogBytes { get; init; }
 
     /// <summary>
     /// By how much one node's clock may run faster than another's, as a fraction: 0.1 is ten percent. A lease is shorter than the election
-    /// timeout by this fraction. 0 to 0.9. Only lease reads depend on this (§6.4.1).
+    /// timeout by this fraction. 0 to 0.9. Only lease reads depend on this setting (Raft dissertation, §6.4.1).
     /// </summary>
     public required double LeaseClockDrift { get; init; }
 

@@ -15,14 +15,15 @@ internal sealed class TickCount(TimeSpan interval, TimeSpan now)
     public TimeSpan PlannedFor => last + (planned * interval);
 
     /// <summary>
-    /// Plans to wake up after this many ticks, because nothing is due before. The caller must call <see cref="Take"/> at
-    /// <see cref="PlannedFor"/>.
+    /// Plans the next wake-up this many ticks ahead. The caller passes the number of ticks until something is due. The caller must call
+    /// <see cref="Take"/> at <see cref="PlannedFor"/>.
     /// </summary>
     public void Plan(int ticks) => planned = Math.Max(1, ticks);
 
     /// <summary>
-    /// Returns the number of ticks since the last call, but at most as many as were planned. If the caller comes later, the process was
-    /// paused, and messages from that time are still waiting. These messages must be handled before an election may begin.
+    /// Returns the number of ticks since the last call, but at most as many as were planned. If more ticks have passed, the process was
+    /// paused, and messages that arrived during the pause are still waiting. Counting all ticks could start an election before these
+    /// messages are handled.
     /// </summary>
     public int Take(TimeSpan now)
     {

@@ -5,13 +5,14 @@ using Keva.Raft.Progress;
 namespace Keva.Node.Health;
 
 /// <summary>
-/// Judges the followers of a leader by what they acknowledge, and when. An open connection to a follower proves nothing, because the
-/// connections of a process that hangs stay open.
+/// Judges the health of a leader's followers by which entries they acknowledge, and how quickly. An open connection to a follower proves
+/// nothing, because a hung process keeps its connections open.
 /// </summary>
 internal sealed class FollowerWatch
 {
     /// <summary>
-    /// A follower that is silent for this long counts as not answering. Elections, and pauses of a busy machine, are shorter.
+    /// A follower that is silent for this long counts as not answering. An election, or a pause on a busy machine, takes less time than
+    /// this.
     /// </summary>
     public static readonly TimeSpan LongestSilence = TimeSpan.FromSeconds(2);
 
@@ -22,8 +23,8 @@ internal sealed class FollowerWatch
 
     private readonly SortedDictionary<NodeId, Track> tracks = [];
 
-    // Where the log ended at various times. The first mark is as old as the longest allowed lag, or dates from the moment when this node
-    // became leader.
+    // Samples of the leader's last log index, each with its time, oldest first. The first item was recorded about LongestLag ago. If this
+    // node has not led for that long, the first item is from the moment when it became leader.
     private readonly List<(TimeSpan At, LogIndex End)> marks = [];
     private TimeSpan began;
 
@@ -53,7 +54,7 @@ internal sealed class FollowerWatch
         }
     }
 
-    /// <param name="follower">What consensus knows about the follower.</param>
+    /// <param name="follower">What Raft knows about the follower.</param>
     /// <param name="isConnected">Whether this node has connections to the follower.</param>
     /// <param name="reported">
     /// What the follower has reported about its journal; null if it has sent no report recently. Older releases send none.
@@ -76,7 +77,8 @@ internal sealed class FollowerWatch
         {
             (false, _) => MemberStanding.Silent,
 
-            // A follower whose disk takes no writes may be unable to answer heartbeats: its new term is not on the disk.
+            // A follower whose disk takes no writes may be unable to answer heartbeats, because it must store a new term before it answers.
+            // So look at what the follower has reported about its disk before judging it as not answering.
             (_, JournalCondition.DiskFull) => MemberStanding.DiskFull,
             (_, JournalCondition.DiskStalls) => MemberStanding.DiskStalls,
             _ when now - track.HeardAt >= LongestSilence => MemberStanding.Silent,

@@ -13,7 +13,7 @@ namespace Keva.Node.Health;
 /// <param name="LastIndex">The end of this node's log.</param>
 /// <param name="Journal">Whether this node's journal takes writes.</param>
 /// <param name="IsConnected">Whether this node has connections to a member.</param>
-/// <param name="HasFailed">Whether gossip considers a member failed.</param>
+/// <param name="HasFailed">Says whether gossip considers the given member failed.</param>
 /// <param name="Now">The monotonic time.</param>
 internal sealed record HealthSigns(
     ClusterConfiguration Configuration,

@@ -7,9 +7,9 @@ using Keva.Raft.Messages;
 namespace Keva.Node.Health;
 
 /// <summary>
-/// Finds out how healthy the members are. Only the leader can do this: it knows what each member acknowledges, and each member reports its
-/// own disk and connections to it. The leader then tells all members, so that all nodes give the same answer. If a node has not heard from
-/// the leader recently, it does not know how healthy the others are.
+/// Finds out how healthy the members are. Only the leader can do this, because it knows what each member acknowledges. Each member also
+/// sends the leader a report about the member's disk and connections. The leader sends its findings to all members, so that all nodes show
+/// the same health status. If a node has not heard from the leader recently, it does not know how healthy the others are.
 /// </summary>
 internal sealed class HealthWatch(NodeId self)
 {
@@ -28,11 +28,12 @@ internal sealed class HealthWatch(NodeId self)
     public ClusterHealth Current { get; private set; } = ClusterHealth.Nothing;
 
     /// <summary>
-    /// The leader's time, as last received; null if no leader has sent its time. If this node leads, the time comes from this node itself.
+    /// The time that the leader stamps on log commands, as last received from the leader; null if no leader has sent its time. If this node
+    /// leads, the time comes from this node itself.
     /// </summary>
     public LogTime? Time { get; private set; }
 
-    /// <summary>Takes a report from another node. Returns false if the message is not a report.</summary>
+    /// <summary>Handles a health report from another node. Returns false if the message is not a report.</summary>
     public bool TryTake(NodeId from, RaftMessage message, TimeSpan now)
     {
         switch (message)
@@ -48,7 +49,7 @@ internal sealed class HealthWatch(NodeId self)
         }
     }
 
-    /// <summary>Judges the members anew, and sends reports that are due.</summary>
+    /// <summary>Reassesses the health of the members, and sends any reports that are due.</summary>
     /// <param name="signs">What this node knows.</param>
     /// <param name="send">Sends a report to a member. Reports may be lost.</param>
     public void Look(HealthSigns signs, Action<NodeId, RaftMessage> send)
@@ -86,15 +87,18 @@ internal sealed class HealthWatch(NodeId self)
         var links = standings.Keys.Where(Counts).SelectMany(BrokenLinksOf).Distinct().OrderBy(link => link.One).ThenBy(link => link.Other);
         return Report(signs, id => standings.GetValueOrDefault(id), [.. links]);
 
-        // Nobody has a connection to a member that does not answer. So a missing connection to such a member says nothing about the
-        // network.
+        // Ignore members that do not answer. Every connection to such a member is expected to be missing, so a missing connection does not
+        // indicate a network problem.
         bool Counts(NodeId id) => signs.Configuration.IsVoter(id) && standings.GetValueOrDefault(id) != MemberStanding.Silent;
 
         IEnumerable<BrokenLink> BrokenLinksOf(NodeId id) =>
             (ConditionOf(id, signs.Now)?.OutOfReach ?? []).Where(Counts).Select(other => BrokenLink.Between(id, other));
     }
 
-    /// <summary>Returns what a node can know without a leader: that a member is gone, but not that a member serves.</summary>
+    /// <summary>
+    /// Judges the members without a report from the leader. Without that report, this node can tell whether another member is reachable,
+    /// but not whether that member is healthy.
+    /// </summary>
     private HealthReport Guess(HealthSigns signs) => Report(
         signs,
         id => id == self ? StandingOf(signs.Journal)
@@ -153,7 +157,7 @@ internal sealed class HealthWatch(NodeId self)
 
     private void SendIfDue(HealthSigns signs, RaftMessage report, IEnumerable<NodeId> to, Action<NodeId, RaftMessage> send)
     {
-        // A message may contain a term only when that term is on the disk.
+        // This node may send a message only after it has stored the message's term on its disk.
         var isAllowed = report.Term > Term.Zero && report.Term <= signs.DurableTerm;
         var isRepeated = sent is { } last && last.Leadership == signs.Leadership
             && IsSame(last.Report, report) && signs.Now - last.At < BetweenReports;
@@ -169,7 +173,7 @@ internal sealed class HealthWatch(NodeId self)
         }
     }
 
-    // Records compare arrays by reference, so their own equality is not enough.
+    // The generated equality of C# records compares arrays by reference, so this method compares the arrays' elements itself.
     private static bool IsSame(RaftMessage one, RaftMessage other) => (one, other) switch
     {
         (ConditionReport left, ConditionReport right) => left.Journal == right.Journal && left.OutOfReach.SequenceEqual(right.OutOfReach),

@@ -5,12 +5,12 @@ namespace Keva.Node.Health;
 
 /// <summary>
 /// Knows whether this node's journal takes writes. The journal reports a full disk itself. It cannot report a disk that hangs, so this
-/// class looks at how long the disk operation under way has lasted.
+/// class looks at how long the current disk operation has lasted.
 /// </summary>
-/// <param name="busyFor">Gives how long the disk operation under way has lasted.</param>
+/// <param name="busyFor">Returns how long the current disk operation has lasted.</param>
 internal sealed class JournalWatch(Func<TimeSpan> busyFor)
 {
-    /// <summary>No usable disk needs longer for one operation.</summary>
+    /// <summary>If one disk operation takes this long, the disk counts as stalled. Any usable disk is faster.</summary>
     public static readonly TimeSpan LongestOperation = TimeSpan.FromSeconds(4);
 
     private StorageProblemKind? problem;

@@ -6,8 +6,8 @@ using Keva.Store.Checkpoints;
 namespace Keva.Node.State;
 
 /// <summary>
-/// Keeps the latest changes of keys in the checkpoint, so that watches can resume after a restart, and on a node that has received a
-/// snapshot. A checkpoint is taken between two entries of the log, so it contains either all changes of a revision or none.
+/// Saves a history of recent key changes as part of the checkpoint. With this history, watches can resume on a node that has restarted or
+/// has received a snapshot. A checkpoint is taken between two entries of the log, so it contains either all changes of a revision or none.
 /// </summary>
 /// <param name="mostBytes">How many bytes of changes are kept in memory.</param>
 internal sealed class CheckpointHistory(long mostBytes)
@@ -18,7 +18,7 @@ internal sealed class CheckpointHistory(long mostBytes)
     private Queue<(long Revision, byte[] Key)> kept = new();
     private (int Deleted, List<(long Revision, byte[] Key)> Added)? underWay;
 
-    /// <summary>The state was loaded from a checkpoint that contains these changes.</summary>
+    /// <summary>Called after the state was loaded from a checkpoint, with the changes that the checkpoint contains.</summary>
     public void Begin(long revision, IReadOnlyList<KeyChange> changes)
     {
         history.Begin(revision, changes);

@@ -13,7 +13,9 @@ public sealed record CheckpointLoaded(StateMachine State, ClusterConfiguration? 
 /// <summary>The checkpoint cannot be used. The message says why and what to do.</summary>
 public sealed record CheckpointRefused(string Problem);
 
-/// <summary>Builds the state on the checkpoint's thread while the checkpoint is read, and reports the result.</summary>
+/// <summary>
+/// Builds the store's state while the checkpoint is being read, and reports the result. Runs on the thread that reads the checkpoint.
+/// </summary>
 internal sealed class CheckpointLoading(Action<object> tell) : ICheckpointLoad
 {
     private StateMachineLoader? loader;

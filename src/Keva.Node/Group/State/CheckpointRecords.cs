@@ -13,11 +13,11 @@ internal static class CheckpointRecords
         new(record.Key, record.KeptValue, record.CreateRevision, record.ModRevision, record.KeptVersion);
 
     /// <summary>
-    /// Collects the changes for the checkpoint. Can run on any thread, and should not run on an actor's thread: it takes as long as serving
-    /// many thousands of requests.
+    /// Collects the changes for the checkpoint. This method is safe on any thread, but it should not run on an actor's thread, because it
+    /// takes as long as serving many thousands of requests.
     /// </summary>
     /// <param name="delta">The changed records of the store.</param>
-    /// <param name="past">The changes to the history in the checkpoint.</param>
+    /// <param name="past">The records to add to, or remove from, the history of key changes in the checkpoint.</param>
     public static CheckpointChange[] ChangesOf(CheckpointDelta delta, List<PastChange> past)
     {
         var changes = new CheckpointChange[delta.Count + past.Count];

@@ -4,7 +4,7 @@ using Keva.Journal;
 namespace Keva.Node.State;
 
 /// <summary>
-/// Asks the store to write everything that is applied by now to the checkpoint. The answer is <see cref="CheckpointBrought"/>.
+/// Asks the store to write a checkpoint that covers all entries applied so far. The answer is <see cref="CheckpointBrought"/>.
 /// </summary>
 public sealed record BringCheckpoint
 {
@@ -14,15 +14,17 @@ public sealed record BringCheckpoint
 /// <param name="Problem">Why the checkpoint could not be written; null if it was written.</param>
 public sealed record CheckpointBrought(StorageProblem? Problem);
 
-/// <summary>The actors that wait until the checkpoint contains an entry.</summary>
+/// <summary>
+/// Tracks the actors that are waiting for the checkpoint. Each actor waits until the checkpoint covers a certain log index.
+/// </summary>
 internal sealed class CheckpointWaits
 {
-    // Ordered by index, because later requests wait for later entries.
+    // The queue is automatically ordered by log index, because later requests wait for later entries.
     private readonly Queue<(long Index, IActorRef Asker)> waiting = new();
 
     public void Add(long index, IActorRef asker) => waiting.Enqueue((index, asker));
 
-    /// <summary>Answers the actors whose entry is in the checkpoint. If there is a problem, answers all.</summary>
+    /// <summary>Answers the actors whose log index the checkpoint now covers. If there is a problem, answers all actors.</summary>
     /// <returns>Whether any actor is still waiting.</returns>
     public bool Answer(long checkpointed, StorageProblem? problem = null)
     {

@@ -1,12 +1,12 @@
 namespace Keva.Node.State;
 
 /// <summary>
-/// Decides when to ask the consensus to delete the records that have expired. Every node asks, because every node may be the leader. Nodes
-/// that do not lead ignore the request, so this class need not know the leader.
+/// Decides when to ask the consensus to delete the records that have expired. Every node asks, because any node may be the leader. On any
+/// node other than the leader, the consensus actor ignores the request, so this class need not know the leader.
 /// </summary>
 internal sealed class DueEndings
 {
-    /// <summary>Records that expire at about the same time are deleted together.</summary>
+    /// <summary>The shortest time between two checks, so that records that expire at about the same time are deleted together.</summary>
     private static readonly TimeSpan ShortestPause = TimeSpan.FromMilliseconds(50);
 
     /// <summary>If expired records are still there after this time, the store asks the leader again to delete them.</summary>
@@ -17,7 +17,9 @@ internal sealed class DueEndings
 
     private long? planned;
 
-    /// <summary>Returns after how long to check again; null if the check is already planned, or if no record expires.</summary>
+    /// <summary>
+    /// Returns the time until the next check for expired records; null if the check is already planned, or if no record expires.
+    /// </summary>
     /// <param name="firstEnd">When the first record expires, in milliseconds since 1970; null if no record expires.</param>
     /// <param name="hasEnded">Whether a record was deleted since the last call because it had expired.</param>
     public TimeSpan? Plan(long? firstEnd, DateTimeOffset now, bool hasEnded)
@@ -31,7 +33,10 @@ internal sealed class DueEndings
         return WaitFor(end, now, ShortestPause);
     }
 
-    /// <summary>Called when it is time to check. Returns whether to ask the consensus now, and after how long to check again.</summary>
+    /// <summary>
+    /// Called when it is time to check. Returns whether to ask the consensus now to delete expired records, and the time until the next
+    /// check.
+    /// </summary>
     public (bool IsDue, TimeSpan? Wait) Look(long? firstEnd, DateTimeOffset now)
     {
         planned = firstEnd;

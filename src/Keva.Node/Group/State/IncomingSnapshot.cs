@@ -43,13 +43,14 @@ internal sealed class IncomingSnapshot(SnapshotDescription description)
                 return null;
             }
 
-            records[i++] = new CheckpointRecord(record.Key.ToArray(), record.Value.ToArray(), record.CreateRevision, record.ModRevision, record.Version);
+            records[i++] = new CheckpointRecord(
+                record.Key.ToArray(), record.Value.ToArray(), record.CreateRevision, record.ModRevision, record.Version);
         }
 
         return records;
     }
 
-    /// <summary>Returns the state if all chunks together match the header; otherwise null.</summary>
+    /// <summary>Returns the state if the received records match what the header announced; otherwise null.</summary>
     public StateMachine? Complete() => loader?.Complete().StateMachine;
 
     private bool TakeHeader(ReadOnlyMemory<byte> data)

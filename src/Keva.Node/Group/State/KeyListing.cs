@@ -4,17 +4,19 @@ using Keva.Store;
 namespace Keva.Node.State;
 
 /// <summary>
-/// Lists keys in pages. The cost of a page is one step for each key on it and one search for each common prefix into which a delimiter
-/// groups keys. It does not depend on the number of keys in the store.
+/// Lists keys in pages. The time to build a page depends on the number of items on the page, not on the number of keys in the store. If a
+/// delimiter groups keys under a common prefix, a single search in the tree of keys skips all keys of that group.
 /// </summary>
 public static class KeyListing
 {
     public const int MaxLimit = KeyRange.MaxLimit;
 
-    /// <summary>The keys and values of a page have at most this many bytes, unless a single key with its value has more.</summary>
+    /// <summary>
+    /// The maximum total size of the keys and values on a page. A page exceeds this size only if its first key and value alone are larger.
+    /// </summary>
     private const int MaxPageBytes = 4 * 1024 * 1024;
 
-    /// <summary>Returns a page for users. The caller is responsible for how recent the state is.</summary>
+    /// <summary>Returns a page for users. The caller must make sure that the state is recent enough.</summary>
     /// <param name="state">The state.</param>
     /// <param name="range">The keys.</param>
     /// <param name="clockIsBehindBy">How far the leader's time is ahead of this node's clock.</param>

@@ -3,8 +3,9 @@ using Keva.Store;
 namespace Keva.Node.State;
 
 /// <summary>
-/// Goes through the names that begin with a prefix, in the order of their bytes. A name is either a key or, if there is a delimiter, a
-/// common prefix that stands for many keys. Such a folded name costs only one search in the tree, however many keys it stands for.
+/// Iterates over the keys that begin with a prefix, in byte order. If a delimiter is given, keys that are identical up to the next
+/// delimiter are returned as one item, like a directory. Such an item is called a folded name, and a "name" is either a key or a folded
+/// name. A folded name costs only one search in the tree of keys, however many keys it stands for.
 /// </summary>
 internal ref struct KeyWalk
 {
@@ -19,7 +20,9 @@ internal ref struct KeyWalk
     /// <param name="state">The state. It must not change during the walk.</param>
     /// <param name="prefix">The prefix that the keys must have; empty for all keys.</param>
     /// <param name="after">The walk begins with the first name after this one; empty to begin with the first name.</param>
-    /// <param name="delimiter">Keys are folded up to the first delimiter after the prefix; empty for no folding.</param>
+    /// <param name="delimiter">
+    /// If a key contains this delimiter after the prefix, its folded name ends with the first such delimiter. Empty for no folding.
+    /// </param>
     public KeyWalk(StateMachine state, ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> after, ReadOnlySpan<byte> delimiter)
     {
         this.state = state;
@@ -27,7 +30,7 @@ internal ref struct KeyWalk
         this.after = after;
         this.delimiter = delimiter;
 
-        // If 'after' is or contains a folded name, the walk continues after all keys that begin with this name.
+        // If 'after' begins with a folded name, the walk skips all keys that begin with this name.
         if (after.StartsWith(prefix) && FoldedLengthOf(after) is > 0 and var length)
         {
             GoBehind(after[..length]);

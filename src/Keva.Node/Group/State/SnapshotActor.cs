@@ -21,7 +21,7 @@ public sealed class SnapshotActor : ReceiveActor
     private readonly ILogger logger;
     private readonly SortedDictionary<NodeId, ICheckpointSnapshot> outgoing = [];
 
-    // The followers whose snapshots are opened as soon as the checkpoint has everything that is applied now.
+    // The followers that wait for a snapshot. Their snapshots are opened as soon as the store has brought the checkpoint up to date.
     private readonly SortedSet<NodeId> waitingPeers = [];
     private readonly Queue<WriteSnapshotChunk> waitingChunks = new();
     private IActorRef consensus = ActorRefs.Nobody;
@@ -53,8 +53,9 @@ public sealed class SnapshotActor : ReceiveActor
     }
 
     /// <summary>
-    /// Whether a snapshot must contain everything that is applied when a follower needs it. This is true for replicas of a space. The space
-    /// may have no checkpoint yet, and a returning replica accepts no snapshot that is older than the data that it had before.
+    /// Whether the store must bring the checkpoint up to date before a follower gets it as a snapshot. This is true for replicas of a space
+    /// (a key prefix with its own Raft group), for two reasons. The space may have no checkpoint yet. Also, a node that once had a replica
+    /// of the space refuses a snapshot that is older than the data of that former replica.
     /// </summary>
     public bool NeedsLatest { get; init; }
 
@@ -111,7 +112,8 @@ public sealed class SnapshotActor : ReceiveActor
         Close(message.Peer);
         outgoing[message.Peer] = snapshot;
         NodeLog.SnapshotSending(logger, message.Peer.ToString(), snapshot.Metadata.Applied.Index.Value, snapshot.RecordCount);
-        consensus.Tell(new SnapshotOpened(message.Peer, new SnapshotDescription(snapshot.Metadata.Applied, snapshot.Metadata.Configuration)));
+        consensus.Tell(
+            new SnapshotOpened(message.Peer, new SnapshotDescription(snapshot.Metadata.Applied, snapshot.Metadata.Configuration)));
     }
 
     private void OnReadChunk(ReadSnapshotChunk message)
@@ -130,7 +132,8 @@ public sealed class SnapshotActor : ReceiveActor
         }
 
         var self = Self;
-        snapshot.Read(message.ChunkNumber - 1, reading => self.Tell(new ReadingDone(message.Peer, message.ChunkNumber, reading), ActorRefs.NoSender));
+        snapshot.Read(
+            message.ChunkNumber - 1, reading => self.Tell(new ReadingDone(message.Peer, message.ChunkNumber, reading), ActorRefs.NoSender));
     }
 
     private void OnReadingDone(ReadingDone message)
@@ -148,7 +151,8 @@ public sealed class SnapshotActor : ReceiveActor
             return;
         }
 
-        // The size of the chunk was limited when it was read. So all of its records go into one message.
+        // The chunk's size was already limited when the chunk was read from the checkpoint. So the writer needs no limit of its own, and
+        // puts all of the chunk's records into one message.
         var writer = new SnapshotChunkWriter(int.MaxValue);
         foreach (ref readonly var record in chunk.Records.AsSpan())
         {
@@ -279,8 +283,9 @@ public sealed class SnapshotActor : ReceiveActor
         consensus.Tell(SnapshotInstalled.Instance);
     }
 
-    // If the checkpoint can never be written again, all further attempts would fail, too. This node would lag behind for ever and seem
-    // healthy, so stop the node. A closed file is no reason to stop: it only means that a later snapshot has replaced this one.
+    // If the checkpoint can never be written again, every later attempt to receive a snapshot would fail, too. This node would lag behind
+    // forever while seeming healthy, so stop the node. StorageProblemKind.Closed is no reason to stop: it only means that a later snapshot
+    // has replaced the snapshot that was being received.
     private void FailReceive(StorageProblem problem)
     {
         if (!problem.IsTransient && problem.Kind != StorageProblemKind.Closed)

@@ -10,7 +10,7 @@ public sealed record StoreSettings
     /// <summary>The longest value, in bytes. 1 B to 32 MiB.</summary>
     public required int MaxValueBytes { get; init; }
 
-    /// <summary>How many bytes of changes are kept for watchers that reconnect. 0 B to 1 GiB.</summary>
+    /// <summary>How many bytes of recent key changes the store keeps for watchers that reconnect. 0 B to 1 GiB.</summary>
     public required long HistoryBytes { get; init; }
 
     internal static StoreSettings Bind(SettingsSection section) => new()

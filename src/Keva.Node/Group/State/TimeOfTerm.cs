@@ -2,7 +2,7 @@ namespace Keva.Node.State;
 
 /// <summary>
 /// Estimates the time that the leader stamps on new commands. Within a term, the leader's time advances at a steady rate, even if somebody
-/// changes the machine's clock. Records expire by this time, so a node must not use another clock to decide when they are due.
+/// changes the machine's clock. The leader's time decides when records expire, so a node must not use its own clock for that decision.
 /// </summary>
 internal sealed class TimeOfTerm(TimeProvider clock)
 {
@@ -10,7 +10,7 @@ internal sealed class TimeOfTerm(TimeProvider clock)
     private DateTimeOffset told;
     private long toldAt;
 
-    /// <summary>A command was applied.</summary>
+    /// <summary>Updates the estimate with the time in a log command that was just applied.</summary>
     /// <param name="of">The term of the command.</param>
     /// <param name="time">The time of the command, in milliseconds since 1970; 0 if it has none.</param>
     public void OnApplied(long of, long time)
@@ -29,8 +29,11 @@ internal sealed class TimeOfTerm(TimeProvider clock)
     }
 
     /// <param name="latest">The term of the last applied entry.</param>
-    /// <param name="heard">The time that the leader has told this node. It is a little late, because messages take time.</param>
-    public DateTimeOffset NowIn(long latest, DateTimeOffset heard) => latest == term && NowIn(latest) is var known && known > heard ? known : heard;
+    /// <param name="heard">
+    /// The leader's time, as reported to this node. The value is slightly out of date, because the report took time to arrive.
+    /// </param>
+    public DateTimeOffset NowIn(long latest, DateTimeOffset heard) =>
+        latest == term && NowIn(latest) is var known && known > heard ? known : heard;
 
     /// <param name="latest">The term of the last applied entry.</param>
     public DateTimeOffset NowIn(long latest) => latest == term ? told + clock.GetElapsedTime(toldAt) : clock.GetUtcNow();

@@ -3,12 +3,12 @@ using Keva.Store;
 namespace Keva.Node.Watching;
 
 /// <summary>
-/// Remembers the revision at which each key last changed, long after the history has dropped the values. So a watcher can know that it has
-/// missed nothing, however often other keys have changed since.
+/// Remembers the revision at which each key last changed, long after <see cref="KeyHistory"/> has dropped the change itself. So a watcher
+/// that reconnects can resume if the keys that it watches are unchanged, no matter how often other keys have changed meanwhile.
 /// </summary>
 /// <remarks>
-/// If many keys have the same prefix, only that prefix is remembered. An unchanged key may then count as changed, but a changed key never
-/// counts as unchanged.
+/// If many changed keys share a prefix, this class remembers only the prefix instead of each key. An unchanged key may then count as
+/// changed, but a changed key never counts as unchanged.
 /// </remarks>
 internal sealed class ForgottenChanges
 {
@@ -39,7 +39,8 @@ internal sealed class ForgottenChanges
     {
         foreach (var (beginning, revision) in changes)
         {
-            if (revision > since && (beginning.AsSpan().StartsWith(prefix) ? KeyWatchers.IsOf(prefix, beginning) : prefix.StartsWith(beginning)))
+            if (revision > since
+                && (beginning.AsSpan().StartsWith(prefix) ? KeyWatchers.IsOf(prefix, beginning) : prefix.StartsWith(beginning)))
             {
                 return true;
             }
@@ -49,8 +50,9 @@ internal sealed class ForgottenChanges
     }
 
     /// <summary>
-    /// Combines changes until no more than <paramref name="most"/> are left, and remembers the remaining ones. Each group of keys with the
-    /// same prefix gets an equal share of this limit, so that one busy group cannot crowd out the others.
+    /// Stores the changes in a limited number of dictionary entries (<paramref name="most"/>). If there are more changes, one entry for a
+    /// common prefix replaces the changes of several keys. Each group of keys with the same prefix gets an equal share of the entries, so
+    /// that one busy group cannot crowd out the others.
     /// </summary>
     /// <param name="sorted">The changes, ordered by key.</param>
     private void Summarize(ReadOnlySpan<(byte[] Beginning, long Revision)> sorted, int most)

@@ -3,12 +3,16 @@ using Keva.Store;
 
 namespace Keva.Node.Watching;
 
-/// <summary>The latest changes of keys, for watchers that reconnect. Contains all changes of a revision or none.</summary>
+/// <summary>
+/// The latest changes of keys, for watchers that reconnect. For each revision, the history contains either all changes or none.
+/// </summary>
 /// <param name="mostBytes">
-/// The maximum size of all changes together. Each change counts with its key, its value and some overhead. The last revision is always
-/// kept, however large it is.
+/// The maximum size of all changes together. The size of a change includes its key, its value and some overhead. The last revision is
+/// always kept, however large it is.
 /// </param>
-/// <param name="remembersKeys">Whether to remember which keys the dropped changes concerned. Only <see cref="Since"/> uses this.</param>
+/// <param name="remembersKeys">
+/// Whether to remember the keys of changes that are dropped from the history. Only <see cref="Since"/> uses this.
+/// </param>
 internal sealed class KeyHistory(long mostBytes, bool remembersKeys = true)
 {
     /// <summary>The memory that a change needs besides its key and its value.</summary>
@@ -16,12 +20,12 @@ internal sealed class KeyHistory(long mostBytes, bool remembersKeys = true)
 
     private readonly ForgottenChanges? forgotten = remembersKeys ? new() : null;
 
-    // A list instead of a queue, so that watchers who have missed little do not have to go through everything. Dropped changes stay at the
-    // front of the list and are removed in bulk, because each removal moves all other changes.
+    // This is a list and not a queue, so that a watcher's missed changes can be found without reading all older changes. Dropped changes
+    // stay at the front of the list and are removed in bulk, because each removal moves all other changes.
     private readonly List<KeyChange> changes = [];
     private int dropped;
 
-    // All changes after this revision are either in this history or among the forgotten ones.
+    // All changes after this revision are either in this history or summarized in ForgottenChanges.
     private long began;
 
     /// <summary>All changes after this revision are in this history.</summary>
@@ -34,7 +38,7 @@ internal sealed class KeyHistory(long mostBytes, bool remembersKeys = true)
 
     public long Bytes { get; private set; }
 
-    /// <summary>The bytes of all changes that were ever added.</summary>
+    /// <summary>The total size in bytes of all changes that were ever added.</summary>
     public long BytesAdded { get; private set; }
 
     /// <summary>Forgets everything, and starts again at this revision of the store.</summary>
@@ -94,7 +98,8 @@ internal sealed class KeyHistory(long mostBytes, bool remembersKeys = true)
         {
             if (MovedKeys.ReturningWith(change) is { IsEmpty: false } returned && MovedKeys.Overlap(prefix.Span, returned.Span))
             {
-                // The keys may have changed while they were in the other Raft group, and those changes are unknown.
+                // The watched keys belonged to a space for a while. A space has its own Raft group, so this group's history lacks the
+                // changes made during that time.
                 return null;
             }
 
@@ -107,7 +112,9 @@ internal sealed class KeyHistory(long mostBytes, bool remembersKeys = true)
         return missed;
     }
 
-    /// <summary>Returns the changes of all keys since the given revision, as far as the history still contains them.</summary>
+    /// <summary>
+    /// Returns the changes of all keys since the given revision. Changes that the history has already dropped are left out.
+    /// </summary>
     public IReadOnlyList<KeyChange> After(long revision) => changes[FirstAfter(revision)..];
 
     private int FirstAfter(long revision)

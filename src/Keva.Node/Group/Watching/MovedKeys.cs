@@ -3,8 +3,8 @@ using Keva.Store;
 namespace Keva.Node.Watching;
 
 /// <summary>
-/// Finds the changes with which keys move to another Raft group: when a space begins or ends. From then on, this group hears of no changes of
-/// these keys.
+/// Recognizes the changes that move keys to another Raft group. Keys move when a space (a key prefix with its own Raft group) is created or
+/// deleted. After a move, the old group sees no further changes of these keys.
 /// </summary>
 internal static class MovedKeys
 {
@@ -15,7 +15,7 @@ internal static class MovedKeys
     /// <summary>The prefix of the keys that this change brings back from another group; empty if it brings none.</summary>
     public static ReadOnlyMemory<byte> ReturningWith(in KeyChange change) => change.Kind == KeyChangeKind.Set ? default : PrefixIn(change);
 
-    /// <summary>Whether some keys can begin with both prefixes.</summary>
+    /// <summary>Whether one prefix begins with the other, so that a key can match both.</summary>
     public static bool Overlap(ReadOnlySpan<byte> one, ReadOnlySpan<byte> other) => one.StartsWith(other) || other.StartsWith(one);
 
     private static ReadOnlyMemory<byte> PrefixIn(in KeyChange change)

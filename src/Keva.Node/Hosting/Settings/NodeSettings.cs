@@ -21,10 +21,12 @@ namespace Keva.Node.Configuration;
 /// </summary>
 public sealed record NodeSettings
 {
-    /// <summary>The node's unique name: 1 to 64 characters of <c>A–Z a–z 0–9 . _ -</c>. The first one is a letter or a digit.</summary>
+    /// <summary>
+    /// The node's unique name: 1 to 64 characters of <c>A–Z a–z 0–9 . _ -</c>. The first character is a letter or a digit.
+    /// </summary>
     public required string Identity { get; init; }
 
-    /// <summary>The directory in which the node keeps its data. A relative path begins at the current directory.</summary>
+    /// <summary>The directory in which the node keeps its data. A relative path is resolved against the current directory.</summary>
     public required string WorkingDirectory { get; init; }
 
     /// <summary>
@@ -34,7 +36,7 @@ public sealed record NodeSettings
     public required string ClusterName { get; init; }
 
     /// <summary>
-    /// Whether no setting names the cluster. In that case, a joining node takes the name of the cluster to which its seeds belong.
+    /// True if the user has not set a cluster name. In that case, a joining node takes the name of the cluster to which its seeds belong.
     /// </summary>
     public bool AdoptsClusterName { get; init; }
 
@@ -45,13 +47,13 @@ public sealed record NodeSettings
     public required HostAndPort HttpEndpoint { get; init; }
 
     /// <summary>
-    /// The first members of a new cluster, including this node, ordered by name. Empty if the node joins an existing cluster
+    /// The initial members of a new cluster, including this node, ordered by name. Empty if the node joins an existing cluster
     /// (<see cref="JoinAddresses"/>). Only used while the working directory is empty.
     /// </summary>
     public required ImmutableArray<InitialMember> InitialMembers { get; init; }
 
     /// <summary>
-    /// The addresses of nodes through which this node finds an existing cluster; empty for a first member of a new cluster.
+    /// The addresses of nodes through which this node finds an existing cluster; empty for an initial member of a new cluster.
     /// </summary>
     public ImmutableArray<HostAndPort> JoinAddresses { get; init; } = [];
 

@@ -26,7 +26,7 @@ internal static class RaftOptionsFrom
             RetainedLogBytes = raft.RetainedLogBytes,
             LeaseFraction = 1 - raft.LeaseClockDrift,
 
-            // No read waits longer than its request may last.
+            // Raft gives up on a read when the client's request would time out anyway.
             ReadTimeoutTicks = Ticks(settings.Http.RequestTimeout, raft),
             SnapshotRetryTicks = Ticks(raft.SnapshotRetryInterval, raft),
             SnapshotTimeoutTicks = Ticks(raft.SnapshotTransferTimeout, raft),

@@ -8,12 +8,12 @@ using Keva.Node.Security.Tls;
 
 namespace Keva.Node.Configuration;
 
-/// <summary>Checks the rules between settings. Each setting alone is already valid.</summary>
+/// <summary>Checks the rules that involve more than one setting. Each setting has already been validated on its own.</summary>
 internal sealed class SettingsRules(Func<string, ConfigurationOrigin> originOf, List<ConfigurationProblem> problems)
 {
     /// <summary>
     /// Room in a frame for everything besides its main content, such as headers and the cluster's configuration. This is far more than
-    /// needed, so that the rule stays the same if the format changes.
+    /// needed, so that the minimum frame size can stay the same if the message format changes.
     /// </summary>
     private const long FrameAllowance = 64 * 1024;
 
@@ -30,7 +30,8 @@ internal sealed class SettingsRules(Func<string, ConfigurationOrigin> originOf, 
 
     private void CheckSecurity(SecuritySettings security, GossipSettings gossip)
     {
-        (string Path, string File)[] files = [("security.certificate", security.Certificate), ("security.key", security.Key), ("security.ca", security.Ca)];
+        (string Path, string File)[] files =
+            [("security.certificate", security.Certificate), ("security.key", security.Key), ("security.ca", security.Ca)];
         var given = files.Where(file => file.File.Length > 0).Select(file => file.Path).ToList();
         if (given.Count is > 0 and < 3)
         {
@@ -39,11 +40,14 @@ internal sealed class SettingsRules(Func<string, ConfigurationOrigin> originOf, 
         }
         else if (given.Count == 0 && security.Transition != TlsMode.Required)
         {
-            Report("security.transition", "security.transition leads to TLS, which needs security.certificate, security.key and security.ca");
+            Report(
+                "security.transition", "security.transition leads to TLS, which needs security.certificate, security.key and security.ca");
         }
         else if (given.Count > 0 && gossip.EncryptKey.IsEmpty)
         {
-            Report("security.certificate", "certificates do not encrypt gossip: set gossip.encrypt-key, too (gossip_key in [security]); keva keygen creates a key");
+            Report(
+                "security.certificate",
+                "certificates do not encrypt gossip: set gossip.encrypt-key, too (gossip_key in [security]); keva keygen creates a key");
         }
     }
 
@@ -53,7 +57,9 @@ internal sealed class SettingsRules(Func<string, ConfigurationOrigin> originOf, 
     {
         if ((database.Provider.Length == 0) != (database.ConnectionString.Length == 0))
         {
-            Report("journal.sql.provider", "journal.sql.provider and journal.sql.connection-string name a database together: set both, or neither");
+            Report(
+                "journal.sql.provider",
+                "journal.sql.provider and journal.sql.connection-string name a database together: set both, or neither");
         }
     }
 
@@ -67,7 +73,7 @@ internal sealed class SettingsRules(Func<string, ConfigurationOrigin> originOf, 
             "raft.tick-interval",
             raft.TickInterval);
 
-        // If a single heartbeat gets lost, a follower must not become a candidate.
+        // The loss of a single heartbeat must not be enough to make a follower start an election.
         Require(
             raft.HeartbeatInterval < raft.ElectionTimeout / 2,
             "raft.heartbeat-interval",
@@ -126,7 +132,7 @@ internal sealed class SettingsRules(Func<string, ConfigurationOrigin> originOf, 
         gossip.ProbeInterval);
 
     /// <summary>
-    /// When the node becomes a member, its tags in the gossip grow. If the tags were too long at that point, the node would stop. So check
+    /// When the node becomes a member, its gossip tags get longer. If the tags were too long at that point, the node would stop. So check
     /// their final size now.
     /// </summary>
     private void CheckTags(NodeSettings settings)
@@ -155,7 +161,7 @@ internal sealed class SettingsRules(Func<string, ConfigurationOrigin> originOf, 
             "raft.max-append-bytes",
             raft.MaxAppendBytes);
 
-        // The longest key with the longest value must fit into every limit, at least if no other write is waiting.
+        // Each of these limits must have room for at least one write of the longest key with the longest value.
         var largestWrite = (long)settings.Store.MaxKeyBytes + settings.Store.MaxValueBytes;
         foreach (var (path, size) in (ReadOnlySpan<(string, long)>)
         [
@@ -205,7 +211,8 @@ internal sealed class SettingsRules(Func<string, ConfigurationOrigin> originOf, 
             return;
         }
 
-        // Blame the setting from the later layer: the user chose its value when the other setting already had its value.
+        // Blame the setting that comes from the configuration layer with the higher precedence. The setting from the lower layer already
+        // had its value when the user added the conflicting override.
         var (origin, otherOrigin) = (originOf(path), originOf(otherPath));
         var blamed = otherOrigin.Kind > origin.Kind ? otherOrigin : origin;
         problems.Add(new ConfigurationProblem(

@@ -5,7 +5,7 @@ using Microsoft.AspNetCore.Http.Features;
 
 namespace Keva.Node.Gateway.Http;
 
-/// <summary>A user's connection. It counts towards the limit until its socket is closed.</summary>
+/// <summary>A user's connection. It counts towards the connection limit until its socket is closed.</summary>
 internal sealed class UserConnection(ConnectionContext inner, UserConnections connections) : ConnectionContext
 {
     private int hasLeft;

@@ -9,27 +9,27 @@ using Microsoft.Extensions.Logging;
 namespace Keva.Node.Gateway.Http;
 
 /// <summary>
-/// Accepts connections of users up to a limit, and closes all further connections at once. The process may open only a certain number of
-/// files, and the last of them are reserved for the node itself. Without these files, the node could not connect to other nodes. The
-/// listening socket would also keep reporting a connection that the node cannot accept.
+/// Accepts connections from users up to a limit, and closes all further connections at once. The process has a limited number of file
+/// descriptors, and some of them are reserved for the node itself. Without this reserve, users could take all descriptors, and the node
+/// could not connect to other nodes. The node would also keep trying, and failing, to accept the next incoming connection.
 /// </summary>
 internal sealed class UserConnections : IConnectionListenerFactory, IDisposable
 {
     /// <summary>
-    /// The maximum number of files that are reserved for connections to other nodes, for snapshots, and for other files that the node opens
-    /// later.
+    /// The maximum number of file descriptors that are reserved for connections to other nodes, for snapshots, and for other files that the
+    /// node opens later.
     /// </summary>
     private const int MostKeptFiles = 192;
 
     /// <summary>
-    /// This many users may connect even if they use reserved files. If the process may open very few files, the node itself may soon use up
-    /// all the files that are meant for users. But a node that no user can reach is useless.
+    /// This many users may connect even if their connections use file descriptors that are reserved for the node. If the process has very
+    /// few descriptors, the node itself may use up all unreserved ones. Without this exception, no user could then reach the node.
     /// </summary>
     private const int FewestUsers = 3;
 
     /// <summary>
-    /// If the server closes a connection while the client sends a request, the client cannot know what became of the request. So a server
-    /// that stops closes a connection after an answer, or after the client has sent no request for this long.
+    /// If the server closes a connection while the client sends a request, the client cannot know what became of the request. So when the
+    /// server shuts down, it closes each connection only after an answer, or after the client has sent no request for this long.
     /// </summary>
     private static readonly TimeSpan LongestPause = TimeSpan.FromMilliseconds(200);
 
@@ -46,27 +46,30 @@ internal sealed class UserConnections : IConnectionListenerFactory, IDisposable
 
     /// <param name="most">The maximum number of connections.</param>
     /// <param name="limitOfFiles">The maximum number of files that the process may have open; null if there is no limit.</param>
-    /// <param name="loggers">Gets a line about refused connections from time to time.</param>
+    /// <param name="loggers">Creates the logger that periodically reports refused connections.</param>
     /// <param name="metrics">Counts refused connections; null for no metrics.</param>
     public UserConnections(int most, int? limitOfFiles, ILoggerFactory loggers, RequestMetrics? metrics = null)
     {
         (this.most, this.limitOfFiles, this.metrics) = (most, limitOfFiles, metrics);
         rejections = new RejectionLog(loggers.CreateLogger("Keva.Http"), TimeProvider.System);
         whyNoMore = string.Create(CultureInfo.InvariantCulture, $"there are too many connections of users (http.max-connections is {most}");
-        whyNoMore += limitOfFiles is { } files ? string.Create(CultureInfo.InvariantCulture, $", and the process may open {files} files)") : ")";
+        whyNoMore += limitOfFiles is { } files
+            ? string.Create(CultureInfo.InvariantCulture, $", and the process may open {files} files)")
+            : ")";
 
         // The thread that reads a request also begins to serve it, and the thread that has the answer also sends it. Handlers must
         // therefore never block.
         var options = new SocketConnectionFactoryOptions { UnsafePreferInlineScheduling = true };
-        factory = new SocketConnectionContextFactory(options, loggers.CreateLogger("Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets"));
+        factory = new SocketConnectionContextFactory(
+            options, loggers.CreateLogger("Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets"));
     }
 
-    /// <summary>Whether the server accepts no more connections, and closes the open ones.</summary>
+    /// <summary>Whether the server has stopped accepting connections and is closing the open ones.</summary>
     public bool AreClosing => areClosing;
 
     /// <summary>
-    /// Reserves files for the node. Call this once the node has opened everything that it needs at the start. If there is room for fewer
-    /// connections than the settings allow, returns the number of connections that fit; otherwise null.
+    /// Reserves file descriptors for the node. Call this once the node has opened everything that it needs at the start. If the remaining
+    /// descriptors allow fewer connections than the settings do, returns the number of connections that they allow; otherwise null.
     /// </summary>
     public int? KeepFiles(int nextFile)
     {
@@ -108,7 +111,8 @@ internal sealed class UserConnections : IConnectionListenerFactory, IDisposable
     /// <summary>Accepts a connection. If there are too many, closes it and returns null.</summary>
     internal ConnectionContext? Admit(Socket socket)
     {
-        // The system gives each new file the lowest free number. So a high number shows that few files are left.
+        // The operating system gives each new socket the lowest free file descriptor. So a high descriptor number means that few
+        // descriptors are left.
         var file = limitOfFiles is null ? 0 : (int)socket.Handle;
         var users = Interlocked.Increment(ref open);
         if (users <= most && (file < firstKeptFile || users <= FewestUsers))
@@ -140,8 +144,8 @@ internal sealed class UserConnections : IConnectionListenerFactory, IDisposable
     }
 
     /// <summary>
-    /// Called after the last connection was accepted. From now on, each answer tells its client that the connection ends. Returns when all
-    /// clients have disconnected, or after a short pause.
+    /// Called after the server has stopped accepting connections. From now on, each response tells its client that the server will close
+    /// the connection. Returns when all clients have disconnected, or after a short timeout.
     /// </summary>
     internal async Task WaitForClientsToLeaveAsync(CancellationToken cancellation)
     {

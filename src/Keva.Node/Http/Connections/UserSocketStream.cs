@@ -7,8 +7,8 @@ using Keva.Node.Remoting.Tcp;
 namespace Keva.Node.Gateway.Http;
 
 /// <summary>
-/// A user's connection as the stream on which TLS works. Incoming data comes from the transport, which reads ahead and so notices at once
-/// when the client disconnects. Outgoing data goes directly to the socket. Only the methods that TLS uses are supported.
+/// Wraps a user's connection in a stream for TLS to run on. Incoming data comes from Kestrel's socket transport, which reads ahead and so
+/// notices at once when the client disconnects. Outgoing data goes directly to the socket. Only the methods that TLS uses are supported.
 /// </summary>
 internal sealed class UserSocketStream(PipeReader input, Socket socket) : Stream
 {
@@ -22,7 +22,7 @@ internal sealed class UserSocketStream(PipeReader input, Socket socket) : Stream
 
     public override long Position { get => throw new NotSupportedException(); set => throw new NotSupportedException(); }
 
-    /// <summary>If the buffer is empty, only waits until there is data.</summary>
+    /// <summary>If the caller's buffer has length zero, this method only waits until there is data.</summary>
     public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>
         input.TryRead(out var read) ? new ValueTask<int>(Take(read, buffer)) : WaitAsync(buffer, cancellationToken);
 
@@ -36,7 +36,7 @@ internal sealed class UserSocketStream(PipeReader input, Socket socket) : Stream
                 return FinishAsync(sending, buffer, cancellationToken);
             }
 
-            // The system usually has room for all bytes.
+            // The socket's send buffer usually has room for all bytes.
             var sent = sending.Result;
             return sent == buffer.Length ? ValueTask.CompletedTask : FinishAsync(new ValueTask<int>(sent), buffer, cancellationToken);
         }
@@ -71,7 +71,8 @@ internal sealed class UserSocketStream(PipeReader input, Socket socket) : Stream
     }
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    private async ValueTask<int> WaitAsync(Memory<byte> buffer, CancellationToken cancellation) => Take(await input.ReadAsync(cancellation), buffer);
+    private async ValueTask<int> WaitAsync(Memory<byte> buffer, CancellationToken cancellation) =>
+        Take(await input.ReadAsync(cancellation), buffer);
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
     private async ValueTask FinishAsync(ValueTask<int> sending, ReadOnlyMemory<byte> buffer, CancellationToken cancellation)
@@ -85,8 +86,8 @@ internal sealed class UserSocketStream(PipeReader input, Socket socket) : Stream
         }
         catch (Exception exception) when (ConnectionErrors.Include(exception))
         {
-            // The client has disconnected, and the reader of this stream notices the disconnect anyway. If this write failed, too, the
-            // server would log it as a fault in the program.
+            // The client has disconnected, and the reader of this stream notices the disconnect anyway. If this write threw an exception,
+            // the server would log that exception as a bug.
         }
     }
 }

@@ -3,7 +3,7 @@ using Keva.Journal.Directories;
 
 namespace Keva.Node.Journaling.Sql;
 
-/// <summary>Translates the exceptions of a database into problems of the log.</summary>
+/// <summary>Translates a database exception into a <see cref="StorageProblem"/>.</summary>
 internal static class DatabaseProblem
 {
     // SQLite's result codes (https://sqlite.org/rescode.html).
@@ -34,7 +34,8 @@ internal static class DatabaseProblem
         return new StorageProblem(kind, $"{journal}: {advice}. {cause.GetBaseException().Message}");
     }
 
-    // Keva.Node does not reference the package that defines this exception. Only some applications have that package.
+    // Uses reflection, because Keva.Node does not reference the package that defines SqliteException. Only some applications have that
+    // package.
     private static int? SqliteCodeOf(Exception? cause)
     {
         for (; cause is not null; cause = cause.InnerException)

@@ -33,17 +33,20 @@ public sealed class LogEventSerializer(ExtendedActorSystem system) : Serializer(
         BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(18), next.LastIndex);
         BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(26), next.Term);
         next.Payload.CopyTo(bytes.AsMemory(HeaderSize));
-        BinaryPrimitives.WriteUInt32LittleEndian(bytes.AsSpan(bytes.Length - ChecksumSize), Crc32C.Append(0, bytes.AsSpan(0, bytes.Length - ChecksumSize)));
+        BinaryPrimitives.WriteUInt32LittleEndian(
+            bytes.AsSpan(bytes.Length - ChecksumSize), Crc32C.Append(0, bytes.AsSpan(0, bytes.Length - ChecksumSize)));
         return bytes;
     }
 
     /// <summary>
-    /// Returns the event, or an <see cref="UnreadableEvent"/>. The caller reports it, because only the caller can name the log.
+    /// Returns the event, or an <see cref="UnreadableEvent"/>. The caller reports an unreadable event, because only the caller knows to
+    /// which log the event belongs.
     /// </summary>
     public override object FromBinary(byte[] bytes, Type type)
     {
         if (bytes.Length < HeaderSize + ChecksumSize
-            || BinaryPrimitives.ReadUInt32LittleEndian(bytes.AsSpan(bytes.Length - ChecksumSize)) != Crc32C.Append(0, bytes.AsSpan(0, bytes.Length - ChecksumSize)))
+            || BinaryPrimitives.ReadUInt32LittleEndian(bytes.AsSpan(bytes.Length - ChecksumSize)) != Crc32C.Append(
+                0, bytes.AsSpan(0, bytes.Length - ChecksumSize)))
         {
             return new UnreadableEvent("its checksum does not match its content");
         }

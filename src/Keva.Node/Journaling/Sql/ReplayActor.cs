@@ -4,12 +4,12 @@ using Akka.Persistence;
 namespace Keva.Node.Journaling.Sql;
 
 /// <summary>
-/// Asks a journal for events, collects all of them and sends them to its parent. Each attempt has an actor of its own, so late answers to
-/// an older attempt cannot be mistaken for answers to a newer one.
+/// Asks a journal for events, collects all of them and sends them to its parent. Each attempt to replay uses a new instance of this actor,
+/// so late answers to an older attempt cannot be mistaken for answers to a newer one.
 /// </summary>
 internal sealed class ReplayActor : ReceiveActor
 {
-    // A journal does not always report that its database hangs.
+    // The replay fails if the journal sends nothing for this long. A journal does not always report a hung database itself.
     private static readonly TimeSpan LongestSilence = TimeSpan.FromSeconds(30);
 
     private readonly List<IPersistentRepresentation> found = [];
@@ -34,7 +34,7 @@ internal sealed class ReplayActor : ReceiveActor
 /// <param name="Attempt">The number of the attempt.</param>
 /// <param name="Events">All requested events, in order.</param>
 /// <param name="Highest">
-/// The number of the log's last event, including deleted ones. May be 0 if that event is before the requested ones.
+/// The number of the log's last event, including deleted ones. May be 0 if the log ends before the requested range.
 /// </param>
 internal sealed record Replayed(int Attempt, IReadOnlyList<IPersistentRepresentation> Events, long Highest);
 

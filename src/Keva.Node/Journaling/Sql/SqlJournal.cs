@@ -14,8 +14,8 @@ using Keva.Node.Hosting;
 namespace Keva.Node.Journaling.Sql;
 
 /// <summary>
-/// Stores the log in a database, with Akka.Persistence.Sql. Only applications that use this feature have that package and its dependencies.
-/// So Keva refers to the package by name only, as Akka.NET does with all journals.
+/// Stores the log in a database, with Akka.Persistence.Sql. Only applications that store the log this way reference that package and its
+/// dependencies. So Keva has no reference to the package, and loads it by name at run time, as Akka.NET does with all journals.
 /// </summary>
 internal static class SqlJournal
 {
@@ -36,7 +36,7 @@ internal static class SqlJournal
 
     /// <summary>The configuration that the actor system needs when it is created.</summary>
     /// <param name="settings">The database to use.</param>
-    /// <param name="directory">Contains SQLite's file.</param>
+    /// <param name="directory">The directory that contains the SQLite database file.</param>
     public static Config ConfigurationOf(SqlJournalSettings settings, WorkingDirectory directory) => settings.IsBesideNode
         ? ConfigurationOf(Sqlite, ConnectionTo(directory.JournalPath))
         : ConfigurationOf(settings.Provider, settings.ConnectionString);
@@ -50,8 +50,8 @@ internal static class SqlJournal
     public static Config ConfigurationOf(string provider, string connection)
     {
         // The plugin's database calls block their threads, so they must not run on the threads of Keva's actors. The plugin's replay filter
-        // is not used: it would drop events that seem to come from two writers, and Keva itself checks whether events are missing. The
-        // plugin's circuit breaker is not wanted either: it would refuse writes for a while after the database is back.
+        // is not used: it would drop events that seem to come from two writers, and Keva itself checks whether events are missing. Keva
+        // also avoids the plugin's circuit breaker, which would keep refusing writes for a while after the database has recovered.
         return ConfigurationFactory.ParseString($$"""
             {{PluginId}} {
               class = "{{Plugin}}"
@@ -75,9 +75,12 @@ internal static class SqlJournal
 
     /// <param name="settings">The database to use.</param>
     /// <param name="retryInterval">How long the journal waits before it retries a failed write.</param>
-    /// <param name="directory">Contains the record of acknowledged events, and SQLite's file.</param>
+    /// <param name="directory">
+    /// The directory that contains the SQLite database file, and the file that records which events were acknowledged.
+    /// </param>
     /// <param name="counters">Receives the journal's statistics.</param>
-    public static JournalPlugin Open(SqlJournalSettings settings, TimeSpan retryInterval, WorkingDirectory directory, JournalCounters counters)
+    public static JournalPlugin Open(
+        SqlJournalSettings settings, TimeSpan retryInterval, WorkingDirectory directory, JournalCounters counters)
     {
         var name = settings.IsBesideNode ? directory.JournalPath : "the database of journal.sql";
         if (settings.IsBesideNode)

@@ -16,7 +16,7 @@ namespace Keva.Node.Journaling.Sql;
 /// </summary>
 internal sealed class SqlJournalActor : ReceiveActor, IWithTimers
 {
-    // Longer than the plugin itself waits for its database (SqlJournal.ConfigurationOf).
+    // The timeout for one request to the database. It is longer than the plugin's own timeout (see SqlJournal.ConfigurationOf).
     private static readonly TimeSpan LongestStep = TimeSpan.FromSeconds(30);
 
     // If there are no writes, this is how often the journal probes the database. A node must know whether its database works before it has
@@ -49,7 +49,8 @@ internal sealed class SqlJournalActor : ReceiveActor, IWithTimers
         });
         Receive<WriteMessageSuccess>(message => OnWritten(message.ActorInstanceId, message.Persistent.SequenceNr));
         Receive<WriteMessageFailure>(message => OnFailed(message.ActorInstanceId, message.Cause));
-        Receive<WriteMessageRejected>(message => throw new JournalFailedException($"{setup.Name} cannot keep the log: {message.Cause.Message}", message.Cause));
+        Receive<WriteMessageRejected>(message =>
+            throw new JournalFailedException($"{setup.Name} cannot keep the log: {message.Cause.Message}", message.Cause));
         Receive<Replayed>(OnReplayed);
         Receive<ReplayFailed>(message => OnFailed(message.Attempt, message.Cause));
         Receive<DeleteMessagesSuccess>(message => OnDeleted(message.ToSequenceNr));
@@ -58,7 +59,7 @@ internal sealed class SqlJournalActor : ReceiveActor, IWithTimers
         Receive<TryAgain>(_ => Repeat());
         Receive<ProbeDue>(_ => Probe());
 
-        // These messages are ignored: the plugin also reports each event.
+        // These messages about whole batches can be ignored, because the plugin also reports the outcome of each single event.
         Receive<WriteMessagesSuccessful>(_ => { });
         Receive<WriteMessagesFailed>(_ => { });
     }
@@ -74,7 +75,11 @@ internal sealed class SqlJournalActor : ReceiveActor, IWithTimers
         foreach (var write in message.Messages.Cast<AtomicWrite>())
         {
             setup.Counters.Handed();
-            queue.Add(new HandedWrite(write.PersistenceId, (IReadOnlyList<IPersistentRepresentation>)write.Payload, message.PersistentActor, message.ActorInstanceId));
+            queue.Add(new HandedWrite(
+                write.PersistenceId,
+                (IReadOnlyList<IPersistentRepresentation>)write.Payload,
+                message.PersistentActor,
+                message.ActorInstanceId));
         }
 
         Continue();
@@ -154,7 +159,8 @@ internal sealed class SqlJournalActor : ReceiveActor, IWithTimers
     private void Persisted(SqlStep.Write write)
     {
         setup.Tail.Acknowledge(JournalPlugin.GroupOf(write.PersistenceId), write.LastSequence);
-        setup.Counters.Committed(new JournalCommit(write.Writes.Count, write.Events.Count, write.PayloadBytes, setup.Now() - began, IsLast: !queue.HasWrites));
+        setup.Counters.Committed(
+            new JournalCommit(write.Writes.Count, write.Events.Count, write.PayloadBytes, setup.Now() - began, IsLast: !queue.HasWrites));
         foreach (var (_, events, writer, instance) in write.Writes)
         {
             writer.Tell(WriteMessagesSuccessful.Instance);
@@ -180,7 +186,7 @@ internal sealed class SqlJournalActor : ReceiveActor, IWithTimers
             return;
         }
 
-        // Ignore all further answers to this attempt.
+        // Changing the attempt number makes this actor ignore any late answers to the current attempt.
         attempt++;
         setup.Counters.Ended();
         Timers.Cancel(nameof(StepTakesTooLong));
@@ -205,7 +211,8 @@ internal sealed class SqlJournalActor : ReceiveActor, IWithTimers
     {
         if (underWay is SqlStep.Write write)
         {
-            // This request asks for no events. The journal's answer contains the number of its last event in any case.
+            // Ask the journal to replay an empty range of events. Its answer still contains the number of the last stored event, which
+            // shows whether the failed write reached the database.
             attempt++;
             Ask(write.PersistenceId, (write.LastSequence, write.LastSequence - 1, 0));
         }
@@ -320,7 +327,7 @@ internal sealed class SqlJournalActor : ReceiveActor, IWithTimers
 /// <param name="Name">The journal's name in error messages.</param>
 /// <param name="Open">Finds the journal of Akka.Persistence.</param>
 /// <param name="Tail">Records, outside of the database, which events were acknowledged. Owned by the actor.</param>
-/// <param name="RetryInterval">Time between two attempts of a failed step.</param>
+/// <param name="RetryInterval">How long to wait before retrying a failed request to the database.</param>
 /// <param name="Counters">Receives the journal's statistics.</param>
 /// <param name="Now">Returns the monotonic time.</param>
 internal sealed record SqlJournalSetup(

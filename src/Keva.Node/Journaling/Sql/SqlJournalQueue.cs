@@ -33,16 +33,17 @@ internal sealed record HandedWrite(string PersistenceId, IReadOnlyList<IPersiste
 }
 
 /// <summary>
-/// Decides which request the database gets next. Replays go first. Then come writes: all waiting writes go together. Between two groups of
-/// writes, the database deletes a small part of the events that are to be deleted.
+/// Decides which request the database gets next. Replays go first. Writes come next, and waiting writes are combined into one request. A
+/// deletion is split into small parts, which alternate with the write requests.
 /// </summary>
 internal sealed class SqlJournalQueue
 {
-    // The limits for combining writes: a statement with this much data is still quick. A single write may exceed them.
+    // Writes are combined into one request up to these limits, which are low enough that the SQL statement runs quickly. A single write may
+    // exceed the limits.
     private const int MostEvents = 200;
     private const long MostBytes = 1 << 20;
 
-    // Events are deleted in batches of this size, because a write may have to wait for one batch.
+    // Events are deleted in batches of this size. The batches are small because a write may have to wait for the current batch to finish.
     private const int DeletedAtOnce = 200;
 
     private readonly Queue<ReplayMessages> replays = new();

@@ -5,13 +5,14 @@ using Keva.Raft;
 namespace Keva.Node.Remoting.Associations;
 
 /// <summary>
-/// The address of a node in Akka.Remote. It names the node's identity and not its place in the network. Akka drops a message unless its
-/// address equals the receiver's own, letter for letter, and it remembers the state of each address. Because these addresses name
-/// identities, nodes can move, swap places, or return without their data.
+/// The address of a node in Akka.Remote. It contains the node's name and id, and not its network address. Akka drops a message unless the
+/// destination address exactly equals the receiver's own address. Akka also keeps state for each address. Because the address is based on
+/// the id, neither behavior causes trouble when nodes get new network addresses, swap addresses with each other, or restart after losing
+/// their data.
 /// </summary>
 internal static class AkkaAddress
 {
-    // The node's real address is looked up, so any valid port will do.
+    // Nobody connects to this port, because Keva looks up the node's network address separately. So any valid port will do.
     private const int Port = 1;
     private const int MostNameLetters = 40;
     private const int IdLetters = 16;
@@ -20,7 +21,8 @@ internal static class AkkaAddress
     public const string System = "keva";
 
     /// <summary>
-    /// Akka's host names are in lower case. Two names may become equal by this change, but the node's id makes the result unique.
+    /// Converts a node's name to a host name for Akka, which must be in lower case. Two names may become equal in the conversion, so the
+    /// host name ends with the node's id.
     /// </summary>
     public static string HostOf(string name, NodeId node)
     {

@@ -6,15 +6,19 @@ using Keva.Node.Remoting.Tcp;
 namespace Keva.Node.Remoting.Associations;
 
 /// <summary>
-/// One of the lanes between nodes. To Akka.Remote, each lane is a transport with associations of its own. Keva itself opens the connections
-/// and exchanges greetings, because a node must know who answers before it can address messages. Keva then offers the connection here, and
-/// Akka takes it. On the lane that only Akka uses, Akka asks Keva to open a connection when it needs one.
+/// A lane: the connections to other nodes that carry one kind of traffic (see <see cref="PeerLane"/>). To Akka.Remote, each lane is a
+/// transport with associations of its own. Keva itself opens the connections and exchanges greetings, because a node must know the id of
+/// the node at the other end before it can address messages to that node. Keva then passes the connection to <see cref="Offer"/>, and Akka
+/// takes it from there. The lane that carries ordinary Akka actor messages is an exception. On that lane, Keva opens a connection only when
+/// Akka asks for one.
 /// </summary>
 /// <param name="scheme">The scheme of addresses on this lane.</param>
 /// <param name="ownHost">This node's host name in such addresses.</param>
 /// <param name="maxPayloadBytes">The largest payload.</param>
 /// <param name="traffic">Counts the traffic on this lane.</param>
-/// <param name="dial">Connects to a node; null if connections are offered instead.</param>
+/// <param name="dial">
+/// Connects to a node when Akka asks for a connection; null if the lane gets its connections through <see cref="Offer"/>.
+/// </param>
 internal sealed class AssociationLane(
     string scheme, string ownHost, int maxPayloadBytes, PeerTraffic traffic, Func<Address, Task<GreetedSocket>>? dial = null)
 {
@@ -34,12 +38,15 @@ internal sealed class AssociationLane(
     /// <summary>Another node's address on the lane, in the form that Akka's actor paths use.</summary>
     public Address AddressOf(PeerHello remote) => AkkaAddress.Of($"akka.{scheme}", AkkaAddress.HostOf(remote.Name, remote.Node));
 
-    /// <summary>Keeps a connection that this node has opened until Akka wants to send something to the other node.</summary>
+    /// <summary>
+    /// Stores a connection that this node has opened. Akka takes the connection when it first has something to send to the other node.
+    /// </summary>
     public SocketAssociation Offer(GreetedSocket connection)
     {
-        // Report every end of this connection to Akka as a shutdown. After any other kind of end, Akka remembers the other node's actor
-        // system. If that node then restarts and connects, Akka stops its writer for the node and drops the messages that wait in the
-        // writer. Akka needs to remember the actor system only to resend system messages, and offered connections carry none.
+        // However this connection ends, report the end to Akka as a shutdown. After any other kind of end, Akka remembers the other node's
+        // actor system. If that node then restarts and connects, Akka stops the actor that writes to the node, and drops that actor's
+        // unsent messages. Akka needs to remember the actor system only to resend system messages, and connections passed to Offer never
+        // carry system messages.
         var association = Associate(connection, DisassociateInfo.Shutdown);
         var host = association.RemoteAddress.Host!;
         if (offered.TryRemove(host, out var older))
@@ -67,8 +74,9 @@ internal sealed class AssociationLane(
             return association;
         }
 
-        // Akka asks for a connection only if it has none. If a node restarts while Akka connects to it, Akka stops the actor that waits for
-        // the connection, and then nobody ever writes to that connection. Closing the connection makes this node connect again.
+        // Akka asks for a connection only if it has none. So if Akka has taken a connection to this host before, Akka must have lost that
+        // connection. This happens if the other node restarts while Akka connects to it: Akka then stops the actor that was to receive the
+        // connection, so no actor owns the connection. Close the lost connection, which makes this node connect again.
         if (taken.TryRemove(host, out var lost))
         {
             lost.LetGo();

@@ -4,7 +4,7 @@ using Akka.Remote.Transport;
 
 namespace Keva.Node.Remoting.Associations;
 
-/// <summary>Gives the transports of an actor system access to their lanes.</summary>
+/// <summary>Gives each transport of Akka.Remote access to its <see cref="AssociationLane"/>.</summary>
 /// <param name="lanes">The lanes, by scheme.</param>
 internal sealed class RemotingSetup(IReadOnlyDictionary<string, AssociationLane> lanes) : Akka.Actor.Setup.Setup
 {
@@ -21,8 +21,9 @@ internal sealed class LaneTransport : Transport
 
     public LaneTransport(ActorSystem system, Config config)
     {
-        // With passive connections, one connection serves both directions. If both nodes connect at the same time after a restart, each
-        // could send on one connection while the other listens on the other one, and the nodes would never recover from that state.
+        // Akka's passive connections must be off, because they make one connection serve both directions. If both nodes connect at the same
+        // time after a restart, there are two connections. Each node could then send on the connection that the other node does not read,
+        // and the nodes would never recover.
         if (system.Settings.Config.GetBoolean("akka.remote.use-passive-connections"))
         {
             throw new ConfigurationException("akka.remote.use-passive-connections must be off");

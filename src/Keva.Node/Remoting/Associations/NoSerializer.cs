@@ -6,8 +6,9 @@ using Akka.Serialization;
 namespace Keva.Node.Remoting.Associations;
 
 /// <summary>
-/// Replaces those serializers of Akka that create objects of any type that a message names. Without an application, nodes never send such
-/// messages, and an attacker who reaches the port could run code with them.
+/// Replaces the Akka serializers that instantiate whatever type a message names. With those serializers, an attacker who can reach the port
+/// could run arbitrary code. Only standalone nodes use this replacement, because they never need those serializers. Nodes that are embedded
+/// in an application do not use it.
 /// </summary>
 internal sealed class NoSerializer(ExtendedActorSystem system) : Serializer(system)
 {

@@ -7,8 +7,8 @@ using Keva.Node.Security.Tls;
 namespace Keva.Node.Remoting.Associations;
 
 /// <summary>
-/// Remembers at which network address each node answered last. Akka.Remote addresses nodes by identity only, so the connections that Akka
-/// opens itself look up the network address here.
+/// Remembers at which network address each node answered last. Akka.Remote addresses nodes by identity only, so when Akka asks for a
+/// connection, this class looks up the network address.
 /// </summary>
 internal sealed class NodePlaces(PeerNetworkOptions options, PeerTls? tls)
 {

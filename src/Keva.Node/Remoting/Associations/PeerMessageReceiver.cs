@@ -31,7 +31,7 @@ internal sealed class PeerMessageReceiver : MinimalActorRef
         provider.RegisterTempActor(receiver, receiver.Path);
     }
 
-    /// <summary>The receiver of the node at this address.</summary>
+    /// <summary>Returns a reference to the message receiver on the node with this address.</summary>
     public static IActorRef At(ActorSystem system, Address node) =>
         ((ExtendedActorSystem)system).Provider.ResolveActorRef(new RootActorPath(node) / "temp" / Name);
 

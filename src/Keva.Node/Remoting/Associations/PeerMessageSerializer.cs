@@ -8,14 +8,14 @@ using Keva.Raft.Messages;
 
 namespace Keva.Node.Remoting.Associations;
 
-/// <summary>A message for the consensus of another node, to be sent through Akka.Remote.</summary>
+/// <summary>A Raft message for another node, to be sent through Akka.Remote.</summary>
 /// <param name="From">This node.</param>
 /// <param name="Group">The Raft group to which the message belongs.</param>
 /// <param name="Message">The message.</param>
 /// <param name="Written">Called when Akka has serialized the message.</param>
 internal sealed record OutgoingPeerMessage(NodeId From, GroupId Group, EncodedMessage Message, Action<long> Written);
 
-/// <summary>The message as it arrives at the other node: either a message, or the reason why it cannot be read.</summary>
+/// <summary>What the receiving node gets: either the decoded message, or the reason why the message cannot be read.</summary>
 internal sealed record IncomingPeerMessage(NodeId From, GroupId Group, RaftMessage? Message, string Problem);
 
 /// <summary>An empty message. It makes Akka.Remote open an association before the first real message.</summary>
@@ -25,8 +25,9 @@ internal sealed class FirstPeerMessage
 }
 
 /// <summary>
-/// Writes and reads messages between nodes, in the format of docs/development/PROTOCOL.md: the sender's id, the group, and the message. The
-/// type of the message is the manifest. If a message cannot be read, the receiver is told, and the connection stays open.
+/// Writes and reads messages between nodes, in the format of docs/development/PROTOCOL.md: the sender's id, the group, and the message.
+/// Akka's manifest contains the number of the message's type. If a message cannot be read, the receiving node gets the reason in place of
+/// the message, and the connection stays open.
 /// </summary>
 internal sealed class PeerMessageSerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system)
 {
@@ -52,7 +53,7 @@ internal sealed class PeerMessageSerializer(ExtendedActorSystem system) : Serial
         return bytes;
     }
 
-    /// <summary>The payloads of the message refer to <paramref name="bytes"/>, without a copy.</summary>
+    /// <summary>Decodes a message. Its payloads are slices of <paramref name="bytes"/>, not copies.</summary>
     public static IncomingPeerMessage Read(byte type, ReadOnlyMemory<byte> bytes)
     {
         if (bytes.Length < PrefixBytes)

@@ -6,9 +6,9 @@ using Keva.Node.Dispatch;
 namespace Keva.Node.Remoting.Associations;
 
 /// <summary>
-/// Payloads that wait to be sent. Many threads may add payloads; one reader takes them. When an actor adds a payload, the waiting reader
-/// continues on that actor's thread as soon as the actor's turn (its run through its mailbox) ends. So everything added in that turn is
-/// sent together, and no other thread has to wake up.
+/// A queue of payloads that are waiting to be sent. Many threads may add payloads; one reader takes them. When an actor adds a payload, the
+/// waiting reader continues on that actor's thread as soon as the actor's turn (its run through its mailbox) ends. So everything added in
+/// that turn is sent together, and no other thread has to wake up.
 /// </summary>
 internal sealed class SendQueue : IValueTaskSource, IThreadPoolWorkItem
 {
@@ -73,7 +73,8 @@ internal sealed class SendQueue : IValueTaskSource, IThreadPoolWorkItem
     {
         if (Interlocked.Exchange(ref state, Signalled) == Waiting)
         {
-            // If another signal comes before this line, the woken reader finds its payload anyway.
+            // This write may erase a signal that another thread has just set. That does no harm: the reader is about to wake up, and finds
+            // that thread's payload, too.
             Volatile.Write(ref state, Idle);
             Turns.Continue(this, next: true);
         }
@@ -88,8 +89,8 @@ internal sealed class SendQueue : IValueTaskSource, IThreadPoolWorkItem
             return new ValueTask(this, waiter.Version);
         }
 
-        // This is a full fence. A thread may add a payload after this line and see the state unchanged. Then the reader must check the
-        // queue once more.
+        // A signal has come since the last call. Resetting the state erases all signals so far. Use a full fence, so that the reader's next
+        // check of the queue sees every payload that was added before those signals.
         Interlocked.Exchange(ref state, Idle);
         return ValueTask.CompletedTask;
     }

@@ -10,13 +10,13 @@ namespace Keva.Node.Remoting.Associations;
 /// <summary>How an association ended.</summary>
 /// <param name="Reason">The reason, for people to read.</param>
 /// <param name="IsMalformed">Whether this node ended the association because of malformed input.</param>
-/// <param name="IsLetGo">Whether Akka has closed the association although the node still needs the connection.</param>
+/// <param name="IsLetGo">Whether Akka closed the association while this node still needed the connection.</param>
 internal readonly record struct AssociationEnd(string Reason, bool IsMalformed, bool IsLetGo = false);
 
 /// <summary>
 /// A connection between two nodes in the form that Akka.Remote uses. Akka writes payloads to it, and receives those of the other node.
 /// Outgoing payloads wait in a queue. One loop takes all waiting payloads and passes them to the socket in one call. So under load many
-/// payloads share a system call, and without load no payload has to wait.
+/// payloads share a system call, and on an idle connection each payload is sent at once.
 /// </summary>
 internal sealed class SocketAssociation : AssociationHandle
 {
@@ -43,7 +43,7 @@ internal sealed class SocketAssociation : AssociationHandle
     {
         (this.connection, this.counters, this.maxPayloadBytes, this.toldEnd) = (connection, counters, maxPayloadBytes, toldEnd);
 
-        // Akka completes this source in an actor's turn. The read loop must not start inside that turn.
+        // Akka completes this source while an actor handles a message. The read loop must not start inside that actor's handler.
         ReadHandlerSource = new TaskCompletionSource<IHandleEventListener>(TaskCreationOptions.RunContinuationsAsynchronously);
         Ended = RunAsync();
     }
@@ -104,7 +104,7 @@ internal sealed class SocketAssociation : AssociationHandle
             : end;
     }
 
-    // If Akka takes the association only now, it must still learn of the end.
+    // Akka may take the association after it has already ended. Akka must be notified of the end in that case, too.
     private async Task TellEndAsync() => (await ReadHandlerSource.Task).Notify(new Disassociated(toldEnd));
 
     private async Task<AssociationEnd> ReadAsync()
@@ -134,7 +134,7 @@ internal sealed class SocketAssociation : AssociationHandle
 
                 counters.Received(FrameHeader.Size + frame.Body.Length);
 
-                // If there is nothing else to read, this thread also runs the actors that receive the message.
+                // If no more input is buffered, this thread goes on to run the actors that receive the message.
                 using (reader.HasMore ? default : Turns.BeginTurn())
                 {
                     listener.Notify(new InboundPayload(UnsafeByteOperations.UnsafeWrap(frame.Body)));

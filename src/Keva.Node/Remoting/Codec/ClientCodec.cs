@@ -2,7 +2,10 @@ using Keva.Raft.Messages;
 
 namespace Keva.Node.Remoting.Codec;
 
-/// <summary>Encodes and decodes what a node asks on behalf of a client: a read index, or a whole request.</summary>
+/// <summary>
+/// Encodes and decodes the messages that a node sends on behalf of a client: read index requests and forwarded client requests. Also
+/// encodes and decodes the answers to both.
+/// </summary>
 internal static class ClientCodec
 {
     public static Wire.ReadIndexRequest ToWire(ReadIndexRequest message) => new()

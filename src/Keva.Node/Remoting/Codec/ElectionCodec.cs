@@ -23,7 +23,7 @@ internal static class ElectionCodec
 
     public static PreVoteResponse FromWire(Wire.PreVoteResponse wire, ref FieldChecks checks)
     {
-        // A new server is in term zero, and refuses pre-votes in that term.
+        // A message that refuses a vote may have term zero, because a new server answers with its own term, which is zero.
         checks.Require(wire.Term > 0 || !wire.Granted, "the term is missing");
         return new PreVoteResponse(new Term(checks.Number(wire.Term, "the term")), wire.Granted);
     }

@@ -2,7 +2,9 @@ using Google.Protobuf;
 
 namespace Keva.Node.Remoting.Codec;
 
-/// <summary>A message between nodes in its protobuf form. The bulk of the data is not copied until the message is written.</summary>
+/// <summary>
+/// A message between nodes in its protobuf form. The large data in the field <c>tail</c> is not copied until the message is written.
+/// </summary>
 /// <param name="Type">The type of the message.</param>
 /// <param name="Head">The message without its field <c>tail</c>.</param>
 /// <param name="Tail">The content of the field <c>tail</c>. If this is empty, the field is left out.</param>

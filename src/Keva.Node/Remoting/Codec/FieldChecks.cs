@@ -10,7 +10,10 @@ namespace Keva.Node.Remoting.Codec;
 /// </summary>
 internal struct FieldChecks
 {
-    /// <summary>No log and no cluster reaches this number. Up to here, the core can add numbers without overflow.</summary>
+    /// <summary>
+    /// The largest number that is accepted. No real index or term gets this high, and up to this limit the Raft core can add numbers
+    /// without overflow.
+    /// </summary>
     public const long LargestNumber = 1L << 62;
 
     public string? Problem { get; private set; }
@@ -23,7 +26,7 @@ internal struct FieldChecks
         }
     }
 
-    /// <summary>Checks a text that people will read.</summary>
+    /// <summary>Checks that a string that will be shown to people is printable and not too long.</summary>
     public void Text(string text, string name, int maxBytes) => Problem ??= PrintableText.ProblemWith(text, name, maxBytes);
 
     /// <summary>Checks a number that must not be negative.</summary>
@@ -37,7 +40,7 @@ internal struct FieldChecks
         return value;
     }
 
-    /// <summary>Checks a duration of at most a day. Nothing that nodes tell each other takes longer.</summary>
+    /// <summary>Checks that a duration is at most a day. No valid message contains a longer duration.</summary>
     public TimeSpan Duration(long microseconds, string name)
     {
         if (microseconds is < 0 or > 24 * 3600 * 1_000_000L)
@@ -59,8 +62,8 @@ internal struct FieldChecks
     }
 
     /// <summary>
-    /// Checks the id of an entry in the sender's log. The sender is in <paramref name="term"/>. Index 0 and term 0 stand for the position
-    /// before the first entry.
+    /// Checks the id of an entry in the sender's log. <paramref name="term"/> is the sender's current term. Index 0 and term 0 stand for
+    /// the position before the first entry.
     /// </summary>
     public EntryId Entry(long index, long entryTerm, Term term, string name)
     {

@@ -91,7 +91,7 @@ internal static class GreetingCodec
             FounderSet = new FounderSet(wire.FounderSet),
             CommandVersion = Math.Max(CommandVersions.First, (int)wire.CommandVersion),
 
-            // A later release may have more modes. Those modes are at least as strict as Required.
+            // A later release may have more TLS modes. Treat them as Required, because they are at least as strict.
             Tls = (TlsMode)Math.Min(wire.Tls, (uint)TlsMode.Required),
             Abilities = (NodeAbilities)wire.Abilities,
         };
@@ -100,7 +100,7 @@ internal static class GreetingCodec
 
     public static byte[] EncodeRefusal(string reason) => new Wire.Refusal { Reason = PrintableText.Sentence(reason) }.ToByteArray();
 
-    /// <summary>The reason in a refusal, made safe for the log.</summary>
+    /// <summary>Returns the reason in a refusal, sanitized so that it can be logged.</summary>
     public static string DecodeRefusal(ReadOnlySpan<byte> body)
     {
         try

@@ -8,7 +8,9 @@ namespace Keva.Node.Remoting.Codec;
 /// <summary>Encodes and decodes the reports in which nodes tell each other how healthy they are.</summary>
 internal static class HealthCodec
 {
-    /// <summary>The latest time that is accepted, in the year 5138. It keeps calculations with the time from overflowing.</summary>
+    /// <summary>
+    /// The largest timestamp that is accepted, which falls in the year 5138. This limit prevents overflow in calculations with timestamps.
+    /// </summary>
     private const long LatestTime = 100_000_000_000_000;
 
     private const VotingPart AllParts = VotingPart.Voter | VotingPart.OutgoingVoter;
@@ -50,7 +52,8 @@ internal static class HealthCodec
         checks.Require(wire.Parts.Length == count && wire.Standings.Length == count, "its lists differ in length");
         checks.Require(wire.Parts.All(part => part <= (byte)AllParts), "a member has a part that this version does not know");
         checks.Require(
-            wire.Standings.All(standing => standing <= (byte)MemberStanding.LagsBehind), "a member has a standing that this version does not know");
+            wire.Standings.All(standing => standing <= (byte)MemberStanding.LagsBehind),
+            "a member has a standing that this version does not know");
         checks.Require(wire.BrokenLinks.Count % 2 == 0, "a link has one end");
         checks.Require(wire.LogTime is >= 0 and <= LatestTime, "no clock shows its time");
         if (checks.Problem is not null)

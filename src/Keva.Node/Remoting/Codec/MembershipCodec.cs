@@ -9,7 +9,7 @@ namespace Keva.Node.Remoting.Codec;
 /// <summary>Encodes and decodes the requests to change the members or the leader.</summary>
 internal static class MembershipCodec
 {
-    /// <summary>The maximum number of members that each list of a change may contain.</summary>
+    /// <summary>The maximum number of members in each of the lists in a membership change.</summary>
     public const int MaxMembers = 1_000;
 
     public static Wire.ForwardChange ToWire(ForwardChange message)
@@ -62,7 +62,8 @@ internal static class MembershipCodec
     public static ForwardChangeAnswer FromWire(Wire.ForwardChangeAnswer wire, ref FieldChecks checks)
     {
         checks.Require(wire.Refusal <= (uint)ConfigurationRefusal.Invalid, "it gives a reason that this version does not know");
-        checks.Require(string.Equals(wire.Problem, PrintableText.Sentence(wire.Problem), StringComparison.Ordinal), "its sentence cannot be printed");
+        checks.Require(
+            string.Equals(wire.Problem, PrintableText.Sentence(wire.Problem), StringComparison.Ordinal), "its sentence cannot be printed");
         return new ForwardChangeAnswer(
             checks.PositiveTerm(wire.Term),
             checks.Number(wire.RequestId, "the request's number"),

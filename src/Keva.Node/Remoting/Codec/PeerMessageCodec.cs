@@ -9,12 +9,14 @@ namespace Keva.Node.Remoting.Codec;
 
 /// <summary>
 /// Encodes and decodes Raft messages (<c>peer.proto</c>, docs/development/PROTOCOL.md). Decoding is strict: a decoded message is complete,
-/// its numbers are in range, and it satisfies the rules that the documentation of its C# record states. So a peer can send no message to
-/// the Raft core that a correct server would never send.
+/// its numbers are in range, and it satisfies the rules that the documentation of its C# record states. So the Raft core gets only messages
+/// that a correct server could have sent.
 /// </summary>
 internal static class PeerMessageCodec
 {
-    /// <summary>The table of all messages between nodes. Their numbers are part of the protocol and never change their meaning.</summary>
+    /// <summary>
+    /// All types of message that nodes exchange. Each type has a number, which is part of the protocol and never changes its meaning.
+    /// </summary>
     public static readonly IReadOnlyList<PeerMessageType> Types =
     [
         Of(16, firstVersion: 2, Wire.PreVoteRequest.Parser, ElectionCodec.ToWire, ElectionCodec.FromWire),
@@ -51,14 +53,15 @@ internal static class PeerMessageCodec
     private static readonly PeerMessageType?[] ByNumber =
         [.. Enumerable.Range(0, byte.MaxValue + 1).Select(number => Types.SingleOrDefault(type => type.Number == number))];
 
-    /// <summary>Encodes a message. The result refers to the payloads, without a copy.</summary>
+    /// <summary>Encodes a message. The result refers to the message's payloads instead of copying them.</summary>
     public static EncodedMessage Encode(RaftMessage message) => ByRecord.TryGetValue(message.GetType(), out var type)
         ? type.Encode(message)
         : throw new ArgumentException($"{message.GetType().Name} has no form on the wire", nameof(message));
 
     /// <summary>
-    /// Reads the body of a frame. Payloads of the message refer to <paramref name="body"/>, which must not change any more. Unless the body
-    /// is exactly one valid message of the type with this number, returns false with the reason.
+    /// Reads the body of a frame. Payloads of the message refer to <paramref name="body"/>, so the caller must not modify that memory
+    /// afterwards. Returns false with the reason unless the body is exactly one valid message of the type that <paramref name="number"/>
+    /// identifies.
     /// </summary>
     public static bool TryDecode(byte number, ReadOnlyMemory<byte> body, [NotNullWhen(true)] out RaftMessage? message, out string problem)
     {

@@ -7,7 +7,10 @@ namespace Keva.Node.Remoting.Codec;
 /// <summary>A row of <see cref="PeerMessageCodec.Types"/>: how one kind of message goes over the wire.</summary>
 internal abstract class PeerMessageType(byte number, byte firstVersion, Type record)
 {
-    /// <summary>Checks the fields of a parsed message, and builds its record. May return null after it has noted a problem.</summary>
+    /// <summary>
+    /// Checks the fields of a parsed message, and builds the C# record for the message. May return null after recording a problem in
+    /// <paramref name="checks"/>.
+    /// </summary>
     public delegate TMessage? FromWire<TWire, TMessage>(TWire wire, ref FieldChecks checks);
 
     /// <summary>Checks and builds a message that has the field <c>tail</c>.</summary>
@@ -15,7 +18,9 @@ internal abstract class PeerMessageType(byte number, byte firstVersion, Type rec
 
     public byte Number => number;
 
-    /// <summary>The first protocol version that contains the message. Nodes that speak an older version do not get it.</summary>
+    /// <summary>
+    /// The first protocol version that contains the message. Nodes that speak an older version are never sent this message.
+    /// </summary>
     public byte FirstVersion => firstVersion;
 
     /// <summary>The message's record in <c>Keva.Raft.Messages</c>.</summary>
@@ -27,7 +32,9 @@ internal abstract class PeerMessageType(byte number, byte firstVersion, Type rec
         where TMessage : RaftMessage
         where TWire : IMessage<TWire> => new Plain<TMessage, TWire>(number, firstVersion, Forgetful(parser), encode, decode);
 
-    /// <summary>Defines a message whose bulk is in the field <c>tail</c>, which is not copied (see <see cref="TailField"/>).</summary>
+    /// <summary>
+    /// Defines a message that carries most of its data in the field <c>tail</c>, which is not copied (see <see cref="TailField"/>).
+    /// </summary>
     public static PeerMessageType Of<TMessage, TWire>(
         byte number,
         byte firstVersion,
@@ -39,16 +46,17 @@ internal abstract class PeerMessageType(byte number, byte firstVersion, Type rec
 
     public abstract EncodedMessage Encode(RaftMessage message);
 
-    /// <summary>Reads a message. The result is valid only if <paramref name="checks"/> has no problem afterwards.</summary>
+    /// <summary>Reads a message. The result is valid only if the call records no problem in <paramref name="checks"/>.</summary>
     public abstract RaftMessage? Decode(ReadOnlyMemory<byte> body, ref FieldChecks checks);
 
-    // The parser must drop unknown fields. Otherwise it would write them again, and ParseExactly would not notice them.
+    // ParseExactly finds unknown fields by encoding the parsed message again and comparing the bytes. That works only if the parser drops
+    // unknown fields.
     private static MessageParser<T> Forgetful<T>(MessageParser<T> parser)
         where T : IMessage<T> => parser.WithDiscardUnknownFields(discardUnknownFields: true);
 
     /// <summary>
-    /// Parses a message exactly. The message may contain no unknown fields, no field twice, and no value in another encoding than this
-    /// version would write. Ignoring something that a peer says about its log or its vote could be unsafe.
+    /// Parses a message strictly. Rejects unknown fields, duplicate fields, and values that this version would have encoded differently.
+    /// Ignoring something that a peer says about its log or its vote could be unsafe.
     /// </summary>
     private static T ParseExactly<T>(MessageParser<T> parser, ReadOnlySpan<byte> bytes, ref FieldChecks checks)
         where T : IMessage<T>
@@ -60,7 +68,8 @@ internal abstract class PeerMessageType(byte number, byte firstVersion, Type rec
         return wire;
     }
 
-    // Comparing the lengths is not enough. A list of one element is shorter if it is not packed, which leaves room for an unknown field.
+    // Compare the bytes, because equal lengths prove nothing. For example, a repeated field with one element is shorter if it is not
+    // packed. A sender could use the bytes saved this way for an unknown field, and the total length would still match.
     private static bool IsWrittenAs(IMessage wire, ReadOnlySpan<byte> bytes)
     {
         const int OnStack = 256;

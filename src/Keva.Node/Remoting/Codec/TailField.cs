@@ -80,8 +80,9 @@ internal static class TailField
     }
 
     /// <summary>
-    /// Whether each field ends within the message. Check this before parsing a message that contains others: if an inner message claims to
-    /// have nearly 2 GiB, the library's sum of lengths overflows, and the library reads and allocates beyond the end of the input.
+    /// Whether each field ends within the message. Check this before parsing a message with nested messages: if an inner message claims to
+    /// be nearly 2 GiB long, the protobuf library's sum of lengths overflows, and the library reads and allocates beyond the end of the
+    /// input.
     /// </summary>
     public static bool HasWholeFields(ReadOnlySpan<byte> message)
     {
@@ -96,7 +97,7 @@ internal static class TailField
         return true;
     }
 
-    // This and TryReadVarint run for each field of each message. If they are inlined, the position stays in a register.
+    // This method and TryReadVarint run for each field of each message. If they are inlined, the read position stays in a register.
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static bool TrySkip(ReadOnlySpan<byte> bytes, ref int position, ulong tag, out int valueStart)
     {

@@ -16,7 +16,7 @@ internal sealed class FrameBatch : IDisposable
     private const int FullAtBytes = 1024 * 1024;
     private const int FullAtBodies = 32;
 
-    // Copying smaller bodies is cheaper than giving the kernel one more segment.
+    // For bodies up to this size, copying is cheaper than passing one more buffer segment to the kernel.
     private const int CopiedBodyBytes = 8 * 1024;
 
     private readonly List<DistantBody> distantBodies = [];
@@ -28,8 +28,8 @@ internal sealed class FrameBatch : IDisposable
     public long ByteCount { get; private set; }
 
     /// <summary>
-    /// Whether the batch should be sent before more frames are appended. This limits latency and memory, but <c>Append</c> does not enforce
-    /// it.
+    /// Whether the batch should be sent before more frames are appended. Sending a full batch limits latency and memory use. <c>Append</c>
+    /// still accepts frames when the batch is full.
     /// </summary>
     public bool IsFull => buffered >= FullAtBufferBytes || ByteCount >= FullAtBytes || distantBodies.Count >= FullAtBodies;
 
@@ -117,7 +117,7 @@ internal sealed class FrameBatch : IDisposable
         }
     }
 
-    /// <summary>Returns the buffer to the pool. Nobody may be sending from it any more.</summary>
+    /// <summary>Returns the buffer to the pool. Call this only when no send from the buffer is in progress.</summary>
     public void Dispose()
     {
         distantBodies.Clear();

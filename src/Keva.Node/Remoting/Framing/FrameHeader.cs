@@ -32,12 +32,13 @@ internal readonly record struct FrameHeader(byte Version, FrameType Type, int Bo
         header[5] = (byte)Type;
         header[ReservedOffset..HeaderChecksumOffset].Clear();
         BinaryPrimitives.WriteUInt32LittleEndian(header[HeaderChecksumOffset..], Crc32C.Append(0, header[..HeaderChecksumOffset]));
-        BinaryPrimitives.WriteUInt32LittleEndian(header[FrameChecksumOffset..], Crc32C.Append(Crc32C.Append(0, header[..FrameChecksumOffset]), body));
+        BinaryPrimitives.WriteUInt32LittleEndian(
+            header[FrameChecksumOffset..], Crc32C.Append(Crc32C.Append(0, header[..FrameChecksumOffset]), body));
     }
 
     /// <summary>
-    /// Reads the header at the start of <paramref name="bytes"/>. Returns false with the reason if the header is damaged, has another
-    /// version, has other bytes where zeros belong, or announces a body of more than <paramref name="maxBodyBytes"/>.
+    /// Reads the header at the start of <paramref name="bytes"/>. Returns false with the reason if the header is damaged, has the wrong
+    /// version, has nonzero reserved bytes, or announces a body of more than <paramref name="maxBodyBytes"/>.
     /// </summary>
     public static bool TryRead(ReadOnlySpan<byte> bytes, byte version, int maxBodyBytes, out FrameHeader header, out string problem)
     {

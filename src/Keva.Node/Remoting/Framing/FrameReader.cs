@@ -6,7 +6,7 @@ namespace Keva.Node.Remoting.Framing;
 /// <summary>
 /// The result of reading from a connection: a frame, the orderly end of the connection between two frames, or a problem.
 /// </summary>
-/// <param name="Body">Valid until the next read. The body of a payload stays valid.</param>
+/// <param name="Body">Valid only until the next read, unless the frame's type is <see cref="FrameType.Payload"/>.</param>
 /// <param name="Problem">If this is not null, the received bytes are not a frame, and nothing more can be read.</param>
 internal readonly record struct FrameRead(FrameType Type, ReadOnlyMemory<byte> Body, bool IsEnd, string? Problem)
 {
@@ -16,8 +16,8 @@ internal readonly record struct FrameRead(FrameType Type, ReadOnlyMemory<byte> B
 }
 
 /// <summary>
-/// Reads frames from a stream that may contain anything. The reader never allocates more than its limit. For large frames, it allocates
-/// memory only as the bytes arrive. Only one read may run at a time.
+/// Reads frames from a stream of untrusted bytes. The reader never allocates more than the frame size limit allows. For large frames, the
+/// reader allocates memory only as the bytes arrive. Only one read may run at a time.
 /// </summary>
 internal sealed class FrameReader(Stream stream, int bufferBytes = FrameReader.DefaultBufferBytes) : IDisposable
 {
@@ -37,7 +37,9 @@ internal sealed class FrameReader(Stream stream, int bufferBytes = FrameReader.D
     /// <summary>Whether bytes have arrived that were not read yet.</summary>
     public bool HasMore => Buffered > 0;
 
-    /// <summary>Reads the peer's preface. Returns null without a problem if the connection ended before the first byte.</summary>
+    /// <summary>
+    /// Reads the peer's preface. If the connection ended before the first byte, both the preface and the problem are null.
+    /// </summary>
     public async ValueTask<(Preface? Preface, string? Problem)> ReadPrefaceAsync(CancellationToken cancellation)
     {
         if (!await FillAsync(1, cancellation))
@@ -45,7 +47,8 @@ internal sealed class FrameReader(Stream stream, int bufferBytes = FrameReader.D
             return (null, null);
         }
 
-        // A client that is not a node may send fewer bytes than a preface has, and then wait. So check the first byte alone.
+        // A client that is not a node may send fewer bytes than a preface has, and then wait. So check the first byte before waiting for
+        // the rest.
         if (FirstByte.WhyRefused(buffer[start]) is { } refusal)
         {
             return (null, refusal);
@@ -134,7 +137,8 @@ internal sealed class FrameReader(Stream stream, int bufferBytes = FrameReader.D
     }
 
     /// <summary>
-    /// Waits until the buffer contains this many bytes in one piece. They must fit into the buffer. Returns false if the stream ends first.
+    /// Waits until the buffer contains the given number of contiguous bytes. That number must not exceed the buffer's size. Returns false
+    /// if the stream ends first.
     /// </summary>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     private async ValueTask<bool> FillAsync(int count, CancellationToken cancellation)

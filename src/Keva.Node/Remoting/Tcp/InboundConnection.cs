@@ -8,8 +8,8 @@ using Keva.Node.Security.Tls;
 namespace Keva.Node.Remoting.Tcp;
 
 /// <summary>
-/// A connection that another program opened to this node. Until it has sent its greeting, it may send only one small frame, and must do so
-/// within a short timeout. If unreadable data arrives, only this connection ends.
+/// A connection that another program opened to this node. The program's first frame must be its greeting, which must be small and must
+/// arrive within a short timeout. If unreadable data arrives, only this connection ends.
 /// </summary>
 internal sealed class InboundConnection
 {
@@ -26,11 +26,11 @@ internal sealed class InboundConnection
 
     /// <param name="socket">Owned by the connection from now on.</param>
     /// <param name="options">Limits and timeouts.</param>
-    /// <param name="inbound">Decides about the peer, and hears of rejections.</param>
-    /// <param name="lanes">The lanes, one of which gets the connection after the greeting.</param>
+    /// <param name="inbound">Decides whether to accept the peer, and is notified of rejections.</param>
+    /// <param name="lanes">Akka.Remote's transports for each kind of traffic. One of them gets the connection after the greeting.</param>
     /// <param name="takePlace">
-    /// Counts the connection towards the limit for peers instead of the limit for connections without a greeting. Returns false if there
-    /// are too many peers.
+    /// Called after the greeting. From then on, the connection counts towards the limit for peers, and no longer towards the limit for
+    /// connections without a greeting. Returns false if there are too many peers.
     /// </param>
     /// <param name="adoptGossip">
     /// Takes over the socket of a connection that speaks gossip, with the bytes already read; null to refuse gossip.
@@ -58,7 +58,7 @@ internal sealed class InboundConnection
 
     private string TooSlow => $"it did not introduce itself within {options.Settings.HandshakeTimeout.TotalSeconds:0.###} s";
 
-    /// <summary>Closes the connection. A reason that is not empty is reported as a rejection.</summary>
+    /// <summary>Closes the connection. If the reason is not empty, the close is reported as a rejection.</summary>
     public void Close(string reason)
     {
         Interlocked.CompareExchange(ref closeReason, reason, null);
@@ -78,12 +78,12 @@ internal sealed class InboundConnection
         }
         catch (Exception exception) when (ConnectionErrors.Include(exception))
         {
-            // Not worth a report: peers crash, and port scanners connect and leave.
+            // Do not report this. It is normal for peers to crash, and for port scanners to connect and then disconnect.
             rejection = null;
         }
         catch (Exception exception)
         {
-            // Whatever arrives on one connection must not stop the node.
+            // Catch every exception, so that no input on a connection can stop the node.
             rejection = $"internal error: {exception}";
         }
 
@@ -144,8 +144,8 @@ internal sealed class InboundConnection
         return end.IsMalformed ? end.Reason : null;
     }
 
-    // This is a separate method because the exception types that it catches are in an assembly that is loaded when this method is called,
-    // and each loaded assembly takes up open files.
+    // This is a separate method because its catch clauses name exception types from the TLS assembly. This way, only nodes with TLS load
+    // that assembly. Each loaded assembly takes up file descriptors.
     private async Task<(PeerChannel? Channel, string? Problem)> SecureAsync(PeerTls by, CancellationToken deadline)
     {
         try
@@ -171,7 +171,8 @@ internal sealed class InboundConnection
             if (adoptGossip is not null && !channel.IsSecured
                 && await reader.PeekAsync(deadline) is { } first && FirstByte.Classify(first) == ConnectionKind.Gossip)
             {
-                // If nobody takes the connection, there is no need to tell the peer: gossip retries, and counts the messages that it drops.
+                // If gossip does not take over the connection, there is no need to tell the peer: gossip retries, and counts the messages
+                // that it drops.
                 isAdopted = adoptGossip(socket, reader.TakeBuffered());
                 return default;
             }
@@ -201,7 +202,9 @@ internal sealed class InboundConnection
         }
     }
 
-    /// <summary>Reads the greeting and appends the answer to the batch. If there is a problem, appends nothing.</summary>
+    /// <summary>
+    /// Reads the greeting and appends the answer to the batch. Appends nothing if the greeting is invalid or the peer is refused.
+    /// </summary>
     private async ValueTask<Meeting> AnswerGreetingAsync(
         byte version,
         PeerChannel channel,
@@ -255,8 +258,8 @@ internal sealed class InboundConnection
     }
 
     /// <summary>
-    /// Sends the peer the reason, and waits until the peer closes the connection. If this node closed it while the peer is still sending,
-    /// the connection would be reset, and the reason could get lost.
+    /// Tells the peer why it is refused, and waits until the peer closes the connection. If this node closed the connection while the peer
+    /// was still sending, the connection would be reset, and the reason could get lost.
     /// </summary>
     private static async Task RefuseAsync(PeerChannel channel, FrameReader reader, FrameBatch batch, CancellationToken cancellation)
     {
@@ -268,7 +271,7 @@ internal sealed class InboundConnection
         }
         catch (Exception exception) when (ConnectionErrors.Include(exception))
         {
-            // The peer is refused in any case.
+            // Ignore the error: the peer is refused anyway.
         }
     }
 

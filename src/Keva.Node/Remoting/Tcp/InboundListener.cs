@@ -27,7 +27,12 @@ internal sealed class InboundListener
     private readonly HashSet<InboundConnection> peers = [];
 
     private InboundListener(
-        List<Socket> sockets, PeerNetworkOptions options, IInboundPeers inbound, IReadOnlyDictionary<PeerLane, AssociationLane> lanes, Func<Socket, ReadOnlyMemory<byte>, bool>? adoptGossip, PeerTls? tls)
+        List<Socket> sockets,
+        PeerNetworkOptions options,
+        IInboundPeers inbound,
+        IReadOnlyDictionary<PeerLane, AssociationLane> lanes,
+        Func<Socket, ReadOnlyMemory<byte>, bool>? adoptGossip,
+        PeerTls? tls)
     {
         (this.lanes, this.tls) = (lanes, tls);
         this.adoptGossip = adoptGossip;
@@ -52,7 +57,13 @@ internal sealed class InboundListener
 
     /// <exception cref="IOException">The address cannot be bound.</exception>
     public static InboundListener Start(
-        string host, int port, PeerNetworkOptions options, IInboundPeers inbound, IReadOnlyDictionary<PeerLane, AssociationLane> lanes, Func<Socket, ReadOnlyMemory<byte>, bool>? adoptGossip, PeerTls? tls)
+        string host,
+        int port,
+        PeerNetworkOptions options,
+        IInboundPeers inbound,
+        IReadOnlyDictionary<PeerLane, AssociationLane> lanes,
+        Func<Socket, ReadOnlyMemory<byte>, bool>? adoptGossip,
+        PeerTls? tls)
     {
         var listener = new InboundListener(ListeningSockets.Bind(host, port), options, inbound, lanes, adoptGossip, tls);
         foreach (var socket in listener.sockets)

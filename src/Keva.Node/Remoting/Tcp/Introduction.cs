@@ -6,7 +6,7 @@ using Keva.Node.Security.Tls;
 
 namespace Keva.Node.Remoting.Tcp;
 
-/// <summary>The other side is not a peer, or refuses to talk. The message is a whole sentence.</summary>
+/// <summary>Thrown if the other side is not a Keva node, or refuses to talk. The exception's message is a complete sentence.</summary>
 internal sealed class IntroductionException(string message) : IOException(message);
 
 /// <summary>Connects to another node and exchanges greetings with it. <see cref="InboundConnection"/> is the other side.</summary>
@@ -30,7 +30,9 @@ internal static class Introduction
         {
             using var deadline = CancellationTokenSource.CreateLinkedTokenSource(closing);
             deadline.CancelAfter(options.Settings.HandshakeTimeout);
-            channel = tls is { DialsSecured: true } ? await SecureAsync(tls, socket, address, host, deadline.Token) : new PeerChannel(socket);
+            channel = tls is { DialsSecured: true }
+                ? await SecureAsync(tls, socket, address, host, deadline.Token)
+                : new PeerChannel(socket);
             reader = new FrameReader(channel.Input);
             if (channel.WhyRefused is { } problem)
             {
@@ -51,23 +53,27 @@ internal static class Introduction
             reader?.Dispose();
             if (exception is OperationCanceledException && !closing.IsCancellationRequested)
             {
-                throw new IntroductionException($"{address} did not answer the greeting within {options.Settings.HandshakeTimeout.TotalSeconds:0.###} s");
+                throw new IntroductionException(
+                    $"{address} did not answer the greeting within {options.Settings.HandshakeTimeout.TotalSeconds:0.###} s");
             }
 
             throw;
         }
     }
 
-    private static async Task<PeerChannel> SecureAsync(PeerTls tls, Socket socket, string address, string host, CancellationToken cancellation)
+    private static async Task<PeerChannel> SecureAsync(
+        PeerTls tls, Socket socket, string address, string host, CancellationToken cancellation)
     {
         try
         {
             return await tls.DialAsync(socket, host, cancellation);
         }
-        catch (Exception exception) when (exception is AuthenticationException || (exception is IOException && !cancellation.IsCancellationRequested))
+        catch (Exception exception)
+            when (exception is AuthenticationException || (exception is IOException && !cancellation.IsCancellationRequested))
         {
             // A node without TLS closes the connection without an answer.
-            throw new IntroductionException($"{address} does not speak TLS with this node: {ConnectionErrors.Describe(exception)}; does it have certificates yet?");
+            throw new IntroductionException(
+                $"{address} does not speak TLS with this node: {ConnectionErrors.Describe(exception)}; does it have certificates yet?");
         }
     }
 

@@ -9,8 +9,8 @@ internal static class ListeningSockets
     private const int Backlog = 128;
 
     /// <summary>
-    /// Returns sockets that listen on all addresses of the host that belong to this machine, all on the same port. Port 0 stands for any
-    /// port that is free on all of these addresses.
+    /// Resolves the host, and returns a listening socket for each of the resulting addresses that belongs to this machine. All sockets use
+    /// the same port. Port 0 stands for any port that is free on all of these addresses.
     /// </summary>
     /// <exception cref="IOException">This machine has no such address, or one of the addresses is in use.</exception>
     public static List<Socket> Bind(string host, int port)

@@ -4,8 +4,8 @@ namespace Keva.Node.Remoting.Tcp;
 
 /// <summary>Reads addresses of the form <c>host:port</c>, with an IPv6 address in brackets.</summary>
 /// <remarks>
-/// <see cref="Configuration.HostAndPort"/> is for this node's settings and is stricter. An address from another node only needs to be one
-/// to which this node can connect.
+/// <see cref="Configuration.HostAndPort"/> is for this node's settings and is stricter. This parser is for addresses that other nodes send,
+/// and checks only what is needed to connect.
 /// </remarks>
 internal static class PeerAddress
 {

@@ -7,7 +7,7 @@ using Keva.Node.Security.Tls;
 namespace Keva.Node.Remoting.Tcp;
 
 /// <summary>
-/// Carries the frames between two nodes, over the plain socket or over TLS. The plain socket takes many segments in one call.
+/// Carries the frames between two nodes, over the plain socket or over TLS. Without TLS, many buffers can be sent in one system call.
 /// </summary>
 /// <param name="socket">Owned by the channel from now on.</param>
 /// <param name="secured">
@@ -27,8 +27,12 @@ internal sealed class PeerChannel(Socket socket, Stream? secured = null) : IDisp
     /// <summary>The data that arrives.</summary>
     public Stream Input { get; } = secured ?? new NetworkStream(socket, ownsSocket: false);
 
-    /// <summary>Why the certificate does not belong to the node of this name; null if it does, or if there is no TLS.</summary>
-    public string? WhyNot(string node) => IsSecured ? Certificate is null ? "it shows no certificate" : PeerTrust.WhyNot(Certificate, node) : null;
+    /// <summary>
+    /// Checks that the other side's certificate belongs to the node with the given name. Returns null if it does, or if there is no TLS.
+    /// Otherwise returns the reason.
+    /// </summary>
+    public string? WhyNot(string node) =>
+        IsSecured ? Certificate is null ? "it shows no certificate" : PeerTrust.WhyNot(Certificate, node) : null;
 
     /// <summary>Sends the whole batch. The batch must not change until this has finished.</summary>
     public ValueTask SendAsync(FrameBatch batch, CancellationToken cancellation = default) =>

@@ -11,9 +11,10 @@ internal static class PeerSockets
     private const int Probes = 3;
 
     /// <summary>
-    /// Makes small messages leave at once, and makes the system notice within <see cref="TransportSettings.DeadPeerTimeout"/> that a
-    /// peer's machine is gone. If there is nothing to send, keep-alive probes notice it. If data is waiting, Linux needs a limit on the
-    /// time that data may stay unacknowledged. Without this limit, Linux would resend for a quarter of an hour.
+    /// Makes the socket send small messages without delay, and makes the operating system notice within
+    /// <see cref="TransportSettings.DeadPeerTimeout"/> that a peer's machine is gone. If there is nothing to send, keep-alive probes detect
+    /// the dead peer. If there is unacknowledged data, Linux needs a limit on how long that data may stay unacknowledged. Without this
+    /// limit, Linux would keep retransmitting for a quarter of an hour.
     /// </summary>
     public static void Configure(Socket socket, PeerNetworkOptions options)
     {

@@ -18,10 +18,15 @@ internal sealed class DiskInstruments
     public DiskInstruments(Meter meter, TimeProvider clock)
     {
         Journal = new JournalTimes(meter.Seconds(
-            "keva_disk_journal_fsync_duration_seconds", "How long a transaction of the journal takes: the write and its fsync.", JournalBounds));
+            "keva_disk_journal_fsync_duration_seconds",
+            "How long a transaction of the journal takes: the write and its fsync.",
+            JournalBounds));
         Checkpoints = new CheckpointTimes(
             meter.Seconds(
-                "keva_disk_checkpoint_duration_seconds", "How long it takes to write the changed keys to the checkpoint.", CheckpointBounds), clock);
+                "keva_disk_checkpoint_duration_seconds",
+                "How long it takes to write the changed keys to the checkpoint.",
+                CheckpointBounds),
+            clock);
     }
 
     public JournalTimes Journal { get; }
@@ -55,12 +60,14 @@ internal sealed class DiskInstruments
 
     private static void AddJournal(Meter meter, Func<JournalStatistics?> journal, DiskGauge disk)
     {
-        meter.CreateObservableCounter("keva_disk_journal_commits_total", () => journal()?.Commits ?? 0, description: "Transactions of the journal.");
+        meter.CreateObservableCounter(
+            "keva_disk_journal_commits_total", () => journal()?.Commits ?? 0, description: "Transactions of the journal.");
         meter.CreateObservableCounter(
             "keva_disk_journal_writes_total",
             () => journal()?.Writes ?? 0,
             description: "Write requests that the journal has stored on the disk. One transaction can store many.");
-        meter.CreateObservableCounter("keva_disk_journal_rows_total", () => journal()?.Rows ?? 0, description: "Rows that the journal wrote.");
+        meter.CreateObservableCounter(
+            "keva_disk_journal_rows_total", () => journal()?.Rows ?? 0, description: "Rows that the journal wrote.");
         meter.CreateObservableCounter(
             "keva_disk_journal_rows_deleted_total",
             () => journal()?.RowsDeleted ?? 0,
@@ -71,12 +78,15 @@ internal sealed class DiskInstruments
             "By",
             "Bytes of log entries that the journal wrote, without the overhead of the database.");
         meter.CreateObservableGauge(
-            "keva_disk_journal_queue_depth", () => (long)(journal()?.QueueDepth ?? 0), description: "Write requests that wait for the journal.");
+            "keva_disk_journal_queue_depth",
+            () => (long)(journal()?.QueueDepth ?? 0),
+            description: "Write requests that wait for the journal.");
         meter.CreateObservableGauge(
             "keva_disk_journal_stalled",
             () => Measure.Flag(journal()?.IsStalled ?? false),
             description: "1 while the journal cannot write because the disk is full or read-only.");
-        meter.CreateObservableGauge("keva_disk_journal_bytes", () => Known(disk, usage => usage.JournalBytes), "By", "Size of the journal's files.");
+        meter.CreateObservableGauge(
+            "keva_disk_journal_bytes", () => Known(disk, usage => usage.JournalBytes), "By", "Size of the journal's files.");
     }
 
     private void AddCheckpoint(Meter meter, StoreStatistics store, DiskGauge disk)
@@ -110,9 +120,12 @@ internal sealed class DiskInstruments
             "keva_snapshot_sends_failed_total",
             () => Snapshots.SendsFailed,
             description: "Snapshots that this node could not read, and so did not send to the end.");
-        meter.CreateObservableGauge("keva_snapshot_sends_open", () => Snapshots.SendsOpen, description: "Snapshots that this node is sending.");
+        meter.CreateObservableGauge(
+            "keva_snapshot_sends_open", () => Snapshots.SendsOpen, description: "Snapshots that this node is sending.");
         meter.CreateObservableCounter(
-            "keva_snapshot_chunks_read_total", () => Snapshots.ChunksRead, description: "Chunks of snapshots that this node read to send them.");
+            "keva_snapshot_chunks_read_total",
+            () => Snapshots.ChunksRead,
+            description: "Chunks of snapshots that this node read to send them.");
         meter.CreateObservableCounter(
             "keva_snapshot_receives_total", () => Snapshots.ReceivesStarted, description: "Snapshots that this node began to receive.");
         meter.CreateObservableCounter(

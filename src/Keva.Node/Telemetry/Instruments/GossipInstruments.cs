@@ -4,7 +4,7 @@ using Keva.Serf;
 
 namespace Keva.Node.Telemetry.Instruments;
 
-/// <summary>The metrics <c>keva_gossip_…</c>: the nodes that gossip knows.</summary>
+/// <summary>The metrics <c>keva_gossip_…</c>: the nodes known through gossip.</summary>
 internal static class GossipInstruments
 {
     public static void Add(Meter meter, GossipStatistics gossip)
@@ -15,7 +15,8 @@ internal static class GossipInstruments
             "keva_gossip_health_score",
             () => gossip.HealthScore,
             description: "0 if this node keeps up; higher if it misses answers, and then gives others more time.");
-        meter.CreateObservableCounter("keva_gossip_probes_total", () => gossip.Probes, description: "How often this node probed another one.");
+        meter.CreateObservableCounter(
+            "keva_gossip_probes_total", () => gossip.Probes, description: "How often this node probed another one.");
         meter.CreateObservableCounter(
             "keva_gossip_probes_failed_total",
             () => gossip.FailedProbes,

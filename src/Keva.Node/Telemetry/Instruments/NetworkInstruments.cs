@@ -6,17 +6,19 @@ using Keva.Node.Remoting;
 
 namespace Keva.Node.Telemetry.Instruments;
 
-/// <summary>The metrics <c>keva_network_…</c>: the connections to other nodes, by the names of these nodes.</summary>
+/// <summary>The metrics <c>keva_network_…</c>: the connections to other nodes, labeled with the name of the other node.</summary>
 internal static class NetworkInstruments
 {
-    private static readonly double[] RoundTripBounds = [0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1];
+    private static readonly double[] RoundTripBounds =
+        [0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1];
 
     /// <param name="meter">The meter to which the instruments are added.</param>
     /// <param name="views">Knows the members of the cluster.</param>
     /// <param name="traffic">Counts the messages between nodes.</param>
     /// <param name="gossip">Measures the round trips of gossip.</param>
     /// <param name="rejectedConnections">Returns the number of rejected connections.</param>
-    public static void Add(Meter meter, ClusterViewHolder views, PeerTraffic traffic, GossipStatistics gossip, Func<long> rejectedConnections)
+    public static void Add(
+        Meter meter, ClusterViewHolder views, PeerTraffic traffic, GossipStatistics gossip, Func<long> rejectedConnections)
     {
         meter.CreateObservableCounter(
             "keva_network_peer_sent_bytes_total",
@@ -42,7 +44,8 @@ internal static class NetworkInstruments
             "keva_network_rejected_connections_total",
             rejectedConnections,
             description: "Connections that this node closed, because the other side may not connect or sent invalid data.");
-        var roundTrips = meter.Seconds("keva_network_peer_round_trip_time_seconds", "Time from a gossip ping to its answer.", RoundTripBounds);
+        var roundTrips = meter.Seconds(
+            "keva_network_peer_round_trip_time_seconds", "Time from a gossip ping to its answer.", RoundTripBounds);
         gossip.RoundTripMeasured = (name, time) =>
         {
             // Gossip may know thousands of Serf agents. Measure only the members of the cluster.
@@ -53,7 +56,7 @@ internal static class NetworkInstruments
         };
     }
 
-    /// <summary>Returns the number of log entries that each peer lags behind. Empty if this node is not the leader.</summary>
+    /// <summary>Returns how many log entries each peer is behind the leader. Empty if this node is not the leader.</summary>
     public static IEnumerable<(MemberView Peer, long Entries)> LagsOf(ClusterView view, ConsensusStatistics? consensus)
     {
         if (consensus is null || view.Leader.IsNone || view.Leader != view.Self)

@@ -9,9 +9,12 @@ internal static class SpaceInstruments
     public static void Add(Meter meter, Func<IReadOnlyList<SpaceSigns>> spaces)
     {
         meter.CreateObservableGauge("keva_space_keys", () => OfEach(space => space.Statistics.Keys), description: "Keys in the space.");
-        meter.CreateObservableGauge("keva_space_bytes", () => OfEach(space => space.Statistics.Bytes), "By", "Bytes of the space's keys and values.");
         meter.CreateObservableGauge(
-            "keva_space_is_leader", () => OfEach(space => space.View.Leader == space.View.Self ? 1 : 0), description: "1 if this node leads the space, otherwise 0.");
+            "keva_space_bytes", () => OfEach(space => space.Statistics.Bytes), "By", "Bytes of the space's keys and values.");
+        meter.CreateObservableGauge(
+            "keva_space_is_leader",
+            () => OfEach(space => space.View.Leader == space.View.Self ? 1 : 0),
+            description: "1 if this node leads the space, otherwise 0.");
         meter.CreateObservableGauge(
             "keva_space_failures_tolerated",
             () => OfEach(space => space.View.Health.Spare),

@@ -20,7 +20,9 @@ internal static class StoreInstruments
         meter.CreateObservableGauge(
             "keva_store_watchers", () => store.Watchers, description: "Clients that watch keys on this node, or wait for a key to change.");
         meter.CreateObservableGauge(
-            "keva_store_history_changes", () => store.History, description: "Past changes that this node keeps for clients that continue a watch.");
+            "keva_store_history_changes",
+            () => store.History,
+            description: "Past changes that this node keeps for clients that continue a watch.");
         meter.CreateObservableGauge(
             "keva_store_history_bytes",
             () => store.HistoryBytes,
@@ -28,7 +30,8 @@ internal static class StoreInstruments
             "Bytes of the past changes that this node keeps for clients that continue a watch.");
         meter.CreateObservableGauge(
             "keva_store_changed_keys", () => store.DirtyKeys, description: "Keys that changed since the last checkpoint began.");
-        meter.CreateObservableGauge("keva_store_changed_bytes", () => store.DirtyBytes, "By", "Bytes that changed since the last checkpoint began.");
+        meter.CreateObservableGauge(
+            "keva_store_changed_bytes", () => store.DirtyBytes, "By", "Bytes that changed since the last checkpoint began.");
         meter.CreateObservableGauge(
             "keva_store_waiting_read_batches",
             () => store.WaitingReads,

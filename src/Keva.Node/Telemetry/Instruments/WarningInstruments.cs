@@ -4,7 +4,7 @@ using Keva.Node.Telemetry.Warnings;
 namespace Keva.Node.Telemetry.Instruments;
 
 /// <summary>
-/// The metrics <c>keva_warning…</c>, and the events that the rules for warnings count: jumps of the clock, and pauses of the process.
+/// The metrics <c>keva_warning…</c>, and the counters of clock jumps and process pauses, which the warning rules detect.
 /// </summary>
 internal static class WarningInstruments
 {

@@ -13,7 +13,7 @@ internal sealed class CheckpointTimes(Histogram<double> durations, TimeProvider 
     private long failuresInRow;
     private volatile string? damage;
 
-    /// <summary>The number of passes that failed.</summary>
+    /// <summary>The number of passes (writes of the changed keys to the checkpoint) that failed.</summary>
     public long Failures => Interlocked.Read(ref failures);
 
     /// <summary>The number of failed passes since the last successful one.</summary>
@@ -30,7 +30,9 @@ internal sealed class CheckpointTimes(Histogram<double> durations, TimeProvider 
     /// <summary>The present time, to be passed to <see cref="Written"/>.</summary>
     public long Timestamp() => clock.GetTimestamp();
 
-    /// <summary>A read failed. If the checkpoint is damaged, the problem is remembered.</summary>
+    /// <summary>
+    /// Called when reading the checkpoint fails. If the cause is a damaged checkpoint, stores the problem in <see cref="Damage"/>.
+    /// </summary>
     public void NotRead(StorageProblem? problem)
     {
         if (problem is { IsDamage: true })

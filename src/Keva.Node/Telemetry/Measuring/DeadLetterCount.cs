@@ -4,7 +4,8 @@ using Akka.Event;
 namespace Keva.Node.Telemetry.Measuring;
 
 /// <summary>
-/// Counts the messages in an actor system that could not be delivered. It subscribes to the event stream without an actor of its own.
+/// Counts the messages in an actor system that could not be delivered. This object subscribes to the event stream directly, so it needs no
+/// actor.
 /// </summary>
 internal sealed class DeadLetterCount : MinimalActorRef
 {

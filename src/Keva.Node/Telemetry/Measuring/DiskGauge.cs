@@ -3,9 +3,9 @@ using Keva.Node.Dispatch;
 namespace Keva.Node.Telemetry.Measuring;
 
 /// <summary>
-/// Knows how full the disk is, and never makes a caller wait for the disk. A thread of its own asks the operating system. Until there is a
-/// new answer, callers get the last one. The gauge does not use the thread pool, because on an idle node nothing else wakes the threads of
-/// the pool.
+/// Knows how full the disk is, and never makes a caller wait for the disk. A dedicated thread queries the operating system. Until there is
+/// a new answer, callers get the last one. The gauge does not use the thread pool, because on an idle node the gauge would be the only
+/// thing that wakes the pool's threads.
 /// </summary>
 internal sealed class DiskGauge : IDisposable
 {

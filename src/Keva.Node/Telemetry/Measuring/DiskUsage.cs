@@ -1,10 +1,10 @@
 namespace Keva.Node.Telemetry.Measuring;
 
-/// <summary>The state of the disk with the working directory at one moment.</summary>
+/// <summary>The usage, at one moment, of the disk that holds the working directory.</summary>
 /// <param name="FreeBytes">The space that this process may still use.</param>
 /// <param name="SizeBytes">The size of the disk.</param>
-/// <param name="JournalBytes">The journal's files.</param>
-/// <param name="CheckpointBytes">The checkpoint's files.</param>
+/// <param name="JournalBytes">The size of the journal's files.</param>
+/// <param name="CheckpointBytes">The size of the checkpoint's files.</param>
 internal sealed record DiskUsage(long FreeBytes, long SizeBytes, long JournalBytes, long CheckpointBytes)
 {
     /// <summary>Asks the operating system, which may have to wait for the disk. Returns null if there is no answer.</summary>

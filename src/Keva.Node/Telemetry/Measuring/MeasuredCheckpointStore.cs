@@ -3,7 +3,7 @@ using Keva.Journal.Checkpoints;
 
 namespace Keva.Node.Telemetry.Measuring;
 
-/// <summary>Measures the passes of a checkpoint store, and counts its snapshots.</summary>
+/// <summary>Measures the writes to a checkpoint store, and counts its snapshots.</summary>
 internal sealed class MeasuredCheckpointStore(ICheckpointStore inner, CheckpointTimes times, SnapshotCounts snapshots) : ICheckpointStore
 {
     public void Load(ICheckpointLoad load) => inner.Load(load);

@@ -5,7 +5,7 @@ using Keva.Raft;
 
 namespace Keva.Node.Telemetry.Measuring;
 
-/// <summary>Measures the journal's transactions, and ends the spans of durable writes.</summary>
+/// <summary>Measures the journal's transactions, and ends the trace span of each write once the write is durable.</summary>
 internal sealed class MeasuredJournalEvents(IJournalEvents inner, JournalTimes times, JournalSpans spans) : IJournalEvents
 {
     public void Replayed(GroupId group, IReadOnlyList<LogEvent> events) => inner.Replayed(group, events);

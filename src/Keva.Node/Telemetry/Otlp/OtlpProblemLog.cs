@@ -6,7 +6,7 @@ namespace Keva.Node.Telemetry.Otlp;
 
 /// <summary>
 /// Logs that telemetry could not be sent. The exporter drops such telemetry and reports this only to listeners of its event source. Without
-/// a line in the log now and then, an operator might look at graphs that do not change any more and not know why.
+/// an occasional log line, an operator would not know why the graphs have stopped updating.
 /// </summary>
 internal sealed class OtlpProblemLog : EventListener
 {

@@ -5,7 +5,7 @@ namespace Keva.Node.Telemetry.Prometheus;
 /// <summary>The series of one instrument. Decides how a measurement changes a series.</summary>
 internal sealed class InstrumentSeries
 {
-    // For histograms that give no bounds of their own. Wide enough for times in seconds.
+    // The bucket bounds for histograms that do not specify their own. The range suits durations measured in seconds.
     private static readonly double[] DefaultBounds = [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10];
 
     // The runtime declares these as counters, although their values go up and down.
@@ -17,13 +17,18 @@ internal sealed class InstrumentSeries
     private readonly string help;
 
     /// <param name="instrument">The instrument.</param>
-    /// <param name="currentCollection">Returns the number of the current collection. Some values are valid for one collection only.</param>
+    /// <param name="currentCollection">
+    /// Returns the number of the current collection (one reading of all metrics). The values of observable instruments are valid for one
+    /// collection only.
+    /// </param>
     public InstrumentSeries(Instrument instrument, Func<long> currentCollection)
     {
         this.currentCollection = currentCollection;
         var kind = instrument.GetType().GetGenericTypeDefinition();
         Type = kind == typeof(Histogram<>) ? MetricType.Histogram
-            : (kind == typeof(Counter<>) || kind == typeof(ObservableCounter<>)) && !LevelsCalledCounters.Contains(instrument.Name, StringComparer.Ordinal) ? MetricType.Counter
+            : (kind == typeof(Counter<>) || kind == typeof(ObservableCounter<>))
+                && !LevelsCalledCounters.Contains(instrument.Name, StringComparer.Ordinal)
+                ? MetricType.Counter
             : MetricType.Gauge;
         isSet = instrument.IsObservable || kind == typeof(Gauge<>);
         IsObservable = instrument.IsObservable;

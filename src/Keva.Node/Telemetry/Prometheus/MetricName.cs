@@ -5,8 +5,9 @@ namespace Keva.Node.Telemetry.Prometheus;
 
 /// <summary>
 /// Converts the names of metrics and labels to names that Prometheus accepts. Keva's own instruments already have such names. The names of
-/// the runtime's instruments contain dots and no unit. So <c>dotnet.gc.pause.time</c> in seconds becomes
-/// <c>dotnet_gc_pause_time_seconds_total</c>, the same name as in the OpenTelemetry exporters.
+/// the runtime's instruments contain dots and no unit. The conversion replaces the dots and appends the unit. For example, the counter
+/// <c>dotnet.gc.pause.time</c>, whose unit is seconds, becomes <c>dotnet_gc_pause_time_seconds_total</c>, the same name as in the
+/// OpenTelemetry exporters.
 /// </summary>
 internal static class MetricName
 {
@@ -29,7 +30,10 @@ internal static class MetricName
             ? name
             : name + suffix;
 
-    /// <summary>Units are written in UCUM. A unit in braces only says what is counted, so it gets no suffix.</summary>
+    /// <summary>
+    /// Instruments give their units in UCUM (Unified Code for Units of Measure). A unit in braces only says what is counted, so it adds no
+    /// suffix to the metric's name.
+    /// </summary>
     private static string? UnitSuffix(string? unit) => unit switch
     {
         "s" => "_seconds",

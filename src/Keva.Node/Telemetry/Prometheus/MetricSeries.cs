@@ -17,7 +17,7 @@ internal sealed class MetricSeries
 
     public string Labels { get; }
 
-    /// <summary>The number of the collection in which the value was last set.</summary>
+    /// <summary>The number of the collection (one reading of all metrics) in which the value was last set.</summary>
     public long Collection => Volatile.Read(ref collection);
 
     public void Count(double value) => histogram!.Record(value);

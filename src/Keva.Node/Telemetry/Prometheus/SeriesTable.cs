@@ -4,8 +4,8 @@ using System.Runtime.CompilerServices;
 namespace Keva.Node.Telemetry.Prometheus;
 
 /// <summary>
-/// Finds the series for a set of tags. On the path of a request, tags always have the same string objects as values. Such tags are found by
-/// reference, without a lock and without comparing characters.
+/// Finds the series for a set of tags. The code that serves requests always passes the same string objects as tag values. So these tags are
+/// found by reference, without a lock and without comparing characters.
 /// </summary>
 /// <param name="make">Creates the series for new labels.</param>
 internal sealed class SeriesTable(Func<string, MetricSeries> make)
@@ -15,7 +15,7 @@ internal sealed class SeriesTable(Func<string, MetricSeries> make)
     /// </summary>
     public const int MostSeries = 2_000;
 
-    /// <summary>The labels under which all further sets are counted.</summary>
+    /// <summary>The label of the one series that counts all label sets beyond <see cref="MostSeries"/>.</summary>
     public const string Overflow = "overflow=\"true\"";
 
     private const int MostKnown = 2 * MostSeries;
@@ -77,7 +77,7 @@ internal sealed class SeriesTable(Func<string, MetricSeries> make)
                 }
             }
 
-            // A boxed number is a new object each time, so remembering it would be useless.
+            // Cache only tags whose values are strings. A boxed number is a new object each time, so it would never be found by reference.
             if (knownCount < MostKnown && AreStrings(tags))
             {
                 knownCount++;

@@ -8,8 +8,8 @@ namespace Keva.Node.Telemetry.Prometheus;
 /// </summary>
 internal sealed class StripedHistogram
 {
-    // If two processors write to the same cache line, the line travels between them. The padding has two lines, because processors fetch
-    // lines in pairs.
+    // If two processors write to the same cache line, they slow each other down (false sharing). The padding is two cache lines long,
+    // because processors fetch lines in pairs.
     private const int PaddingSlots = 16;
     private const int SumSlot = PaddingSlots;
     private const int FirstBucketSlot = SumSlot + 1;
@@ -54,8 +54,8 @@ internal sealed class StripedHistogram
     }
 
     /// <summary>
-    /// Returns the values counted so far. Values that are recorded at the same time may or may not be included. Such a value may also be in
-    /// the sum and not yet in a bucket.
+    /// Returns the values counted so far. Values that are recorded during this call may or may not be included. Such a value may even be
+    /// included in the sum but missing from the bucket counts.
     /// </summary>
     public DistributionSnapshot Read()
     {

@@ -7,7 +7,7 @@ namespace Keva.Node.Telemetry.Tracing;
 
 /// <summary>
 /// Traces the messages to other nodes. The span of an entry ends when the peer has the entry on its disk. The span of a forwarded proposal
-/// ends when the connection has accepted it. Thread-safe.
+/// ends when the proposal has been queued on the connection. Thread-safe.
 /// </summary>
 internal sealed class PeerSpans(TracedWrites writes)
 {
@@ -19,8 +19,8 @@ internal sealed class PeerSpans(TracedWrites writes)
     private int count;
 
     /// <summary>
-    /// Call this before sending a message, and pass the result to <see cref="Sent"/>. The answer may arrive before <see cref="Sent"/> is
-    /// called, if this thread has to wait for a processor.
+    /// Call this before sending a message, and pass the result to <see cref="Sent"/>. The spans must start before the message is sent: if
+    /// this thread is preempted, the answer may arrive before <see cref="Sent"/> is called.
     /// </summary>
     public List<Activity>? Begin(PeerHello? peer, RaftMessage message)
     {
@@ -58,9 +58,10 @@ internal sealed class PeerSpans(TracedWrites writes)
     }
 
     /// <summary>The peer has all entries up to this index on its disk.</summary>
-    public void Accepted(NodeId peer, LogIndex match) => EndWhere(entry => entry.Peer == peer && entry.Last <= match, span => span.Dispose());
+    public void Accepted(NodeId peer, LogIndex match) =>
+        EndWhere(entry => entry.Peer == peer && entry.Last <= match, span => span.Dispose());
 
-    /// <summary>The connection to the peer is lost, and maybe all messages that were on their way.</summary>
+    /// <summary>Called when the connection to the peer is lost. Any messages in flight may have been lost with it.</summary>
     public void Lost(NodeId peer) => EndWhere(entry => entry.Peer == peer, span => span.Fail("the connection was lost"));
 
     private void Await(NodeId peer, LogIndex last, List<Activity> spans)

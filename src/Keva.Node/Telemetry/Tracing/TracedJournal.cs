@@ -21,7 +21,8 @@ internal sealed class JournalSpans(TracedWrites writes)
 
         foreach (var batch in write.Events.Where(next => next.Kind == LogEventKind.Entries))
         {
-            if (EntryBatchCodec.TryDecode(batch.Payload, out var entries) && writes.StartFor(entries, "journal", ActivityKind.Internal) is { } spans)
+            if (EntryBatchCodec.TryDecode(batch.Payload, out var entries)
+                && writes.StartFor(entries, "journal", ActivityKind.Internal) is { } spans)
             {
                 open.Enqueue((write.LastSequence, spans));
             }

@@ -1,6 +1,6 @@
 namespace Keva.Node.Telemetry.Warnings;
 
-/// <summary>Detects one kind of problem. A rule is asked once a second, and may remember what it saw before.</summary>
+/// <summary>Detects one kind of problem. The node evaluates each rule once a second. A rule may keep state between evaluations.</summary>
 internal interface IWarningRule
 {
     /// <summary>The stable name of the warning.</summary>

@@ -18,7 +18,10 @@ internal sealed class SecurityWatch(CertificateStore? certificates, string? open
         {
             var current = certificates?.Current;
             return new SecuritySigns(
-                mode.TakesClear() ? openAt : null, mode is TlsMode.Accept or TlsMode.Send, current is null ? null : (current.Begins, current.Ends), certificates?.Problem);
+                mode.TakesClear() ? openAt : null,
+                mode is TlsMode.Accept or TlsMode.Send,
+                current is null ? null : (current.Begins, current.Ends),
+                certificates?.Problem);
         }
     }
 
@@ -44,7 +47,7 @@ internal sealed class SecurityWatch(CertificateStore? certificates, string? open
         }
         catch (SocketException)
         {
-            // The node will report this error when it starts to listen.
+            // The host name cannot be resolved. The node will report this error when it starts to listen.
             return null;
         }
     }

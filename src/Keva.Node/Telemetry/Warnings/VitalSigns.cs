@@ -37,7 +37,7 @@ internal sealed record VitalSigns(
     /// <summary>Why other nodes cannot reach this one; null if they can.</summary>
     public string? Isolation { get; init; }
 
-    /// <summary>The time by which keys expire; null if the node does not know it.</summary>
+    /// <summary>The leader's current time, which decides when keys expire; null if the node does not know it.</summary>
     public DateTimeOffset? LogTime { get; init; }
 
     /// <summary>The state of the node's TLS; null before it is known.</summary>

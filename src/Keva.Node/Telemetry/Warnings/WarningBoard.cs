@@ -4,8 +4,8 @@ using Microsoft.Extensions.Logging;
 namespace Keva.Node.Telemetry.Warnings;
 
 /// <summary>
-/// The present warnings. Each warning is logged when it begins, and its end is logged when its problem has been absent for a while. So a
-/// problem that comes and goes does not flood the log. One thread writes, and any thread may read.
+/// The active warnings. The board logs a warning when its problem first appears. It logs the end of the warning only after the problem has
+/// been absent for a while, so a problem that comes and goes does not flood the log. One thread writes, and any thread may read.
 /// </summary>
 internal sealed class WarningBoard(ILogger logger)
 {
@@ -21,7 +21,7 @@ internal sealed class WarningBoard(ILogger logger)
     /// <summary>The warnings of the last check, ordered by code.</summary>
     public IReadOnlyList<Warning> Current => shown.Warnings;
 
-    /// <summary>How often each warning has begun. Includes the warnings that have never begun.</summary>
+    /// <summary>How many times each warning was raised, by code. A warning that was never raised has the count 0.</summary>
     public IReadOnlyDictionary<string, long> Raised => shown.Raised;
 
     /// <summary>Takes the results of all rules in one check.</summary>

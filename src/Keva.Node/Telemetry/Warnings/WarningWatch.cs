@@ -11,7 +11,8 @@ namespace Keva.Node.Telemetry.Warnings;
 /// <param name="rules">The rules to check.</param>
 /// <param name="board">Receives the results.</param>
 /// <param name="logger">Logs if the checks fail.</param>
-internal sealed class WarningWatch(Func<VitalSigns> look, IReadOnlyList<IWarningRule> rules, WarningBoard board, ILogger logger) : IDisposable
+internal sealed class WarningWatch(Func<VitalSigns> look, IReadOnlyList<IWarningRule> rules, WarningBoard board, ILogger logger)
+    : IDisposable
 {
     public static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
@@ -54,7 +55,8 @@ internal sealed class WarningWatch(Func<VitalSigns> look, IReadOnlyList<IWarning
             }
             catch (Exception exception)
             {
-                // A bug in a rule must not stop a node that serves. Log it, because there will be no further warnings.
+                // A bug in a rule must not stop a working node. But the checks stop for good after this exception, and the node will raise
+                // no further warnings. So log the exception.
                 NodeLog.WatchFailed(logger, exception);
             }
         }

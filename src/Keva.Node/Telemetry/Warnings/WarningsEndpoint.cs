@@ -4,7 +4,9 @@ using Keva.Node.Gateway.Http;
 
 namespace Keva.Node.Telemetry.Warnings;
 
-/// <summary>Serves <c>GET /v1/warnings</c>: this node's warnings for operators. The node answers without a leader, too.</summary>
+/// <summary>
+/// Serves <c>GET /v1/warnings</c>: this node's warnings for operators. The node answers even if the cluster has no leader.
+/// </summary>
 internal sealed class WarningsEndpoint(string node, WarningBoard board)
 {
     public HttpRoute Route => new("/v1/warnings", RouteAccess.Operators, ("GET", HandleAsync));

@@ -45,7 +45,8 @@ internal sealed class BrowserPage : IAsyncDisposable
         var driver = await Playwright.CreateAsync();
         try
         {
-            var chromium = await driver.Chromium.LaunchAsync(new BrowserTypeLaunchOptions { ExecutablePath = FindProgram(), Args = ["--hide-scrollbars"] });
+            var chromium = await driver.Chromium.LaunchAsync(
+                new BrowserTypeLaunchOptions { ExecutablePath = FindProgram(), Args = ["--hide-scrollbars"] });
             var opened = await chromium.NewPageAsync(new BrowserNewPageOptions
             {
                 ViewportSize = new ViewportSize { Width = width, Height = height },
@@ -67,11 +68,12 @@ internal sealed class BrowserPage : IAsyncDisposable
     public Task GoToAsync(string url) => page.GotoAsync(url, new PageGotoOptions { WaitUntil = WaitUntilState.DOMContentLoaded });
 
     /// <summary>Delays every request whose URL has this prefix, to simulate a slow node.</summary>
-    public Task DelayAsync(string url, TimeSpan delay) => page.RouteAsync(address => address.StartsWith(url, StringComparison.Ordinal), async route =>
-    {
-        await Task.Delay(delay);
-        await route.ContinueAsync();
-    });
+    public Task DelayAsync(string url, TimeSpan delay) =>
+        page.RouteAsync(address => address.StartsWith(url, StringComparison.Ordinal), async route =>
+        {
+            await Task.Delay(delay);
+            await route.ContinueAsync();
+        });
 
     public Task ResizeAsync(int width, int height) => page.SetViewportSizeAsync(width, height);
 

@@ -74,7 +74,8 @@ internal sealed class RecordedClients : IAsyncDisposable
         await Eventually.BecomesTrueAsync(
             () =>
             {
-                first = History.ToArray().FirstOrDefault(operation => operation is { IsWrite: true, IsOutcomeKnown: true } && operation.Invoked >= moment);
+                first = History.ToArray()
+                    .FirstOrDefault(operation => operation is { IsWrite: true, IsOutcomeKnown: true } && operation.Invoked >= moment);
                 return first is not null;
             },
             "a write is acknowledged again");
@@ -118,7 +119,8 @@ internal sealed class RecordedClients : IAsyncDisposable
                         reads.Add(await reader.ReadAsync(node, key));
                     }
 
-                    return reads.TrueForAll(read => read is not null && read.Value == reads[0]!.Value && read.ModRevision == reads[0]!.ModRevision);
+                    return reads.TrueForAll(read =>
+                        read is not null && read.Value == reads[0]!.Value && read.ModRevision == reads[0]!.ModRevision);
                 },
                 $"every node shows the same value of {key}");
         }

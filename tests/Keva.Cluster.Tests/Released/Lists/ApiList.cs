@@ -14,7 +14,8 @@ internal static class ApiList
 {
     private static readonly Type[] Beginnings =
     [
-        typeof(KevaServiceCollectionExtensions), typeof(KevaAkkaHostingExtensions), typeof(ConfigurationBuilderExtensions), typeof(StartOptions),
+        typeof(KevaServiceCollectionExtensions), typeof(KevaAkkaHostingExtensions),
+        typeof(ConfigurationBuilderExtensions), typeof(StartOptions),
         typeof(IKeyValueService), typeof(IClusterService), typeof(IGossipService),
         typeof(KevaConfigurationException), typeof(GossipException),
     ];
@@ -28,7 +29,8 @@ internal static class ApiList
     }
 
     /// <summary>All public types of a package. Use this for packages that expose only the types that their users need.</summary>
-    public static IEnumerable<string> Of(Assembly package) => package.GetExportedTypes().Where(type => !type.IsSpecialName).SelectMany(OfType);
+    public static IEnumerable<string> Of(Assembly package) =>
+        package.GetExportedTypes().Where(type => !type.IsSpecialName).SelectMany(OfType);
 
     private static HashSet<Type> Reachable()
     {
@@ -64,13 +66,16 @@ internal static class ApiList
     [
         .. MembersOf(type).SelectMany(member => member switch
         {
-            MethodBase method => method.GetParameters().Select(parameter => parameter.ParameterType).Append((method as MethodInfo)?.ReturnType ?? type),
+            MethodBase method =>
+                method.GetParameters().Select(parameter => parameter.ParameterType).Append((method as MethodInfo)?.ReturnType ?? type),
             PropertyInfo property => [property.PropertyType],
             FieldInfo field => [field.FieldType],
             _ => [],
         }),
         .. type.BaseType is { } parent ? [parent] : Type.EmptyTypes,
-        .. type is { IsClass: true, IsAbstract: true, IsSealed: false } ? type.Assembly.GetExportedTypes().Where(other => other.BaseType == type) : [],
+        .. type is { IsClass: true, IsAbstract: true, IsSealed: false }
+            ? type.Assembly.GetExportedTypes().Where(other => other.BaseType == type)
+            : [],
     ];
 
     private static bool IsOwn(Type type) => type.Assembly.GetName().Name!.StartsWith("Keva.", StringComparison.Ordinal);
@@ -102,7 +107,9 @@ internal static class ApiList
     /// <summary>Excludes the base types and interfaces that the compiler or runtime adds to every record, enum and struct.</summary>
     private static bool IsTelling(Type parent) =>
         parent.IsInterface
-            ? parent.Namespace is not ("System" or "System.Runtime.Serialization") || parent == typeof(IDisposable) || parent == typeof(IAsyncDisposable)
+            ? parent.Namespace is not ("System" or "System.Runtime.Serialization")
+                || parent == typeof(IDisposable)
+                || parent == typeof(IAsyncDisposable)
             : parent != typeof(object) && parent != typeof(ValueType) && parent != typeof(Enum);
 
     private static string KindOf(Type type) =>
@@ -118,7 +125,10 @@ internal static class ApiList
         .Where(member => member switch
         {
             MethodInfo { Name: "Deconstruct" } => true,
-            MethodInfo method => (!method.IsSpecialName || method.Name.StartsWith("op_", StringComparison.Ordinal)) && !method.IsDefined(typeof(CompilerGeneratedAttribute)) && method.GetBaseDefinition() == method,
+            MethodInfo method =>
+                (!method.IsSpecialName || method.Name.StartsWith("op_", StringComparison.Ordinal))
+                && !method.IsDefined(typeof(CompilerGeneratedAttribute))
+                && method.GetBaseDefinition() == method,
             FieldInfo field => !field.IsSpecialName,
             PropertyInfo or ConstructorInfo or EventInfo => true,
             _ => false,

@@ -31,9 +31,11 @@ internal static class ApiText
             return member switch
             {
                 ConstructorInfo made => $"new({Parameters(made)})",
-                MethodInfo method => $"{method.Name}({Parameters(method)}): {Of(method.ReturnType, Nullability.Create(method.ReturnParameter))}",
+                MethodInfo method =>
+                    $"{method.Name}({Parameters(method)}): {Of(method.ReturnType, Nullability.Create(method.ReturnParameter))}",
                 PropertyInfo property => $"{property.Name}: {Of(property.PropertyType, Nullability.Create(property))}",
-                FieldInfo { IsLiteral: true } constant => string.Create(CultureInfo.InvariantCulture, $"{constant.Name} = {constant.GetRawConstantValue()}"),
+                FieldInfo { IsLiteral: true } constant =>
+                    string.Create(CultureInfo.InvariantCulture, $"{constant.Name} = {constant.GetRawConstantValue()}"),
                 FieldInfo field => $"{field.Name}: {Of(field.FieldType, Nullability.Create(field))}",
                 EventInfo happening => $"{happening.Name}: event {Of(happening.EventHandlerType!)}",
                 _ => member.Name,
@@ -60,9 +62,12 @@ internal static class ApiText
         }
 
         // Include the namespace, because some of Keva's types share a name.
-        var full = !type.IsGenericParameter && type.Namespace!.StartsWith("Keva.", StringComparison.Ordinal) ? $"{type.Namespace}.{type.Name}" : type.Name;
+        var full = !type.IsGenericParameter && type.Namespace!.StartsWith("Keva.", StringComparison.Ordinal)
+            ? $"{type.Namespace}.{type.Name}"
+            : type.Name;
         var name = Keywords.GetValueOrDefault(type, full.Split('`')[0]);
-        var arguments = type.GetGenericArguments().Select((argument, i) => Of(argument, nullability?.GenericTypeArguments.ElementAtOrDefault(i)));
+        var arguments = type.GetGenericArguments()
+            .Select((argument, i) => Of(argument, nullability?.GenericTypeArguments.ElementAtOrDefault(i)));
         return name + (type.IsGenericType ? $"<{string.Join(", ", arguments)}>" : "") + mark;
     }
 

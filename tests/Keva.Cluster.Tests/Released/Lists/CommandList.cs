@@ -38,7 +38,8 @@ internal static class CommandList
             yield return $"{path} {line}";
         }
 
-        foreach (var line in command.Subcommands.SelectMany(sub => LinesOf(sub, $"{path} {sub.Name}", [.. options.Where(option => option is { Recursive: true } and not HelpOption)])))
+        foreach (var line in command.Subcommands.SelectMany(sub =>
+            LinesOf(sub, $"{path} {sub.Name}", [.. options.Where(option => option is { Recursive: true } and not HelpOption)])))
         {
             yield return line;
         }
@@ -66,9 +67,11 @@ internal static class CommandList
             yield return $"needs {option.Name}";
         }
 
-        if (option is { HasDefaultValue: true, Action: null } && option.GetDefaultValue() is { } standard and not false and (string or not IEnumerable))
+        if (option is { HasDefaultValue: true, Action: null }
+            && option.GetDefaultValue() is { } standard and not false and (string or not IEnumerable))
         {
-            yield return string.Create(CultureInfo.InvariantCulture, $"{option.Name} is {(standard is true ? "true" : standard)} if it is not given");
+            yield return string.Create(
+                CultureInfo.InvariantCulture, $"{option.Name} is {(standard is true ? "true" : standard)} if it is not given");
         }
     }
 }

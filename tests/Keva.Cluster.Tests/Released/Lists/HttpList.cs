@@ -29,7 +29,9 @@ internal sealed class HttpList
     public static async Task<IReadOnlyList<string>> TodayAsync(NodeClient node)
     {
         var list = new HttpList((await node.SendAsync(HttpMethod.Get, "/openapi.json")).Json);
-        foreach (var path in list.root.GetProperty("paths").EnumerateObject().Where(path => !path.Name.StartsWith(PageFiles, StringComparison.Ordinal)))
+        foreach (var path in list.root.GetProperty("paths")
+            .EnumerateObject()
+            .Where(path => !path.Name.StartsWith(PageFiles, StringComparison.Ordinal)))
         {
             // No path supports this method, so each response lists the allowed methods.
             var refused = await node.SendAsync(new HttpMethod("PROBE"), path.Name.Replace("{key}", "key", StringComparison.Ordinal));
@@ -69,8 +71,12 @@ internal sealed class HttpList
 
     private void DescribeAnswer(string name, JsonElement answer)
     {
-        lines.AddRange(Properties(answer, "headers").Select(header => header.Name).Except(OfEveryAnswer).Select(header => $"{name} has {header}"));
-        if (Properties(answer, "content").Where(type => type.Value.GetProperty("schema") is var schema && schema.TryGetProperty("$ref", out _) && NameOf(schema) == "Error").ToArray() is [var error])
+        lines.AddRange(
+            Properties(answer, "headers").Select(header => header.Name).Except(OfEveryAnswer).Select(header => $"{name} has {header}"));
+        if (Properties(answer, "content")
+            .Where(type =>
+                type.Value.GetProperty("schema") is var schema && schema.TryGetProperty("$ref", out _) && NameOf(schema) == "Error")
+            .ToArray() is [var error])
         {
             // The examples of an error are named by its codes.
             lines.AddRange(Properties(error.Value, "examples").Select(code => $"{name} is an error: {code.Name}"));
@@ -149,13 +155,16 @@ internal sealed class HttpList
             return NameOf(schema);
         }
 
-        if (Items(schema, "oneOf").Where(choice => choice.TryGetProperty("$ref", out _)).Select(NameOf).ToArray() is { Length: > 0 } choices)
+        if (Items(schema, "oneOf").Where(choice => choice.TryGetProperty("$ref", out _)).Select(NameOf).ToArray()
+            is { Length: > 0 } choices)
         {
             return string.Join(Or, choices);
         }
 
         var types = schema.GetProperty("type");
-        var type = types.ValueKind == JsonValueKind.Array ? string.Join(" or ", types.EnumerateArray().Select(one => one.GetString())) : types.GetString()!;
+        var type = types.ValueKind == JsonValueKind.Array
+            ? string.Join(" or ", types.EnumerateArray().Select(one => one.GetString()))
+            : types.GetString()!;
         return Inner(schema).FirstOrDefault() is { ValueKind: JsonValueKind.Object } inner ? $"{type} of {TypeOf(inner)}"
             : schema.TryGetProperty("format", out var format) ? $"{type} ({format.GetString()})"
             : type;

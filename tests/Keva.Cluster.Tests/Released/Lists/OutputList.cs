@@ -10,7 +10,8 @@ internal static class OutputList
     /// <summary>
     /// These commands wait for all gossip members. If an answer is late on a busy machine, they fail but still print their JSON.
     /// </summary>
-    private static readonly (string Command, string Arguments)[] AskingAll = [("query", "-timeout 500ms load now"), ("reachability", ""), ("keys", "-list")];
+    private static readonly (string Command, string Arguments)[] AskingAll =
+        [("query", "-timeout 500ms load now"), ("reachability", ""), ("keys", "-list")];
 
     /// <summary>Ordered so that each command succeeds. The last command leaves a single member.</summary>
     private static readonly (string Command, string Arguments)[] Others =
@@ -52,7 +53,8 @@ internal static class OutputList
     public static async Task<PromisedFields> TodayAsync(ClusterUnderTest cluster, string prefix)
     {
         var (node, other) = (cluster["host1"], cluster["host2"]);
-        await Eventually.BecomesTrueAsync(async () => (await node.Client.SendAsync(HttpMethod.Get, "/v1/rtt?from=host1&to=host2")).IsSuccess, "the distance is known");
+        await Eventually.BecomesTrueAsync(
+            async () => (await node.Client.SendAsync(HttpMethod.Get, "/v1/rtt?from=host1&to=host2")).IsSuccess, "the distance is known");
         await using var monitor = KevaProcess.Start(["monitor", "--format", "json", "--address", node.Url]);
         await using var tail = KevaProcess.Start(["cluster", "tail", "--since", "all", "--format", "json", "--address", node.Url]);
         await Eventually.BecomesTrueAsync(() => monitor.Output.Contains("watching", StringComparison.Ordinal), "the monitor watches");
@@ -80,7 +82,9 @@ internal static class OutputList
         }
 
         await Eventually.BecomesTrueAsync(
-            () => monitor.Output.Contains("\"user\"", StringComparison.Ordinal) && tail.Output.Contains("leader_elected", StringComparison.Ordinal),
+            () =>
+                monitor.Output.Contains("\"user\"", StringComparison.Ordinal)
+                && tail.Output.Contains("leader_elected", StringComparison.Ordinal),
             "the streams tell what happened");
         foreach (var line in Documents(monitor.Output).Where(line => line.GetProperty("event").GetString() is "user" or "query"))
         {
@@ -100,13 +104,16 @@ internal static class OutputList
     private static string NameOf(string command) => $"keva {command} --format json: ";
 
     private static Task<ProgramResult> RunAsync(NodeUnderTest node, string command) =>
-        KevaProcess.RunAsync(command.Split(' ', StringSplitOptions.RemoveEmptyEntries), environment: new Dictionary<string, string>(StringComparer.Ordinal) { ["KEVA_ADDRESS"] = node.Url });
+        KevaProcess.RunAsync(
+            command.Split(' ', StringSplitOptions.RemoveEmptyEntries),
+            environment: new Dictionary<string, string>(StringComparer.Ordinal) { ["KEVA_ADDRESS"] = node.Url });
 
     /// <summary>Parses consecutive JSON documents. Ignores an incomplete last line.</summary>
     private static List<JsonElement> Documents(string output)
     {
         var documents = new List<JsonElement>();
-        var reader = new Utf8JsonReader(Encoding.UTF8.GetBytes(output[..(output.LastIndexOf('\n') + 1)]), new JsonReaderOptions { AllowMultipleValues = true });
+        var reader = new Utf8JsonReader(
+            Encoding.UTF8.GetBytes(output[..(output.LastIndexOf('\n') + 1)]), new JsonReaderOptions { AllowMultipleValues = true });
         while (reader.Read())
         {
             documents.Add(JsonElement.ParseValue(ref reader));

@@ -14,7 +14,8 @@ internal sealed class PromisedFields
     /// Whether a released line may still be true although it is missing here: its field is empty now, or was empty in the release.
     /// </summary>
     public bool MayHold(string line) =>
-        empty.Any(place => line.StartsWith(place, StringComparison.Ordinal)) || Lines.Any(shown => shown.StartsWith(line + " is ", StringComparison.Ordinal));
+        empty.Any(place => line.StartsWith(place, StringComparison.Ordinal))
+        || Lines.Any(shown => shown.StartsWith(line + " is ", StringComparison.Ordinal));
 
     /// <param name="path">The path to the element.</param>
     /// <param name="element">The element.</param>

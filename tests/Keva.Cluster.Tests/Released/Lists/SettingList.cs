@@ -55,7 +55,8 @@ internal static partial class SettingList
     {
         // The program checks combinations of settings only if each setting is valid. One invalid setting suppresses those checks.
         const string Bad = "no.such-setting=1";
-        var checkedValues = await KevaProcess.RunAsync(["config", "check", .. values.Append(Bad).SelectMany(value => new[] { "--set", value })]);
+        var checkedValues = await KevaProcess.RunAsync(
+            ["config", "check", .. values.Append(Bad).SelectMany(value => new[] { "--set", value })]);
         Assert.Contains(checkedValues.ErrorLines, line => line.Contains("no.such-setting", StringComparison.Ordinal));
         return [.. checkedValues.ErrorLines.Where(line => !line.Contains("no.such-setting", StringComparison.Ordinal))];
     }
@@ -66,7 +67,9 @@ internal static partial class SettingList
     private static async Task<(IReadOnlyList<Setting> Values, string[] Errors)> RefuseAllAsync(IEnumerable<Setting> settings)
     {
         var variables = settings.ToDictionary(
-            setting => "KEVA__" + setting.Path.Replace(".", "__", StringComparison.Ordinal).Replace('-', '_').ToUpperInvariant(), _ => RefusedByAll, StringComparer.Ordinal);
+            setting => "KEVA__" + setting.Path.Replace(".", "__", StringComparison.Ordinal).Replace('-', '_').ToUpperInvariant(),
+            _ => RefusedByAll,
+            StringComparer.Ordinal);
         var shown = await KevaProcess.RunAsync(["config", "show", "--format", "json"], environment: variables);
         return ([.. Read(shown).Where(setting => variables.ContainsKey(setting.Origin.Split(' ')[^1]))], shown.ErrorLines);
     }
@@ -82,8 +85,10 @@ internal static partial class SettingList
             .. http.Select(setting => $"{setting.Path["http.".Length..].Replace('-', '_')} = '{setting.Value}'"),
         ];
         using var directory = new TemporaryDirectory();
-        var shown = await KevaProcess.RunAsync(["config", "show", "--format", "json", "--config-file", directory.WriteFile("keva.toml", string.Join('\n', lines))]);
-        var isTaken = (int line) => !shown.Errors.Contains(string.Create(CultureInfo.InvariantCulture, $"keva.toml:{line}:"), StringComparison.Ordinal);
+        var shown = await KevaProcess.RunAsync(
+            ["config", "show", "--format", "json", "--config-file", directory.WriteFile("keva.toml", string.Join('\n', lines))]);
+        var isTaken = (int line) =>
+            !shown.Errors.Contains(string.Create(CultureInfo.InvariantCulture, $"keva.toml:{line}:"), StringComparison.Ordinal);
         return
         [
             .. from line in Enumerable.Range(1, lines.Length)
@@ -104,7 +109,10 @@ internal static partial class SettingList
     /// <summary>The node's identity and addresses come from options and cannot be set by path.</summary>
     private static bool IsTunable(Setting setting) => !setting.Path.StartsWith("node.", StringComparison.Ordinal);
 
-    [GeneratedRegex(@"must be (from )?(?<first>\w[\w.]*) (to|or) (?<last>\w[\w.]*); it is", RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex(
+        @"must be (from )?(?<first>\w[\w.]*) (to|or) (?<last>\w[\w.]*); it is",
+        RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture,
+        1000)]
     private static partial Regex Rule();
 
     private sealed record Setting(string Path, string Value, string Origin);

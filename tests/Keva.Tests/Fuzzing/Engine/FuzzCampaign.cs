@@ -75,7 +75,8 @@ internal sealed class FuzzCampaign(FuzzTarget target, ulong seed, Action<byte[]>
         {
             if (current is { } attempt && DateTime.UtcNow - attempt.Started > HangLimit)
             {
-                throw FuzzFinding.Of(target, seed, attempt.Number, $"it did not come back within {HangLimit.TotalSeconds} s", attempt.Input);
+                throw FuzzFinding.Of(
+                    target, seed, attempt.Number, $"it did not come back within {HangLimit.TotalSeconds} s", attempt.Input);
             }
         }
     }
@@ -163,7 +164,8 @@ internal sealed class FuzzCampaign(FuzzTarget target, ulong seed, Action<byte[]>
         return meter.AllocatedBytes > mostBytes
             ? string.Create(CultureInfo.InvariantCulture, $"it allocates too much: {meter.AllocatedBytes} bytes for {input.Length}")
             : meter.Elapsed > longest
-                ? string.Create(CultureInfo.InvariantCulture, $"it takes too long: {meter.Elapsed.TotalMilliseconds:F0} ms for {input.Length} bytes")
+                ? string.Create(
+                    CultureInfo.InvariantCulture, $"it takes too long: {meter.Elapsed.TotalMilliseconds:F0} ms for {input.Length} bytes")
                 : null;
     }
 

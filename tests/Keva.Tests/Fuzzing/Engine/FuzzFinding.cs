@@ -14,13 +14,15 @@ internal sealed class FuzzFinding : Exception
     /// <summary>The input, shrunk as far as possible.</summary>
     public byte[] Input { get; }
 
-    public static FuzzFinding Of(FuzzTarget target, ulong campaign, long attempt, string problem, byte[] input, Exception? cause = null) => new(
-        string.Create(
-            CultureInfo.InvariantCulture,
-            $"{target.Name}: {problem}\ninput of {input.Length} bytes, in base64: {Convert.ToBase64String(input)}\n")
-            + string.Create(CultureInfo.InvariantCulture, $"again: KEVA_FUZZ_SEED={campaign} KEVA_FUZZ_TARGET='{target.Name}', try {attempt}"),
-        input,
-        cause);
+    public static FuzzFinding Of(FuzzTarget target, ulong campaign, long attempt, string problem, byte[] input, Exception? cause = null) =>
+        new(
+            string.Create(
+                CultureInfo.InvariantCulture,
+                $"{target.Name}: {problem}\ninput of {input.Length} bytes, in base64: {Convert.ToBase64String(input)}\n")
+                + string.Create(
+                    CultureInfo.InvariantCulture, $"again: KEVA_FUZZ_SEED={campaign} KEVA_FUZZ_TARGET='{target.Name}', try {attempt}"),
+            input,
+            cause);
 }
 
 /// <summary>Assertions for probes.</summary>

@@ -139,7 +139,9 @@ internal sealed class FuzzMutator(IReadOnlyList<byte[]> pool, IReadOnlyList<byte
             1 when at < bytes.Count => [.. bytes.GetRange(at, random.Between(1, Math.Min(bytes.Count - at, 32)))],
             _ => [random.Pick(EdgeBytes)],
         };
-        var length = random.OneIn(40) ? LongestInput : random.OneIn(4) ? random.Between(1, LongestRun) : unit.Length * random.Between(2, 300);
+        var length = random.OneIn(40) ? LongestInput
+            : random.OneIn(4) ? random.Between(1, LongestRun)
+            : unit.Length * random.Between(2, 300);
         var run = new byte[Math.Min(length, LongestInput)];
         for (var i = 0; i < run.Length; i++)
         {

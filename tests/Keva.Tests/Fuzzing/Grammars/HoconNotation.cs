@@ -65,7 +65,9 @@ internal sealed class HoconNotation
         if (random.OneIn(8))
         {
             // A later value overrides an earlier one. Two objects would merge, so only a non-object may precede an object.
-            yield return Assign(name, value is HoconObject ? random.Pick(["1", "[{x = 1}]", "null", "text"]) : random.Pick(["1", "{x = 1}", "[1, 2]", "null"]));
+            yield return Assign(
+                name,
+                value is HoconObject ? random.Pick(["1", "[{x = 1}]", "null", "text"]) : random.Pick(["1", "{x = 1}", "[1, 2]", "null"]));
         }
 
         switch (value)
@@ -94,7 +96,8 @@ internal sealed class HoconNotation
         }
     }
 
-    private string Assign(string name, string value) => $"{name}{Space()}{random.Pick(["=", ":"])}{(random.OneIn(6) ? Blank() : Space())}{value}";
+    private string Assign(string name, string value) =>
+        $"{name}{Space()}{random.Pick(["=", ":"])}{(random.OneIn(6) ? Blank() : Space())}{value}";
 
     private string Value(HoconValue value) =>
         elsewhere.TryGetValue(HoconTree.Canonical(value), out var substitution) && random.OneIn(2) ? substitution : Written(value);

@@ -20,7 +20,9 @@ internal sealed class HoconScalarNotation(FuzzRandom random)
     public string Key(string name)
     {
         // Dots separate the parts of a path, and "include" begins an include.
-        var canBeBare = CanBeUnquoted(name, isKey: true) && !name.Contains('.', StringComparison.Ordinal) && !name.StartsWith("include", StringComparison.Ordinal);
+        var canBeBare = CanBeUnquoted(name, isKey: true)
+            && !name.Contains('.', StringComparison.Ordinal)
+            && !name.StartsWith("include", StringComparison.Ordinal);
         return canBeBare && random.OneIn(2) ? name : Quoted(name);
     }
 
@@ -51,7 +53,9 @@ internal sealed class HoconScalarNotation(FuzzRandom random)
             '\\' => "\\\\",
             _ => null,
         };
-        return name is not null && random.OneIn(2) ? name : "\\u" + ((int)c).ToString(random.OneIn(2) ? "x4" : "X4", CultureInfo.InvariantCulture);
+        return name is not null && random.OneIn(2)
+            ? name
+            : "\\u" + ((int)c).ToString(random.OneIn(2) ? "x4" : "X4", CultureInfo.InvariantCulture);
     }
 
     /// <summary>
@@ -65,7 +69,8 @@ internal sealed class HoconScalarNotation(FuzzRandom random)
             return false;
         }
 
-        return value.All(c => char.IsAsciiLetterOrDigit(c) || c is >= 'а' and <= 'я' || " \t-_./();%'".Contains(c, StringComparison.Ordinal))
+        return value.All(c =>
+            char.IsAsciiLetterOrDigit(c) || c is >= 'а' and <= 'я' || " \t-_./();%'".Contains(c, StringComparison.Ordinal))
             && (isKey || (value is not ("true" or "false" or "null") && !IsNumberLike(value)));
     }
 

@@ -15,12 +15,14 @@ internal static class HoconTree
 
     private static readonly string[] Pieces =
     [
-        "a", "word", " ", "  ", "\t", "\n", "\r", "\"", "\"\"", "\"\"\"", "'", "\\", "\0", "\u001f", "\u007f", "é", "🗝", "#", "//", "/", "=", ":",
+        "a", "word", " ", "  ", "\t", "\n", "\r", "\"", "\"\"", "\"\"\"", "'", "\\", "\0", "\u001f",
+        "\u007f", "é", "🗝", "#", "//", "/", "=", ":",
         ",", "[", "]", "{", "}", "${a}", "$", "\ufeff",
         "\u2028", "\u00a0", "true", "null", "1", "1.5", "-", "+", "e", ".", "(", ")", ";", "%",
     ];
 
-    private static readonly string[] Numbers = ["0", "-0", "1", "42", "-1.5", "1e5", "1E+20", "0.1e-7", "123456789012345678901234567890", "2.50"];
+    private static readonly string[] Numbers =
+        ["0", "-0", "1", "42", "-1.5", "1e5", "1E+20", "0.1e-7", "123456789012345678901234567890", "2.50"];
 
     public static HoconObject Random(FuzzRandom random) => Object(random, depth: 0);
 
@@ -118,5 +120,6 @@ internal static class HoconTree
         return new HoconObject(fields, default);
     }
 
-    private static string Text(FuzzRandom random) => string.Concat(Enumerable.Range(0, random.Few(10) - 1).Select(_ => random.Pick(Pieces)));
+    private static string Text(FuzzRandom random) =>
+        string.Concat(Enumerable.Range(0, random.Few(10) - 1).Select(_ => random.Pick(Pieces)));
 }

@@ -80,10 +80,12 @@ internal static class JournalRowGrammar
             case 1 when random.OneIn(2):
                 var snapshot = Samples.Id(log.LastIndex + random.Between(1, 10), log.LastTerm + 1);
                 log.Reset(snapshot);
-                return writer.Write(new JournalWrite(group, 1, HardState: null, new LogReset(snapshot, Samples.ConfigurationOf(2)), Entries: null));
+                return writer.Write(
+                    new JournalWrite(group, 1, HardState: null, new LogReset(snapshot, Samples.ConfigurationOf(2)), Entries: null));
             case 2:
                 log.HardStateTerm += random.Below(3);
-                return writer.Write(new JournalWrite(group, 1, Samples.Vote(log.HardStateTerm, (ulong)random.Below(4)), Reset: null, Entries: null));
+                return writer.Write(
+                    new JournalWrite(group, 1, Samples.Vote(log.HardStateTerm, (ulong)random.Below(4)), Reset: null, Entries: null));
             default:
                 return writer.Write(Samples.Append(1, log.Append(random), group));
         }

@@ -87,7 +87,8 @@ internal static class ProtobufDamage
         var width = field.Content.Length % 8 == 0 && !random.OneIn(4) ? 8 : 4;
         return random.OneIn(3)
             ? field.Content.Chunk(Math.Max(width, field.Content.Length / 2 / width * width)).Select(half => field with { Content = half })
-            : field.Content.Chunk(width).Select(element => field with { WireType = width == 8 ? Fixed64 : Fixed32, Value = Little(element) });
+            : field.Content.Chunk(width)
+                .Select(element => field with { WireType = width == 8 ? Fixed64 : Fixed32, Value = Little(element) });
     }
 
     private static List<Field> Parse(byte[] message)
@@ -161,5 +162,6 @@ internal static class ProtobufDamage
         }
     }
 
-    private static ulong Little(byte[] bytes) => bytes.Select((single, i) => (ulong)single << (8 * i)).Aggregate(0UL, (sum, part) => sum | part);
+    private static ulong Little(byte[] bytes) =>
+        bytes.Select((single, i) => (ulong)single << (8 * i)).Aggregate(0UL, (sum, part) => sum | part);
 }

@@ -41,7 +41,8 @@ internal sealed class TomlScalarNotation(FuzzRandom random, string newline)
 
     private string WriteOnLines(string value)
     {
-        var canBeLiteral = !value.Contains("'''", StringComparison.Ordinal) && !value.Any(c => c is (< ' ' and not ('\t' or '\n')) or '\u007f');
+        var canBeLiteral = !value.Contains("'''", StringComparison.Ordinal)
+            && !value.Any(c => c is (< ' ' and not ('\t' or '\n')) or '\u007f');
         var opening = value.StartsWith('\n') || random.OneIn(2) ? newline : "";
         if (canBeLiteral && random.OneIn(2))
         {
@@ -125,7 +126,9 @@ internal sealed class TomlScalarNotation(FuzzRandom random, string newline)
             return value < 0 ? "-inf" : random.Pick(["inf", "+inf"]);
         }
 
-        var text = random.OneIn(3) ? value.ToString("E16", CultureInfo.InvariantCulture) : value.ToString("R", CultureInfo.InvariantCulture);
+        var text = random.OneIn(3)
+            ? value.ToString("E16", CultureInfo.InvariantCulture)
+            : value.ToString("R", CultureInfo.InvariantCulture);
         text = text.AsSpan().ContainsAny('.', 'E') ? text : text + random.Pick([".0", "e0", "E+00", ".000"]);
         return random.OneIn(2) ? text.Replace('E', 'e') : text;
     }

@@ -20,7 +20,9 @@ internal static class CheckpointBlockTargets
     private static IEnumerable<byte[]> Corpus() =>
         new[] { 1, 3, 12 }.Select(count =>
         {
-            var changes = Enumerable.Range(0, count).Select(i => CheckpointSamples.Put($"key{i:D2}", new string('v', i * 7), i * 100_000L)).ToArray();
+            var changes = Enumerable.Range(0, count)
+                .Select(i => CheckpointSamples.Put($"key{i:D2}", new string('v', i * 7), i * 100_000L))
+                .ToArray();
             return CheckpointSamples.Merge(new CheckpointMerge(10_000), [], changes).Single().Bytes;
         });
 
@@ -44,7 +46,9 @@ internal static class CheckpointBlockTargets
         FuzzCheck.That(count == records.Count, "merging finds the records that decoding finds");
         var changes = records.Select(record => new CheckpointChange(record.Key, record)).ToArray();
         var again = CheckpointSamples.Merge(merge, input, changes).SelectMany(block => block.Decode());
-        FuzzCheck.That(records.Select(CheckpointSamples.Describe).SequenceEqual(again.Select(CheckpointSamples.Describe)), "what is written again is the same");
+        FuzzCheck.That(
+            records.Select(CheckpointSamples.Describe).SequenceEqual(again.Select(CheckpointSamples.Describe)),
+            "what is written again is the same");
         return FuzzOutcome.Accepted;
     }
 }

@@ -11,7 +11,10 @@ internal static class CopyTargets
 {
     public static IEnumerable<FuzzTarget> All() =>
     [
-        new FuzzTarget("backup", ReadBackup, () => [SampleBackup.Of(SampleBackup.State()), SampleBackup.Of(SampleBackup.State(), recordsInPart: 100), SampleBackup.Of([])])
+        new FuzzTarget(
+            "backup",
+            ReadBackup,
+            () => [SampleBackup.Of(SampleBackup.State()), SampleBackup.Of(SampleBackup.State(), recordsInPart: 100), SampleBackup.Of([])])
         {
             Covers = ["BackupRecord.TryRead", "BackupDescription.Decode"],
             Repair = RepairHash,

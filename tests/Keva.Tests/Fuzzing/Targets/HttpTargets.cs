@@ -32,7 +32,8 @@ internal static class HttpTargets
         {
             Covers = ["TransactionParser.TryParse"],
             Tokens = Tokens(
-                "{", "}", "[", "]", ":", ",", "\"", "\"if\"", "\"then\"", "\"else\"", "\"key\"", "\"cmd\"", "\"set\"", "\"get\"", "\"delete\"", "\"val\"", "\"val64\"", "\"revision\"", "\"exists\"",
+                "{", "}", "[", "]", ":", ",", "\"", "\"if\"", "\"then\"", "\"else\"", "\"key\"", "\"cmd\"",
+                "\"set\"", "\"get\"", "\"delete\"", "\"val\"", "\"val64\"", "\"revision\"", "\"exists\"",
                 "true", "false", "null", "0", "-1", "1e3", "\\ud800", "/wD+"),
             Limits = new FuzzLimits { BytesPerByte = 256 },
             Tries = 15_000,
@@ -43,26 +44,38 @@ internal static class HttpTargets
             Tokens = Tokens("%", "%2F", "%25", "%C3%A9", "%ED%A0%80", "%ff", "/", "..", "+", "#", "?"),
             Tries = 20_000,
         },
-        new FuzzTarget("HTTP query", ReadQuery, () => Texts("", "consistency=stale", "consistency=linearizable&", "&consistency=lease", "a=b", "consistency"))
+        new FuzzTarget(
+            "HTTP query",
+            ReadQuery,
+            () => Texts("", "consistency=stale", "consistency=linearizable&", "&consistency=lease", "a=b", "consistency"))
         {
             Covers = ["ReadParameters.TryParse", "ReadParameters.RefuseAny"],
             Tokens = Tokens("consistency", "=", "&", "stale", "lease", "linearizable", "%", "+"),
             Tries = 20_000,
         },
-        new FuzzTarget("HTTP listing query", ReadListing, () => Texts("", "prefix=a%2F&after=a/x&limit=100&values=true", "delimiter=/&consistency=stale&values=false", "limit=0", "prefix=%ff"))
+        new FuzzTarget("HTTP listing query", ReadListing, () =>
+            Texts("", "prefix=a%2F&after=a/x&limit=100&values=true", "delimiter=/&consistency=stale&values=false", "limit=0", "prefix=%ff"))
         {
             Covers = ["ListParameters.TryParse", "KeyDecoder.TryDecodePart"],
-            Tokens = Tokens("prefix=", "after=", "delimiter=", "limit=", "values=", "consistency=", "true", "1000", "&", "%", "%C3%A9", "%ff", "+", "#"),
+            Tokens = Tokens(
+                "prefix=", "after=", "delimiter=", "limit=", "values=", "consistency=", "true",
+                "1000", "&", "%", "%C3%A9", "%ff", "+", "#"),
             Tries = 20_000,
         },
-        new FuzzTarget("HTTP write query", ReadWriteQuery, () => Texts("", "ttl=30s", "ttl=1.5%20h", "session=0123456789abcdef0123456789abcdef&ttl=5m", "ttl=30", "session=1"))
+        new FuzzTarget(
+            "HTTP write query",
+            ReadWriteQuery,
+            () => Texts("", "ttl=30s", "ttl=1.5%20h", "session=0123456789abcdef0123456789abcdef&ttl=5m", "ttl=30", "session=1"))
         {
             Covers = ["KeyWriteOptions.TryRead", "TimeText.Read", "SessionText.Read"],
             Tokens = Tokens("ttl=", "session=", "ms", "s", "m", "h", "d", "0", "1e9", "-", ".", "&", "0123456789abcdef", "%"),
             Limits = new FuzzLimits { BytesPerByte = 64 },
             Tries = 20_000,
         },
-        new FuzzTarget("HTTP gossip query", ReadParametersOfGossip, () => Texts("", "from=host1&to=host2", "tag=role=keva&tag=a%3Db", "status=alive%7Cleft", "name", "from=%ff"))
+        new FuzzTarget(
+            "HTTP gossip query",
+            ReadParametersOfGossip,
+            () => Texts("", "from=host1&to=host2", "tag=role=keva&tag=a%3Db", "status=alive%7Cleft", "name", "from=%ff"))
         {
             Covers = ["UrlParameters.TryParse"],
             Tokens = Tokens("from", "to", "tag", "=", "&", "%", "%7C", "%C3%A9", "+"),
@@ -77,9 +90,11 @@ internal static class HttpTargets
         },
         new FuzzTarget("HTTP headers", ReadHeaders, HeaderCorpus)
         {
-            Covers = ["EntityTags.Matches", "WritePreconditions.Check", "KeyPreconditions.TryRead", "TagList.Read", "CrossOriginGuard.Check"],
+            Covers =
+                ["EntityTags.Matches", "WritePreconditions.Check", "KeyPreconditions.TryRead", "TagList.Read", "CrossOriginGuard.Check"],
             Tokens = Tokens(
-                "If-Match: ", "If-None-Match: ", "Content-Encoding: ", "Origin: ", "Host: ", "Sec-Fetch-Site: ", "\"", "W/", ", ", "*", "17", "://", "\n"),
+                "If-Match: ", "If-None-Match: ", "Content-Encoding: ", "Origin: ", "Host: ",
+                "Sec-Fetch-Site: ", "\"", "W/", ", ", "*", "17", "://", "\n"),
             Tries = 10_000,
         },
         new FuzzTarget("HTTP token", ReadToken, () => Texts("Bearer keva_abc", "Basic YTprZXZhX2FiYw==", "Basic", "bearer  "))
@@ -88,14 +103,19 @@ internal static class HttpTargets
             Tokens = Tokens("Bearer ", "Basic ", "keva_", "=", "YTpi", ":"),
             Tries = 10_000,
         },
-        new FuzzTarget("token record", ReadTokenRecord, () => Texts("""{"hash":"aGFzaA==","allow":["read:app/*","admin"],"created":1,"by":"a"}""", "{}", "null"))
+        new FuzzTarget(
+            "token record",
+            ReadTokenRecord,
+            () => Texts("""{"hash":"aGFzaA==","allow":["read:app/*","admin"],"created":1,"by":"a"}""", "{}", "null"))
         {
             Covers = ["AccessToken.Read"],
-            Tokens = Tokens("{", "}", "\"hash\":", "\"allow\":", "\"created\":", "[", "]", "null", "1e99", "\"read:*\"", "-9223372036854775808"),
+            Tokens = Tokens(
+                "{", "}", "\"hash\":", "\"allow\":", "\"created\":", "[", "]", "null", "1e99", "\"read:*\"", "-9223372036854775808"),
             Limits = new FuzzLimits { BytesPerByte = 256 },
             Tries = 10_000,
         },
-        new FuzzTarget("HTTP number header", WriteNumbers, () => [BitConverter.GetBytes(17L), new byte[24], BitConverter.GetBytes(long.MinValue)])
+        new FuzzTarget(
+            "HTTP number header", WriteNumbers, () => [BitConverter.GetBytes(17L), new byte[24], BitConverter.GetBytes(long.MinValue)])
         {
             Covers = ["NumberHeader.TextOf"],
             Tries = 10_000,
@@ -155,7 +175,8 @@ internal static class HttpTargets
         }
 
         FuzzCheck.That(options.TimeToLive > 0 == query.Contains("ttl=", StringComparison.Ordinal), "who asks for an end gets one");
-        FuzzCheck.That(options.Session != UInt128.Zero == query.Contains("session=", StringComparison.Ordinal), "who names a session gets it");
+        FuzzCheck.That(
+            options.Session != UInt128.Zero == query.Contains("session=", StringComparison.Ordinal), "who names a session gets it");
         return FuzzOutcome.AcceptedAs(options.IsPlain ? "" : "limited");
     }
 
@@ -279,11 +300,17 @@ internal static class HttpTargets
 
         // Throws if a parameter is given twice.
         var given = text.Split('&', StringSplitOptions.RemoveEmptyEntries).Select(parameter => parameter.Split('=', 2))
-            .ToDictionary(parameter => parameter[0], parameter => Uri.UnescapeDataString(parameter.ElementAtOrDefault(1) ?? ""), StringComparer.Ordinal);
+            .ToDictionary(
+                parameter => parameter[0],
+                parameter => Uri.UnescapeDataString(parameter.ElementAtOrDefault(1) ?? ""),
+                StringComparer.Ordinal);
         FuzzCheck.Same(given.GetValueOrDefault("prefix", ""), Encoding.UTF8.GetString(range!.Prefix.Span), "the prefix is what was sent");
         FuzzCheck.Same(given.GetValueOrDefault("after", ""), Encoding.UTF8.GetString(range.After.Span), "so is what to begin behind");
         FuzzCheck.Same(given.GetValueOrDefault("delimiter", ""), Encoding.UTF8.GetString(range.Delimiter.Span), "and the delimiter");
-        FuzzCheck.That(range.Limit == int.Parse(given.GetValueOrDefault("limit", "1000"), CultureInfo.InvariantCulture) && range.Limit is >= 1 and <= 1000, "and the limit");
+        FuzzCheck.That(
+            range.Limit == int.Parse(given.GetValueOrDefault("limit", "1000"), CultureInfo.InvariantCulture)
+                && range.Limit is >= 1 and <= 1000,
+            "and the limit");
         FuzzCheck.That(range.WithValues == (given.GetValueOrDefault("values") == "true"), "and whether the values are wanted");
         return FuzzOutcome.AcceptedAs(consistency.ToString());
     }
@@ -378,13 +405,16 @@ internal static class HttpTargets
 
         string[] conditions = ["If-Match", "If-None-Match", "If-Unmodified-Since", "Content-Range"];
         FuzzCheck.That(precondition is not null || !conditions.Any(headers.ContainsKey), "no condition is ignored");
-        FuzzCheck.That(unreadable is not null || preconditions is not null || !conditions.Any(headers.ContainsKey), "a write with a condition has one, or is refused");
+        FuzzCheck.That(
+            unreadable is not null || preconditions is not null || !conditions.Any(headers.ContainsKey),
+            "a write with a condition has one, or is refused");
         FuzzCheck.That(headers.ContainsKey("Origin") || crossOrigin is null, "only browsers are asked where a request comes from");
         if (EntityTagList.Parse(headers.IfNoneMatch.ToString()) is { } tags)
         {
             FuzzCheck.That(matches == tags.Any(tag => tag is "17" or "*"), "a tag matches where the list has it");
             FuzzCheck.That(
-                unreadable is not null || preconditions is null || headers.IfMatch.Count > 0 || matches != preconditions.Allow(17), "a write is refused where a read finds that the client has the value");
+                unreadable is not null || preconditions is null || headers.IfMatch.Count > 0 || matches != preconditions.Allow(17),
+                "a write is refused where a read finds that the client has the value");
         }
 
         return precondition is null && crossOrigin is null

@@ -48,11 +48,15 @@ internal static class PeerMessageTargets
 
     /// <summary>A refusal long enough to be truncated. The cut may fall anywhere in a character of several bytes or UTF-16 units.</summary>
     private static byte[] LongRefusal(FuzzRandom random) =>
-        new Keva.Node.Remoting.Wire.Refusal { Reason = new string('a', random.Below(4)) + string.Concat(Enumerable.Repeat("🗝", 600)) }.ToByteArray();
+        new Keva.Node.Remoting.Wire.Refusal { Reason = new string('a', random.Below(4)) + string.Concat(Enumerable.Repeat("🗝", 600)) }
+            .ToByteArray();
 
     private static FuzzTarget Message(byte type)
     {
-        var corpus = Samples.Messages.Where(sample => Samples.TypeOf(sample.Message) == type).Select(sample => Samples.BodyOf(sample.Message)).ToList();
+        var corpus = Samples.Messages
+            .Where(sample => Samples.TypeOf(sample.Message) == type)
+            .Select(sample => Samples.BodyOf(sample.Message))
+            .ToList();
         var name = PeerMessageCodec.NameOf(type);
         return new FuzzTarget($"peer message {name}", (input, meter) => ReadMessage(type, input, meter), () => corpus)
         {

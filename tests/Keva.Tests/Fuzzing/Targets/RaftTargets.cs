@@ -33,7 +33,9 @@ internal static class RaftTargets
 
     private static IEnumerable<byte[]> BatchCorpus() =>
     [
-        JournalSamples.Batch(1, 3, 1).Encoded.ToArray(), JournalSamples.Batch(1000, 1, 7).Encoded.ToArray(), EntryBatch.Empty.Encoded.ToArray(),
+        JournalSamples.Batch(1, 3, 1).Encoded.ToArray(),
+        JournalSamples.Batch(1000, 1, 7).Encoded.ToArray(),
+        EntryBatch.Empty.Encoded.ToArray(),
         JournalSamples.Batch(long.MaxValue - 3, 2, long.MaxValue).Encoded.ToArray(),
         new EntryBatch([.. Enumerable.Range(1, 500).Select(index => TransportSamples.Command(index, 1, default))]).Encoded.ToArray(),
     ];
@@ -66,7 +68,8 @@ internal static class RaftTargets
         [
             ClusterConfiguration.Empty, TransportSamples.Configuration, ClusterConfiguration.OfVoters([one]),
             ClusterConfiguration.Create([one, two, learner], [one.Id], [two.Id, one.Id], [learner.Id]),
-            ClusterConfiguration.Create([one], [one.Id], actors: new ActorCluster(new NodeRun(one.Id, 7), [new NodeRun(learner.Id, 8), new NodeRun(two.Id, 9)])),
+            ClusterConfiguration.Create(
+                [one], [one.Id], actors: new ActorCluster(new NodeRun(one.Id, 7), [new NodeRun(learner.Id, 8), new NodeRun(two.Id, 9)])),
         ];
         return configurations.Select(configuration => ClusterConfigurationCodec.Encode(configuration).ToArray());
     }

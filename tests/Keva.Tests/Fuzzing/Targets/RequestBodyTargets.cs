@@ -83,7 +83,8 @@ internal static class RequestBodyTargets
             return FuzzOutcome.Refused(failure.Message);
         }
 
-        FuzzCheck.That(body.Length <= Limit && (ending == Ending.Whole || body.Length == 0), "a body that is accepted is whole and within the limit");
+        FuzzCheck.That(
+            body.Length <= Limit && (ending == Ending.Whole || body.Length == 0), "a body that is accepted is whole and within the limit");
         FuzzCheck.Same(body, outcome.Bytes, "a body arrives as it was sent");
         return FuzzOutcome.AcceptedAs(hasLength ? "length" : "chunks");
     }

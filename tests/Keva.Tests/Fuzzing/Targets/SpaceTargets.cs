@@ -16,7 +16,8 @@ internal static class SpaceTargets
             Covers = ["SpaceRequests.Decode", "CommandCodec.TryReadCommand"],
             Tries = 20_000,
         },
-        new FuzzTarget("space answer", ReadAnswer, () => [.. SpaceRequestsTests.Answers.Select(answer => SpaceRequests.EncodeAnswer(answer, default))])
+        new FuzzTarget(
+            "space answer", ReadAnswer, () => [.. SpaceRequestsTests.Answers.Select(answer => SpaceRequests.EncodeAnswer(answer, default))])
         {
             Covers = ["SpaceRequests.DecodeAnswer"],
             Tries = 20_000,

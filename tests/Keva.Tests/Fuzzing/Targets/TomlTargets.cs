@@ -20,14 +20,17 @@ internal static class TomlTargets
         {
             Covers =
             [
-                "TomlParser.Parse", "TomlDateTimeReader.Read", "TomlNumberReader.Read", "TomlStringReader.Read", "TomlStringReader.ReadSingleLine",
+                "TomlParser.Parse", "TomlDateTimeReader.Read", "TomlNumberReader.Read",
+                "TomlStringReader.Read", "TomlStringReader.ReadSingleLine",
                 "TomlText.ReadKey", "TomlConfigurationProvider.Load",
             ],
             Tokens = [.. new[]
             {
-                "[", "]", "[[", "]]", "{", "}", "=", ".", ",", "#", "\"", "'", "\"\"\"", "'''", "\\", "\\u", "\\U0010FFFF", "\\\n", "\r\n", "\r",
+                "[", "]", "[[", "]]", "{", "}", "=", ".", ",", "#", "\"", "'", "\"\"\"", "'''",
+                "\\", "\\u", "\\U0010FFFF", "\\\n", "\r\n", "\r",
                 "\n", "\t", "a", "a.b", "\"\"", "1_0", "0x", "0o7", "0b1", "+", "-",
-                "inf", "nan", "true", "1e9", "e", "_", "1979-05-27", "T", "07:32:00", "Z", "+00:00", ".5", "[a]\n", "[[a]]\n", "a=", "{a=", "[a.",
+                "inf", "nan", "true", "1e9", "e", "_", "1979-05-27", "T", "07:32:00", "Z", "+00:00",
+                ".5", "[a]\n", "[[a]]\n", "a=", "{a=", "[a.",
             }.Select(Encoding.UTF8.GetBytes)],
             Generate = random => TomlNotation.Write(TomlTree.Random(random), random),
             Limits = new FuzzLimits { BytesPerByte = 512 },
@@ -55,7 +58,8 @@ internal static class TomlTargets
         }
         catch (ConfigurationSyntaxException refusal)
         {
-            FuzzCheck.That(refusal.Position.Line >= 1 && refusal.Position.Line <= input.Length + 1, "a refusal names a line of the document");
+            FuzzCheck.That(
+                refusal.Position.Line >= 1 && refusal.Position.Line <= input.Length + 1, "a refusal names a line of the document");
             CommandJson.CheckReadable(refusal.Message);
             FuzzCheck.That(!refusal.Message.Any(char.IsControl), "a message is one line");
             return FuzzOutcome.Refused(refusal.Problem);
@@ -76,7 +80,8 @@ internal static class TomlTargets
             return FuzzOutcome.AcceptedAs("but not as configuration");
         }
 
-        return FuzzOutcome.AcceptedAs(string.Concat(table.Members.Select(member => member.Value.KindName).Distinct(StringComparer.Ordinal)));
+        return FuzzOutcome.AcceptedAs(
+            string.Concat(table.Members.Select(member => member.Value.KindName).Distinct(StringComparer.Ordinal)));
     }
 
     private static FuzzOutcome ReadNotation(byte[] input, FuzzMeter meter)
@@ -86,7 +91,8 @@ internal static class TomlTargets
         var random = new FuzzRandom(BinaryPrimitives.ReadUInt64LittleEndian(seed));
         var table = TomlTree.Random(random);
         var written = TomlNotation.Write(table, random);
-        FuzzCheck.Same(TomlTree.Canonical(table), TomlTree.Canonical(Parse(written)), $"{Encoding.UTF8.GetString(written)}\nmeans what it says");
+        FuzzCheck.Same(
+            TomlTree.Canonical(table), TomlTree.Canonical(Parse(written)), $"{Encoding.UTF8.GetString(written)}\nmeans what it says");
         return FuzzOutcome.Accepted;
     }
 
@@ -98,7 +104,8 @@ internal static class TomlTargets
         }
         catch (ConfigurationSyntaxException refusal)
         {
-            throw new FuzzCheckException($"a document in another notation is refused: {refusal.Message}\n{Encoding.UTF8.GetString(written)}");
+            throw new FuzzCheckException(
+                $"a document in another notation is refused: {refusal.Message}\n{Encoding.UTF8.GetString(written)}");
         }
     }
 }

@@ -14,7 +14,8 @@ internal static class WorkingDirectoryTargets
 {
     private static readonly string[] IdentityTokens =
     [
-        "\"format\"", "\"node\"", "\"cluster\"", "\"crc\"", "null", "2", "1", "1e0", "{", "}", "[", "\"", ":", ",", "\\ud83d", "\\u0000", "=",
+        "\"format\"", "\"node\"", "\"cluster\"", "\"crc\"", "null", "2", "1", "1e0", "{", "}", "[",
+        "\"", ":", ",", "\\ud83d", "\\u0000", "=",
     ];
 
     private static readonly byte[] Configuration = ClusterConfigurationCodec.Encode(Samples.ConfigurationOf(3)).ToArray();
@@ -37,7 +38,8 @@ internal static class WorkingDirectoryTargets
     private static IEnumerable<byte[]> IdentityCorpus() => new[]
     {
         new NodeIdentity(new NodeId(1), "host1", 0, default), new NodeIdentity(new NodeId(ulong.MaxValue), "host1", 0xc1, Configuration),
-        new NodeIdentity(new NodeId(7), "ключ🗝\"\\", ulong.MaxValue, Configuration), new NodeIdentity(new NodeId(7), "", 1, default, IsAdmitted: true),
+        new NodeIdentity(new NodeId(7), "ключ🗝\"\\", ulong.MaxValue, Configuration),
+        new NodeIdentity(new NodeId(7), "", 1, default, IsAdmitted: true),
     }.Select(identity => NodeIdentityFile.Encode(identity).ToArray());
 
     private static FuzzOutcome ReadIdentity(byte[] input, FuzzMeter meter)
@@ -53,7 +55,8 @@ internal static class WorkingDirectoryTargets
             return FuzzOutcome.Refused(refusal.Message);
         }
 
-        FuzzCheck.That(identity == NodeIdentityFile.Decode(NodeIdentityFile.Encode(identity), "copy"), "an identity reads back as it was written");
+        FuzzCheck.That(
+            identity == NodeIdentityFile.Decode(NodeIdentityFile.Encode(identity), "copy"), "an identity reads back as it was written");
         FuzzCheck.That(!identity.Node.IsNone, "a node has an id");
         return FuzzOutcome.AcceptedAs(identity.IsFormed ? "formed" : "");
     }

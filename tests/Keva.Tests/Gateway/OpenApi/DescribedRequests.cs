@@ -3,7 +3,8 @@ using Keva.Node.Gateway.Http;
 namespace Keva.Tests.Gateway.OpenApi;
 
 /// <summary>A request, and the status that a single-node cluster returns for it.</summary>
-internal sealed record DescribedRequest(string Method, string Target, int Status, string Body = "", params (string Name, string Value)[] Headers)
+internal sealed record DescribedRequest(
+    string Method, string Target, int Status, string Body = "", params (string Name, string Value)[] Headers)
 {
     public string Path => Target.Split('?')[0];
 }
@@ -16,7 +17,8 @@ internal static class DescribedRequests
     private const string NoSession = "0123456789abcdef0123456789abcdef";
     private static readonly (string, string) Foreign = ("Origin", "http://example.org");
 
-    public static IEnumerable<DescribedRequest> All => [.. OfKeys, .. OfLocks, .. OfTokens, .. OfCommands, .. OfPages, .. OfTheCluster, .. OfTheGossip];
+    public static IEnumerable<DescribedRequest> All =>
+        [.. OfKeys, .. OfLocks, .. OfTokens, .. OfCommands, .. OfPages, .. OfTheCluster, .. OfTheGossip];
 
     // This node has no tokens. The access tests cover the remaining cases.
     private static IEnumerable<DescribedRequest> OfTokens =>
@@ -102,7 +104,11 @@ internal static class DescribedRequests
         new("POST", "/?consistency=stale", 404, """{"cmd":"get","key":"a"}"""),
         new("POST", "/", 404, """{"cmd":"delete","key":"a"}"""),
         new("POST", "/", 400, """{"cmd":"get"}"""),
-        new("POST", TransactionEndpoint.Path, 200, """{"if":[{"key":"t","exists":false}],"then":[{"cmd":"set","key":"t","val":"1"},{"cmd":"get","key":"t"},{"cmd":"get","key":"none"}]}"""),
+        new(
+            "POST",
+            TransactionEndpoint.Path,
+            200,
+            """{"if":[{"key":"t","exists":false}],"then":[{"cmd":"set","key":"t","val":"1"},{"cmd":"get","key":"t"},{"cmd":"get","key":"none"}]}"""),
         new("POST", TransactionEndpoint.Path, 200, """{"if":[{"key":"t","val":"2"}],"else":[{"cmd":"delete","key":"t"}]}"""),
         new("POST", TransactionEndpoint.Path, 400, """{"then":[]}"""),
         new("POST", TransactionEndpoint.Path, 415, """{"then":[{"cmd":"get","key":"a"}]}""", ("Content-Type", "text/plain")),

@@ -55,7 +55,8 @@ public sealed class OpenApiServedTests(NodeAlone alone) : IClassFixture<NodeAlon
             using var response = await alone.Client.SendAsync(message, HttpCompletionOption.ResponseHeadersRead);
             var body = await BeginningOfAsync(response);
 
-            Assert.True(request.Status == (int)response.StatusCode, $"{request.Method} {request.Target} is {(int)response.StatusCode}: {body}");
+            Assert.True(
+                request.Status == (int)response.StatusCode, $"{request.Method} {request.Target} is {(int)response.StatusCode}: {body}");
             answers.Check(operation, request.Status, HeadersOf(response), body);
             if (IsStream(response.Content.Headers.ContentType))
             {
@@ -64,7 +65,9 @@ public sealed class OpenApiServedTests(NodeAlone alone) : IClassFixture<NodeAlon
             }
         }
 
-        Assert.Equal(document.Operations.Select(operation => operation.ToString()).Order(StringComparer.Ordinal), asked.Order(StringComparer.Ordinal));
+        Assert.Equal(
+            document.Operations.Select(operation => operation.ToString()).Order(StringComparer.Ordinal),
+            asked.Order(StringComparer.Ordinal));
     }
 
     [Theory]
@@ -113,7 +116,11 @@ public sealed class OpenApiServedTests(NodeAlone alone) : IClassFixture<NodeAlon
             using var message = MessageOf(new DescribedRequest(method, target, 200, body));
             using var response = await gateway.Client.SendAsync(message);
 
-            answers.Check(document.OperationOf(method, target), (int)response.StatusCode, HeadersOf(response), await response.Content.ReadAsStringAsync());
+            answers.Check(
+                document.OperationOf(method, target),
+                (int)response.StatusCode,
+                HeadersOf(response),
+                await response.Content.ReadAsStringAsync());
         }
     }
 

@@ -11,7 +11,8 @@ internal sealed class SchemaCheck(OpenApiDocument document)
     /// <summary>Keywords that do not constrain the shape of the JSON.</summary>
     private static readonly HashSet<string> Annotations = new(StringComparer.Ordinal)
     {
-        "description", "format", "default", "contentEncoding", "contentMediaType", "discriminator", "minLength", "maxLength", "minimum", "maximum", "pattern",
+        "description", "format", "default", "contentEncoding", "contentMediaType", "discriminator",
+        "minLength", "maxLength", "minimum", "maximum", "pattern",
     };
 
     /// <summary>The first difference and its location; null if there is none.</summary>
@@ -23,11 +24,14 @@ internal sealed class SchemaCheck(OpenApiDocument document)
             var difference = keyword.Name switch
             {
                 "type" => TypesOf(keyword.Value).Any(type => IsOf(value, type)) ? null : $"{place} is no {keyword.Value}",
-                "enum" => keyword.Value.EnumerateArray().Any(allowed => JsonElement.DeepEquals(allowed, value)) ? null : $"{place} is {value}",
+                "enum" =>
+                    keyword.Value.EnumerateArray().Any(allowed => JsonElement.DeepEquals(allowed, value)) ? null : $"{place} is {value}",
                 "required" => MissingIn(value, keyword.Value, place),
                 "properties" => null, // checked below, together with undescribed properties
                 "additionalProperties" => null,
-                "items" => value.EnumerateArray().Select((item, index) => Difference(item, keyword.Value, $"{place}[{index}]")).FirstOrDefault(found => found is not null),
+                "items" => value.EnumerateArray()
+                    .Select((item, index) => Difference(item, keyword.Value, $"{place}[{index}]"))
+                    .FirstOrDefault(found => found is not null),
                 "oneOf" => DifferenceToAll(value, keyword.Value, place),
                 _ => Annotations.Contains(keyword.Name) ? null : throw new NotSupportedException($"the keyword {keyword.Name}"),
             };
@@ -37,7 +41,9 @@ internal sealed class SchemaCheck(OpenApiDocument document)
             }
         }
 
-        return value.ValueKind == JsonValueKind.Object && schema.TryGetProperty("type", out _) ? DifferenceInProperties(value, schema, place) : null;
+        return value.ValueKind == JsonValueKind.Object && schema.TryGetProperty("type", out _)
+            ? DifferenceInProperties(value, schema, place)
+            : null;
     }
 
     private static IEnumerable<string> TypesOf(JsonElement type) =>
@@ -72,7 +78,8 @@ internal sealed class SchemaCheck(OpenApiDocument document)
         foreach (var property in value.EnumerateObject())
         {
             var inner = $"{place}.{property.Name}";
-            var difference = schema.TryGetProperty("properties", out var properties) && properties.TryGetProperty(property.Name, out var described)
+            var difference = schema.TryGetProperty("properties", out var properties)
+                && properties.TryGetProperty(property.Name, out var described)
                 ? Difference(property.Value, described, inner)
                 : DifferenceOfAdditional(property.Value, schema, inner);
             if (difference is not null)

@@ -42,7 +42,8 @@ internal abstract class CheckpointHarness : IDisposable
 
     public SnapshotOpening OpenSnapshot(int chunkBytes) => Await<SnapshotOpening>(completed => Store.OpenSnapshot(chunkBytes, completed));
 
-    public ChunkReading Read(ICheckpointSnapshot snapshot, long number) => Await<ChunkReading>(completed => snapshot.Read(number, completed));
+    public ChunkReading Read(ICheckpointSnapshot snapshot, long number) =>
+        Await<ChunkReading>(completed => snapshot.Read(number, completed));
 
     public List<CheckpointRecord> ReadAll(ICheckpointSnapshot snapshot)
     {

@@ -61,7 +61,9 @@ internal sealed class JournalHistory(JournalHarness harness, Random random)
         string.Equals(Describe(model.HardState, model.Start, model.Configuration, model.Entries), found, StringComparison.Ordinal);
 
     private static string Text(Dictionary<GroupId, Model> step) =>
-        string.Join(" | ", Groups.Select(group => Describe(step[group].HardState, step[group].Start, step[group].Configuration, step[group].Entries)));
+        string.Join(
+            " | ",
+            Groups.Select(group => Describe(step[group].HardState, step[group].Start, step[group].Configuration, step[group].Entries)));
 
     private void Step()
     {

@@ -44,7 +44,8 @@ internal sealed class LogJournal : ILogJournal, IJournalEvents
         journal.Replay(group);
     }
 
-    public void Enqueue(JournalWrite write) => Guarded(() => journal.Write(new EventWrite(write.Group, LedgerOf(write.Group).Write(write))));
+    public void Enqueue(JournalWrite write) =>
+        Guarded(() => journal.Write(new EventWrite(write.Group, LedgerOf(write.Group).Write(write))));
 
     public void Trim(GroupId group, EntryId through, ClusterConfiguration configuration) => Guarded(() =>
     {

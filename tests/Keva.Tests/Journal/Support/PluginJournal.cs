@@ -36,7 +36,8 @@ internal sealed class PluginJournal : ILogJournal
 
     public void Enqueue(JournalWrite write) => user.Tell(new PersistWrite(write));
 
-    public void Trim(GroupId group, EntryId through, ClusterConfiguration configuration) => user.Tell(new TrimJournal(group, through, configuration));
+    public void Trim(GroupId group, EntryId through, ClusterConfiguration configuration) =>
+        user.Tell(new TrimJournal(group, through, configuration));
 
     public void Dispose()
     {

@@ -38,7 +38,9 @@ internal static class Samples
     {
         var text = new StringBuilder();
         text.Append(CultureInfo.InvariantCulture, $"{hardState.Term}/{hardState.VotedFor} {start}");
-        text.Append(CultureInfo.InvariantCulture, $" [{(configuration is null ? "" : string.Join(',', configuration.Members.Select(member => member.Name)))}]");
+        text.Append(
+            CultureInfo.InvariantCulture,
+            $" [{(configuration is null ? "" : string.Join(',', configuration.Members.Select(member => member.Name)))}]");
         foreach (var entry in entries)
         {
             text.Append(CultureInfo.InvariantCulture, $" {entry.Id}:{entry.Kind}:{Encoding.UTF8.GetString(entry.Payload.Span)}");

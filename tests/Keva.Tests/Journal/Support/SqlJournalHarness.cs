@@ -36,7 +36,8 @@ internal sealed class SqlJournalHarness : JournalHarness
             () => TimeProvider.System.GetElapsedTime(0));
         var plugin = new JournalPlugin("the journal", ActorProps.Of(() => new SqlJournalActor(setup)));
         var events = Events;
-        Journal = new PluginJournal(system, plugin, events, () => counters.Current, () => SpinWait.SpinUntil(() => IsOver(counters, events), Deadline));
+        Journal = new PluginJournal(
+            system, plugin, events, () => counters.Current, () => SpinWait.SpinUntil(() => IsOver(counters, events), Deadline));
     }
 
     public override void Close()
@@ -69,7 +70,8 @@ internal sealed class SqlJournalHarness : JournalHarness
     /// <summary>The next writes reach the database, but their answers get lost.</summary>
     public void LoseAnswers(int writes) => faults.AnswersToLose = writes;
 
-    public override void DamageLastRow() => Change("UPDATE journal SET message = zeroblob(length(message)) WHERE ordering = (SELECT max(ordering) FROM journal)");
+    public override void DamageLastRow() =>
+        Change("UPDATE journal SET message = zeroblob(length(message)) WHERE ordering = (SELECT max(ordering) FROM journal)");
 
     public override void LoseLastRow() => Change("DELETE FROM journal WHERE ordering = (SELECT max(ordering) FROM journal)");
 

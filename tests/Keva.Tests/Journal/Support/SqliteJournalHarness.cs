@@ -63,7 +63,8 @@ internal sealed class SqliteJournalHarness(bool asPlugin = false) : JournalHarne
 
     public override void FailDisk() => storage!.IsFailing = true;
 
-    public override void DamageLastRow() => Change("UPDATE journal SET payload = zeroblob(length(payload)) WHERE row_nr = (SELECT max(row_nr) FROM journal)");
+    public override void DamageLastRow() =>
+        Change("UPDATE journal SET payload = zeroblob(length(payload)) WHERE row_nr = (SELECT max(row_nr) FROM journal)");
 
     public override void LoseLastRow() => Change("DELETE FROM journal WHERE row_nr = (SELECT max(row_nr) FROM journal)");
 

@@ -75,7 +75,8 @@ public sealed class ConfigurationRequestTests
         var follower = Clusters.FollowerOf2(ServerSetup.InTerm(3));
         follower.Do(driver => driver.RequestChange(7, WithoutThree));
         follower.TakeSent();
-        follower.Receive(3, new HeartbeatRequest(new Term(4), LogIndex.Zero, 1, StateHashMark.None)).Tick(2 * ServerUnderTest.Options.HeartbeatTicks);
+        follower.Receive(3, new HeartbeatRequest(new Term(4), LogIndex.Zero, 1, StateHashMark.None))
+            .Tick(2 * ServerUnderTest.Options.HeartbeatTicks);
 
         Assert.Equal(new Term(4), follower.TheOne<ForwardChange>(to: 3).Term);
     }
@@ -106,8 +107,14 @@ public sealed class ConfigurationRequestTests
         leader.Do(driver => driver.RequestChange(7, WithoutThree));
         for (var i = 0; i < ServerUnderTest.Options.ElectionTicks * 10 && leader.Core.Role == RoleKind.Leader; i++)
         {
-            leader.Tick().Receive(2, new HeartbeatResponse(leader.Term, 0, LogIndex.Zero, StateHashMark.None, CanPersist: true, ServerUnderTest.Options.LeaseTime));
-            leader.Receive(3, new HeartbeatResponse(leader.Term, 0, LogIndex.Zero, StateHashMark.None, CanPersist: true, ServerUnderTest.Options.LeaseTime));
+            leader.Tick().Receive(
+                2,
+                new HeartbeatResponse(
+                    leader.Term, 0, LogIndex.Zero, StateHashMark.None, CanPersist: true, ServerUnderTest.Options.LeaseTime));
+            leader.Receive(
+                3,
+                new HeartbeatResponse(
+                    leader.Term, 0, LogIndex.Zero, StateHashMark.None, CanPersist: true, ServerUnderTest.Options.LeaseTime));
         }
 
         Assert.Equal(ConfigurationRefusal.ChangeUnderWay, Assert.Single(leader.EndedChanges).Refusal);
@@ -129,7 +136,8 @@ public sealed class ConfigurationRequestTests
     [Fact]
     public void A_server_that_missed_its_removal_believes_a_leader_that_has_committed_as_much_as_its_latest_configuration()
     {
-        var named = new LogEntry(new LogIndex(1), new Term(3), EntryKind.Configuration, ClusterConfigurationCodec.Encode(ServerUnderTest.Voters(1, 2, 3)));
+        var named = new LogEntry(
+            new LogIndex(1), new Term(3), EntryKind.Configuration, ClusterConfigurationCodec.Encode(ServerUnderTest.Voters(1, 2, 3)));
         var server = Clusters.FollowerOf2(ServerSetup.InTerm(3));
         server.Receive(2, new AppendEntriesRequest(new Term(3), EntryId.Zero, new EntryBatch([named]), LogIndex.Zero));
 

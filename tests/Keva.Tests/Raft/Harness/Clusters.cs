@@ -76,7 +76,9 @@ internal static class Clusters
     public static ServerUnderTest AnswerHeartbeats(this ServerUnderTest leader, int from, bool canPersist = true)
     {
         var round = leader.SentOf<HeartbeatRequest>(from).LastOrDefault()?.Round ?? 0;
-        return leader.Receive(from, new HeartbeatResponse(leader.Term, round, LogIndex.Zero, StateHashMark.None, canPersist, ServerUnderTest.Options.LeaseTime));
+        return leader.Receive(
+            from,
+            new HeartbeatResponse(leader.Term, round, LogIndex.Zero, StateHashMark.None, canPersist, ServerUnderTest.Options.LeaseTime));
     }
 
     public static IEnumerable<int> Others(this ServerUnderTest server) =>

@@ -29,7 +29,8 @@ internal sealed class ServerUnderTest : IJournalPort, IPeerPort, IClientPort, IM
         Id = Node(number);
         Configuration = setup.Configuration;
         Machine = new StateMachineUnderTest(this);
-        Disk.Make(new JournalWrite(GroupId.Zero, 0, setup.HardState, null, setup.Log.Length == 0 ? null : new EntryBatch(EntriesOf(setup.Log))));
+        Disk.Make(
+            new JournalWrite(GroupId.Zero, 0, setup.HardState, null, setup.Log.Length == 0 ? null : new EntryBatch(EntriesOf(setup.Log))));
         Driver = Start();
     }
 
@@ -100,7 +101,8 @@ internal sealed class ServerUnderTest : IJournalPort, IPeerPort, IClientPort, IM
             var parts = word.Split(':');
             var kind = parts[1] == "-" ? EntryKind.NoOperation : EntryKind.Command;
             var payload = kind == EntryKind.Command ? Encoding.UTF8.GetBytes(parts[1]) : [];
-            return new LogEntry(new LogIndex(first + position), new Term(long.Parse(parts[0], CultureInfo.InvariantCulture)), kind, payload);
+            return new LogEntry(
+                new LogIndex(first + position), new Term(long.Parse(parts[0], CultureInfo.InvariantCulture)), kind, payload);
         })];
     }
 

@@ -14,7 +14,12 @@ internal static class Snapshots
         var first = (int)number * perPiece;
         var last = Math.Min(first + perPiece, all.Length);
         return new InstallSnapshotRequest(
-            new Term(term), all[^1].Id, ServerUnderTest.Voters(1, 2, 3), number, EntryBatchCodec.Encode(all.AsSpan(first..last)), last == all.Length);
+            new Term(term),
+            all[^1].Id,
+            ServerUnderTest.Voters(1, 2, 3),
+            number,
+            EntryBatchCodec.Encode(all.AsSpan(first..last)),
+            last == all.Length);
     }
 
     /// <summary>

@@ -58,7 +58,8 @@ internal sealed class RaftLogModel(int seed)
         }
     }
 
-    private LogEntry EntryAt(long index) => new(new LogIndex(index), new Term(terms[(int)index - 1]), EntryKind.Command, BitConverter.GetBytes(index));
+    private LogEntry EntryAt(long index) =>
+        new(new LogIndex(index), new Term(terms[(int)index - 1]), EntryKind.Command, BitConverter.GetBytes(index));
 
     // A leader's message: first entries that match this log, then entries that may be new or in conflict.
     private void Append()
@@ -214,7 +215,9 @@ internal sealed class RaftLogModel(int seed)
             {
                 bytes += log[new LogIndex(index)].Size;
                 unapplied += index > applied ? log[new LogIndex(index)].Size : 0;
-                Assert.True(index > log.DurableIndex.Value || disk.Holds(new EntryId(new LogIndex(index), new Term(expected))), where + $": {index} is called durable");
+                Assert.True(
+                    index > log.DurableIndex.Value || disk.Holds(new EntryId(new LogIndex(index), new Term(expected))),
+                    where + $": {index} is called durable");
             }
         }
 

@@ -35,7 +35,8 @@ public sealed class RaftLogTests
     {
         var log = LogOf("1:a 1:b 1:c 2:d 2:e 4:f");
 
-        Assert.Equal(new EntryId(new LogIndex(expectedIndex), new Term(expectedTerm)), log.LastEntryNotAbove(new LogIndex(index), new Term(term)));
+        Assert.Equal(
+            new EntryId(new LogIndex(expectedIndex), new Term(expectedTerm)), log.LastEntryNotAbove(new LogIndex(index), new Term(term)));
     }
 
     [Fact]

@@ -42,13 +42,21 @@ public sealed class ElectionRestrictionTests
     public void A_server_that_has_deleted_its_log_votes_only_for_who_has_all_of_it(long lastIndex, long lastTerm, bool granted)
     {
         var log = new RaftLog(EntryId.Zero, [], LogIndex.Zero) { Forgotten = new EntryId(new LogIndex(7), new Term(3)) };
-        var core = new RaftCore(ServerUnderTest.Options, ServerUnderTest.Node(1), new HardState(new Term(3), NodeId.None), log, ClusterConfiguration.Empty, new Random(1));
+        var core = new RaftCore(
+            ServerUnderTest.Options,
+            ServerUnderTest.Node(1),
+            new HardState(new Term(3), NodeId.None),
+            log,
+            ClusterConfiguration.Empty,
+            new Random(1));
         for (var tick = 0; tick < ServerUnderTest.Options.ElectionTicks; tick++)
         {
             core.Tick();
         }
 
-        core.Step(ServerUnderTest.Node(2), new VoteRequest(new Term(5), new EntryId(new LogIndex(lastIndex), new Term(lastTerm)), LeadershipTransfer: false));
+        core.Step(
+            ServerUnderTest.Node(2),
+            new VoteRequest(new Term(5), new EntryId(new LogIndex(lastIndex), new Term(lastTerm)), LeadershipTransfer: false));
 
         Assert.Equal(new VoteResponse(new Term(5), granted), Assert.Single(core.TakeReady(0).Messages).Message);
     }
@@ -57,7 +65,8 @@ public sealed class ElectionRestrictionTests
     [Fact]
     public void A_candidate_that_was_refused_for_its_log_does_not_use_up_the_vote()
     {
-        var server = new ServerUnderTest(1, new ServerSetup { Log = "1:a", HardState = new HardState(new Term(1), NodeId.None), ElectionDelay = 9 })
+        var server = new ServerUnderTest(
+            1, new ServerSetup { Log = "1:a", HardState = new HardState(new Term(1), NodeId.None), ElectionDelay = 9 })
             .Tick(ServerUnderTest.Options.ElectionTicks);
         server.Receive(2, new VoteRequest(new Term(4), EntryId.Zero, LeadershipTransfer: false));
         server.Receive(3, new VoteRequest(new Term(4), new EntryId(new LogIndex(1), new Term(1)), LeadershipTransfer: false));

@@ -79,7 +79,12 @@ public sealed class ElectionTests
         for (var seed = 0; seed < 200; seed++)
         {
             var core = new RaftCore(
-                ServerUnderTest.Options, ServerUnderTest.Node(1), HardState.Initial, new RaftLog(EntryId.Zero, [], LogIndex.Zero), ServerUnderTest.Voters(1, 2, 3), new Random(seed));
+                ServerUnderTest.Options,
+                ServerUnderTest.Node(1),
+                HardState.Initial,
+                new RaftLog(EntryId.Zero, [], LogIndex.Zero),
+                ServerUnderTest.Voters(1, 2, 3),
+                new Random(seed));
             var ticks = 0;
             while (core.Role == RoleKind.Follower)
             {
@@ -294,7 +299,8 @@ public sealed class ElectionTests
         {
             "vote response" => new VoteResponse(Three, Granted: false),
             "append accepted" => new AppendEntriesAccepted(Three, new LogIndex(1)),
-            "heartbeat response" => new HeartbeatResponse(Three, 0, LogIndex.Zero, StateHashMark.None, CanPersist: true, ServerUnderTest.Options.LeaseTime),
+            "heartbeat response" =>
+                new HeartbeatResponse(Three, 0, LogIndex.Zero, StateHashMark.None, CanPersist: true, ServerUnderTest.Options.LeaseTime),
             "refused pre-vote" => new PreVoteResponse(Three, Granted: false),
             _ => new HeartbeatRequest(Three, LogIndex.Zero, 1, StateHashMark.None),
         };
@@ -387,10 +393,12 @@ public sealed class ElectionTests
     public void A_second_leader_in_the_same_term_stops_the_server()
     {
         var leader = Clusters.LeaderOfThree();
-        Assert.Throws<InvariantViolationException>(() => leader.Receive(2, new HeartbeatRequest(leader.Term, LogIndex.Zero, 1, StateHashMark.None)));
+        Assert.Throws<InvariantViolationException>(() =>
+            leader.Receive(2, new HeartbeatRequest(leader.Term, LogIndex.Zero, 1, StateHashMark.None)));
 
         var follower = Clusters.FollowerOf2(ServerSetup.InTerm(3));
-        Assert.Throws<InvariantViolationException>(() => follower.Receive(3, new HeartbeatRequest(Three, LogIndex.Zero, 1, StateHashMark.None)));
+        Assert.Throws<InvariantViolationException>(() =>
+            follower.Receive(3, new HeartbeatRequest(Three, LogIndex.Zero, 1, StateHashMark.None)));
     }
 
     [Fact]
@@ -409,7 +417,8 @@ public sealed class ElectionTests
     {
         var members = Enumerable.Range(1, 3)
             .Select(number => new Keva.Raft.Membership.RaftMember(ServerUnderTest.Node(number), "", "", "")).ToArray();
-        var configuration = Keva.Raft.Membership.ClusterConfiguration.Create(members, [members[1].Id, members[2].Id], learners: [members[0].Id]);
+        var configuration = Keva.Raft.Membership.ClusterConfiguration.Create(
+            members, [members[1].Id, members[2].Id], learners: [members[0].Id]);
         var learner = new ServerUnderTest(1, new ServerSetup { Configuration = configuration }).Tick(100);
         Assert.Empty(learner.Sent);
 

@@ -33,7 +33,10 @@ public sealed class LeaseReadTests
         leader.Tick(2);
         var sent = leader.SentOf<HeartbeatRequest>(2)[^1].Round;
         leader.Tick(7);
-        leader.Receive(2, new HeartbeatResponse(leader.Term, sent, LogIndex.Zero, StateHashMark.None, CanPersist: true, ServerUnderTest.Options.LeaseTime));
+        leader.Receive(
+            2,
+            new HeartbeatResponse(
+                leader.Term, sent, LogIndex.Zero, StateHashMark.None, CanPersist: true, ServerUnderTest.Options.LeaseTime));
         leader.Tick().Read(lease: true);
 
         Assert.Empty(leader.Reads);
@@ -46,7 +49,8 @@ public sealed class LeaseReadTests
         leader.Tick(2);
         var impatient = ServerUnderTest.Options with { ElectionTicks = 4 };
         var round = leader.SentOf<HeartbeatRequest>(2)[^1].Round;
-        leader.Receive(2, new HeartbeatResponse(leader.Term, round, LogIndex.Zero, StateHashMark.None, CanPersist: true, impatient.LeaseTime));
+        leader.Receive(
+            2, new HeartbeatResponse(leader.Term, round, LogIndex.Zero, StateHashMark.None, CanPersist: true, impatient.LeaseTime));
         leader.Tick(2).Read(lease: true);
         Assert.Single(leader.Reads);
 
@@ -57,7 +61,8 @@ public sealed class LeaseReadTests
     [Fact]
     public void A_follower_says_how_long_it_backs_a_lease()
     {
-        var follower = new ServerUnderTest(1, new ServerSetup { Options = ServerUnderTest.Options with { ElectionTicks = 21, LeaseFraction = 0.5 } });
+        var follower = new ServerUnderTest(
+            1, new ServerSetup { Options = ServerUnderTest.Options with { ElectionTicks = 21, LeaseFraction = 0.5 } });
         follower.Receive(2, new HeartbeatRequest(new Term(1), LogIndex.Zero, 1, StateHashMark.None));
 
         Assert.Equal(TimeSpan.FromMilliseconds(100), follower.TheOne<HeartbeatResponse>(to: 2).LeaseTime);

@@ -69,7 +69,10 @@ public sealed class MembershipChangeTests
         Assert.False(follower.Core.IsConfigurationCommitted);
 
         follower.Receive(3, new AppendEntriesRequest(
-            new Term(2), new EntryId(new LogIndex(1), new Term(1)), new EntryBatch(ServerUnderTest.EntriesOf("2:-", first: 2)), LogIndex.Zero));
+            new Term(2),
+            new EntryId(new LogIndex(1), new Term(1)),
+            new EntryBatch(ServerUnderTest.EntriesOf("2:-", first: 2)),
+            LogIndex.Zero));
         Assert.Equal(ServerUnderTest.Voters(1, 2, 3), follower.Core.Configuration);
     }
 
@@ -321,13 +324,15 @@ public sealed class MembershipChangeTests
 
     [Fact]
     public void A_change_is_refused_by_who_does_not_lead() =>
-        Assert.Equal(ConfigurationRefusal.NotLeader, Change(Clusters.FollowerOf2(ServerSetup.InTerm(1)), ConfigurationChange.ToRemove(Node(3))));
+        Assert.Equal(
+            ConfigurationRefusal.NotLeader, Change(Clusters.FollowerOf2(ServerSetup.InTerm(1)), ConfigurationChange.ToRemove(Node(3))));
 
     /// <summary>A trim keeps the configuration that was in force at the new start of the log.</summary>
     [Fact]
     public void The_configuration_outlives_the_entry_that_brought_it()
     {
-        var leader = Clusters.LeaderOfThree(ServerUnderTest.Options with { RetainedLogEntries = 0, RetainedLogBytes = 0, RetainedLogBytesForFollowers = 0 });
+        var leader = Clusters.LeaderOfThree(
+            ServerUnderTest.Options with { RetainedLogEntries = 0, RetainedLogBytes = 0, RetainedLogBytesForFollowers = 0 });
         Change(leader, ConfigurationChange.ToPut(MemberOf(4)));
         Accept(leader, from: 2);
         leader.Propose("a");
@@ -378,7 +383,8 @@ public sealed class MembershipChangeTests
 
     private static AppendEntriesRequest AppendOf(long term, EntryId after, ClusterConfiguration configuration)
     {
-        var entry = new LogEntry(after.Index.Next(), new Term(term), EntryKind.Configuration, ClusterConfigurationCodec.Encode(configuration));
+        var entry = new LogEntry(
+            after.Index.Next(), new Term(term), EntryKind.Configuration, ClusterConfigurationCodec.Encode(configuration));
         return new AppendEntriesRequest(new Term(term), after, new EntryBatch([entry]), LogIndex.Zero);
     }
 }

@@ -172,7 +172,8 @@ public sealed class PreVoteAndStickinessTests
     {
         var members = Enumerable.Range(1, 4)
             .Select(number => new Keva.Raft.Membership.RaftMember(ServerUnderTest.Node(number), "", "", "")).ToArray();
-        var configuration = Keva.Raft.Membership.ClusterConfiguration.Create(members, members[..3].Select(member => member.Id), learners: [members[3].Id]);
+        var configuration = Keva.Raft.Membership.ClusterConfiguration.Create(
+            members, members[..3].Select(member => member.Id), learners: [members[3].Id]);
         var leader = new ServerUnderTest(1, new ServerSetup { Configuration = configuration }).Stand();
         leader.Receive(2, new VoteResponse(leader.Term, Granted: true));
         for (var i = 0; i < 30; i++)

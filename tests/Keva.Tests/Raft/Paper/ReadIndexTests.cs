@@ -48,9 +48,15 @@ public sealed class ReadIndexTests
         var own = leader.SentOf<HeartbeatRequest>(2)[^1].Round;
         Assert.True(own > earlier);
 
-        leader.Receive(2, new HeartbeatResponse(leader.Term, earlier, LogIndex.Zero, StateHashMark.None, CanPersist: true, ServerUnderTest.Options.LeaseTime));
+        leader.Receive(
+            2,
+            new HeartbeatResponse(
+                leader.Term, earlier, LogIndex.Zero, StateHashMark.None, CanPersist: true, ServerUnderTest.Options.LeaseTime));
         Assert.Empty(leader.Reads);
-        leader.Receive(2, new HeartbeatResponse(leader.Term, own, LogIndex.Zero, StateHashMark.None, CanPersist: true, ServerUnderTest.Options.LeaseTime));
+        leader.Receive(
+            2,
+            new HeartbeatResponse(
+                leader.Term, own, LogIndex.Zero, StateHashMark.None, CanPersist: true, ServerUnderTest.Options.LeaseTime));
         Assert.Single(leader.Reads);
     }
 
@@ -100,7 +106,8 @@ public sealed class ReadIndexTests
             leader.Tick().AnswerHeartbeats(2);
         }
 
-        Assert.True(leader.SentOf<HeartbeatRequest>(3).Count >= ServerUnderTest.Options.ElectionTicks / ServerUnderTest.Options.HeartbeatTicks);
+        Assert.True(
+            leader.SentOf<HeartbeatRequest>(3).Count >= ServerUnderTest.Options.ElectionTicks / ServerUnderTest.Options.HeartbeatTicks);
     }
 
     [Fact]
@@ -216,7 +223,10 @@ public sealed class ReadIndexTests
         leader.Read();
         var round = leader.SentOf<HeartbeatRequest>(2)[^1].Round;
         leader.Receive(3, new HeartbeatRequest(new Term(2), LogIndex.Zero, 1, StateHashMark.None));
-        leader.Receive(2, new HeartbeatResponse(new Term(1), round, LogIndex.Zero, StateHashMark.None, CanPersist: true, ServerUnderTest.Options.LeaseTime));
+        leader.Receive(
+            2,
+            new HeartbeatResponse(
+                new Term(1), round, LogIndex.Zero, StateHashMark.None, CanPersist: true, ServerUnderTest.Options.LeaseTime));
 
         Assert.Empty(leader.Reads);
     }
@@ -302,7 +312,12 @@ public sealed class ReadIndexTests
         static RaftCore CoreOf(int seed)
         {
             var core = new RaftCore(
-                ServerUnderTest.Options, ServerUnderTest.Node(1), HardState.Initial, new RaftLog(EntryId.Zero, [], LogIndex.Zero), ServerUnderTest.Voters(1, 2, 3), new Random(seed));
+                ServerUnderTest.Options,
+                ServerUnderTest.Node(1),
+                HardState.Initial,
+                new RaftLog(EntryId.Zero, [], LogIndex.Zero),
+                ServerUnderTest.Voters(1, 2, 3),
+                new Random(seed));
             core.Step(ServerUnderTest.Node(2), new HeartbeatRequest(new Term(1), LogIndex.Zero, 1, StateHashMark.None));
             return core;
         }

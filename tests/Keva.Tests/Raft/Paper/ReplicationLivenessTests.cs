@@ -21,7 +21,8 @@ public sealed class ReplicationLivenessTests
         Assert.True(question.Entries.IsEmpty);
         Assert.Equal(new LogIndex(3), question.Previous.Index);
 
-        leader.Forget().Receive(2, new AppendEntriesRejected(leader.Term, new LogIndex(3), new EntryId(new LogIndex(1), leader.Term), new LogIndex(1)));
+        leader.Forget().Receive(
+            2, new AppendEntriesRejected(leader.Term, new LogIndex(3), new EntryId(new LogIndex(1), leader.Term), new LogIndex(1)));
         Assert.Equal("1:a", ServerUnderTest.TextOf(leader.TheOne<AppendEntriesRequest>(to: 2).Entries.Entries.ToArray()[..1]));
     }
 

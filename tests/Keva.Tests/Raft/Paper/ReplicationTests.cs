@@ -195,7 +195,8 @@ public sealed class ReplicationTests
     public void A_leader_finds_where_the_logs_match_and_sends_all_from_there()
     {
         var leader = Clusters.NewLeaderOfThree(ServerSetup.InTerm(3, "1:a 1:b 2:c 3:d"));
-        leader.Forget().Receive(2, new AppendEntriesRejected(new Term(4), new LogIndex(4), new EntryId(new LogIndex(2), new Term(1)), new LogIndex(2)));
+        leader.Forget().Receive(
+            2, new AppendEntriesRejected(new Term(4), new LogIndex(4), new EntryId(new LogIndex(2), new Term(1)), new LogIndex(2)));
 
         var request = leader.TheOne<AppendEntriesRequest>(to: 2);
         Assert.Equal(new EntryId(new LogIndex(2), new Term(1)), request.Previous);

@@ -57,7 +57,10 @@ public sealed class SnapshotReceivingTests
     {
         var server = new ServerUnderTest(1);
         Deliver(server, Five);
-        server.Receive(2, new AppendEntriesRequest(new Term(1), server.Log.Start, new EntryBatch(ServerUnderTest.EntriesOf("1:f", first: 6)), new LogIndex(6)));
+        server.Receive(
+            2,
+            new AppendEntriesRequest(
+                new Term(1), server.Log.Start, new EntryBatch(ServerUnderTest.EntriesOf("1:f", first: 6)), new LogIndex(6)));
 
         Assert.Equal(Five + " 1:f", server.AppliedText);
     }
@@ -155,7 +158,8 @@ public sealed class SnapshotReceivingTests
     public void A_snapshot_that_the_log_makes_unnecessary_is_acknowledged_only_when_the_log_is_durable()
     {
         var server = new ServerUnderTest(1) { HoldsWrites = true };
-        server.Receive(2, new AppendEntriesRequest(new Term(1), EntryId.Zero, new EntryBatch(ServerUnderTest.EntriesOf(Five)), new LogIndex(5)));
+        server.Receive(
+            2, new AppendEntriesRequest(new Term(1), EntryId.Zero, new EntryBatch(ServerUnderTest.EntriesOf(Five)), new LogIndex(5)));
         server.Receive(2, Snapshots.Piece(1, Five, 0));
         Assert.Empty(server.SentOf<InstallSnapshotResponse>());
 
@@ -170,7 +174,9 @@ public sealed class SnapshotReceivingTests
         server.Receive(2, Snapshots.Piece(1, Five, 0)).Receive(2, Snapshots.Piece(1, Five, 1));
         server.Machine.HoldsPieces = true;
         server.Receive(2, Snapshots.Piece(1, Five, 2));
-        server.Receive(3, new AppendEntriesRequest(new Term(2), EntryId.Zero, new EntryBatch(ServerUnderTest.EntriesOf(Five + " 2:f")), new LogIndex(6)));
+        server.Receive(
+            3,
+            new AppendEntriesRequest(new Term(2), EntryId.Zero, new EntryBatch(ServerUnderTest.EntriesOf(Five + " 2:f")), new LogIndex(6)));
         Assert.Equal(Five + " 2:f", server.AppliedText);
 
         server.Machine.KeepPieces();
@@ -185,7 +191,9 @@ public sealed class SnapshotReceivingTests
         server.Receive(2, Snapshots.Piece(1, Five, 0));
         Assert.Equal(0, server.Machine.GivenUp);
 
-        server.Receive(3, new AppendEntriesRequest(new Term(2), EntryId.Zero, new EntryBatch(ServerUnderTest.EntriesOf(Five + " 2:f")), new LogIndex(6)));
+        server.Receive(
+            3,
+            new AppendEntriesRequest(new Term(2), EntryId.Zero, new EntryBatch(ServerUnderTest.EntriesOf(Five + " 2:f")), new LogIndex(6)));
         Assert.Equal(1, server.Machine.GivenUp);
     }
 
@@ -196,7 +204,8 @@ public sealed class SnapshotReceivingTests
         server.Machine.HoldsInstallation = true;
         Deliver(server, Five);
         server.Forget();
-        server.Receive(3, new AppendEntriesRequest(new Term(2), EntryId.Zero, new EntryBatch(ServerUnderTest.EntriesOf("1:a 1:b")), new LogIndex(2)));
+        server.Receive(
+            3, new AppendEntriesRequest(new Term(2), EntryId.Zero, new EntryBatch(ServerUnderTest.EntriesOf("1:a 1:b")), new LogIndex(2)));
         Assert.Equal(LogIndex.Zero, server.Log.LastIndex);
         Assert.Empty(server.SentOf<AppendEntriesAccepted>());
 

@@ -105,7 +105,9 @@ public sealed class PeerProgressTests
         Assert.False(progress.OnRejected(new LogIndex(10), new LogIndex(3)));
 
         progress.OnSnapshotInstalled(new LogIndex(20));
-        Assert.Equal((ReplicationState.Probe, 20, 21, false), (progress.State, progress.MatchIndex.Value, progress.NextIndex.Value, progress.IsPaused));
+        Assert.Equal(
+            (ReplicationState.Probe, 20, 21, false),
+            (progress.State, progress.MatchIndex.Value, progress.NextIndex.Value, progress.IsPaused));
     }
 
     [Fact]

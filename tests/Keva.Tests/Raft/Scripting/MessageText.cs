@@ -27,10 +27,12 @@ internal static class MessageText
         InstallSnapshotRequest request => $"snapshot {request.Snapshot} piece {request.ChunkNumber}{(request.IsLast ? ", the last" : "")}",
         InstallSnapshotResponse { Installed: true } response => $"snapshot {response.Snapshot} is in place",
         InstallSnapshotResponse response => $"snapshot {response.Snapshot} wants piece {response.NextChunk}",
-        ForwardProposals forward => $"forward {string.Join(' ', forward.Proposals.Select(proposal => System.Text.Encoding.UTF8.GetString(proposal.Payload.Span)))}",
+        ForwardProposals forward =>
+            $"forward {string.Join(' ', forward.Proposals.Select(proposal => System.Text.Encoding.UTF8.GetString(proposal.Payload.Span)))}",
         ForwardRefused refused => string.Create(CultureInfo.InvariantCulture, $"refused {refused.Proposals.Count}: {refused.Reason}"),
         ReadIndexRequest request => string.Create(CultureInfo.InvariantCulture, $"read {request.ReadId}?"),
-        ReadIndexResponse { Confirmed: true } response => string.Create(CultureInfo.InvariantCulture, $"read {response.ReadId} at {response.ReadIndex}"),
+        ReadIndexResponse { Confirmed: true } response =>
+            string.Create(CultureInfo.InvariantCulture, $"read {response.ReadId} at {response.ReadIndex}"),
         ReadIndexResponse response => string.Create(CultureInfo.InvariantCulture, $"read {response.ReadId}: not the leader"),
         _ => message.ToString(),
     };

@@ -27,7 +27,8 @@ internal sealed class ScriptVerbs
         ["network"] = _ => cluster.OnTheirWay.Select(Line),
         ["cut"] = words => Quietly(() => cluster.Cut(Link(words[0]))),
         ["heal"] = _ => Quietly(cluster.Heal),
-        ["unreachable"] = words => Each(words[0], server => server.Do(driver => driver.OnPeerUnreachable(ServerUnderTest.Node(Number(words[1]))))),
+        ["unreachable"] = words =>
+            Each(words[0], server => server.Do(driver => driver.OnPeerUnreachable(ServerUnderTest.Node(Number(words[1]))))),
         ["hold"] = words => Hold(words, holds: true),
         ["release"] = words => Hold(words, holds: false),
         ["persist"] = words => Each(words[0], server => server.Persist(words.Length > 1 ? Count(words[1]) : int.MaxValue)),
@@ -91,7 +92,8 @@ internal sealed class ScriptVerbs
         return (from, to) => (ends[0] == "*" || Number(ends[0]) == from) && (ends[1] == "*" || Number(ends[1]) == to);
     }
 
-    private static string LogOf(ServerUnderTest server) => $"{Entries(server.Log.Start, server.LogText)} | committed {server.Log.CommitIndex}";
+    private static string LogOf(ServerUnderTest server) =>
+        $"{Entries(server.Log.Start, server.LogText)} | committed {server.Log.CommitIndex}";
 
     private static string DiskOf(ServerUnderTest server)
     {
@@ -112,7 +114,8 @@ internal sealed class ScriptVerbs
     private static string Follower(FollowerStatus status) =>
         $"n{status.Id.Value}: {status.State}, match {status.MatchIndex}, next {status.NextIndex}{(status.CanPersist ? "" : ", disk full")}";
 
-    private IEnumerable<int> Numbers(string word) => word == "all" ? cluster.Numbers.Where(number => !cluster.IsDown(number)) : word.Split(',').Select(Number);
+    private IEnumerable<int> Numbers(string word) =>
+        word == "all" ? cluster.Numbers.Where(number => !cluster.IsDown(number)) : word.Split(',').Select(Number);
 
     private IEnumerable<int> Numbers(string[] words) => Numbers(words.Length == 0 ? "all" : words[0]);
 
@@ -232,7 +235,9 @@ internal sealed class ScriptVerbs
     }
 
     private IEnumerable<string> Drop(string[] words) =>
-        cluster.Take(Link(words[0]), words.Length > 1 ? Count(words[1]) : int.MaxValue).Select(message => "lost: " + Line(message)).ToArray();
+        cluster.Take(Link(words[0]), words.Length > 1 ? Count(words[1]) : int.MaxValue)
+            .Select(message => "lost: " + Line(message))
+            .ToArray();
 
     private IEnumerable<string> Hold(string[] words, bool holds) => Each(words[0], server =>
     {

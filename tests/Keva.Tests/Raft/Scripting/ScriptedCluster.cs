@@ -103,7 +103,8 @@ internal sealed class ScriptedCluster
 
     private sealed record ServerView(string Role, NodeId Leader, string Applied)
     {
-        public static ServerView Of(ServerUnderTest server) => new($"{server.Core.Role} in term {server.Term}", server.Core.Leader, server.AppliedText);
+        public static ServerView Of(ServerUnderTest server) =>
+            new($"{server.Core.Role} in term {server.Term}", server.Core.Leader, server.AppliedText);
 
         public IEnumerable<string> ChangesSince(ServerView before)
         {

@@ -90,7 +90,9 @@ public sealed class AdmissionTests
         Assert.Equal(["ours"], ours.Serf.Members.Select(member => member.Name));
 
         // Stale gossip about a member may arrive again after the member was reaped.
-        var forgotten = ours.ReportsOf<MemberChanged>().Where(change => change.Kind == MemberEventKind.Reaped).Select(change => change.Member.Name);
+        var forgotten = ours.ReportsOf<MemberChanged>()
+            .Where(change => change.Kind == MemberEventKind.Reaped)
+            .Select(change => change.Member.Name);
         Assert.Equal(["other", "third"], forgotten.Distinct());
     }
 
@@ -159,7 +161,9 @@ public sealed class AdmissionTests
         again.Join(cluster.Nodes[0]);
 
         cluster.RunUntil(
-            () => cluster.AllSeeAllAlive() && cluster.Nodes.All(node => node.Serf.Members.Single(member => member.Name == "n2").Address.Port == 4711),
+            () =>
+                cluster.AllSeeAllAlive()
+                && cluster.Nodes.All(node => node.Serf.Members.Single(member => member.Name == "n2").Address.Port == 4711),
             TimeSpan.FromSeconds(30));
         Assert.NotEmpty(again.ReportsOf<NameConflict>());
         Assert.Empty(again.ReportsOf<NameConflictLost>());
@@ -190,7 +194,9 @@ public sealed class AdmissionTests
 
             // The push/pull exchange alone, which runs every 30 seconds, would miss this deadline.
             cluster.RunUntil(
-                () => cluster.AllSeeAllAlive() && cluster.Nodes.All(node => node.Serf.Members.Single(member => member.Name == "n2").Address.Port == 4711),
+                () =>
+                    cluster.AllSeeAllAlive()
+                    && cluster.Nodes.All(node => node.Serf.Members.Single(member => member.Name == "n2").Address.Port == 4711),
                 killedAt + TimeSpan.FromSeconds(20) - cluster.Now);
             Assert.Empty(again.ReportsOf<NameConflictLost>());
         }

@@ -57,7 +57,8 @@ public sealed class EncryptionTests
         Assert.All(cluster.Nodes, node => Assert.Equal(Second, Assert.Single(node.Serf.Keyring.Keys)));
         Assert.All(cluster.Nodes, node => Assert.Equal(3, node.ReportsOf<KeyringChanged>().Count()));
         Assert.True(cluster.AllSeeAllAlive(), cluster.ToString());
-        Assert.All(cluster.Nodes, node => Assert.DoesNotContain(node.ReportsOf<MemberChanged>(), change => change.Kind == MemberEventKind.Failed));
+        Assert.All(
+            cluster.Nodes, node => Assert.DoesNotContain(node.ReportsOf<MemberChanged>(), change => change.Kind == MemberEventKind.Failed));
     }
 
     [Fact]

@@ -72,13 +72,17 @@ public sealed class EventAndQueryTests(ITestOutputHelper output)
         }
 
         var asker = cluster.Nodes[2];
-        var id = asker.Do(node => node.Query(cluster.Now, "uptime", "now"u8.ToArray(), new QueryParameters { WantsAcknowledgements = true }));
+        var id = asker.Do(node =>
+            node.Query(cluster.Now, "uptime", "now"u8.ToArray(), new QueryParameters { WantsAcknowledgements = true }));
         cluster.RunUntil(() => asker.ReportsOf<QueryFinished>().Any(), Patience);
 
         Assert.Equal(new QueryFinished(id, 8, 8), Assert.Single(asker.ReportsOf<QueryFinished>()));
         Assert.Equal(
             cluster.Nodes.Select(node => $"uptime now of {node.Name}"),
-            asker.ReportsOf<QueryAnswered>().Where(answer => answer.Query == id).Select(answer => Encoding.UTF8.GetString(answer.Payload)).Order());
+            asker.ReportsOf<QueryAnswered>()
+                .Where(answer => answer.Query == id)
+                .Select(answer => Encoding.UTF8.GetString(answer.Payload))
+                .Order());
     }
 
     [Fact]
@@ -168,7 +172,8 @@ public sealed class EventAndQueryTests(ITestOutputHelper output)
         }
 
         var asker = cluster.Nodes[0];
-        asker.Do(node => node.Query(cluster.Now, "there?", [], new QueryParameters { RelayFactor = relayFactor, Timeout = TimeSpan.FromSeconds(20) }));
+        asker.Do(node =>
+            node.Query(cluster.Now, "there?", [], new QueryParameters { RelayFactor = relayFactor, Timeout = TimeSpan.FromSeconds(20) }));
         cluster.RunUntil(() => asker.ReportsOf<QueryFinished>().Any(), TimeSpan.FromSeconds(30));
         return Assert.Single(asker.ReportsOf<QueryFinished>()).Answers;
     }

@@ -40,7 +40,8 @@ public sealed class FailureDetectionTests(ITestOutputHelper output)
     [InlineData(3, 1)]
     [InlineData(3, 5)]
     [InlineData(5, 1)]
-    public void A_member_that_dies_among_nodes_and_agents_is_failed_to_all_in_time_though_nobody_loses_a_connection_to_it(int nodes, int agents)
+    public void A_member_that_dies_among_nodes_and_agents_is_failed_to_all_in_time_though_nobody_loses_a_connection_to_it(
+        int nodes, int agents)
     {
         var all = new List<TimeSpan>();
         for (var seed = 1; seed <= Seeds; seed++)
@@ -76,7 +77,9 @@ public sealed class FailureDetectionTests(ITestOutputHelper output)
             paused.Pause(TimeSpan.FromSeconds(2));
             LoseConnectionsTo(paused, cluster);
             cluster.RunFor(LongEnoughForAnyVerdict);
-            Assert.All(cluster.Nodes, node => Assert.DoesNotContain(node.ReportsOf<MemberChanged>(), change => change.Kind == MemberEventKind.Failed));
+            Assert.All(
+                cluster.Nodes,
+                node => Assert.DoesNotContain(node.ReportsOf<MemberChanged>(), change => change.Kind == MemberEventKind.Failed));
         }
     }
 

@@ -163,7 +163,8 @@ internal sealed class GossipNode
                 IsUp = false;
                 break;
             case KeyringChanged changed:
-                cluster.At(cluster.Now + SavingKeys, () => Receive(node => node.OnKeyringSaved(cluster.Now, changed.Query, KeyringProblem)));
+                cluster.At(
+                    cluster.Now + SavingKeys, () => Receive(node => node.OnKeyringSaved(cluster.Now, changed.Query, KeyringProblem)));
                 break;
             case QueryReceived { Query: var query } when Answer?.Invoke(query) is { } payload:
                 cluster.At(cluster.Now, () => Receive(node => node.Respond(cluster.Now, query, payload)));

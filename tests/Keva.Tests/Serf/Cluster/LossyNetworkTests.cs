@@ -18,7 +18,9 @@ public sealed class LossyNetworkTests(ITestOutputHelper output)
     [Fact]
     public void With_five_percent_loss_nobody_stays_failed_who_is_not()
     {
-        var minutes = int.TryParse(Environment.GetEnvironmentVariable("KEVA_GOSSIP_MINUTES"), CultureInfo.InvariantCulture, out var set) ? set : 1;
+        var minutes = int.TryParse(Environment.GetEnvironmentVariable("KEVA_GOSSIP_MINUTES"), CultureInfo.InvariantCulture, out var set)
+            ? set
+            : 1;
         var cluster = GossipCluster.Of(NodeCount, seed: 100, options => options with { Compress = false });
         cluster.LossPercent = 5;
         var doubts = new Dictionary<(string, string), TimeSpan>();
@@ -31,7 +33,8 @@ public sealed class LossyNetworkTests(ITestOutputHelper output)
         }
 
         var accusations = cluster.Nodes.Sum(node => node.ReportsOf<MemberChanged>().Count(change => change.Kind == MemberEventKind.Failed));
-        output.WriteLine($"{minutes} min, {cluster.Datagrams} datagrams, {accusations} false reports of failure, the longest lasted {longest}");
+        output.WriteLine(
+            $"{minutes} min, {cluster.Datagrams} datagrams, {accusations} false reports of failure, the longest lasted {longest}");
         Assert.InRange(longest, TimeSpan.Zero, LongestDoubt);
         Assert.InRange(accusations, 0, NodeCount * minutes / 10);
     }

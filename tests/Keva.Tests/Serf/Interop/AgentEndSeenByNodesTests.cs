@@ -27,6 +27,7 @@ public sealed class AgentEndSeenByNodesTests(ITestOutputHelper output)
         await third.UntilSeesAsync("victim", MemberStatus.Failed, Patience.Detection);
 
         output.WriteLine($"failed after {failed}");
-        Assert.DoesNotContain(node.ReportsOf<MemberChanged>(), change => change.Kind == MemberEventKind.Failed && change.Member.Name == "leaver");
+        Assert.DoesNotContain(
+            node.ReportsOf<MemberChanged>(), change => change.Kind == MemberEventKind.Failed && change.Member.Name == "leaver");
     }
 }

@@ -10,12 +10,16 @@ public sealed class AgentEventTests
     public async Task Events_and_queries_go_both_ways()
     {
         await using var agent = await SerfAgent.StartAsync("agent", "-event-handler=query:load=echo busy");
-        await using var node = new SocketNode("node") { Answer = query => Encoding.UTF8.GetBytes($"{query.Name}={Encoding.UTF8.GetString(query.Payload)}") };
+        await using var node =
+            new SocketNode("node") { Answer = query => Encoding.UTF8.GetBytes($"{query.Name}={Encoding.UTF8.GetString(query.Payload)}") };
         await agent.RunAsync("join", node.Address.ToString());
         await node.UntilSeesAsync("agent", MemberStatus.Alive, Patience.Soon);
 
         await agent.RunAsync("event", "deploy", "v1");
-        await Patience.UntilAsync(() => node.ReportsOf<UserEventReceived>().Exists(e => e.Name == "deploy" && e.Payload.AsSpan().SequenceEqual("v1"u8)), "the event", Patience.Soon);
+        await Patience.UntilAsync(
+            () => node.ReportsOf<UserEventReceived>().Exists(e => e.Name == "deploy" && e.Payload.AsSpan().SequenceEqual("v1"u8)),
+            "the event",
+            Patience.Soon);
         node.Do((serf, now) => serf.SendEvent(now, "from-node", "v2"u8.ToArray()));
         await Patience.UntilAsync(() => agent.LogText().Contains("from-node", StringComparison.Ordinal), "our event", Patience.Soon);
 
@@ -26,8 +30,10 @@ public sealed class AgentEventTests
         Assert.DoesNotContain("'node'", filtered, StringComparison.Ordinal);
 
         var id = node.Do((serf, now) => serf.Query(now, "load", [], new QueryParameters { WantsAcknowledgements = true }));
-        await Patience.UntilAsync(() => node.ReportsOf<QueryFinished>().Exists(finished => finished.Query == id), "the end of our query", Patience.Soon);
-        Assert.Contains(node.ReportsOf<QueryAnswered>(), answer => answer.From == "agent" && answer.Payload.AsSpan().SequenceEqual("busy\n"u8));
+        await Patience.UntilAsync(
+            () => node.ReportsOf<QueryFinished>().Exists(finished => finished.Query == id), "the end of our query", Patience.Soon);
+        Assert.Contains(
+            node.ReportsOf<QueryAnswered>(), answer => answer.From == "agent" && answer.Payload.AsSpan().SequenceEqual("busy\n"u8));
         Assert.Contains(node.ReportsOf<QueryAcknowledged>(), acknowledged => acknowledged.From == "agent");
 
         Assert.Contains("Successfully contacted all live nodes", await agent.RunAsync("reachability"), StringComparison.Ordinal);

@@ -13,7 +13,8 @@ public sealed class RealAgentTests
     {
         await using var agent = await SerfAgent.StartAsync("agent", "-tag", "role=web");
         await using var other = await SerfAgent.StartAsync("other", "-tag", "role=db");
-        await using var node = new SocketNode("node", options => options with { Tags = new Dictionary<string, string> { ["role"] = "keva", ["http"] = "x" } });
+        await using var node = new SocketNode(
+            "node", options => options with { Tags = new Dictionary<string, string> { ["role"] = "keva", ["http"] = "x" } });
 
         await agent.RunAsync("join", node.Address.ToString());
         node.Do((serf, now) => serf.Join(now, [other.Address]));
@@ -29,7 +30,8 @@ public sealed class RealAgentTests
         node.Do((serf, now) => serf.SetTags(now, new Dictionary<string, string> { ["role"] = "new" }));
         await Patience.UntilAsync(async () => (await other.MemberAsync("node"))!.Value.Tags["role"] == "new", "new tags", Patience.Soon);
         await agent.RunAsync("tags", "-set", "role=changed");
-        await Patience.UntilAsync(() => node.Serf.Members.Single(member => member.Name == "agent").Tags["role"] == "changed", "new tags", Patience.Soon);
+        await Patience.UntilAsync(
+            () => node.Serf.Members.Single(member => member.Name == "agent").Tags["role"] == "changed", "new tags", Patience.Soon);
         agent.AssertNoProtocolErrors();
         other.AssertNoProtocolErrors();
         Assert.Equal(0, node.Serf.RefusedMessages);

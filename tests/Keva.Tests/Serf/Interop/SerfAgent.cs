@@ -35,7 +35,9 @@ internal sealed class SerfAgent : IAsyncDisposable
     {
         var agent = new SerfAgent(name, FreePorts.Next(), FreePorts.Next(), arguments);
         await Patience.UntilAsync(
-            async () => (await agent.TryRunAsync("members")).ExitCode == 0, $"the agent {name} answers\n{agent.LogText()}", TimeSpan.FromSeconds(20));
+            async () => (await agent.TryRunAsync("members")).ExitCode == 0,
+            $"the agent {name} answers\n{agent.LogText()}",
+            TimeSpan.FromSeconds(20));
         return agent;
     }
 
@@ -109,7 +111,8 @@ internal sealed class SerfAgent : IAsyncDisposable
             start.ArgumentList.Add(argument);
         }
 
-        return Process.Start(start) ?? throw new InvalidOperationException(string.Create(CultureInfo.InvariantCulture, $"serf {arguments[0]} did not start"));
+        return Process.Start(start)
+            ?? throw new InvalidOperationException(string.Create(CultureInfo.InvariantCulture, $"serf {arguments[0]} did not start"));
     }
 
     private void Log(string? line)

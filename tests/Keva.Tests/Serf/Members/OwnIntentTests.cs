@@ -9,7 +9,10 @@ public sealed class OwnIntentTests
 {
     private static readonly IPEndPoint Peer = new(IPAddress.Parse("10.0.0.99"), 7946);
 
-    private readonly SerfNode node = new(new SerfOptions { Name = "me", Advertise = new IPEndPoint(IPAddress.Parse("10.0.0.1"), 7946), Compress = false }, new Random(1), _ => { });
+    private readonly SerfNode node = new(
+        new SerfOptions { Name = "me", Advertise = new IPEndPoint(IPAddress.Parse("10.0.0.1"), 7946), Compress = false },
+        new Random(1),
+        _ => { });
 
     public OwnIntentTests()
     {

@@ -9,7 +9,10 @@ public sealed class RefutationTests
 {
     private static readonly IPEndPoint Peer = new(IPAddress.Parse("10.0.0.99"), 7946);
 
-    private readonly SerfNode node = new(new SerfOptions { Name = "me", Advertise = new IPEndPoint(IPAddress.Parse("10.0.0.1"), 7946), Compress = false }, new Random(1), _ => { });
+    private readonly SerfNode node = new(
+        new SerfOptions { Name = "me", Advertise = new IPEndPoint(IPAddress.Parse("10.0.0.1"), 7946), Compress = false },
+        new Random(1),
+        _ => { });
 
     public RefutationTests()
     {
@@ -109,7 +112,9 @@ public sealed class RefutationTests
 
         var ack = Assert.Single(node.Drain().OfType<SendDatagram>());
         Assert.Equal(new IPEndPoint(IPAddress.Parse("10.0.0.7"), 7777), ack.To);
-        Assert.Contains(DatagramCodec.Open(ack.Bytes, Keyring.Empty, out _).Select(part => MemberlistDecoder.Decode(part)), message => message is AckResponse { SequenceNumber: 9 });
+        Assert.Contains(
+            DatagramCodec.Open(ack.Bytes, Keyring.Empty, out _).Select(part => MemberlistDecoder.Decode(part)),
+            message => message is AckResponse { SequenceNumber: 9 });
     }
 
     [Fact]

@@ -37,7 +37,8 @@ public sealed class GoldenVectorTests
             var message = vector.HasLayer("compound") ? CompoundMessage.Encode(rewritten) : Assert.Single(rewritten);
             Assert.Equal(
                 Convert.ToHexString(vector.Bytes),
-                Convert.ToHexString(DatagramCodec.Seal(message, vector.HasLayer("compress"), vector.HasLayer("hasCrc"), vector.Keyring, NonceAt(vector, 1))));
+                Convert.ToHexString(DatagramCodec.Seal(
+                    message, vector.HasLayer("compress"), vector.HasLayer("hasCrc"), vector.Keyring, NonceAt(vector, 1))));
         }
     }
 
@@ -100,7 +101,8 @@ public sealed class GoldenVectorTests
     public void A_query_says_what_was_captured()
     {
         var vector = SerfVector.All["serf-query-filters-crc"];
-        var user = Assert.IsType<UserMessage>(MemberlistDecoder.Decode(Assert.Single(DatagramCodec.Open(vector.Bytes, vector.Keyring, out _))));
+        var user = Assert.IsType<UserMessage>(
+            MemberlistDecoder.Decode(Assert.Single(DatagramCodec.Open(vector.Bytes, vector.Keyring, out _))));
 
         var query = Assert.IsType<QueryMessage>(SerfDecoder.Decode(user.Content));
 
@@ -141,13 +143,15 @@ public sealed class GoldenVectorTests
     private static MemberlistMessage Rewritten(MemberlistMessage message) => message switch
     {
         UserMessage user => new UserMessage(SerfEncoder.Encode(Rewritten(SerfDecoder.Decode(user.Content)))),
-        PushPull { UserState.Length: > 0 } pushPull => pushPull with { UserState = SerfEncoder.Encode(SerfDecoder.Decode(pushPull.UserState)) },
+        PushPull { UserState.Length: > 0 } pushPull =>
+            pushPull with { UserState = SerfEncoder.Encode(SerfDecoder.Decode(pushPull.UserState)) },
         _ => message,
     };
 
     private static SerfMessage Rewritten(SerfMessage message) => message switch
     {
-        QueryMessage { Payload.Length: > 0 } query when query.Name.StartsWith("_serf_", StringComparison.Ordinal) && query.Payload[0] == (byte)SerfMessageType.KeyRequest =>
+        QueryMessage { Payload.Length: > 0 } query
+            when query.Name.StartsWith("_serf_", StringComparison.Ordinal) && query.Payload[0] == (byte)SerfMessageType.KeyRequest =>
             query with { Payload = SerfEncoder.Encode(SerfDecoder.Decode(query.Payload)) },
         QueryResponseMessage { Payload: [(byte)SerfMessageType.KeyResponse or (byte)SerfMessageType.ConflictResponse, ..] } response =>
             response with { Payload = SerfEncoder.Encode(SerfDecoder.Decode(response.Payload)) },

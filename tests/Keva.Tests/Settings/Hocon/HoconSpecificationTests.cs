@@ -45,7 +45,8 @@ public sealed class HoconSpecificationTests
     public void Every_value_knows_the_place_where_it_was_assigned()
     {
         var root = HoconReader.Read("x.conf", "a = 1\nb = ${a}\nc = x ${a}\nd = [\n  y ]\no {\n  e = ${?HOME} }\n", Options);
-        Assert.Equal([(1, 5), (2, 5), (3, 5), (4, 5), (6, 3)], root.Fields.Values.Select(value => (value.Position.Line, value.Position.Column)));
+        Assert.Equal(
+            [(1, 5), (2, 5), (3, 5), (4, 5), (6, 3)], root.Fields.Values.Select(value => (value.Position.Line, value.Position.Column)));
         Assert.Equal(5, Assert.IsType<HoconArray>(root.Fields["d"]).Items[0].Position.Line);
         Assert.Equal(7, Assert.IsType<HoconObject>(root.Fields["o"]).Fields["e"].Position.Line);
         Assert.All(root.Fields.Values, value => Assert.Equal("x.conf", value.Position.File));
@@ -54,7 +55,8 @@ public sealed class HoconSpecificationTests
     [Fact]
     public void Several_files_are_one_configuration()
     {
-        var root = HoconReader.Read([Source("one.conf", "a = 1, o { x = ${b} }, l = [1]"), Source("two.conf", "b = 2, o.y = ${a}, l = ${l} [2]")]);
+        var root = HoconReader.Read(
+            [Source("one.conf", "a = 1, o { x = ${b} }, l = [1]"), Source("two.conf", "b = 2, o.y = ${a}, l = ${l} [2]")]);
         Assert.Equal("""{"a":1,"o":{"x":2,"y":1},"l":[1,2],"b":2}""", HoconRendering.Render(root));
     }
 

@@ -38,7 +38,7 @@ internal sealed class SpacesActor : ReceiveActor, IWithTimers
     private IReadOnlyDictionary<NodeId, IActorRef> peers = new Dictionary<NodeId, IActorRef>();
     private SpaceTable table = SpaceTable.Empty;
     private bool isPlacing;
-    private int replicasStarted;
+    private uint replicasStarted;
 
     public SpacesActor(SpaceReplicaSetup setup)
     {
@@ -150,11 +150,16 @@ internal sealed class SpacesActor : ReceiveActor, IWithTimers
                 checkpoints.Add(space.Group, checkpoint = setup.OpenCheckpoints(new GroupId(space.Group)));
             }
 
+            // Each replica numbers its writes from 1, and the space's log may still contain the writes of an earlier replica on this node.
+            // A session of its own keeps the new replica from answering a client with the result of such an old write.
+            replicasStarted++;
+            var session = setup.Gateway.Session + replicasStarted;
+
             // Random is not thread-safe, so each actor gets its own instance.
-            var own = setup with { Random = new Random(setup.Random.Next()) };
+            var own = setup with { Gateway = setup.Gateway with { Session = session }, Random = new Random(setup.Random.Next()) };
             var (change, remote) = (host.Change, host.Remote);
             host.Replica = Context.ActorOf(
-                ActorProps.Of(() => new SpaceReplicaActor(own, change, checkpoint, remote)), NameOf($"replica{++replicasStarted}", space));
+                ActorProps.Of(() => new SpaceReplicaActor(own, change, checkpoint, remote)), NameOf($"replica{replicasStarted}", space));
         }
 
         host.ShowRoute(setup.Directory, isWanted);

@@ -1,8 +1,8 @@
 namespace Keva.Raft.Messages;
 
 /// <summary>
-/// Identifies a proposal. <paramref name="Session"/> is a random number that a process chooses when it starts, and
-/// <paramref name="Sequence"/> numbers the proposals of that process. No two proposals have the same id.
+/// Identifies a proposal. <paramref name="Session"/> is a random number that a server gets each time it starts, and
+/// <paramref name="Sequence"/> numbers the proposals since that start. No two proposals have the same id.
 /// </summary>
 public readonly record struct ProposalId(ulong Session, ulong Sequence);
 

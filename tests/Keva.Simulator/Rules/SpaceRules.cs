@@ -3,6 +3,7 @@ using Keva.Raft;
 using Keva.Raft.Log;
 using Keva.Simulator.Plans;
 using Keva.Store;
+using Keva.Store.Commands;
 using static Keva.Simulator.Rules.Rule;
 
 namespace Keva.Simulator.Rules;
@@ -17,6 +18,7 @@ internal sealed class SpaceRules
     private readonly Action<SpaceMoment> onMoment;
     private readonly StateMachine model;
     private readonly List<UInt128> hashes;
+    private readonly HashSet<ProposalOrigin> origins = [];
 
     // The latest replica on each node, whether or not it still runs.
     private readonly Dictionary<NodeId, IRuledServer> replicas = [];
@@ -105,7 +107,12 @@ internal sealed class SpaceRules
         var changes = new List<KeyChange>();
         if (entry.Kind == EntryKind.Command)
         {
-            model.Apply(entry.Index.Value, entry.Term.Value, entry.Payload, changes);
+            // A node recognises its own write by the origin. So it could answer a client with the result of any entry of the same origin.
+            var result = model.Apply(entry.Index.Value, entry.Term.Value, entry.Payload, changes);
+            Require(
+                result.Kind == CommandKind.EndDue || origins.Add(result.Origin),
+                "no two writes have the same origin",
+                $"{entry.Id} of group {space.Group} has the origin of an earlier entry");
         }
         else
         {

@@ -19,7 +19,7 @@ namespace Keva.Node.State;
 /// <summary>The settings and dependencies of a <see cref="StoreActor"/>.</summary>
 /// <param name="State">The state that was loaded from the checkpoint.</param>
 /// <param name="Session">
-/// Identifies this run of the process. Log commands that carry this id came from this node's clients, so this node answers them.
+/// Identifies this replica's gateway. Log commands that carry this id came from this node's clients, so this node answers them.
 /// </param>
 /// <param name="Configuration">The Raft configuration in the checkpoint.</param>
 /// <param name="HistoryBytes">How many bytes of the latest changes are kept in the checkpoint.</param>

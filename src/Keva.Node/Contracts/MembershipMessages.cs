@@ -47,5 +47,10 @@ public sealed class NodeRemovedException(bool wasReady) : NodeEndException(
         : "this node is no longer a member of its cluster: it left, it was removed, or another node took its place")
     + "; to have it join again, start it with --join and an empty working directory")
 {
+    public NodeRemovedException()
+        : this(wasReady: true)
+    {
+    }
+
     public bool WasReady => wasReady;
 }

@@ -25,9 +25,19 @@ internal sealed class ActorClusterPart(IActorCluster cluster, TimeSpan downAfter
     private NodeRun earlierSeed;
     private TimeSpan? lastContact;
     private TimeSpan? joinsItselfAt;
-    private bool isToJoinItself;
+    private Founding founding;
 
-    public ActorClusterView View => new(cluster.Self, IsMember ? asked.Seed : NodeRun.None, cluster.HasApplication, members);
+    private enum Founding
+    {
+        No,
+        Waiting,
+        Done,
+    }
+
+    // A founder announces its Akka cluster even while it waits to found it. Otherwise a new leader would find no node in that cluster, and
+    // would name another founder.
+    public ActorClusterView View =>
+        new(cluster.Self, IsMember || founding != Founding.No ? asked.Seed : NodeRun.None, cluster.HasApplication, members);
 
     private bool IsMember => members.Any(member => member.Run == cluster.Self);
 
@@ -37,7 +47,16 @@ internal sealed class ActorClusterPart(IActorCluster cluster, TimeSpan downAfter
 
     public void OnSurroundings(SurroundingsChanged now)
     {
-        earlierSeed = surroundings.Decided.Seed == now.Decided.Seed ? earlierSeed : surroundings.Decided.Seed;
+        if (now.Decided.Seed != surroundings.Decided.Seed)
+        {
+            earlierSeed = surroundings.Decided.Seed;
+            if (founding == Founding.Waiting)
+            {
+                // The log has named another founder. If this node still founded an Akka cluster, there would be two.
+                (founding, joinsItselfAt, asked) = (Founding.No, null, default);
+            }
+        }
+
         surroundings = now;
         Act();
     }
@@ -52,10 +71,9 @@ internal sealed class ActorClusterPart(IActorCluster cluster, TimeSpan downAfter
     /// <returns>Why the node's actors must end; null if they may continue.</returns>
     public string? OnBeat(TimeSpan now)
     {
-        if (isToJoinItself && now >= (joinsItselfAt ??= now + HearingTime))
+        if (founding == Founding.Waiting && now >= (joinsItselfAt ??= now + HearingTime))
         {
-            isToJoinItself = false;
-            cluster.JoinItself();
+            Found();
         }
 
         if (surroundings.Decided.Downed.Contains(cluster.Self)
@@ -108,24 +126,27 @@ internal sealed class ActorClusterPart(IActorCluster cluster, TimeSpan downAfter
         }
     }
 
+    private void Found()
+    {
+        founding = Founding.Done;
+        cluster.JoinItself();
+    }
+
     private void Join()
     {
+        // Once a node has joined itself, it cannot join another Akka cluster, even if Akka has not yet reported the node as a member.
         var seed = surroundings.Decided.Seed;
-        if (seed.IsNone)
+        if (seed.IsNone || founding != Founding.No)
         {
             return;
         }
 
         if (seed == cluster.Self)
         {
-            if (asked.Seed != seed)
+            (founding, asked) = (Founding.Waiting, (seed, ""));
+            if (!cluster.HasApplication || earlierSeed.IsNone)
             {
-                asked = (seed, "");
-                isToJoinItself = cluster.HasApplication && !earlierSeed.IsNone;
-                if (!isToJoinItself)
-                {
-                    cluster.JoinItself();
-                }
+                Found();
             }
 
             return;

@@ -25,7 +25,15 @@ public sealed class ClusteringActor : ReceiveActor, IWithTimers
         this.cluster = cluster;
         this.membership = membership;
         part = new ActorClusterPart(cluster, downAfter);
-        Receive<SurroundingsChanged>(part.OnSurroundings);
+        Receive<SurroundingsChanged>(message =>
+        {
+            var seed = part.View.Seed;
+            part.OnSurroundings(message);
+            if (part.View.Seed != seed)
+            {
+                Tell();
+            }
+        });
         Receive<MembersChanged>(message =>
         {
             part.OnMembers(message.Members);

@@ -52,7 +52,9 @@ public readonly record struct ActorClusterMember(NodeRun Run, ActorSystemStatus 
 
 /// <summary>The Akka cluster as a node sees it.</summary>
 /// <param name="Self">This node's current run: the life of its process from start to stop.</param>
-/// <param name="Seed">The run that founded the Akka cluster to which this node belongs; none if this node is in no Akka cluster.</param>
+/// <param name="Seed">
+/// The run that founded this node's Akka cluster; none if this node is in no Akka cluster. A node that is about to found one names itself.
+/// </param>
 /// <param name="HasApplication">See <see cref="IActorCluster.HasApplication"/>.</param>
 /// <param name="Members">All members of the Akka cluster, the oldest first; empty if this node is in no Akka cluster.</param>
 public sealed record ActorClusterView(NodeRun Self, NodeRun Seed, bool HasApplication, IReadOnlyList<ActorClusterMember> Members);

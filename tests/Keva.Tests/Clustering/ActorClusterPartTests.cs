@@ -110,6 +110,55 @@ public sealed class ActorClusterPartTests
     }
 
     [Fact]
+    public void A_founder_announces_its_cluster_while_it_waits_so_that_a_new_leader_does_not_replace_it()
+    {
+        Surround(SeededBy(Run(9)));
+        Surround(SeededBy(Run(1)));
+
+        Assert.Empty(cluster.Asked);
+        Assert.Equal(Run(1), part.View.Seed);
+    }
+
+    [Fact]
+    public void A_founder_that_is_replaced_while_it_waits_joins_the_new_founder_and_founds_nothing()
+    {
+        Surround(SeededBy(Run(9)));
+        Surround(SeededBy(Run(1)));
+        Assert.Null(part.OnBeat(TimeSpan.FromSeconds(1)));
+        Surround(SeededBy(Run(2)), Peer(2));
+
+        Assert.Null(part.OnBeat(TimeSpan.FromSeconds(10)));
+        Assert.Equal(["join n2"], cluster.Asked);
+        Assert.Equal(NodeRun.None, part.View.Seed);
+    }
+
+    [Fact]
+    public void A_founder_that_is_replaced_just_after_it_has_founded_a_cluster_ends()
+    {
+        Surround(SeededBy(Run(1)));
+        Surround(SeededBy(Run(2)), Peer(2));
+        part.OnMembers([Up(1)]);
+
+        Assert.Equal(Run(1), part.View.Seed);
+        Assert.Contains("a new cluster without this node's actors", part.OnBeat(TimeSpan.Zero), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_founder_that_is_named_a_second_time_waits_the_whole_time_again()
+    {
+        Surround(SeededBy(Run(9)));
+        Surround(SeededBy(Run(1)));
+        Assert.Null(part.OnBeat(TimeSpan.FromSeconds(1)));
+        Surround(SeededBy(Run(2)));
+        Surround(SeededBy(Run(1)));
+        Assert.Null(part.OnBeat(TimeSpan.FromSeconds(10)));
+        Assert.Empty(cluster.Asked);
+
+        Assert.Null(part.OnBeat(TimeSpan.FromSeconds(13)));
+        Assert.Equal(["join itself"], cluster.Asked);
+    }
+
+    [Fact]
     public void Runs_that_the_log_has_given_up_are_removed_and_later_ones_are_not()
     {
         Surround(SeededBy(Run(1)));

@@ -9,7 +9,7 @@ public sealed class LeaveTests(ITestOutputHelper output)
     [Fact]
     public async Task All_but_the_last_may_leave_the_leader_first_and_join_again()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: FaultScenario.CalmElections);
         var first = await cluster.LeaderAsync();
         Assert.True((await first.Client.SetAsync("kept", "by the last")).IsSuccess);
         var refused = await first.OperateAsync("cluster", "leave");

@@ -72,7 +72,7 @@ internal sealed class Healing(SimulatedCluster cluster, Dice dice)
 
         if (cluster.Spaces is { HasMajority: true } spaces)
         {
-            Await("the space has its members", MembershipPatience, () => spaces.IsInOrder);
+            Await("the space has its members", MembershipPatience, () => spaces.IsInOrder, spaces.Describe);
 
             // An operator may have begun to delete it before.
             foreach (var machine in spaces.Space is null ? [] : Machines)

@@ -4,6 +4,7 @@ using Keva.Node.Remoting.Codec;
 using Keva.Node.Remoting.Framing;
 using Keva.Raft;
 using Keva.Raft.Messages;
+using static Keva.Simulator.Rules.Rule;
 
 namespace Keva.Simulator.Network;
 
@@ -41,8 +42,10 @@ internal static class WireFrame
             return null;
         }
 
+        // The checksums match, so these are the bytes that a node has sent.
         var incoming = PeerMessageSerializer.Read(body.Span[0], body[TypeBytes..]);
-        (group, problem) = (incoming.Group, incoming.Problem);
+        Require(incoming.Message is not null, "nodes send no malformed messages", $"{incoming.Problem}");
+        group = incoming.Group;
         return incoming.Message;
     }
 }

@@ -45,13 +45,14 @@ internal sealed class SpaceClients(SimulatedCluster cluster, SpacePlan plan, Dic
     /// <summary>
     /// Whether a majority of the space's members still have their data. If so, the space must answer its clients after the healing. The
     /// simulator's operators may remove nodes with replicas, which the interface for operators would have emptied before. In a joint
-    /// configuration, the outgoing voters need a majority, too.
+    /// configuration, both the incoming and the outgoing voters need a majority.
     /// </summary>
     public bool HasMajority => Space is { } space
         && cluster.Running.Select(process => process.Spaces.Find(space)).OfType<SpaceRoute>().Where(route => route.Replica is not null)
             .Select(route => route.Views.Current).MaxBy(view => view.AppliedIndex) is { } latest
         && HaveMajority([.. latest.Members.Where(member => member.Role != MemberRole.Learner).Select(member => member.Id)])
-        && (LatestConfigurationOf(space) is not { IsJoint: true } joint || HaveMajority([.. joint.OutgoingVoters]));
+        && (LatestConfigurationOf(space) is not { IsJoint: true } joint
+            || (HaveMajority([.. joint.Voters]) && HaveMajority([.. joint.OutgoingVoters])));
 
     /// <summary>Whether the space has the wanted members or was deleted, and no other node keeps a replica.</summary>
     public bool IsInOrder => cluster.Running.All(process => process.Spaces.Table.Find(Prefix) is not { } space
@@ -78,6 +79,15 @@ internal sealed class SpaceClients(SimulatedCluster cluster, SpacePlan plan, Dic
             GoOn(number);
         }
     }
+
+    /// <summary>What the table of spaces wants, and the state of each replica.</summary>
+    public string Describe() => Space is not { } space
+        ? "no node knows the space"
+        : $"the table wants {ConfigurationRules.Words(SpaceMembers.Wanted(space))}; " + string.Join("; ", cluster.Running.Select(process =>
+            process.Spaces.Find(space) is not null && process.ReplicaOf(new GroupId(space.Group)) is { HasStarted: true, Core: var core }
+                ? $"{process} of {process.Id}: {core.Role} of term {core.Term}, log to {core.Log.LastEntry}, "
+                    + $"commit {core.Log.CommitIndex}, uses {ConfigurationRules.Words(core.Configuration)}"
+                : $"{process} of {process.Id} has no replica"));
 
     /// <summary>Whether keys outside of the space's history have taken some of its revisions.</summary>
     public bool HadBurst(Space space) => groupsWithBurst.Contains(space.Group);

@@ -184,6 +184,16 @@ public sealed class PeerMessageCodecTests
         AssertRefused(Samples.TypeOf(message), Samples.BodyOf(message), expectedProblem);
 
     [Fact]
+    public void A_server_without_a_term_may_report_its_condition()
+    {
+        var report = new ConditionReport(Term.Zero, JournalCondition.TakesWrites, []);
+        var checks = default(FieldChecks);
+
+        Assert.Equal(Term.Zero, HealthCodec.FromWire(HealthCodec.ToWire(report), ref checks).Term);
+        Assert.Null(checks.Problem);
+    }
+
+    [Fact]
     public void No_entries_are_written_in_one_way_only()
     {
         var wire = new Wire.AppendEntriesRequest { Term = 1, Tail = ByteString.CopyFrom(EntryBatch.Empty.Encoded.Span) };

@@ -28,7 +28,9 @@ internal static class HealthCodec
             wire.Journal is >= (uint)JournalCondition.TakesWrites and <= (uint)JournalCondition.DiskStalls,
             "it says something of the journal that this version does not know");
         var outOfReach = wire.OutOfReach.Select(id => new NodeId(id));
-        return new ConditionReport(checks.PositiveTerm(wire.Term), (JournalCondition)wire.Journal, [.. outOfReach]);
+
+        // The term is zero if the sender has not stored a term yet, as in a replica that no leader has contacted.
+        return new ConditionReport(new Term(checks.Number(wire.Term, "the term")), (JournalCondition)wire.Journal, [.. outOfReach]);
     }
 
     public static Wire.HealthReport ToWire(HealthReport message)

@@ -68,7 +68,7 @@ internal sealed class RemoteSpaceActor : ReceiveActor, IWithTimers
         Receive<ReadWatch>(Ask);
         Receive<EndWatch>(OnEndWatch);
         Receive<PeersChanged>(message => peers = message.Actors);
-        Receive<PeerConnected>(message => connected.Add(message.Peer));
+        Receive<PeerConnected>(message => { connected.Add(message.Peer); });
         Receive<PeerDisconnected>(OnDisconnected);
         Receive<PeerMessageReceived>(OnMessage);
         Receive<Tick>(_ => OnTick());

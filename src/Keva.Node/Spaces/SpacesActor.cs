@@ -48,7 +48,7 @@ internal sealed class SpacesActor : ReceiveActor, IWithTimers
         Receive<LookAtSpace>(_ => OnLook());
         Receive<ReplicaLoaded>(message => OnReplica(host => host.Loaded = message));
         Receive<ReplicaGone>(_ => OnReplicaGone());
-        Receive<WriteOutcome>(_ => isPlacing = false);
+        Receive<WriteOutcome>(_ => { isPlacing = false; });
         Receive<PrepareToStop>(message => handovers.Begin(message, Sender, [.. Replicas]));
         Receive<GatewayClosing>(message => drains.Begin(message, Sender, [.. Replicas]));
         Receive<LeadershipHandedOver>(_ => handovers.OnAnswer(Sender));

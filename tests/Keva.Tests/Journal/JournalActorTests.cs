@@ -1,0 +1,83 @@
+using Akka.Actor;
+using Keva.Journal;
+using Keva.Node.Consensus;
+using Keva.Node.Dispatch;
+using Keva.Node.Journaling;
+using Keva.Raft;
+using Keva.Raft.Driver;
+using Keva.Simulator.Actors;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace Keva.Tests.Journal;
+
+/// <summary>How the Raft groups of a node learn that their common journal takes no writes.</summary>
+public sealed class JournalActorTests
+{
+    private static readonly JournalStalled DiskIsFull = new(new StorageProblem(StorageProblemKind.DiskFull, "the disk is full"));
+
+    private readonly DeterministicDispatcher world = new(seed: 1);
+    private readonly List<object> told = [];
+    private readonly IActorRef consensus;
+    private readonly IActorRef journal;
+    private long lastSequence;
+
+    public JournalActorTests()
+    {
+        var system = world.AddHost("n1").StartSystem("keva");
+        var plugin = new JournalPlugin("test", Puppet.Props(static (actor, message) =>
+        {
+            if (message is Akka.Persistence.ReplayMessages replay)
+            {
+                replay.PersistentActor.Tell(new Akka.Persistence.RecoverySuccess(0));
+            }
+        }));
+        consensus = system.ActorOf(Puppet.Props((_, message) => told.Add(message)));
+        journal = system.ActorOf(ActorProps.Of(() => new JournalActor(new NodeId(1), plugin, NullLogger.Instance)));
+
+        // As in a node, the actor that loads the log is not the actor that writes it.
+        Tell(new RecoverJournal(GroupId.Zero), system.ActorOf(Puppet.Props(static (_, _) => { })));
+    }
+
+    [Fact]
+    public void A_group_that_has_written_hears_when_the_journal_stalls_and_resumes()
+    {
+        Write();
+        Tell(DiskIsFull);
+        Write();
+        Tell(JournalResumed.Instance);
+
+        Assert.Equal([DiskIsFull, JournalResumed.Instance], told);
+    }
+
+    [Fact]
+    public void A_group_whose_first_write_comes_after_the_journal_has_stalled_hears_of_the_stall_once()
+    {
+        Tell(DiskIsFull);
+        Write();
+        Write();
+
+        Assert.Equal([DiskIsFull], told);
+    }
+
+    [Fact]
+    public void A_group_hears_nothing_of_a_stall_that_has_ended_before_its_first_write()
+    {
+        Tell(DiskIsFull);
+        Tell(JournalResumed.Instance);
+        Write();
+
+        Assert.Empty(told);
+    }
+
+    private void Write()
+    {
+        var vote = new HardState(new Term(++lastSequence), NodeId.None);
+        Tell(new PersistWrite(new JournalWrite(GroupId.Zero, lastSequence, vote, Reset: null, Entries: null)), consensus);
+    }
+
+    private void Tell(object message, IActorRef? sender = null)
+    {
+        world.Execute(() => journal.Tell(message, sender));
+        world.RunUntilIdle();
+    }
+}

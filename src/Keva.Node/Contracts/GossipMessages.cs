@@ -80,6 +80,7 @@ public sealed record GossipPeer(
 {
     /// <summary>
     /// The process that founded the node's Akka cluster. It serves as the id of that Akka cluster. None if the node is in no Akka cluster.
+    /// A node that is about to found one names its own process.
     /// </summary>
     public NodeRun ActorSeed { get; init; }
 

@@ -22,7 +22,7 @@ internal sealed class ActorClusterLink(NodeId node, IActorRef clustering, PeerCo
 
     /// <summary>
     /// The process that founded this node's Akka cluster. It serves as the id of that Akka cluster. None if this node is in no Akka
-    /// cluster.
+    /// cluster. A node that is about to found one names its own process.
     /// </summary>
     public NodeRun Seed => seen?.View.Seed ?? NodeRun.None;
 

@@ -11,65 +11,116 @@ namespace Keva.Cluster.Tests.Released;
 /// <summary>A key that must exist. If the value is null, the key must not exist.</summary>
 internal sealed record ExpectedKey(string Key, byte[]? Value, long Revision);
 
+/// <summary>A Raft group in the data of a release.</summary>
+/// <param name="Prefix">The prefix of a space; empty for group 0.</param>
+/// <param name="RevisionBefore">The group's revision before the first of the keys was written.</param>
+/// <param name="Keys">Every key that was ever written, as it was in the end.</param>
+internal sealed record ReleasedGroup(string Prefix, long RevisionBefore, IReadOnlyList<ExpectedKey> Keys)
+{
+    public long LastRevision => Keys.Max(key => key.Revision);
+}
+
 /// <summary>
-/// The working directories that a release leaves when its three nodes are killed after a number of writes. The last writes are in the
-/// journals only. The expected content follows from the writes, which are the same for every release.
+/// The working directories that a release leaves when its three nodes are killed after a number of writes, and a backup of that cluster.
+/// The last writes are in the journals only. The expected content follows from the writes, which are the same for every release.
 /// </summary>
+/// <remarks>The archives of 1a7bae7 and 1fd2c0e have no spaces and no backup.</remarks>
 internal static class ReleasedData
 {
     public const string FileName = "data.tar.br";
 
-    private const int Keys = 3000;
+    /// <summary>The backup in the archive.</summary>
+    public const string BackupName = "cluster.backup";
+
+    /// <summary>A space that was created, filled and deleted again.</summary>
+    public const string DeletedSpace = "deleted/";
+
+    // Has a line for each Raft group: the group's revision before the writes, a space character, and the group's prefix.
+    private const string GroupsName = "groups.txt";
+
+    private const int KeysInGroup0 = 3000;
+    private const int KeysInSpace = 300;
     private const int KeysInTail = 200;
     private const int LargestWindow = 24;
     private const int Quality = 9;
 
-    /// <summary>Every key that was ever written, as it was in the end.</summary>
-    public static IReadOnlyList<ExpectedKey> Expected { get; } =
-        [.. Body()
-            .Concat(Tail())
-            .Select((write, i) => new ExpectedKey(write.Key, write.Value, i + 1))
-            .GroupBy(write => write.Key, StringComparer.Ordinal)
-            .Select(writes => writes.Last())];
-
-    /// <summary>The revision of the store after all writes.</summary>
-    public static long LastRevision { get; } = Expected.Max(key => key.Revision);
+    private static readonly string[] Spaces = ["cache/", "заказы/"];
 
     /// <summary>Unpacks each node's working directory into a subdirectory named after the node.</summary>
-    public static async Task UnpackAsync(string archive, string directory)
+    /// <returns>The Raft groups in the data.</returns>
+    public static async Task<IReadOnlyList<ReleasedGroup>> UnpackAsync(string archive, string directory)
     {
         await using var file = File.OpenRead(archive);
         await using var tar = new BrotliStream(file, CompressionMode.Decompress);
         await TarFile.ExtractToDirectoryAsync(tar, directory, overwriteFiles: false);
+        var groups = Path.Combine(directory, GroupsName);
+        return [.. (File.Exists(groups) ? await File.ReadAllLinesAsync(groups) : ["0 "])
+            .Select(line => line.Split(' '))
+            .Select(parts => GroupOf(parts[1], long.Parse(parts[0], CultureInfo.InvariantCulture)))];
     }
 
-    /// <summary>Creates the working directories with the current build, and packs them.</summary>
+    /// <summary>Creates the working directories and the backup with the program under test, and packs them.</summary>
     public static async Task LeaveAsync(ITestOutputHelper output, string archive)
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: ["journal.checkpoint-interval=30s"]);
-        await WriteAsync(cluster, Body());
+        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: ["journal.checkpoint-interval=200ms"]);
+        var node = cluster.Nodes[0];
+        await cluster.CreateSpacesAsync([DeletedSpace, .. Spaces.Select(Uri.EscapeDataString)]);
+        Assert.True((await node.Client.SetAsync(DeletedSpace + "key", "value")).IsSuccess);
+        Assert.Equal(0, (await node.OperateAsync("space", "delete", DeletedSpace, "--yes")).ExitCode);
+
+        // Group 0 comes last and takes longest. So when its checkpoint is complete, the spaces have written theirs, too.
+        var groups = new List<ReleasedGroup>();
+        foreach (var prefix in Spaces.Append(""))
+        {
+            groups.Add(GroupOf(prefix, await WriteAsync(node, prefix, Body(prefix)) - Body(prefix).Count()));
+        }
+
         await Eventually.BecomesTrueAsync(
-            async () => (await Task.WhenAll(cluster.Nodes.Select(node => node.Client.SendAsync(HttpMethod.Get, "/metrics"))))
+            async () => (await Task.WhenAll(cluster.Nodes.Select(each => each.Client.SendAsync(HttpMethod.Get, "/metrics"))))
                 .All(metrics => metrics.Text.Contains("\nkeva_disk_checkpoint_lag_entries 0\n", StringComparison.Ordinal)),
             "all nodes have written a checkpoint");
-        await WriteAsync(cluster, Tail());
-        await Task.WhenAll(cluster.Nodes.Select(node => node.KillAsync()));
+        await Task.WhenAll(cluster.Nodes.Select(each => each.StopAsync()));
+        Array.ForEach(cluster.Nodes, each => each.Start("journal.checkpoint-interval=1h"));
+        await cluster.WaitUntilReadyAsync();
+        foreach (var group in groups)
+        {
+            Assert.Equal(group.LastRevision, await WriteAsync(node, group.Prefix, Tail()));
+        }
+
+        // A backup makes the node write a checkpoint. The other two nodes keep the last writes in their journals only.
+        string[] files = [Path.Combine(cluster.Place, BackupName), Path.Combine(cluster.Place, GroupsName)];
+        Assert.Equal(0, (await node.OperateAsync("backup", files[0])).ExitCode);
+        await File.WriteAllLinesAsync(
+            files[1], groups.Select(group => string.Create(CultureInfo.InvariantCulture, $"{group.RevisionBefore} {group.Prefix}")));
+        await Task.WhenAll(cluster.Nodes.Select(each => each.KillAsync()));
         Directory.CreateDirectory(Path.GetDirectoryName(archive)!);
-        await File.WriteAllBytesAsync(archive, Pack(cluster.Nodes));
+        await File.WriteAllBytesAsync(archive, Pack(cluster.Nodes, files));
     }
 
-    private static async Task WriteAsync(ClusterUnderTest cluster, IEnumerable<(string Key, byte[]? Value)> writes)
+    private static ReleasedGroup GroupOf(string prefix, long revisionBefore) => new(
+        prefix,
+        revisionBefore,
+        [.. Body(prefix)
+            .Concat(Tail())
+            .Select((write, i) => new ExpectedKey(prefix + write.Key, write.Value, revisionBefore + i + 1))
+            .GroupBy(write => write.Key, StringComparer.Ordinal)
+            .Select(writes => writes.Last())]);
+
+    /// <summary>Writes sequentially, so that the revision of each write is predictable. Returns the last revision.</summary>
+    private static async Task<long> WriteAsync(NodeUnderTest node, string prefix, IEnumerable<(string Key, byte[]? Value)> writes)
     {
-        // Write sequentially, so that the revision of each write is predictable.
-        var client = (await cluster.LeaderAsync()).Client;
+        var revision = 0L;
         foreach (var (key, value) in writes)
         {
-            var answer = value is null ? await client.DeleteAsync(key) : await client.SetAsync(key, value);
+            var answer = value is null ? await node.Client.DeleteAsync(prefix + key) : await node.Client.SetAsync(prefix + key, value);
             Assert.True(answer.IsSuccess, answer.ToString());
+            revision = answer.Revision;
         }
+
+        return revision;
     }
 
-    private static byte[] Pack(IEnumerable<NodeUnderTest> nodes)
+    private static byte[] Pack(IEnumerable<NodeUnderTest> nodes, IEnumerable<string> otherFiles)
     {
         // Put similar files next to each other, so that they fall within the compression window.
         var files = nodes.SelectMany(node =>
@@ -82,6 +133,11 @@ internal static class ReleasedData
             {
                 writer.WriteEntry(file.Path, $"{file.Node}/{file.Name}");
             }
+
+            foreach (var file in otherFiles)
+            {
+                writer.WriteEntry(file, Path.GetFileName(file));
+            }
         }
 
         var packed = new byte[BrotliEncoder.GetMaxCompressedLength((int)tar.Length)];
@@ -91,15 +147,16 @@ internal static class ReleasedData
     }
 
     /// <summary>Writes values from empty to over a thousand bytes, deletes a seventh of the keys, and adds edge-case keys.</summary>
-    private static IEnumerable<(string Key, byte[]? Value)> Body()
+    private static IEnumerable<(string Key, byte[]? Value)> Body(string prefix)
     {
-        for (var i = 0; i < Keys; i++)
+        var keys = prefix.Length == 0 ? KeysInGroup0 : KeysInSpace;
+        for (var i = 0; i < keys; i++)
         {
             var digest = SHA256.HashData(Encoding.ASCII.GetBytes(i.ToString(CultureInfo.InvariantCulture)));
             yield return (Numbered(i), [.. Enumerable.Repeat(digest, i % 40).SelectMany(bytes => bytes)]);
         }
 
-        for (var i = 0; i < Keys; i += 7)
+        for (var i = 0; i < keys; i += 7)
         {
             yield return (Numbered(i), null);
         }

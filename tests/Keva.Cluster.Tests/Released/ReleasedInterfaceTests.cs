@@ -80,9 +80,15 @@ public sealed class ReleasedInterfaceTests(ITestOutputHelper output)
 
         var requests = await HttpList.TodayAsync(node);
         var metrics = await MetricList.TodayAsync([.. cluster.Nodes.Select(one => one.Client)]);
+        if (space is not null)
+        {
+            var spaces = await SpaceList.TodayAsync(cluster.Nodes[0], space);
+            Releases.AssertKept("spaces.txt", spaces.Lines, spaces.MayHold);
+        }
+
         var outputs = await OutputList.TodayAsync(cluster, space ?? "");
 
-        // The lists of a new release come from the cluster without spaces.
+        // The other lists of a new release come from the cluster without spaces.
         if (space is not null && Releases.Written is not null)
         {
             return;

@@ -51,7 +51,7 @@ internal static class MetricList
         return [.. lines];
     }
 
-    private static IEnumerable<string> LinesOf(ParsedMetric metric)
+    public static IEnumerable<string> LinesOf(ParsedMetric metric)
     {
         if (!metric.Name.StartsWith("keva_", StringComparison.Ordinal)
             && !OfRuntime.Any(prefix => metric.Name.StartsWith(prefix, StringComparison.Ordinal)))

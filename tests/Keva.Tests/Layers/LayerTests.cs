@@ -10,7 +10,7 @@ public sealed class LayerTests
 
     private static readonly string[][] Layers =
     [
-        ["Hosting", "Offline"],
+        ["Hosting", "Offline", "Compatibility"],
         ["Dashboard"],
         ["Spaces"],
         ["Gateway"],

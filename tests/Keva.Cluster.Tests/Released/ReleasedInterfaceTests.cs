@@ -1,4 +1,3 @@
-using System.Reflection;
 using Keva.Cluster.Tests.Harness;
 using Keva.Cluster.Tests.Released.Lists;
 using Xunit.Abstractions;
@@ -9,8 +8,6 @@ namespace Keva.Cluster.Tests.Released;
 public sealed class ReleasedInterfaceTests(ITestOutputHelper output)
 {
     private const string Values = "setting-values.txt";
-
-    private static readonly string[] Packages = ["Keva.Akka", "Keva.Client", "Keva.DistributedLock", "Keva.Extensions"];
 
     private static readonly string[] Settings =
     [
@@ -60,11 +57,8 @@ public sealed class ReleasedInterfaceTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void Every_type_of_the_packages_for_applications_is_as_it_was() =>
-        Releases.AssertKept("packages.txt", Packages.SelectMany(package => ApiList.Of(Assembly.Load(package))));
-
-    [Fact]
-    public void Every_type_that_a_host_of_a_node_sees_is_as_it_was() => Releases.AssertKept("api.txt", ApiList.Today());
+    public void Every_public_type_keeps_its_base_types_and_asks_no_more_of_a_program() =>
+        Releases.AssertKept("types.txt", TypeList.Today());
 
     private async Task AssertNodeIsAsItWasAsync(string? space)
     {

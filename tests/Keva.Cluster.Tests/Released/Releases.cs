@@ -23,7 +23,7 @@ internal static class Releases
             .Where(path => Path.GetFileName(path) != Path.GetFileName(Written))
             .Order(StringComparer.Ordinal)];
 
-    /// <summary>The lines of a list of every release that has it, with the release's name. The first release had no packages.</summary>
+    /// <summary>The lines of a list of every release that has it, with the release's name. Older releases lack some lists.</summary>
     public static IEnumerable<(string Release, string[] Lines)> ListsOf(string file) =>
         Directories
             .Where(directory => File.Exists(Path.Combine(directory, file)))

@@ -54,13 +54,10 @@ public sealed class KevaClientTests : IAsyncLifetime
 
         for (var i = 1; i <= Writes; i++)
         {
-            var revision = await client.SetAsync("a", "text");
-            do
-            {
-                Assert.True(await changes.MoveNextAsync());
-            }
-            while (changes.Current.Revision < revision);
-            Assert.Equal(revision, changes.Current.Revision);
+            // A write that took effect twice would make two events. Revisions cannot show that, because they may have gaps.
+            var revision = await client.SetAsync("a", $"write {i}");
+            Assert.True(await changes.MoveNextAsync());
+            Assert.Equal(($"write {i}", revision), (changes.Current.Text, changes.Current.Revision));
         }
 
         Assert.Equal(1, handler.Watches);

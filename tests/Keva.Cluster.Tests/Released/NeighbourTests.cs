@@ -9,7 +9,7 @@ namespace Keva.Cluster.Tests.Released;
 public sealed class NeighbourTests(ITestOutputHelper output)
 {
     // The release before this one.
-    private const string Neighbour = "1fd2c0e";
+    private const string Neighbour = "332313e";
 
     // Each release starts from checkpoints that the other one wrote.
     private static readonly string[] FrequentCheckpoints = ["journal.checkpoint-interval=1s"];

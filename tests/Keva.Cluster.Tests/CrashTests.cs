@@ -10,6 +10,19 @@ public sealed class CrashTests(ITestOutputHelper output)
     private static readonly string[] ShortLog = ["raft.retained-log-entries=100", "journal.checkpoint-interval=200ms"];
 
     [Fact]
+    [Trait(Tier.Name, Tier.Quick)]
+    public async Task After_the_death_of_the_leader_another_node_leads_and_nothing_acknowledged_is_lost()
+    {
+        await using var scenario = await FaultScenario.StartAsync(output);
+        var leader = await scenario.Cluster.LeaderAsync();
+        await leader.KillAsync();
+        await scenario.WaitForOtherLeaderAsync(leader, scenario.Cluster.AllBut(leader));
+        await scenario.Clients.WaitForMoreAsync(100);
+        leader.Start();
+        await scenario.AssertNothingIsWrongAsync();
+    }
+
+    [Fact]
     public async Task A_follower_that_dies_disturbs_nobody_and_catches_up()
     {
         await using var scenario = await FaultScenario.StartAsync(output, settings: [.. ShortLog, .. FaultScenario.CalmElections]);

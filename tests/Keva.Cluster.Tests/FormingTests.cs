@@ -9,9 +9,10 @@ namespace Keva.Cluster.Tests;
 public sealed class FormingTests(ITestOutputHelper output)
 {
     /// <summary>The target is five seconds on an idle machine, but other tests may be running.</summary>
-    private static readonly TimeSpan FormingLimit = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan FormingLimit = TimeLimit.OfSeconds(15);
 
     [Fact]
+    [Trait(Tier.Name, Tier.Timed)]
     public async Task Five_nodes_that_start_together_and_know_one_other_each_form_one_cluster()
     {
         var seed = Environment.TickCount;
@@ -23,6 +24,7 @@ public sealed class FormingTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait(Tier.Name, Tier.Timed)]
     public async Task Four_nodes_that_start_together_with_a_cluster_of_one_join_that()
     {
         var seed = Environment.TickCount;

@@ -7,6 +7,7 @@ namespace Keva.Cluster.Tests;
 /// <summary>
 /// Compares the output of the gossip commands with that of serf 0.8.2. Items that Serf prints in random order are sorted.
 /// </summary>
+[Trait(Tier.Name, Tier.Quick)]
 public sealed class GossipTextTests
 {
     private static readonly MemberModel[] Members =

@@ -13,6 +13,7 @@ public sealed class JoinTests(ITestOutputHelper output)
     private static readonly string[] ShortLog = ["raft.retained-log-entries=100", "journal.checkpoint-interval=200ms"];
 
     [Fact]
+    [Trait(Tier.Name, Tier.Quick)]
     public async Task A_node_that_joins_through_a_follower_becomes_a_voter_and_serves_what_was_written_before()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, settings: ["membership.voters=4"]);

@@ -11,9 +11,10 @@ public sealed class RestartTests(ITestOutputHelper output)
     private const int ManyKeys = 50_000;
 
     // Reading this many keys takes a fraction of the program's start-up time. A blocking operation per key would take far longer.
-    private static readonly TimeSpan RestartLimit = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan RestartLimit = TimeLimit.OfSeconds(3);
 
     [Fact]
+    [Trait(Tier.Name, Tier.Quick)]
     public async Task After_kill_9_of_all_nodes_under_load_everything_acknowledged_is_there_and_revisions_go_on()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, settings: ["journal.checkpoint-interval=200ms"]);
@@ -73,6 +74,7 @@ public sealed class RestartTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait(Tier.Name, Tier.Timed)]
     public async Task A_node_with_many_keys_is_ready_again_within_seconds()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);

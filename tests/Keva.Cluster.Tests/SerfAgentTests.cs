@@ -7,7 +7,7 @@ namespace Keva.Cluster.Tests;
 /// <summary>A stock Serf agent in the gossip of a cluster.</summary>
 public sealed class SerfAgentTests(ITestOutputHelper output)
 {
-    private static readonly TimeSpan FailureIsKnown = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan FailureIsKnown = TimeSpan.FromMinutes(1);
 
     [FactIfProgram("serf")]
     public Task An_agent_that_joins_one_node_sees_all_with_their_tags() => AgentSeesAllAsync(key: null);

@@ -16,6 +16,7 @@ public sealed class ServingTests(ServingTests.Fixture fixture) : IClassFixture<S
         "plain", "with/slashes//and/../dots", "with space", "%2F", "100%", "a+b?c#d", "ключ", "鍵", "🗝️", "\u0001", new string('k', 4096));
 
     [Fact]
+    [Trait(Tier.Name, Tier.Quick)]
     public async Task Every_write_can_be_read_at_once_through_every_other_node()
     {
         foreach (var writer in Cluster.Nodes)
@@ -35,6 +36,7 @@ public sealed class ServingTests(ServingTests.Fixture fixture) : IClassFixture<S
 
     [Theory]
     [MemberData(nameof(Keys))]
+    [Trait(Tier.Name, Tier.Quick)]
     public async Task A_key_may_be_any_text(string key)
     {
         var (first, second) = (Cluster.Nodes[0].Client, Cluster.Nodes[1].Client);
@@ -50,6 +52,7 @@ public sealed class ServingTests(ServingTests.Fixture fixture) : IClassFixture<S
     [InlineData(0)]
     [InlineData(1)]
     [InlineData(1024 * 1024)]
+    [Trait(Tier.Name, Tier.Quick)]
     public async Task A_value_comes_back_byte_by_byte(int length)
     {
         var value = RandomNumberGenerator.GetBytes(length);

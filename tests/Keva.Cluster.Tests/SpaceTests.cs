@@ -11,10 +11,11 @@ namespace Keva.Cluster.Tests;
 /// <summary>Parts of the key tree that have a Raft group of their own.</summary>
 public sealed class SpaceTests(ITestOutputHelper output)
 {
-    // Mostly it is a fraction of a second. On a busy machine, the space may need an election.
-    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(5);
+    // Mostly it is a fraction of a second. The space may also need an election.
+    private static readonly TimeSpan LongestPause = TimeLimit.OfSeconds(5);
 
     [Fact]
+    [Trait(Tier.Name, Tier.Timed)]
     public async Task Any_of_six_nodes_serves_a_space_on_three_of_them_whatever_happens_to_its_members()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 6, settings: FaultScenario.CalmElections);
@@ -70,6 +71,7 @@ public sealed class SpaceTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait(Tier.Name, Tier.Quick)]
     public async Task As_soon_as_a_space_is_created_every_node_takes_writes_for_it()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 4, settings: FaultScenario.CalmElections);

@@ -2,31 +2,15 @@ using Keva.Simulator.PlantedBugs;
 using Keva.Simulator.Runs;
 using Keva.Simulator.Situations;
 using Keva.Simulator.World;
-using Xunit.Abstractions;
 
 namespace Keva.Simulator.Tests;
 
-public sealed class PlantedBugTests(ITestOutputHelper output)
+public sealed class PlantedBugTests
 {
-    // Enough to catch most bugs whose recorded seeds no longer work. More seeds would take hours if many bugs are affected.
-    private const int Seeds = 40;
-
+    /// <summary>Whether the simulator catches the bugs is the job of <c>scripts/simulate --planted</c>.</summary>
     [Fact]
-    public void Every_planted_bug_is_caught()
-    {
-        var catches = PlantedRuns.Run(only: null, quick: true, Seeds, Environment.ProcessorCount, _ => { });
-        foreach (var line in PlantedReport.Table(catches).Concat(PlantedReport.StaleSeeds(catches)))
-        {
-            output.WriteLine(line);
-        }
-
-        Assert.True(catches.Count >= 25, "bugs of all kinds are planted");
-        Assert.True(
-            catches.All(caught => caught.Rule is not null),
-            $"not caught by {Seeds} seeds: "
-            + $"{string.Join(", ", catches.Where(caught => caught.Rule is null).Select(caught => caught.Bug.Name))}. "
-            + "Look for other seeds with scripts/simulate --planted --quick --note.");
-    }
+    public void Every_bug_finds_its_place_in_the_sources() =>
+        Assert.True(PlantedRuns.CheckPlaces().Count >= 25, "bugs of all kinds are planted");
 
     [Theory]
     [InlineData("a rule")]

@@ -5,6 +5,7 @@ using Keva.Node.Hosting;
 
 namespace Keva.Simulator.Tests;
 
+[Trait(Tier.Name, Tier.All)]
 public sealed class RepeatabilityTests
 {
     // Seeds with short runs.

@@ -12,9 +12,10 @@ public sealed class ApplicationTests(ITestOutputHelper output)
     // The smallest allowed value, to keep the tests short.
     private static readonly string[] Quickly = ["cluster.down-after=5s"];
 
-    private static readonly TimeSpan MoveLimit = TimeSpan.FromSeconds(25);
+    private static readonly TimeSpan MoveLimit = TimeLimit.OfSeconds(25);
 
     [Fact]
+    [Trait(Tier.Name, Tier.Timed)]
     public async Task Three_applications_are_a_cluster_with_a_store_and_a_singleton_that_moves_when_its_node_dies()
     {
         await using var cluster = await ApplicationCluster.StartAsync(output, settings: []);

@@ -6,6 +6,7 @@ using Keva.Client.Operations;
 
 namespace Keva.Cluster.Tests.CommandLine;
 
+[Trait(Tier.Name, Tier.Quick)]
 public sealed class ClusterStatusReportTests
 {
     private const string One = "11111111111111111111111111111111";

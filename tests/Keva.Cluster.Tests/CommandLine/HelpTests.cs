@@ -4,6 +4,7 @@ using Keva.Cli.Commands;
 
 namespace Keva.Cluster.Tests.CommandLine;
 
+[Trait(Tier.Name, Tier.Quick)]
 public sealed class HelpTests
 {
     public static TheoryData<string> Commands => [.. All().Select(HelpText.PathOf)];

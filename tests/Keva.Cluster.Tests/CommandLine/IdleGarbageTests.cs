@@ -2,6 +2,7 @@ using Keva.Cli.Hosting;
 
 namespace Keva.Cluster.Tests.CommandLine;
 
+[Trait(Tier.Name, Tier.Quick)]
 public sealed class IdleGarbageTests
 {
     private int byRuntime = 7;

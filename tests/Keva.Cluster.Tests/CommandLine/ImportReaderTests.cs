@@ -6,6 +6,7 @@ namespace Keva.Cluster.Tests.CommandLine;
 /// <summary>
 /// Fuzzes the reader from a fixed seed. It must read each input, or refuse it with the one exception that gives the position.
 /// </summary>
+[Trait(Tier.Name, Tier.Quick)]
 public sealed class ImportReaderTests
 {
     private const int Tries = 20_000;

@@ -3,6 +3,7 @@ using Keva.Cli.Commands;
 
 namespace Keva.Cluster.Tests.CommandLine;
 
+[Trait(Tier.Name, Tier.Quick)]
 public sealed class LeadingOptionTests
 {
     [Theory]

@@ -6,6 +6,7 @@ using Keva.Cluster.Tests.Harness;
 namespace Keva.Cluster.Tests.CommandLine;
 
 /// <summary>Commands write a file completely or not at all, and at the path that the user gave.</summary>
+[Trait(Tier.Name, Tier.Quick)]
 public sealed class NewFileTests : IDisposable
 {
     private const UnixFileMode ForOwner = UnixFileMode.UserRead | UnixFileMode.UserWrite;

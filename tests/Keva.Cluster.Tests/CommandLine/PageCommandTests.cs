@@ -8,6 +8,7 @@ namespace Keva.Cluster.Tests.CommandLine;
 /// <summary>
 /// Checks the <c>keva</c> commands in the text and code blocks of the docs. <see cref="OperatorPageTests"/> runs the blocks of some pages.
 /// </summary>
+[Trait(Tier.Name, Tier.Quick)]
 public sealed class PageCommandTests
 {
     public static TheoryData<string> Pages =>

@@ -4,6 +4,7 @@ using Keva.Cli.Commands.Shell;
 
 namespace Keva.Cluster.Tests.CommandLine;
 
+[Trait(Tier.Name, Tier.Quick)]
 public sealed class ShellCompleterTests
 {
     private static readonly CompletionNode Root = CompletionNode.Of(KevaCommands.CreateForShell());

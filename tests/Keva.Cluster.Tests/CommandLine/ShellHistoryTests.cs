@@ -4,6 +4,7 @@ using Keva.Cluster.Tests.Harness;
 
 namespace Keva.Cluster.Tests.CommandLine;
 
+[Trait(Tier.Name, Tier.Quick)]
 public sealed class ShellHistoryTests
 {
     [Theory]

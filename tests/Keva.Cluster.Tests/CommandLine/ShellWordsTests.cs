@@ -2,6 +2,7 @@ using Keva.Cli.Commands.Shell;
 
 namespace Keva.Cluster.Tests.CommandLine;
 
+[Trait(Tier.Name, Tier.Quick)]
 public sealed class ShellWordsTests
 {
     [Theory]

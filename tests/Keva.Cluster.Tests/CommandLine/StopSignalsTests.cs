@@ -3,6 +3,7 @@ using Keva.Cli;
 
 namespace Keva.Cluster.Tests.CommandLine;
 
+[Trait(Tier.Name, Tier.Quick)]
 public sealed class StopSignalsTests
 {
     [Fact]

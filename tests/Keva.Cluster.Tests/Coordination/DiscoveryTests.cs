@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Hosting;
+using Keva.Cluster.Tests.Harness;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
@@ -9,7 +10,7 @@ namespace Keva.Cluster.Tests.Coordination;
 [Collection(CoordinationFixture.Name)]
 public sealed class DiscoveryTests(CoordinationFixture fixture)
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan Patience = Eventually.Deadline;
 
     [Fact]
     public async Task The_nodes_of_a_cluster_are_found_by_its_name()

@@ -6,6 +6,7 @@ using Xunit.Abstractions;
 namespace Keva.Cluster.Tests.Extensions;
 
 /// <summary>A hung node keeps its connections open.</summary>
+[Trait(Tier.Name, Tier.Timed)]
 public sealed class HungNodeTests(ITestOutputHelper output)
 {
     [Fact]
@@ -24,6 +25,6 @@ public sealed class HungNodeTests(ITestOutputHelper output)
         output.WriteLine($"after {Stopwatch.GetElapsedTime(began).TotalSeconds:f1} s");
 
         // A node sends a heartbeat every ten seconds, and two heartbeats may be missed.
-        Assert.InRange(Stopwatch.GetElapsedTime(began), TimeSpan.Zero, TimeSpan.FromSeconds(15));
+        Assert.InRange(Stopwatch.GetElapsedTime(began), TimeSpan.Zero, TimeLimit.OfSeconds(15));
     }
 }

@@ -7,7 +7,7 @@ namespace Keva.Cluster.Tests.Harness;
 internal static class Eventually
 {
     /// <summary>Generous, because the machine may be busy. A passing test needs far less time.</summary>
-    public static readonly TimeSpan Deadline = TimeSpan.FromSeconds(30);
+    public static readonly TimeSpan Deadline = TimeSpan.FromMinutes(1);
 
     /// <summary>How long to wait before a program is run again: each run keeps a processor busy for some tenths of a second.</summary>
     public static readonly TimeSpan BetweenPrograms = TimeSpan.FromMilliseconds(500);

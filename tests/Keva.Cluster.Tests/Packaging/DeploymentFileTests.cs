@@ -25,6 +25,7 @@ public sealed class DeploymentFileTests
     }
 
     [Fact]
+    [Trait(Tier.Name, Tier.Quick)]
     public void The_image_asks_for_its_health_with_a_command_that_there_is()
     {
         const string Before = " CMD [\"keva\", ";
@@ -38,6 +39,7 @@ public sealed class DeploymentFileTests
     }
 
     [Fact]
+    [Trait(Tier.Name, Tier.Quick)]
     public void Of_services_with_one_image_a_single_one_builds_it_and_none_looks_for_it_elsewhere()
     {
         var services = DeploymentFiles.ComposeServices().Select(service => (YamlMappingNode)service.Value).ToArray();
@@ -48,6 +50,7 @@ public sealed class DeploymentFileTests
     }
 
     [Fact]
+    [Trait(Tier.Name, Tier.Quick)]
     public void The_image_is_made_of_files_that_there_are()
     {
         var sources = File.ReadLines(DeploymentFiles.PathOf("Containerfile"))
@@ -60,6 +63,7 @@ public sealed class DeploymentFileTests
     }
 
     [Fact]
+    [Trait(Tier.Name, Tier.Quick)]
     public void Probes_ask_for_what_nodes_serve()
     {
         using var described = JsonDocument.Parse(

@@ -9,6 +9,7 @@ namespace Keva.Cluster.Tests.Packaging;
 /// Builds the samples from packages, as a user who copied them would. They run against a cluster in which a node is killed.
 /// </summary>
 [Collection(PackedPackages.Name)]
+[Trait(Tier.Name, Tier.Release)]
 public sealed class SampleTests(PackedPackages packed, ITestOutputHelper output)
 {
     [FactOnLinux]

@@ -6,6 +6,7 @@ using Xunit.Abstractions;
 namespace Keva.Cluster.Tests.Released;
 
 /// <summary>A release that has tokens, but refuses all requests without one, runs in one cluster with the current build.</summary>
+[Trait(Tier.Name, Tier.Release)]
 public sealed class AnonymousRightsUpgradeTests(ITestOutputHelper output)
 {
     private const string Former = "1fd2c0e";

@@ -26,6 +26,7 @@ public sealed class ReleasedInterfaceTests(ITestOutputHelper output)
     public Task Every_request_command_and_metric_is_as_it_was_if_the_keys_are_in_a_space() => AssertNodeIsAsItWasAsync("app/");
 
     [Fact]
+    [Trait(Tier.Name, Tier.Quick)]
     public void Every_command_is_there_with_its_arguments_and_options() =>
         Releases.AssertKept("commands.txt", CommandList.Of(ProgramInternals.CreateRootCommand()));
 
@@ -57,6 +58,7 @@ public sealed class ReleasedInterfaceTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait(Tier.Name, Tier.Quick)]
     public void Every_public_type_keeps_its_base_types_and_asks_no_more_of_a_program() =>
         Releases.AssertKept("types.txt", TypeList.Today());
 

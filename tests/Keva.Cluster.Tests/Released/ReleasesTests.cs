@@ -1,6 +1,7 @@
 namespace Keva.Cluster.Tests.Released;
 
 /// <summary>What counts as a broken promise.</summary>
+[Trait(Tier.Name, Tier.Quick)]
 public sealed class ReleasesTests
 {
     private static readonly string[] Released = ["keva get", "keva get --stale", "keva get needs <key>"];

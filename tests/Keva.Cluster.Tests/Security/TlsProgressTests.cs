@@ -3,6 +3,7 @@ using Keva.Cli.Commands.Cluster;
 namespace Keva.Cluster.Tests.Security;
 
 /// <summary>The output of <c>keva cluster status</c> during a migration to TLS.</summary>
+[Trait(Tier.Name, Tier.Quick)]
 public sealed class TlsProgressTests
 {
     [Theory]

@@ -5,9 +5,10 @@ using Xunit.Abstractions;
 namespace Keva.Cluster.Tests.Security;
 
 /// <summary>Tokens apply to the whole cluster, not to one node.</summary>
+[Trait(Tier.Name, Tier.Timed)]
 public sealed class TokenClusterTests(ITestOutputHelper output)
 {
-    private static readonly TimeSpan RevocationLimit = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan RevocationLimit = TimeLimit.OfSeconds(2);
 
     [Fact]
     public async Task Every_node_asks_from_the_first_token_on_also_new_ones_and_those_that_start_alone()

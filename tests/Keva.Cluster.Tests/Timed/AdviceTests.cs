@@ -8,13 +8,13 @@ namespace Keva.Cluster.Tests.Timed;
 /// Five kinds of fault, each on three nodes and on five. All sources must soon give the same, correct advice. The test then follows that
 /// advice, and the cluster must keep serving.
 /// </summary>
-[Collection(AloneOnTheMachine.Name)]
+[Trait(Tier.Name, Tier.Timed)]
 public sealed class AdviceTests(AdviceTests.Clusters clusters, ITestOutputHelper output) : IClassFixture<AdviceTests.Clusters>
 {
     private const int Writes = 30;
 
-    private static readonly TimeSpan AdviceIsTrue = TimeSpan.FromSeconds(20);
-    private static readonly TimeSpan LongestGap = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan AdviceIsTrue = TimeLimit.OfSeconds(20);
+    private static readonly TimeSpan LongestGap = TimeLimit.OfSeconds(5);
 
     [Fact]
     public Task Advice_is_true_while_a_process_hangs() => FollowAsync(new Trouble(

@@ -13,13 +13,13 @@ namespace Keva.Cluster.Tests.Timed;
 /// An application that blocks threads of the thread pool. While all of them wait, the pool adds only a few threads per
 /// second.
 /// </summary>
-[Collection(AloneOnTheMachine.Name)]
+[Trait(Tier.Name, Tier.Timed)]
 public sealed class BlockedThreadPoolTests(ITestOutputHelper output)
 {
     private const int Threads = 200;
 
     /// <summary>A pool that has to grow to so many threads needs 45 s.</summary>
-    private static readonly TimeSpan LongestTime = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan LongestTime = TimeLimit.OfSeconds(30);
 
     [Fact]
     public async Task Synchronous_cache_and_lock_calls_need_no_free_thread()
@@ -59,7 +59,7 @@ public sealed class BlockedThreadPoolTests(ITestOutputHelper output)
         {
             var began = Stopwatch.GetTimestamp();
             Assert.Throws<KevaException>(() => keva.GetAsync($"{number}").GetAwaiter().GetResult());
-            Assert.InRange(Stopwatch.GetElapsedTime(began), TimeSpan.Zero, TimeSpan.FromSeconds(5));
+            Assert.InRange(Stopwatch.GetElapsedTime(began), TimeSpan.Zero, TimeLimit.OfSeconds(5));
         })));
     }
 

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Globalization;
 using Keva.Client;
@@ -7,10 +8,10 @@ using Xunit.Abstractions;
 namespace Keva.Cluster.Tests.Timed;
 
 /// <summary>An application with the .NET client, while each node of its cluster is killed in turn.</summary>
-[Collection(AloneOnTheMachine.Name)]
+[Trait(Tier.Name, Tier.Timed)]
 public sealed class ClientFailoverTests(ITestOutputHelper output)
 {
-    private static readonly TimeSpan LongestCall = TimeSpan.FromSeconds(6);
+    private static readonly TimeSpan LongestCall = TimeLimit.OfSeconds(6);
     private static readonly TimeSpan Outage = TimeSpan.FromSeconds(3);
 
     [Fact]
@@ -23,7 +24,9 @@ public sealed class ClientFailoverTests(ITestOutputHelper output)
         await using var held = await first.AcquireLockAsync("all the time");
         var since = await first.SetAsync("count", "0");
         using var stop = new CancellationTokenSource();
-        var watched = WatchAsync(second, since, stop.Token);
+        using var stopWatching = new CancellationTokenSource();
+        var values = new ConcurrentQueue<int>();
+        var watched = WatchAsync(second, since, values, stopWatching.Token);
         var counts = new[] { first, second }.Select(keva => CountAsync(keva, stop.Token)).ToArray();
 
         foreach (var node in cluster.Nodes)
@@ -34,6 +37,7 @@ public sealed class ClientFailoverTests(ITestOutputHelper output)
             await node.WaitUntilReadyAsync();
         }
 
+        await Eventually.BecomesTrueAsync(() => watched.IsCompleted || values.Count >= 100, "the clients have counted to 100");
         Assert.False(held.LostToken.IsCancellationRequested);
         Assert.Null(await second.TryAcquireLockAsync("all the time"));
         await stop.CancelAsync();
@@ -43,10 +47,11 @@ public sealed class ClientFailoverTests(ITestOutputHelper output)
         Assert.InRange(last, 100, int.MaxValue);
         Assert.All(counted, count => Assert.True(count.Longest < LongestCall, $"a call took {count.Longest.TotalSeconds:f1} s"));
 
-        // The watch saw every written number once and in order, until it was cancelled.
-        var values = await watched;
-        Assert.Equal(Enumerable.Range(1, values.Count), values);
-        Assert.InRange(values.Count, last - 10, last);
+        // The watch saw every written number once and in order.
+        await Eventually.BecomesTrueAsync(() => watched.IsCompleted || values.Count >= last, "the watch has seen the last number");
+        await stopWatching.CancelAsync();
+        await watched;
+        Assert.Equal(Enumerable.Range(1, last), values);
         output.WriteLine($"counted to {last}, the longest call took {counted.Max(count => count.Longest).TotalMilliseconds:f0} ms");
     }
 
@@ -69,21 +74,18 @@ public sealed class ClientFailoverTests(ITestOutputHelper output)
         return (successes, longest);
     }
 
-    private static async Task<List<int>> WatchAsync(KevaClient keva, long since, CancellationToken stop)
+    private static async Task WatchAsync(KevaClient keva, long since, ConcurrentQueue<int> values, CancellationToken stop)
     {
-        var values = new List<int>();
         try
         {
             await foreach (var change in keva.WatchAsync("count", since, stop))
             {
-                values.Add(int.Parse(change.Text, CultureInfo.InvariantCulture));
+                values.Enqueue(int.Parse(change.Text, CultureInfo.InvariantCulture));
             }
         }
         catch (OperationCanceledException)
         {
             // The test is over.
         }
-
-        return values;
     }
 }

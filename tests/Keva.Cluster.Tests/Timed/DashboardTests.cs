@@ -9,14 +9,14 @@ using Xunit.Abstractions;
 namespace Keva.Cluster.Tests.Timed;
 
 /// <summary>The dashboard of a real cluster in a real browser. Its pictures are left beside the tests, in <c>screenshots</c>.</summary>
-[Collection(AloneOnTheMachine.Name)]
 public sealed class DashboardTests(ITestOutputHelper output)
 {
-    private static readonly TimeSpan FailoverLimit = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan FailoverLimit = TimeLimit.OfSeconds(5);
 
     private static readonly string Screenshots = Path.Combine(AppContext.BaseDirectory, "screenshots");
 
     [FactIfProgram(BrowserPage.Program)]
+    [Trait(Tier.Name, Tier.Timed)]
     public async Task A_page_outlives_the_leader_that_it_came_from_and_shows_the_new_one_in_time()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output);
@@ -31,7 +31,7 @@ public sealed class DashboardTests(ITestOutputHelper output)
             $"!['–', '{leader.Name}'].includes(document.querySelector('#figure-leader').textContent)", "another leads", FailoverLimit);
         output.WriteLine(
             string.Create(CultureInfo.InvariantCulture, $"the page showed the new leader after {clock.ElapsedMilliseconds} ms"));
-        Assert.True(clock.Elapsed < FailoverLimit, "the page showed the failure and the new leader within five seconds");
+        Assert.True(clock.Elapsed < FailoverLimit, $"the page showed the failure and the new leader after {clock.Elapsed}");
 
         var successor = await cluster.LeaderAsync();
         await page.WaitForTextAsync("#figure-leader", successor.Name, FailoverLimit);

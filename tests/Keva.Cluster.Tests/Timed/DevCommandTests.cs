@@ -5,10 +5,9 @@ using Xunit.Abstractions;
 namespace Keva.Cluster.Tests.Timed;
 
 /// <summary><c>keva dev</c>, as a new user runs it after cloning the repository.</summary>
-[Collection(AloneOnTheMachine.Name)]
 public sealed class DevCommandTests(ITestOutputHelper output) : IDisposable
 {
-    private static readonly TimeSpan StartLimit = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan StartLimit = TimeLimit.OfSeconds(10);
 
     private readonly TemporaryDirectory directory = new();
     private readonly int basePort = FreePorts.NextRange(3);
@@ -16,6 +15,7 @@ public sealed class DevCommandTests(ITestOutputHelper output) : IDisposable
     public void Dispose() => directory.Dispose();
 
     [Fact]
+    [Trait(Tier.Name, Tier.Timed)]
     public async Task It_starts_three_nodes_that_serve_and_an_interrupt_leaves_none_behind_and_all_data()
     {
         int[] processes;

@@ -5,10 +5,10 @@ using Xunit.Abstractions;
 namespace Keva.Cluster.Tests.Timed;
 
 /// <summary>Leaders that die as by <c>kill -9</c> while clients work, and how long the clients wait for a new leader.</summary>
-[Collection(AloneOnTheMachine.Name)]
+[Trait(Tier.Name, Tier.Timed)]
 public sealed class FailoverTests(ITestOutputHelper output)
 {
-    private static readonly TimeSpan FailoverLimit = TimeSpan.FromSeconds(1.5);
+    private static readonly TimeSpan FailoverLimit = TimeLimit.OfSeconds(1.5);
 
     [Theory]
     [InlineData(3, 2)]

@@ -4,11 +4,8 @@ using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Timed;
 
-/// <summary>
-/// Consensus beside an application that sends large messages. The test runs alone, because on a busy machine a node may pause for seconds
-/// and lose its leadership.
-/// </summary>
-[Collection(AloneOnTheMachine.Name)]
+/// <summary>Consensus beside an application that sends large messages.</summary>
+[Trait(Tier.Name, Tier.Timed)]
 public sealed class LargeMessageTests(ITestOutputHelper output)
 {
     [Fact]
@@ -21,8 +18,13 @@ public sealed class LargeMessageTests(ITestOutputHelper output)
         await Eventually.BecomesTrueAsync(
             () => cluster.Nodes.All(node => node.Output.Split("parcel").Length > Parcels),
             $"each application has {Parcels} parcels",
-            TimeSpan.FromMinutes(1));
-        Assert.True((await cluster.Nodes[0].Client.SetAsync("a", "b")).IsSuccess);
-        Assert.Equal(term, (await cluster.Nodes[0].Client.ClusterAsync()).Term);
+            TimeSpan.FromMinutes(2));
+        await Eventually.BecomesTrueAsync(async () => (await cluster.Nodes[0].Client.SetAsync("a", "b")).IsSuccess, "a write succeeds");
+
+        // On a busy machine, a node may pause for seconds and lose its leadership.
+        if (TimeLimit.AreEnforced)
+        {
+            Assert.Equal(term, (await cluster.Nodes[0].Client.ClusterAsync()).Term);
+        }
     }
 }

@@ -6,11 +6,11 @@ using Xunit.Abstractions;
 namespace Keva.Cluster.Tests.Timed;
 
 /// <summary><c>keva lock</c> while nobody renews its lock.</summary>
-[Collection(AloneOnTheMachine.Name)]
+[Trait(Tier.Name, Tier.Timed)]
 public sealed class LostLockTests(ITestOutputHelper output)
 {
     /// <summary>Counted from when the last renewal was sent. After this time, other clients can take the lock.</summary>
-    private static readonly TimeSpan TimeToLive = TimeSpan.FromSeconds(15);
+    private const int SecondsToLive = 15;
 
     [FactOnLinux]
     public async Task When_all_nodes_fall_silent_the_command_has_ended_before_others_can_have_the_lock()
@@ -38,7 +38,7 @@ public sealed class LostLockTests(ITestOutputHelper output)
         }
 
         var end = await holder.WaitForEndAsync();
-        Assert.InRange(took, TimeSpan.Zero, TimeToLive);
+        Assert.InRange(took, TimeSpan.Zero, TimeLimit.OfSeconds(SecondsToLive));
         Assert.Equal(137, end.ExitCode);
         Assert.StartsWith("keva: no node has confirmed the lock for ", Assert.Single(end.ErrorLines));
         output.WriteLine($"The command ended {took.TotalSeconds:f1} s after the nodes fell silent.");
@@ -65,7 +65,7 @@ public sealed class LostLockTests(ITestOutputHelper output)
         var took = Stopwatch.GetElapsedTime(asked);
         cluster.Nodes[0].Resume();
         output.WriteLine($"The command ended {took.TotalSeconds:f1} s after it was asked to.");
-        Assert.InRange(took, TimeSpan.Zero, TimeToLive - TimeSpan.FromSeconds(9));
+        Assert.InRange(took, TimeSpan.Zero, TimeLimit.OfSeconds(SecondsToLive - 9));
     }
 
     [FactOnLinux]
@@ -82,7 +82,7 @@ public sealed class LostLockTests(ITestOutputHelper output)
 
         first.Send(UnixSignal.Continue);
 
-        await Eventually.BecomesTrueAsync(() => !UnixSignals.Runs(program), "the first command has ended", TimeSpan.FromSeconds(2));
+        await Eventually.BecomesTrueAsync(() => !UnixSignals.Runs(program), "the first command has ended", TimeLimit.OfSeconds(2));
         Assert.Equal("keva: the lock is lost; the command is killed", Assert.Single((await first.WaitForEndAsync()).ErrorLines));
         await second.PressEnterAsync();
         Assert.Equal(0, (await second.WaitForEndAsync()).ExitCode);

@@ -7,10 +7,10 @@ using Xunit.Abstractions;
 namespace Keva.Cluster.Tests.Timed;
 
 /// <summary>Fewer nodes than a majority.</summary>
-[Collection(AloneOnTheMachine.Name)]
 public sealed class MinorityTests(ITestOutputHelper output)
 {
     [Fact]
+    [Trait(Tier.Name, Tier.Timed)]
     public async Task A_lone_survivor_refuses_writes_and_serves_stale_reads_until_a_second_node_is_back()
     {
         string[] settings = ["http.leader-wait=1s", "http.request-timeout=2s"];
@@ -28,7 +28,7 @@ public sealed class MinorityTests(ITestOutputHelper output)
         Assert.Equal(HttpStatusCode.ServiceUnavailable, write.Status);
         Assert.Equal("no_leader", write.Code);
         Assert.True(write.Headers.ContainsKey("Retry-After"));
-        Assert.InRange(Stopwatch.GetElapsedTime(asked), TimeSpan.FromSeconds(0.9), TimeSpan.FromSeconds(2));
+        Assert.InRange(Stopwatch.GetElapsedTime(asked), TimeSpan.FromSeconds(0.9), TimeLimit.OfSeconds(2));
 
         var read = await leader.Client.GetAsync("before");
         Assert.Equal(HttpStatusCode.ServiceUnavailable, read.Status);

@@ -7,10 +7,10 @@ using Xunit.Abstractions;
 namespace Keva.Cluster.Tests.Timed;
 
 /// <summary>
-/// An operator restarts one node after the other, as for a new version, while clients write through every node. On a quiet machine,
-/// <c>KEVA_RESTARTS=100</c> sets the number of restarts, and lowers the limit for a write to 1 s.
+/// An operator restarts one node after the other, as for a new version, while clients write through every node. The variable
+/// <c>KEVA_RESTARTS=100</c> sets the number of restarts, and lowers the <see cref="TimeLimit"/> for a write to 1 s.
 /// </summary>
-[Collection(AloneOnTheMachine.Name)]
+[Trait(Tier.Name, Tier.Timed)]
 public sealed class PlannedRestartTests(ITestOutputHelper output)
 {
     private const int WritersPerNode = 2;
@@ -19,13 +19,13 @@ public sealed class PlannedRestartTests(ITestOutputHelper output)
         int.TryParse(Environment.GetEnvironmentVariable("KEVA_RESTARTS"), CultureInfo.InvariantCulture, out var count) ? count : null;
 
     // Mostly it is less than half a second. A write that waits for one of the node's time-outs takes 3 s or more.
-    private static readonly TimeSpan WaitLimit = TimeSpan.FromSeconds(Restarts is null ? 2 : 1);
+    private static readonly TimeSpan WaitLimit = TimeLimit.OfSeconds(Restarts is null ? 2 : 1);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(5);
 
     [Fact]
     public async Task While_all_nodes_restart_one_by_one_no_write_waits_long_or_has_an_unknown_outcome()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: FaultScenario.CalmElectionsUnlessTimed);
         using var over = new CancellationTokenSource();
         var writers = Enumerable.Range(0, WritersPerNode * cluster.Nodes.Length)
             .Select(number => Task.Run(() => WriteAsync(cluster.Nodes, number, over.Token)))

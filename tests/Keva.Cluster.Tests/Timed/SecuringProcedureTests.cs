@@ -10,7 +10,6 @@ using Xunit.Abstractions;
 namespace Keva.Cluster.Tests.Timed;
 
 /// <summary>The procedure in docs/SECURITY.md for securing a cluster that is in use.</summary>
-[Collection(AloneOnTheMachine.Name)]
 public sealed class SecuringProcedureTests(ITestOutputHelper output)
 {
     private static readonly TimeSpan LongestOperation = TimeSpan.FromSeconds(15);

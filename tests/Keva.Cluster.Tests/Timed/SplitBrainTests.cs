@@ -9,7 +9,6 @@ namespace Keva.Cluster.Tests.Timed;
 /// An application with its own Akka.NET cluster, the strategy <c>lease-majority</c>, and leases in Keva. A random seed determines the
 /// partition, and whether Keva's leader dies at the same moment.
 /// </summary>
-[Collection(AloneOnTheMachine.Name)]
 public sealed class SplitBrainTests(ITestOutputHelper output)
 {
     private const int Size = 5;

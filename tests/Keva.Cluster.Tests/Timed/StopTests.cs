@@ -5,16 +5,16 @@ using Xunit.Abstractions;
 namespace Keva.Cluster.Tests.Timed;
 
 /// <summary>Nodes that are told to stop.</summary>
-[Collection(AloneOnTheMachine.Name)]
 public sealed class StopTests(ITestOutputHelper output)
 {
-    private static readonly TimeSpan StopLimit = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan HandoverLimit = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan StopLimit = TimeLimit.OfSeconds(5);
+    private static readonly TimeSpan HandoverLimit = TimeLimit.OfSeconds(1);
 
     [Fact]
+    [Trait(Tier.Name, Tier.Timed)]
     public async Task A_leader_that_is_told_to_stop_hands_over_and_writers_hardly_notice()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: FaultScenario.CalmElectionsUnlessTimed);
         var leader = await cluster.LeaderAsync();
         var others = cluster.AllBut(leader);
         await using var load = new WriteLoad("handover", others);
@@ -61,6 +61,7 @@ public sealed class StopTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait(Tier.Name, Tier.Timed)]
     public async Task A_second_signal_stops_at_once()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 2);
@@ -77,12 +78,13 @@ public sealed class StopTests(ITestOutputHelper output)
         var took = Stopwatch.GetElapsedTime(moment);
         staying.Resume();
         await Task.WhenAny(pending);
-        Assert.True(took < TimeSpan.FromSeconds(1), $"it took {took.TotalSeconds:f1} s");
+        Assert.True(took < TimeLimit.OfSeconds(1), $"it took {took.TotalSeconds:f1} s");
     }
 
     [Theory]
     [InlineData(1)]
     [InlineData(3)]
+    [Trait(Tier.Name, Tier.Timed)]
     public async Task All_nodes_stop_when_all_are_told_to(int size)
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size);

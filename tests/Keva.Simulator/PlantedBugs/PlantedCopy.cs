@@ -40,6 +40,14 @@ internal sealed class PlantedCopy
     /// <exception cref="PlantingException">A place that a bug names does not exist, or the copy does not build.</exception>
     public void Make(IReadOnlyList<PlantedBug> bugs)
     {
+        Write(SourcesWith(bugs));
+        Build();
+    }
+
+    /// <summary>The files of the copy, by their paths in the repository.</summary>
+    /// <exception cref="PlantingException">A place that a bug names does not exist.</exception>
+    public SortedDictionary<string, string> SourcesWith(IReadOnlyList<PlantedBug> bugs)
+    {
         var files = Originals();
         var product = files.Where(file =>
             file.Key.StartsWith("src/", StringComparison.Ordinal) && file.Key.EndsWith(".cs", StringComparison.Ordinal));
@@ -55,8 +63,7 @@ internal sealed class PlantedCopy
             files[Path.GetDirectoryName(project) + "/PlantedBug.cs"] = Switch;
         }
 
-        Write(files);
-        Build();
+        return files;
     }
 
     private SortedDictionary<string, string> Originals()

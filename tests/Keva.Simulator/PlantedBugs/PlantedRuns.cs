@@ -39,6 +39,16 @@ internal sealed class PlantedRuns(PlantedCopy copy, bool quick, int seeds, Actio
         return new PlantedRuns(copy, quick, seeds, onCaught).Catch(bugs, threads);
     }
 
+    /// <summary>Plants all bugs into the sources in memory, and builds nothing. Returns the bugs.</summary>
+    /// <exception cref="PlantingException">A bug can no longer be inserted.</exception>
+    public static IReadOnlyList<PlantedBug> CheckPlaces()
+    {
+        var repository = FindRepository();
+        var all = BugFileReader.ReadAll(FolderOfBugs(repository));
+        _ = new PlantedCopy(repository).SourcesWith(all);
+        return all;
+    }
+
     /// <summary>Writes the seed that has caught a bug into the bug's file, so that the next quick run begins with it.</summary>
     public static void Note(IEnumerable<Catching> catches)
     {

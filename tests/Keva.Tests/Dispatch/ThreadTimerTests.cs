@@ -44,13 +44,20 @@ public sealed class ThreadTimerTests
     {
         var rung = new SemaphoreSlim(0); // the timer may fire once more after the test ends
         var timer = new ThreadTimer(() => rung.Release(), TimeProvider.System, "timer");
-        timer.Change(TimeSpan.FromMilliseconds(50), Timeout.InfiniteTimeSpan);
-        timer.Change(Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
-        Assert.False(rung.Wait(TimeSpan.FromMilliseconds(150)));
-        timer.Change(TimeSpan.FromMilliseconds(50), Timeout.InfiniteTimeSpan);
-        timer.Dispose();
-        Assert.False(rung.Wait(TimeSpan.FromMilliseconds(150)));
+        AssertSilentAfter(() => timer.Change(Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan));
+        AssertSilentAfter(timer.Dispose);
         Assert.False(timer.Change(TimeSpan.Zero, Timeout.InfiniteTimeSpan));
+
+        void AssertSilentAfter(Action stop)
+        {
+            var (due, set) = (TimeSpan.FromMilliseconds(50), Stopwatch.StartNew());
+            timer.Change(due, Timeout.InfiniteTimeSpan);
+            stop();
+
+            // On a busy machine, the timer may be due before this thread can stop it.
+            var wasInTime = set.Elapsed < due;
+            Assert.False(rung.Wait(3 * due) && wasInTime);
+        }
     }
 
     [Theory]

@@ -21,7 +21,8 @@ public sealed class FuzzingTests(ITestOutputHelper output)
     {
         var target = FuzzTargets.All.Single(target => target.Name == name);
 
-        var report = new FuzzCampaign(target, Budget.Seed, Budget.Keep()).Run(Budget.Allowance(target.Tries, FuzzTargets.All.Count));
+        var report = new FuzzCampaign(target, Budget.Seed, Budget.Keep()) { LimitsTime = TimeLimit.AreEnforced }
+            .Run(Budget.Allowance(target.Tries, FuzzTargets.All.Count));
 
         output.WriteLine(string.Create(CultureInfo.InvariantCulture, $"KEVA_FUZZ_SEED={Budget.Seed}: {report}"));
         Assert.InRange(report.Accepted, 1, report.Tries - (target.RefusesNothing ? 0 : 1)); // some accepted, some refused

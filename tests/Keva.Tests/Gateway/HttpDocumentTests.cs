@@ -16,6 +16,7 @@ public sealed class HttpDocumentTests
 
     [CurlTheory]
     [InlineData("HTTP.md", 45)]
+    [Trait(Tier.Name, Tier.All)]
     public async Task The_examples_of_a_page_print_what_it_says(string page, int least)
     {
         var events = new ScriptedClusterEvents();

@@ -15,7 +15,7 @@ internal sealed record FuzzReport(long Tries, long Accepted, int Kinds);
 internal sealed class FuzzCampaign(FuzzTarget target, ulong seed, Action<byte[]>? beforeEach = null)
 {
     /// <summary>Far longer than any try may take. A reader that has not returned by then counts as hung.</summary>
-    private static readonly TimeSpan HangLimit = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan HangLimit = TimeSpan.FromMinutes(1);
 
     /// <summary>Half of a thread's usual stack, so that a reader that recurses too deeply overflows it.</summary>
     private const int StackBytes = 512 * 1024;
@@ -33,6 +33,9 @@ internal sealed class FuzzCampaign(FuzzTarget target, ulong seed, Action<byte[]>
     private volatile Attempt? current;
 
     private sealed record Attempt(long Number, byte[] Input, DateTime Started);
+
+    /// <summary>Whether a slow try is a finding. Only a quiet machine can tell. A try that hangs is always a finding.</summary>
+    public bool LimitsTime { get; init; } = true;
 
     /// <summary>Runs until <paramref name="mayGoOn"/> returns false for the number of the next try.</summary>
     /// <exception cref="FuzzFinding">The reader threw, hung, cost too much or read something wrongly.</exception>
@@ -154,7 +157,7 @@ internal sealed class FuzzCampaign(FuzzTarget target, ulong seed, Action<byte[]>
 
         // Measure again before failing: a first call is expensive, and another process may have taken the processor.
         var limits = target.LimitsFor?.Invoke(input) ?? target.Limits;
-        var (mostBytes, longest) = (limits.BytesFor(input.Length), limits.TimeFor(input.Length));
+        var (mostBytes, longest) = (limits.BytesFor(input.Length), LimitsTime ? limits.TimeFor(input.Length) : HangLimit);
         var isClose = meter.Elapsed < ClearlyTooLong * longest;
         for (var looks = 0; (meter.AllocatedBytes > mostBytes || meter.Elapsed > longest) && isClose && looks < 3; looks++)
         {

@@ -4,6 +4,7 @@ using Xunit.Abstractions;
 namespace Keva.Tests.Serf.Interop;
 
 /// <summary>What nodes see of real agents that leave or die.</summary>
+[Trait(Tier.Name, Tier.All)]
 public sealed class AgentEndSeenByNodesTests(ITestOutputHelper output)
 {
     [FactWithSerfAgent]

@@ -4,6 +4,7 @@ using Keva.Serf;
 namespace Keva.Tests.Serf.Interop;
 
 /// <summary>Events and queries between Keva's Serf node and real agents.</summary>
+[Trait(Tier.Name, Tier.All)]
 public sealed class AgentEventTests
 {
     [FactWithSerfAgent]

@@ -4,6 +4,7 @@ using Xunit.Abstractions;
 namespace Keva.Tests.Serf.Interop;
 
 /// <summary>What real agents see of nodes that leave or die.</summary>
+[Trait(Tier.Name, Tier.All)]
 public sealed class NodeEndSeenByAgentsTests(ITestOutputHelper output)
 {
     [FactWithSerfAgent]

@@ -6,10 +6,10 @@ namespace Keva.Tests.Serf.Interop;
 internal static class Patience
 {
     /// <summary>Long enough for what agents and nodes do at once.</summary>
-    public static readonly TimeSpan Soon = TimeSpan.FromSeconds(10);
+    public static readonly TimeSpan Soon = TimeSpan.FromSeconds(30);
 
     /// <summary>Long enough to find out that a member died.</summary>
-    public static readonly TimeSpan Detection = TimeSpan.FromSeconds(30);
+    public static readonly TimeSpan Detection = TimeSpan.FromMinutes(1);
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
 

@@ -3,6 +3,7 @@ using Keva.Serf;
 namespace Keva.Tests.Serf.Interop;
 
 /// <summary>Keva's Serf node in one cluster with real agents. Slow tests have their own classes, so that they run in parallel.</summary>
+[Trait(Tier.Name, Tier.All)]
 public sealed class RealAgentTests
 {
     private static readonly byte[] Key = [.. Enumerable.Range(0, 32).Select(i => (byte)i)];

@@ -1,0 +1,25 @@
+namespace Keva.Tests;
+
+/// <summary>
+/// The trait that tells <c>scripts/test</c> when to run a test. A test without the trait is <see cref="All"/> in
+/// <c>Keva.Cluster.Tests</c>, and <see cref="Quick"/> in the other projects.
+/// </summary>
+internal static class Tier
+{
+    public const string Name = "Tier";
+
+    /// <summary>Always runs. The test needs no program but the SDK and bash, and starts no process or only a few nodes.</summary>
+    public const string Quick = "Quick";
+
+    /// <summary>Runs with <c>--all</c> and <c>--release</c>.</summary>
+    public const string All = "All";
+
+    /// <summary>Runs only with <c>--release</c>.</summary>
+    public const string Release = "Release";
+
+    /// <summary>
+    /// For tests with real nodes that use <see cref="TimeLimit"/>. They run with <c>--all</c>, and once more with <c>--release</c>: alone,
+    /// and with their limits on time.
+    /// </summary>
+    public const string Timed = "Timed";
+}

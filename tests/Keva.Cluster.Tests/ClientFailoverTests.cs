@@ -5,7 +5,7 @@ using Keva.Client;
 using Keva.Cluster.Tests.Harness;
 using Xunit.Abstractions;
 
-namespace Keva.Cluster.Tests.Timed;
+namespace Keva.Cluster.Tests;
 
 /// <summary>An application with the .NET client, while each node of its cluster is killed in turn.</summary>
 [Trait(Tier.Name, Tier.Timed)]

@@ -2,7 +2,7 @@ using Keva.Cluster.Tests.Application;
 using Keva.Cluster.Tests.Harness;
 using Xunit.Abstractions;
 
-namespace Keva.Cluster.Tests.Timed;
+namespace Keva.Cluster.Tests;
 
 /// <summary>Consensus beside an application that sends large messages.</summary>
 [Trait(Tier.Name, Tier.Timed)]

@@ -2,7 +2,7 @@ using System.Diagnostics;
 using Keva.Cluster.Tests.Harness;
 using Xunit.Abstractions;
 
-namespace Keva.Cluster.Tests.Timed;
+namespace Keva.Cluster.Tests;
 
 /// <summary>Failure detection with real processes: how fast it is, and that it avoids false positives.</summary>
 [Trait(Tier.Name, Tier.Timed)]

@@ -2,7 +2,7 @@ using System.Globalization;
 using Keva.Cluster.Tests.Harness;
 using Xunit.Abstractions;
 
-namespace Keva.Cluster.Tests.Timed;
+namespace Keva.Cluster.Tests;
 
 /// <summary><c>keva dev</c>, as a new user runs it after cloning the repository.</summary>
 public sealed class DevCommandTests(ITestOutputHelper output) : IDisposable

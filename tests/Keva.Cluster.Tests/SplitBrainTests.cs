@@ -3,7 +3,7 @@ using Keva.Cluster.Tests.Application;
 using Keva.Cluster.Tests.Harness;
 using Xunit.Abstractions;
 
-namespace Keva.Cluster.Tests.Timed;
+namespace Keva.Cluster.Tests;
 
 /// <summary>
 /// An application with its own Akka.NET cluster, the strategy <c>lease-majority</c>, and leases in Keva. A random seed determines the

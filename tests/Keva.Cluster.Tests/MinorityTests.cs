@@ -4,7 +4,7 @@ using System.Net;
 using Keva.Cluster.Tests.Harness;
 using Xunit.Abstractions;
 
-namespace Keva.Cluster.Tests.Timed;
+namespace Keva.Cluster.Tests;
 
 /// <summary>Fewer nodes than a majority.</summary>
 public sealed class MinorityTests(ITestOutputHelper output)

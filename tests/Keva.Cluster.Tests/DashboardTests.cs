@@ -6,7 +6,7 @@ using Keva.Cluster.Tests.Harness.Browser;
 using Microsoft.Playwright;
 using Xunit.Abstractions;
 
-namespace Keva.Cluster.Tests.Timed;
+namespace Keva.Cluster.Tests;
 
 /// <summary>The dashboard of a real cluster in a real browser. Its pictures are left beside the tests, in <c>screenshots</c>.</summary>
 public sealed class DashboardTests(ITestOutputHelper output)

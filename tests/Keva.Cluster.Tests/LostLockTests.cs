@@ -3,7 +3,7 @@ using System.Globalization;
 using Keva.Cluster.Tests.Harness;
 using Xunit.Abstractions;
 
-namespace Keva.Cluster.Tests.Timed;
+namespace Keva.Cluster.Tests;
 
 /// <summary><c>keva lock</c> while nobody renews its lock.</summary>
 [Trait(Tier.Name, Tier.Timed)]

@@ -4,7 +4,7 @@ using System.Net;
 using Keva.Cluster.Tests.Harness;
 using Xunit.Abstractions;
 
-namespace Keva.Cluster.Tests.Timed;
+namespace Keva.Cluster.Tests;
 
 /// <summary>
 /// An operator restarts one node after the other, as for a new version, while clients write through every node. The variable

@@ -2,7 +2,7 @@ using System.Diagnostics;
 using Keva.Cluster.Tests.Harness;
 using Xunit.Abstractions;
 
-namespace Keva.Cluster.Tests.Timed;
+namespace Keva.Cluster.Tests;
 
 /// <summary>
 /// Five kinds of fault, each on three nodes and on five. All sources must soon give the same, correct advice. The test then follows that

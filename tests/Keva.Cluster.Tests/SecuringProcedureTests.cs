@@ -7,7 +7,7 @@ using Keva.Cluster.Tests.CommandLine;
 using Keva.Cluster.Tests.Harness;
 using Xunit.Abstractions;
 
-namespace Keva.Cluster.Tests.Timed;
+namespace Keva.Cluster.Tests;
 
 /// <summary>The procedure in docs/SECURITY.md for securing a cluster that is in use.</summary>
 public sealed class SecuringProcedureTests(ITestOutputHelper output)

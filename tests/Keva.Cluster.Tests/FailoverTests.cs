@@ -2,7 +2,7 @@ using System.Diagnostics;
 using Keva.Cluster.Tests.Harness;
 using Xunit.Abstractions;
 
-namespace Keva.Cluster.Tests.Timed;
+namespace Keva.Cluster.Tests;
 
 /// <summary>Leaders that die as by <c>kill -9</c> while clients work, and how long the clients wait for a new leader.</summary>
 [Trait(Tier.Name, Tier.Timed)]

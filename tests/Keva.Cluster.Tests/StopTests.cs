@@ -2,7 +2,7 @@ using System.Diagnostics;
 using Keva.Cluster.Tests.Harness;
 using Xunit.Abstractions;
 
-namespace Keva.Cluster.Tests.Timed;
+namespace Keva.Cluster.Tests;
 
 /// <summary>Nodes that are told to stop.</summary>
 public sealed class StopTests(ITestOutputHelper output)

@@ -1,5 +1,6 @@
 using Keva.Benchmarks.Reports;
 using Keva.Benchmarks.Scenarios;
+using Keva.Benchmarks.Servers;
 
 namespace Keva.Benchmarks;
 
@@ -11,13 +12,19 @@ internal static class BenchRun
     public static readonly IScenario[] Scenarios =
     [
         new RawDiskScenario(), new IdleScenario(), new LoadScenario(), new ClientScenario(),
-        new FailoverScenario(), new WarmUpScenario(), new ThreeMillionScenario(), new GrowthScenario(),
+        new FailoverScenario(), new WarmUpScenario(), new ThreeMillionScenario(), new GrowthScenario(), new ScaleScenario(),
+    ];
+
+    public static IScenario[] ScenariosFor(BenchOptions options) =>
+    [
+        .. Scenarios.Where(scenario =>
+            options.Only.Length == 0 ? scenario.IsInDefaultRun : scenario.Workloads.Any(workload => options.IsWanted(workload.Name))),
     ];
 
     public static async Task<int> RunAsync(BenchContext context, Machine machine, FileInfo? json)
     {
         var options = context.Options;
-        var wanted = Scenarios.Where(scenario => scenario.Workloads.Any(workload => options.IsWanted(workload.Name))).ToArray();
+        var wanted = ScenariosFor(options);
         if (wanted.Length == 0)
         {
             throw new BenchmarkException($"no workload is called {string.Join(" or ", options.Only)}; --list shows all of them");
@@ -71,8 +78,15 @@ internal static class BenchRun
 
     private static IEnumerable<string> Conditions(BenchOptions options)
     {
-        yield return "Three nodes of each store and the load generator run on this machine with default settings, "
-            + "and use the loopback interface.";
+        yield return "The nodes (three, unless a workload says otherwise) and the load generator run on this machine "
+            + "with default settings, and use the loopback interface.";
+        yield return "Keva is driven over HTTP/1.1, with one connection for each request under way.";
+        if (options.IsAgainstEtcd)
+        {
+            yield return "etcd is driven over its own gRPC, with one connection to each node and one stream for each request under way.";
+            yield return $"'{EtcdCluster.UnsharedName}' has one gRPC connection for each request instead. Compare with the faster one.";
+        }
+
         yield return "Every write is synced to disk on a majority before it is acknowledged; reads are linearizable."
             + (options.IsAgainstEtcd ? " etcd has a larger quota than its default." : "");
         yield return FormattableString.Invariant(

@@ -6,6 +6,12 @@ namespace Keva.Benchmarks;
 /// <summary>Runs another program to its end, and contains its result.</summary>
 internal sealed record ProgramOutput(int ExitCode, string Output, string Errors)
 {
+    /// <summary>Returns the path of a program, if it is on the PATH.</summary>
+    public static string? OnPath(string program) => (Environment.GetEnvironmentVariable("PATH") ?? "")
+        .Split(Path.PathSeparator)
+        .Select(directory => Path.Combine(directory, program))
+        .FirstOrDefault(File.Exists);
+
     /// <summary>Returns what the program wrote to its standard output.</summary>
     /// <exception cref="BenchmarkException">The program failed.</exception>
     public static async Task<string> OfAsync(string program, IEnumerable<string> arguments, CancellationToken cancellation)

@@ -22,6 +22,11 @@ internal static class BenchCommand
         HelpName = "etcd|COMMIT",
     };
 
+    private static readonly Option<bool> EtcdUnshared = new("--etcd-unshared")
+    {
+        Description = "Also drive etcd with one gRPC connection for each request under way. Workloads with 64 KiB values always do.",
+    };
+
     private static readonly Option<double> Seconds = new("--seconds")
     {
         Description = "How long each measurement takes.",
@@ -45,7 +50,7 @@ internal static class BenchCommand
 
     private static readonly Option<bool> List = new("--list") { Description = "List the workloads and exit." };
     private static readonly Option<bool> CheckGenerator =
-        new("--check-generator") { Description = "Compare the load generator with wrk. Both send requests to a bare HTTP server." };
+        new("--check-generator") { Description = "Compare the load generator with wrk and h2load, against a bare server." };
     private static readonly Option<string?> Micro = new("--micro")
     {
         Description = "Measure single parts of a node: all of them, or those whose names match.",
@@ -67,15 +72,15 @@ internal static class BenchCommand
 
     public static Task<int> RunAsync(string[] args)
     {
-        if (args is [BareMode, var port])
+        if (args is [BareMode, var port, var grpcPort])
         {
-            return BareKestrelProgram.RunAsync(port);
+            return BareKestrelProgram.RunAsync(port, grpcPort);
         }
 
         var root = new RootCommand(
             "Measures a cluster of Keva on this machine, and others for comparison. docs/PERFORMANCE.md explains the figures.")
         {
-            Against, Seconds, Rounds, Only, ForBudgets, Json, Directory, List, CheckGenerator, Micro,
+            Against, EtcdUnshared, Seconds, Rounds, Only, ForBudgets, Json, Directory, List, CheckGenerator, Micro,
         };
         root.Validators.Add(result =>
         {
@@ -84,6 +89,11 @@ internal static class BenchCommand
                 result.AddError(
                     "--budgets needs a commit to compare with (--against COMMIT). "
                     + "It selects the workloads itself, so it does not accept --only");
+            }
+
+            if (result.GetValue(EtcdUnshared) && result.GetValue(Against)?.Contains(EtcdCluster.SystemName, StringComparer.Ordinal) != true)
+            {
+                result.AddError("--etcd-unshared needs --against etcd");
             }
         });
         root.SetAction(RunAsync);
@@ -101,9 +111,13 @@ internal static class BenchCommand
 
         if (result.GetValue(List))
         {
-            foreach (var (name, title) in BenchRun.Scenarios.SelectMany(scenario => scenario.Workloads))
+            foreach (var scenario in BenchRun.Scenarios)
             {
-                Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{name,-26}{title}"));
+                var note = scenario.IsInDefaultRun ? "" : " (needs --only)";
+                foreach (var (name, title) in scenario.Workloads)
+                {
+                    Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{name,-26}{title}{note}"));
+                }
             }
 
             return 0;
@@ -150,6 +164,7 @@ internal static class BenchCommand
             Only = result.GetValue(ForBudgets) ? Budgets.WorkloadsForRelease : result.GetValue(Only) ?? [],
             IsWithBareServer = !result.GetValue(ForBudgets),
             IsAgainstEtcd = isAgainstEtcd,
+            IsWithUnsharedEtcd = result.GetValue(EtcdUnshared),
             Release = release,
             Directory = directory,
         };

@@ -13,6 +13,8 @@ internal sealed record Metric(string Name, string Heading, int Decimals)
     public static readonly Metric Maximum = new("max_ms", "max ms", 1);
     public static readonly Metric Errors = new("errors", "errors", 0);
     public static readonly Metric ProcessorCost = new("cpu_seconds_per_10k", "CPU s/10k", 3);
+    public static readonly Metric ProcessorPerRequest = new("cpu_microseconds_per_request", "CPU µs/request", 0);
+    public static readonly Metric OverBestOfThree = new("throughput_over_best_of_three_nodes", "× the best of 3 nodes", 2);
     public static readonly Metric WrittenPerByte = new("disk_bytes_per_byte_stored", "disk B/B", 1);
     public static readonly Metric DirtiedPerByte = new("dirtied_bytes_per_byte_stored", "dirtied B/B", 1);
     public static readonly Metric Failover = new("failover_ms", "failover ms", 0);

@@ -81,7 +81,8 @@ internal static class TextReport
     {
         KevaBuild.Name => 0,
         EtcdCluster.SystemName => 2,
-        BareKestrel.SystemName => 3,
+        EtcdCluster.UnsharedName => 3,
+        BareKestrel.SystemName => 4,
         _ => 1,
     };
 }

@@ -20,7 +20,7 @@ internal sealed class BenchContext(BenchOptions options, GeneratorProcess genera
     /// <summary>Functions that start a new cluster of each compared store.</summary>
     public IReadOnlyList<Func<Task<ServerCluster>>> Stores =>
     [
-        StartTodaysAsync,
+        async () => await StartTodaysAsync(),
         .. Options.Release is { } release
             ? [() => StartAsync(new KevaCluster(release, Options.Directory))]
             : Array.Empty<Func<Task<ServerCluster>>>(),
@@ -28,7 +28,8 @@ internal sealed class BenchContext(BenchOptions options, GeneratorProcess genera
     ];
 
     /// <summary>Starts a new cluster of today's build.</summary>
-    public Task<ServerCluster> StartTodaysAsync() => StartAsync(new KevaCluster(KevaBuild.Today, Options.Directory));
+    public async Task<KevaCluster> StartTodaysAsync(int size = 3) =>
+        (KevaCluster)await StartAsync(new KevaCluster(KevaBuild.Today, Options.Directory, size));
 
     /// <summary>Starts a new cluster of each compared store.</summary>
     public async Task<ServerCluster[]> StartStoresAsync()

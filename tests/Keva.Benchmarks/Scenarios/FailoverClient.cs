@@ -16,8 +16,8 @@ internal sealed class FailoverClient(DialectName name, ServerNode node) : IDispo
 {
     private static readonly KeySpace Keys = new(valueBytes: 100);
 
-    private readonly IDialect dialect = name == DialectName.Keva ? new KevaDialect(Keys) : new EtcdDialect(Keys);
-    private readonly HttpClient client = new(new SocketsHttpHandler { MaxConnectionsPerServer = int.MaxValue });
+    private readonly IDialect dialect = JobRunner.DialectOf(name, Keys);
+    private readonly HttpClient client = new(new SocketsHttpHandler { EnableMultipleHttp2Connections = true });
 
     /// <summary>Returns the moment of the first acknowledged write.</summary>
     public async Task<long> FirstAcknowledgementAsync(TimeSpan interval, TimeSpan deadline, CancellationToken cancellation)
@@ -56,10 +56,7 @@ internal sealed class FailoverClient(DialectName name, ServerNode node) : IDispo
     {
         try
         {
-            using var request = dialect.WriteMessage(node.Url);
-            using var response = await client.SendAsync(request, cancellation);
-            var body = await response.Content.ReadAsByteArrayAsync(cancellation);
-            if (dialect.IsAcknowledgement((int)response.StatusCode, body))
+            if (await dialect.TryWriteAsync(client, node.Url, cancellation))
             {
                 acknowledged.TrySetResult(Stopwatch.GetTimestamp());
             }

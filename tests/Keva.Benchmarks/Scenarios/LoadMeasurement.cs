@@ -15,6 +15,9 @@ internal sealed class LoadMeasurement(BenchContext context)
     private const int WarmUpConnections = 64;
     private const double QuietShareOfCore = 0.05;
 
+    // With such values, separate connections can suit etcd better than one connection. So both arrangements are measured.
+    private const int LargeValueBytes = 65_536;
+
     // Delayed work for fewer bytes than this takes only milliseconds.
     private const long BytesToSettle = 5_000_000;
 
@@ -28,8 +31,13 @@ internal sealed class LoadMeasurement(BenchContext context)
     private readonly HashSet<ServerCluster> warm = [];
 
     /// <summary>Measures a workload on all clusters. The clusters take turns.</summary>
-    public Task RunAsync(Workload workload, IEnumerable<ServerCluster> clusters) =>
-        RunAsync([.. clusters.Select(cluster => (workload, cluster))]);
+    public Task RunAsync(Workload workload, IReadOnlyCollection<ServerCluster> clusters) => RunAsync(
+    [
+        .. clusters.Select(cluster => (workload, cluster)),
+        .. clusters
+            .Where(cluster => cluster is EtcdCluster && (context.Options.IsWithUnsharedEtcd || workload.ValueBytes >= LargeValueBytes))
+            .Select(cluster => (workload with { IsUnshared = true }, cluster)),
+    ]);
 
     /// <summary>Measures each workload on its cluster. The clusters take turns.</summary>
     public async Task RunAsync(IReadOnlyCollection<(Workload Workload, ServerCluster Cluster)> loads)
@@ -40,7 +48,7 @@ internal sealed class LoadMeasurement(BenchContext context)
             await PrepareAsync(workload, cluster);
         }
 
-        var clusters = loads.Select(load => load.Cluster).ToArray();
+        var clusters = loads.Select(load => load.Cluster).Distinct().ToArray();
         await context.TakeTurnsAsync(loads, context.Options.Rounds, async (load, round) =>
         {
             if (loads.Any(other => other.Workload.ContentBytes >= BytesToSettle))
@@ -168,10 +176,11 @@ internal sealed class LoadMeasurement(BenchContext context)
                 DiskCounters = DiskUsage.CountersOf(context.Options.Directory),
             },
             context.Cancellation);
-        Record(workload, cluster.Name, result);
+        var system = workload.IsUnshared ? EtcdCluster.UnsharedName : cluster.Name;
+        Record(workload, system, result);
         var speed = FormattableString.Invariant(
             $"{result.Requests / result.Seconds:#,0}/s, p50 {result.P50 / 1000:0.000} ms, p99 {result.P99 / 1000:0.000} ms");
-        BenchContext.Progress($"{workload.Name} round {round + 1} {cluster.Name}: {speed}, {result.Errors} errors {result.FirstError}");
+        BenchContext.Progress($"{workload.Name} round {round + 1} {system}: {speed}, {result.Errors} errors {result.FirstError}");
     }
 
     private async Task<LoadJob> JobAsync(Workload workload, ServerCluster cluster, double seconds) => new()
@@ -179,6 +188,7 @@ internal sealed class LoadMeasurement(BenchContext context)
         Dialect = cluster.Dialect,
         Ports = workload.PortsOf(cluster, await cluster.LeaderAsync(context.Cancellation)),
         Connections = workload.Connections,
+        IsMultiplexed = !workload.IsUnshared,
         IsSingly = workload.IsSingly,
         Threads = GeneratorProcess.ThreadsFor(workload.Connections),
         Seconds = seconds,

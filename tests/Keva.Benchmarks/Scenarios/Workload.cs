@@ -21,6 +21,9 @@ internal sealed record Workload(string Name, double WriteShare, Target Target, i
     /// <summary>Whether the generator sends each request by itself, as many separate clients do, instead of several at once.</summary>
     public bool IsSingly { get; init; }
 
+    /// <summary>Whether each gRPC request has its own connection. Otherwise all requests to a node share one connection.</summary>
+    public bool IsUnshared { get; init; }
+
     /// <summary>The bytes of all values together.</summary>
     public long ContentBytes => (long)Keys * ValueBytes;
 

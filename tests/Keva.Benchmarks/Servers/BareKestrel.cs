@@ -11,8 +11,12 @@ internal sealed class BareKestrel(string parentDirectory) : ServerCluster(System
 
     public override DialectName Dialect => DialectName.Keva;
 
-    public override void Start(ServerNode node) =>
-        node.Start(Environment.ProcessPath!, [BenchCommand.BareMode, node.Port.ToString(CultureInfo.InvariantCulture)]);
+    /// <summary>The port on which the server answers like etcd. The server has no peers, so their port is free.</summary>
+    public static int GrpcPortOf(ServerNode node) => node.PeerPort;
+
+    public override void Start(ServerNode node) => node.Start(
+        Environment.ProcessPath!,
+        [BenchCommand.BareMode, .. new[] { node.Port, GrpcPortOf(node) }.Select(port => port.ToString(CultureInfo.InvariantCulture))]);
 
     protected override async Task<bool> IsReadyAsync(ServerNode node, CancellationToken cancellation)
     {

@@ -1,5 +1,7 @@
 using System.Globalization;
 using System.Net;
+using Keva.LoadGenerator.Dialects;
+using Keva.LoadGenerator.Grpc;
 using Keva.LoadGenerator.Http;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Http.Features;
@@ -12,7 +14,7 @@ namespace Keva.Benchmarks.Servers;
 
 /// <summary>
 /// Answers like a node of Keva, with the same headers, but stores nothing. Every key has the same value, and the server
-/// ignores what it receives in a write.
+/// ignores what it receives in a write. On a second port, it answers gRPC calls like etcd.
 /// </summary>
 internal sealed class BareKestrelProgram : IHttpApplication<IFeatureCollection>
 {
@@ -20,12 +22,15 @@ internal sealed class BareKestrelProgram : IHttpApplication<IFeatureCollection>
 
     private static readonly byte[] Acknowledgement = "{\"revision\":1}"u8.ToArray();
     private static readonly byte[] Value = new KeySpace(ValueBytes).Value;
+    private static readonly byte[] GrpcAnswer = EtcdDialect.AnswerWith(Value);
 
-    public static async Task<int> RunAsync(string port)
+    public static async Task<int> RunAsync(string port, string grpcPort)
     {
         var options = new KestrelServerOptions { AddServerHeader = false };
         options.ConfigureEndpointDefaults(endPoint => endPoint.Protocols = HttpProtocols.Http1);
         options.Listen(IPAddress.Loopback, int.Parse(port, CultureInfo.InvariantCulture));
+        options.Listen(
+            IPAddress.Loopback, int.Parse(grpcPort, CultureInfo.InvariantCulture), endPoint => endPoint.Protocols = HttpProtocols.Http2);
         var transport = new SocketTransportFactory(Options.Create(new SocketTransportOptions()), NullLoggerFactory.Instance);
         using var kestrel = new KestrelServer(Options.Create(options), transport, NullLoggerFactory.Instance);
         await kestrel.StartAsync(new BareKestrelProgram(), CancellationToken.None);
@@ -39,7 +44,14 @@ internal sealed class BareKestrelProgram : IHttpApplication<IFeatureCollection>
 
     public async Task ProcessRequestAsync(IFeatureCollection context)
     {
-        var isWrite = context.GetRequiredFeature<IHttpRequestFeature>().Method == "POST";
+        var request = context.GetRequiredFeature<IHttpRequestFeature>();
+        if (request.Protocol == "HTTP/2")
+        {
+            await AnswerGrpcAsync(context);
+            return;
+        }
+
+        var isWrite = request.Method == "POST";
         if (isWrite)
         {
             await ReadBodyAsync(context);
@@ -65,6 +77,14 @@ internal sealed class BareKestrelProgram : IHttpApplication<IFeatureCollection>
 
     public void DisposeContext(IFeatureCollection context, Exception? exception)
     {
+    }
+
+    private static async ValueTask AnswerGrpcAsync(IFeatureCollection context)
+    {
+        await ReadBodyAsync(context);
+        context.GetRequiredFeature<IHttpResponseFeature>().Headers.ContentType = GrpcMessage.ContentType;
+        context.GetRequiredFeature<IHttpResponseTrailersFeature>().Trailers[GrpcMessage.StatusHeader] = "0";
+        await context.GetRequiredFeature<IHttpResponseBodyFeature>().Writer.WriteAsync(GrpcAnswer);
     }
 
     private static async ValueTask ReadBodyAsync(IFeatureCollection context)

@@ -6,20 +6,20 @@ namespace Keva.Benchmarks.Servers;
 
 /// <summary>
 /// A cluster of etcd with default settings, except for a larger quota. etcd needs it because it keeps every value that
-/// was ever written.
+/// was ever written. Only the questions about readiness and the leader use etcd's JSON gateway; all load uses gRPC.
 /// </summary>
 internal sealed class EtcdCluster(string parentDirectory) : ServerCluster(SystemName, SystemName, size: 3, parentDirectory)
 {
     public const string SystemName = "etcd";
 
+    /// <summary>The name in reports if each request has its own connection.</summary>
+    public const string UnsharedName = "etcd-unshared";
+
     // The largest quota that etcd's documentation recommends.
     private const long QuotaBytes = 8L << 30;
 
     /// <summary>The path of the program, if it is on the PATH.</summary>
-    public static string? Program { get; } = (Environment.GetEnvironmentVariable("PATH") ?? "")
-        .Split(Path.PathSeparator)
-        .Select(directory => Path.Combine(directory, SystemName))
-        .FirstOrDefault(File.Exists);
+    public static string? Program { get; } = ProgramOutput.OnPath(SystemName);
 
     public override DialectName Dialect => DialectName.Etcd;
 

@@ -6,9 +6,9 @@ using Keva.LoadGenerator.Jobs;
 namespace Keva.Benchmarks.Servers;
 
 /// <summary>
-/// A cluster of Keva, set up as an operator would do it: a file contains the three nodes, and everything else has its
-/// default. The program may be an older build. So this class uses only commands, requests and metrics that all builds
-/// have.
+/// A cluster of Keva, set up as an operator would do it: a file contains the nodes, and everything else has its
+/// default. The program may be an older build. So apart from spaces, this class uses only commands, requests and
+/// metrics that all builds have.
 /// </summary>
 internal sealed class KevaCluster : ServerCluster
 {
@@ -18,8 +18,8 @@ internal sealed class KevaCluster : ServerCluster
     private readonly KevaBuild build;
     private readonly string configFile;
 
-    public KevaCluster(KevaBuild build, string parentDirectory)
-        : base(build.SystemName, KevaBuild.Name, size: 3, parentDirectory)
+    public KevaCluster(KevaBuild build, string parentDirectory, int size = 3)
+        : base(build.SystemName, KevaBuild.Name, size, parentDirectory)
     {
         this.build = build;
         var text = new StringBuilder();
@@ -59,6 +59,38 @@ internal sealed class KevaCluster : ServerCluster
 
         return true;
     }
+
+    public async Task CreateSpacesAsync(IEnumerable<string> prefixes, CancellationToken cancellation)
+    {
+        foreach (var prefix in prefixes)
+        {
+            await WaitForAsync(
+                async () =>
+                {
+                    using var answer = await Client.PutAsync($"{Nodes[0].Url}/v1/spaces/{prefix}", content: null, cancellation);
+                    return answer.IsSuccessStatusCode ? prefix : null;
+                },
+                $"{Name} does not create the space {prefix}",
+                cancellation);
+        }
+    }
+
+    /// <summary>Returns the leader of each space, once all spaces have a leader and no replica is moving.</summary>
+    public Task<ServerNode[]> SpaceLeadersAsync(string[] prefixes, CancellationToken cancellation) => WaitForAsync(
+        async () =>
+        {
+            using var list = JsonDocument.Parse(await Client.GetStringAsync($"{Nodes[0].Url}/v1/spaces", cancellation));
+            var leaders = (
+                from prefix in prefixes
+                from space in list.RootElement.GetProperty("spaces").EnumerateArray()
+                where space.GetProperty("prefix").ValueEquals(prefix) && !space.TryGetProperty("moving_to", out _)
+                from node in Nodes
+                where space.TryGetProperty("leader", out var leader) && leader.GetString() == node.Name
+                select node).ToArray();
+            return leaders.Length == prefixes.Length ? leaders : null;
+        },
+        $"some spaces of {Name} have no leader, or keep moving",
+        cancellation);
 
     protected override async Task<bool> IsReadyAsync(ServerNode node, CancellationToken cancellation)
     {

@@ -75,22 +75,8 @@ internal abstract class ServerCluster : IAsyncDisposable
     }
 
     /// <summary>Returns the leader, once all running nodes agree on it.</summary>
-    public async Task<ServerNode> LeaderAsync(CancellationToken cancellation)
-    {
-        var begin = Stopwatch.GetTimestamp();
-        ServerNode? leader = null;
-        while (!await TryAsync(async () => (leader = await FindLeaderAsync(cancellation)) is not null, cancellation))
-        {
-            if (Stopwatch.GetElapsedTime(begin) > ReadyDeadline)
-            {
-                throw new BenchmarkException($"the nodes of {Name} do not agree on a leader");
-            }
-
-            await Task.Delay(RetryAfter, cancellation);
-        }
-
-        return leader!;
-    }
+    public Task<ServerNode> LeaderAsync(CancellationToken cancellation) =>
+        WaitForAsync(() => FindLeaderAsync(cancellation), $"the nodes of {Name} do not agree on a leader", cancellation);
 
     /// <summary>Whether the nodes have no delayed work left for what was written.</summary>
     public virtual Task<bool> IsSettledAsync(CancellationToken cancellation) => Task.FromResult(true);
@@ -113,6 +99,26 @@ internal abstract class ServerCluster : IAsyncDisposable
 
     /// <summary>Returns the leader if all running nodes agree on it; otherwise null.</summary>
     protected abstract Task<ServerNode?> FindLeaderAsync(CancellationToken cancellation);
+
+    /// <summary>Repeats an attempt until it has a result.</summary>
+    /// <param name="failure">The message if the time runs out.</param>
+    protected static async Task<T> WaitForAsync<T>(Func<Task<T?>> attempt, string failure, CancellationToken cancellation)
+        where T : class
+    {
+        var begin = Stopwatch.GetTimestamp();
+        T? result = null;
+        while (!await TryAsync(async () => (result = await attempt()) is not null, cancellation))
+        {
+            if (Stopwatch.GetElapsedTime(begin) > ReadyDeadline)
+            {
+                throw new BenchmarkException(failure);
+            }
+
+            await Task.Delay(RetryAfter, cancellation);
+        }
+
+        return result!;
+    }
 
     private static async Task<bool> TryAsync(Func<Task<bool>> attempt, CancellationToken cancellation)
     {

@@ -44,15 +44,15 @@ public sealed class ReportTests
     public void A_budget_is_kept_missed_or_not_measured()
     {
         var figures = new FigureSet();
-        Add(figures, "write-64", "keva", Metric.Throughput, 2900);
+        Add(figures, "write-64", "keva", Metric.Throughput, 500);
         Add(figures, "write-64", "etcd", Metric.Throughput, 1000);
-        Add(figures, "write-64", "keva", Metric.P99, 5);
+        Add(figures, "write-64", "keva", Metric.P99, 1);
         Add(figures, "write-64", "etcd", Metric.P99, 5);
         Add(figures, FailoverScenario.Failover, "keva", Metric.Failover, 1400, 9000, 1300);
         var results = Budgets.Judge(figures, release: null, isAgainstEtcd: true);
 
         Assert.Equal(Verdict.Fail, Of("writes, 64 connections: throughput over that of etcd").Verdict);
-        Assert.Equal(2.9, Of("writes, 64 connections: throughput over that of etcd").Measured!.Value, precision: 6);
+        Assert.Equal(0.5, Of("writes, 64 connections: throughput over that of etcd").Measured!.Value, precision: 6);
         Assert.Equal(Verdict.Pass, Of("writes, 64 connections: p99 over that of etcd").Verdict);
         Assert.Equal(Verdict.Pass, Of("failover: median").Verdict);
         Assert.Equal(Verdict.NotMeasured, Of("failover: median over that of etcd").Verdict);

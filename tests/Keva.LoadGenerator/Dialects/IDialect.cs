@@ -2,15 +2,15 @@ using Keva.LoadGenerator.Http;
 
 namespace Keva.LoadGenerator.Dialects;
 
-/// <summary>The HTTP requests of a store, and the check of its answers.</summary>
+/// <summary>The requests of a store, and the check of its answers.</summary>
 internal interface IDialect
 {
     RequestTemplate Read(int port);
 
     RequestTemplate Write(int port);
 
-    /// <summary>The same write as a message for <see cref="HttpClient"/>.</summary>
-    HttpRequestMessage WriteMessage(string url);
+    /// <summary>Sends the same write with an <see cref="HttpClient"/>. Returns whether the store acknowledged it.</summary>
+    Task<bool> TryWriteAsync(HttpClient client, string url, CancellationToken cancellation);
 
     /// <summary>A write of as many keys as possible. It fills the store before a measurement.</summary>
     RequestTemplate Fill(int port);

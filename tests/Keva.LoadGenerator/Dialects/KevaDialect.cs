@@ -13,8 +13,12 @@ internal sealed class KevaDialect(KeySpace keys) : IDialect
 
     public RequestTemplate Write(int port) => Template("POST", port, keys.Value);
 
-    public HttpRequestMessage WriteMessage(string url) =>
-        new(HttpMethod.Post, url + Path + Encoding.ASCII.GetString(keys.KeyOf(0))) { Content = new ByteArrayContent(keys.Value) };
+    public async Task<bool> TryWriteAsync(HttpClient client, string url, CancellationToken cancellation)
+    {
+        using var value = new ByteArrayContent(keys.Value);
+        using var response = await client.PostAsync(url + Path + Encoding.ASCII.GetString(keys.KeyOf(0)), value, cancellation);
+        return IsAcknowledgement((int)response.StatusCode, await response.Content.ReadAsByteArrayAsync(cancellation));
+    }
 
     // Each request writes only one key.
     public RequestTemplate Fill(int port) => Write(port);
@@ -32,7 +36,6 @@ internal sealed class KevaDialect(KeySpace keys) : IDialect
         var start = Encoding.ASCII.GetBytes($"{method} {Path}");
         var length = body is null ? "" : string.Create(CultureInfo.InvariantCulture, $"Content-Length: {body.Length}\r\n");
         var rest = string.Create(CultureInfo.InvariantCulture, $" HTTP/1.1\r\nHost: 127.0.0.1:{port}\r\n{length}\r\n");
-        return new RequestTemplate(
-            [.. start, .. keys.KeyOf(0), .. Encoding.ASCII.GetBytes(rest), .. body ?? []], [start.Length], keys, isBase64: false);
+        return new RequestTemplate([.. start, .. keys.KeyOf(0), .. Encoding.ASCII.GetBytes(rest), .. body ?? []], [start.Length], keys);
     }
 }

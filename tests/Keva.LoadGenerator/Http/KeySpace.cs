@@ -9,14 +9,18 @@ namespace Keva.LoadGenerator.Http;
 /// </summary>
 internal sealed class KeySpace
 {
-    /// <summary>The length of every key. In base64, a key has 20 bytes and no padding.</summary>
+    /// <summary>The length of every key, without its prefix.</summary>
     public const int KeyBytes = 15;
 
     private const int NumberDigits = 7;
     private const string Alphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
 
-    public KeySpace(int valueBytes)
+    private readonly string prefix;
+
+    public KeySpace(int valueBytes, string prefix = "")
     {
+        this.prefix = prefix;
+
         // The value is printable and has no repetitions, so that no layer can compress it.
         var random = new Random(valueBytes);
         Value = Encoding.ASCII.GetBytes(random.GetItems<char>(Alphabet, valueBytes));
@@ -25,7 +29,7 @@ internal sealed class KeySpace
     public byte[] Value { get; }
 
     public byte[] KeyOf(int number) =>
-        Encoding.ASCII.GetBytes(string.Create(CultureInfo.InvariantCulture, $"v{Value.Length:000000}-{number:0000000}"));
+        Encoding.ASCII.GetBytes(string.Create(CultureInfo.InvariantCulture, $"{prefix}v{Value.Length:000000}-{number:0000000}"));
 
     /// <summary>Writes another number into a key.</summary>
     public static void WriteNumber(Span<byte> key, int number)

@@ -11,13 +11,8 @@ internal static class JobRunner
 {
     public static LoadResult Run(LoadJob job)
     {
-        var keys = new KeySpace(job.ValueBytes);
-        IDialect dialect = job.Dialect == DialectName.Keva ? new KevaDialect(keys) : new EtcdDialect(keys);
-        var fill = job.Kind == LoadKind.Fill ? new FillCursor(job.Keys) : null;
-        var connections = Enumerable.Range(0, job.Connections)
-            .Select(number => new LoadConnection(job, dialect, keys, fill, number))
-            .ToArray();
-        var loops = connections.GroupBy(connection => connection.Number % job.Threads)
+        var loops = ConnectionsOf(job).Index()
+            .GroupBy(connection => connection.Index % job.Threads, connection => connection.Item)
             .Select(group => new LoadLoop([.. group], job.IsSingly))
             .ToArray();
         try
@@ -31,6 +26,26 @@ internal static class JobRunner
                 loop.Dispose();
             }
         }
+    }
+
+    public static IDialect DialectOf(DialectName name, KeySpace keys) =>
+        name == DialectName.Keva ? new KevaDialect(keys) : new EtcdDialect(keys);
+
+    private static IEnumerable<ILoadConnection> ConnectionsOf(LoadJob job)
+    {
+        var fill = job.Kind == LoadKind.Fill ? new FillCursor(job.Keys) : null;
+        var dialects = job.Ports
+            .Select((_, place) => job.Prefixes?[place] ?? [""])
+            .Select(prefixes => Array.ConvertAll(prefixes, prefix => DialectOf(job.Dialect, new KeySpace(job.ValueBytes, prefix))))
+            .ToArray();
+        var callers = Enumerable.Range(0, job.Connections)
+            .Select(number => new Caller(job, dialects[number % job.Ports.Length], fill, job.Ports[number % job.Ports.Length], number));
+        return job switch
+        {
+            { Dialect: DialectName.Keva } => callers.Select(caller => new HttpConnection(caller)),
+            { IsMultiplexed: true } => callers.GroupBy(caller => caller.Port).Select(group => new GrpcConnection(group)),
+            _ => callers.Select(caller => new GrpcConnection([caller])),
+        };
     }
 
     private static LoadResult Run(LoadJob job, LoadLoop[] loops)

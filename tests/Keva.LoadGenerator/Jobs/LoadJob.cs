@@ -1,9 +1,12 @@
 namespace Keva.LoadGenerator.Jobs;
 
-/// <summary>The HTTP interfaces that the load generator supports.</summary>
+/// <summary>The interfaces that the load generator supports.</summary>
 internal enum DialectName
 {
+    /// <summary>Keva's HTTP/1.1.</summary>
     Keva,
+
+    /// <summary>etcd's gRPC.</summary>
     Etcd,
 }
 
@@ -27,12 +30,22 @@ internal sealed record LoadJob
     /// <summary>The ports of the servers on 127.0.0.1. The connections are distributed evenly among them.</summary>
     public required int[] Ports { get; init; }
 
+    /// <summary>
+    /// For each port, the prefixes of the keys that go there; null for keys without a prefix. Each request chooses a
+    /// prefix at random, and each prefix has <see cref="Keys"/> keys. A filling accepts only one prefix.
+    /// </summary>
+    public string[][]? Prefixes { get; init; }
+
+    /// <summary>How many requests are under way. Each has its own connection, unless <see cref="IsMultiplexed"/> applies.</summary>
     public required int Connections { get; init; }
+
+    /// <summary>Whether all gRPC requests to a port share one connection, as the requests of etcd's own client do.</summary>
+    public bool IsMultiplexed { get; init; } = true;
 
     /// <summary>The number of threads. The connections are distributed evenly among them.</summary>
     public int Threads { get; init; } = 1;
 
-    /// <summary>Whether a thread sends each request by itself, and not one for each of the answers that have arrived.</summary>
+    /// <summary>Whether a thread serves one connection at a time, and not all connections whose answers have arrived.</summary>
     public bool IsSingly { get; init; }
 
     /// <summary>How many seconds of load pass before requests count.</summary>

@@ -2,8 +2,8 @@ using System.Diagnostics;
 
 namespace Keva.LoadGenerator.Loops;
 
-/// <summary>A thread that serves its connections. Each connection always has exactly one open request.</summary>
-internal sealed class LoadLoop(LoadConnection[] connections, bool isSingly) : IDisposable
+/// <summary>A thread that serves its connections. Each caller always has exactly one open request.</summary>
+internal sealed class LoadLoop(ILoadConnection[] connections, bool isSingly) : IDisposable
 {
     private const int WaitMilliseconds = 20;
 
@@ -16,8 +16,7 @@ internal sealed class LoadLoop(LoadConnection[] connections, bool isSingly) : ID
     {
         for (var i = 0; i < connections.Length; i++)
         {
-            connections[i].Attach(epoll, i, Counts);
-            connections[i].Connect();
+            connections[i].Connect(epoll, i);
         }
     }
 
@@ -25,7 +24,7 @@ internal sealed class LoadLoop(LoadConnection[] connections, bool isSingly) : ID
     {
         foreach (var connection in connections)
         {
-            connection.Begin(window, Stopwatch.GetTimestamp());
+            connection.Begin(window, Counts, Stopwatch.GetTimestamp());
         }
 
         // A thread that hears of many answers at a time sends as many requests at once. Separate clients do not.

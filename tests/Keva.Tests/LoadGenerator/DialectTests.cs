@@ -1,6 +1,6 @@
 using System.Text;
-using System.Text.Json;
 using Keva.LoadGenerator.Dialects;
+using Keva.LoadGenerator.Grpc;
 using Keva.LoadGenerator.Http;
 
 namespace Keva.Tests.LoadGenerator;
@@ -26,34 +26,26 @@ public sealed class DialectTests
     }
 
     [Fact]
-    public void A_request_to_etcd_has_both_in_base64()
+    public void A_request_to_etcd_is_a_grpc_message_with_the_key_and_the_value()
     {
-        var write = new EtcdDialect(Space).Write(Port);
+        var dialect = new EtcdDialect(Space);
+        var (write, read) = (dialect.Write(Port), dialect.Read(Port));
         write.SetKey(0, 1_234_567);
-        var (head, body) = Split(write);
-        using var json = JsonDocument.Parse(body);
+        read.SetKey(0, 42);
 
-        Assert.StartsWith("POST /v3/kv/put HTTP/1.1\r\n", head, StringComparison.Ordinal);
-        Assert.Contains($"Content-Length: {body.Length}\r\n", head, StringComparison.Ordinal);
-        Assert.Equal("v000100-1234567", Encoding.ASCII.GetString(json.RootElement.GetProperty("key").GetBytesFromBase64()));
-        Assert.Equal(Space.Value, json.RootElement.GetProperty("value").GetBytesFromBase64());
+        Assert.Equal("/etcdserverpb.KV/Put", write.GrpcPath);
+        Assert.Equal([0, 0, 0, 0, 119, 0x0A, 15, .. "v000100-1234567"u8, 0x12, 100, .. Space.Value], write.Bytes);
+        Assert.Equal("/etcdserverpb.KV/Range", read.GrpcPath);
+        Assert.Equal([0, 0, 0, 0, 17, 0x0A, 15, .. "v000100-0000042"u8], read.Bytes);
     }
 
     [Fact]
-    public void A_filling_of_etcd_has_each_key_in_its_place()
+    public void A_prefix_stands_before_the_key()
     {
-        var fill = new EtcdDialect(Space).Fill(Port);
-        for (var i = 0; i < fill.KeyCount; i++)
-        {
-            fill.SetKey(i, i);
-        }
+        var read = new KevaDialect(new KeySpace(valueBytes: 100, "s1/")).Read(Port);
+        read.SetKey(0, 42);
 
-        using var json = JsonDocument.Parse(Split(fill).Body);
-        var keys = json.RootElement.GetProperty("success").EnumerateArray()
-            .Select(operation => Encoding.ASCII.GetString(operation.GetProperty("requestPut").GetProperty("key").GetBytesFromBase64()));
-
-        Assert.InRange(fill.KeyCount, 2, 128);
-        Assert.Equal(Enumerable.Range(0, fill.KeyCount).Select(i => Encoding.ASCII.GetString(Space.KeyOf(i))), keys);
+        Assert.StartsWith("GET /v1/storage/key/s1/v000100-0000042 ", Encoding.ASCII.GetString(read.Bytes), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -80,12 +72,16 @@ public sealed class DialectTests
     }
 
     [Theory]
-    [InlineData(200, "{\"header\":{\"cluster_id\":\"1\",\"revision\":\"2\",\"raft_term\":\"2\"}}", true)]
-    [InlineData(200, "{\"error\":\"etcdserver: no leader\"}", false)]
-    [InlineData(503, "{\"header\":{\"revision\":\"2\"}}", false)]
+    [InlineData(0, "0000000007" + "0A0508FF011802", true)]
+    [InlineData(14, "0000000007" + "0A0508FF011802", false)]
+    [InlineData(GrpcMessage.NoStatus, "0000000007" + "0A0508FF011802", false)]
+    [InlineData(0, "0000000005" + "0A0308FF01", false)] // The header has no revision.
+    [InlineData(0, "0000000007" + "0A0608FF011802", false)] // The header is longer than the message.
+    [InlineData(0, "0000000008" + "0A0508FF011802", false)] // The message is incomplete.
+    [InlineData(0, "", false)]
     public void A_write_to_etcd_is_done_when_there_is_a_revision(int status, string body, bool isDone)
     {
-        Assert.Equal(isDone, new EtcdDialect(Space).IsAcknowledgement(status, Encoding.ASCII.GetBytes(body)));
+        Assert.Equal(isDone, new EtcdDialect(Space).IsAcknowledgement(status, Convert.FromHexString(body)));
     }
 
     [Fact]
@@ -100,19 +96,13 @@ public sealed class DialectTests
         Assert.False(keva.IsValue(200, other));
         Assert.False(keva.IsValue(204, []));
         Assert.False(keva.IsValue(503, Space.Value));
-        Assert.True(etcd.IsValue(200, Range(Space.Value)));
-        Assert.False(etcd.IsValue(200, Range(other)));
-        Assert.False(etcd.IsValue(200, "{\"header\":{\"revision\":\"2\"}}"u8));
-        Assert.False(etcd.IsValue(503, Range(Space.Value)));
+        Assert.True(etcd.IsValue(0, Range(Space.Value)));
+        Assert.False(etcd.IsValue(0, Range(other)));
+        Assert.False(etcd.IsValue(0, [0, 0, 0, 0, 4, 0x0A, 2, 0x18, 2]));
+        Assert.False(etcd.IsValue(14, Range(Space.Value)));
     }
 
+    // A header, an entry with a key, a version and the value, and a count.
     private static byte[] Range(byte[] value) =>
-        Encoding.ASCII.GetBytes(
-            $$"""{"header":{"revision":"2"},"kvs":[{"key":"a2V5","version":"1","value":"{{Convert.ToBase64String(value)}}"}],"count":"1"}""");
-
-    private static (string Head, string Body) Split(RequestTemplate request)
-    {
-        var parts = Encoding.ASCII.GetString(request.Bytes).Split("\r\n\r\n", 2);
-        return (parts[0] + "\r\n", parts[1]);
-    }
+        GrpcMessage.Wrap([0x0A, 2, 0x18, 2, 0x12, 107, 0x0A, 1, (byte)'k', 0x20, 1, 0x2A, 100, .. value, 0x20, 1]);
 }

@@ -1,8 +1,11 @@
+using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
+using Keva.LoadGenerator.Dialects;
 using Keva.LoadGenerator.Http;
 using Keva.LoadGenerator.Jobs;
+using Keva.LoadGenerator.Loops;
 
 namespace Keva.Tests.LoadGenerator;
 
@@ -82,6 +85,38 @@ public sealed class LoadRunTests
         Assert.Equal("status 429: {}", result.FirstError);
     }
 
+    [FactOnLinux]
+    public void Each_port_gets_only_keys_with_its_own_prefixes()
+    {
+        ConcurrentDictionary<string, bool> atFirst = new(StringComparer.Ordinal), atSecond = new(StringComparer.Ordinal);
+        using var first = new ScriptedServer((_, request) => Note(atFirst, request));
+        using var second = new ScriptedServer((_, request) => Note(atSecond, request));
+        JobRunner.Run(
+            Job(first.Port) with { Kind = LoadKind.Fill, Threads = 1, Ports = [first.Port, second.Port], Prefixes = [["a/"], ["b/"]] });
+
+        Assert.Equal("a", Assert.Single(atFirst.Keys));
+        Assert.Equal("b", Assert.Single(atSecond.Keys));
+
+        static string Note(ConcurrentDictionary<string, bool> prefixes, string request)
+        {
+            prefixes[request.Split('/')[4]] = true;
+            return Response(200, "{\"revision\":1}");
+        }
+    }
+
+    [Fact]
+    public void A_caller_with_several_prefixes_chooses_one_for_each_request()
+    {
+        var caller = new Caller(Job(1), [new KevaDialect(new KeySpace(10, "a/")), new KevaDialect(new KeySpace(10, "b/"))], null, 1, 0);
+        var prefixes = Enumerable.Range(0, 100).Select(now =>
+        {
+            caller.TryStart(now);
+            return Encoding.ASCII.GetString(caller.Request.Bytes).Split('/')[4];
+        });
+
+        Assert.InRange(prefixes.Count(prefix => prefix == "a"), 30, 70);
+    }
+
     private static LoadJob Job(int port) => new()
     {
         Dialect = DialectName.Keva,
@@ -95,18 +130,6 @@ public sealed class LoadRunTests
     };
 
     private static string Response(int status, string body) => $"HTTP/1.1 {status} Words\r\nContent-Length: {body.Length}\r\n\r\n{body}";
-
-    [AttributeUsage(AttributeTargets.Method)]
-    private sealed class FactOnLinuxAttribute : FactAttribute
-    {
-        public FactOnLinuxAttribute()
-        {
-            if (!OperatingSystem.IsLinux())
-            {
-                Skip = "the load generator uses epoll and /proc";
-            }
-        }
-    }
 
     /// <summary>
     /// Answers requests by their number, counted across all connections. If the script has no answer, closes the connection.

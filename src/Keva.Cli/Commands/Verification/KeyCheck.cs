@@ -39,6 +39,12 @@ internal static class KeyCheck
     public static KeyResult Check(IReadOnlyList<Operation> operations, IReadOnlyList<Operation> lastReads)
     {
         var verdict = LinearizabilityChecker.Judge([.. operations, .. lastReads], StepLimit);
+        if (verdict == Verdict.Undecided && lastReads.Count > 0 && IsWrong(operations))
+        {
+            // The final reads made the search too long, but the other operations already prove a violation.
+            return Check(operations, []);
+        }
+
         if (verdict != Verdict.Violation)
         {
             return new KeyResult(verdict);
@@ -58,16 +64,15 @@ internal static class KeyCheck
     {
         // If the final read on every node contradicts the writes, a write was lost. The other reads are not needed to show that.
         var writes = operations.Where(operation => operation.IsWrite).ToArray();
-        if (lastReads.Count > 0 && lastReads.All(read => IsWrong([.. writes, read])))
+        if (lastReads.Count > 0
+            && lastReads.All(read => IsWrong([.. writes, read]))
+            && LinearizabilityChecker.Check([.. writes, .. lastReads], StepLimit).Violation is { } loss)
         {
-            return new KeyResult(
-                Verdict.Violation,
-                BrokenPromise.AcknowledgedWrites,
-                LinearizabilityChecker.Check([.. writes, .. lastReads], StepLimit).Violation);
+            return new KeyResult(Verdict.Violation, BrokenPromise.AcknowledgedWrites, loss);
         }
 
         Operation[] all = [.. operations, .. lastReads];
-        var isLost = !IsWrong(WithDoubtfulWrites(all))
+        var isLost = LinearizabilityChecker.Judge(WithDoubtfulWrites(all), StepLimit) == Verdict.Ok
             && !NodesOf(all).Any(node => !IsWrong(all.Where(each => each.IsWrite || each.Note != node)));
         return new KeyResult(
             Verdict.Violation,

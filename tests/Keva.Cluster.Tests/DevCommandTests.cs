@@ -109,7 +109,11 @@ public sealed class DevCommandTests(ITestOutputHelper output) : IDisposable
     {
         var port = basePort.ToString(CultureInfo.InvariantCulture);
         await using var dev = KevaProcess.Start(["dev", "--directory", directory.Sub("dev"), "--base-port", port, "--verify"]);
-        await Eventually.BecomesTrueAsync(() => dev.Output.Contains("does not serve", StringComparison.Ordinal), "a node fails");
+        await Eventually.BecomesTrueAsync(
+            () => dev.Output.Contains("does not serve", StringComparison.Ordinal)
+                && dev.Output.Contains("enough requests are answered", StringComparison.Ordinal),
+            "a node has failed, and the run has enough answers",
+            4 * Eventually.Deadline);
         dev.Send(UnixSignal.Interrupt);
         var end = await dev.WaitForEndAsync(2 * Eventually.Deadline);
         output.WriteLine(end.Output);

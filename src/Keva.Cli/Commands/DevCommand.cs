@@ -14,12 +14,12 @@ internal static class DevCommand
     private const string Description = """
         Runs a cluster on this machine, one process per node, until Ctrl-C. Prints the nodes' addresses, and some commands to try. If
         a node has stopped, press Enter to start it again. The data stays on the disk for the next start. With --verify, keva itself
-        kills and pauses nodes, and at the end says whether writes were lost or reads were wrong. It then exits with the same codes as 'keva
-        verify'.
+        kills and pauses nodes, and at the end says whether writes were lost or reads were wrong. It writes test keys into all spaces,
+        too, and exits with the same codes as 'keva verify'.
 
         Example:
           keva dev
-          keva dev --verify 30s
+          keva dev --verify 2m
           keva dev --nodes 1 --directory ./one --base-port 4700
         """;
 

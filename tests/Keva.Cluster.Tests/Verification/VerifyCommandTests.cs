@@ -11,6 +11,10 @@ public sealed class VerifyCommandTests(ITestOutputHelper output)
 {
     private const int PromiseBroken = 6;
     private const int Undecided = 7;
+    private const string Enough = "enough requests are answered";
+
+    private static readonly Answer Acknowledgement = new(
+        HttpStatusCode.OK, """{"revision":1}"""u8.ToArray(), new Dictionary<string, string> { ["Keva-Node"] = "host1" });
 
     [FactOnLinux]
     public async Task Everything_holds_while_the_leader_is_killed_and_no_key_is_left()
@@ -75,8 +79,6 @@ public sealed class VerifyCommandTests(ITestOutputHelper output)
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output);
         var lies = 0;
-        var acknowledgement = new Answer(
-            HttpStatusCode.OK, """{"revision":1}"""u8.ToArray(), new Dictionary<string, string> { ["Keva-Node"] = "host1" });
         await using var liar = new LyingServer(cluster.Nodes[0], (request, forward) =>
         {
             if (request is not { Method: "PUT", IsAboutKey: true })
@@ -85,7 +87,7 @@ public sealed class VerifyCommandTests(ITestOutputHelper output)
             }
 
             Interlocked.Increment(ref lies);
-            return Task.FromResult(acknowledgement);
+            return Task.FromResult(Acknowledgement);
         });
 
         // To tell a lost write from one node's wrong reads, the command needs reads on two nodes that miss a write. With several clients,
@@ -107,8 +109,7 @@ public sealed class VerifyCommandTests(ITestOutputHelper output)
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output);
         await using var run = KevaProcess.Start(["verify", "--address", cluster.Nodes[0].Url]);
-        await SaysAsync(run, "Ctrl-C ends the run");
-        await WaitForAnswersAsync(cluster.Nodes[0]);
+        await SaysAsync(run, Enough);
         await Task.WhenAll(cluster.Nodes.Select(node => node.KillAsync()));
         await SaysAsync(run, "does not serve");
 
@@ -143,8 +144,7 @@ public sealed class VerifyCommandTests(ITestOutputHelper output)
             return Task.FromResult(loading);
         });
         await using var run = KevaProcess.Start(["verify", "--address", liar.Url]);
-        await SaysAsync(run, "Ctrl-C ends the run");
-        await WaitForAnswersAsync(cluster.Nodes[0]);
+        await SaysAsync(run, Enough);
 
         isLoading = true;
         await Eventually.BecomesTrueAsync(() => lies >= 2, "the command has read an empty list of members");
@@ -165,8 +165,7 @@ public sealed class VerifyCommandTests(ITestOutputHelper output)
         var leader = await cluster.LeaderAsync();
         var missing = cluster.AllBut(leader).First();
         await using var run = KevaProcess.Start(["verify", "--address", leader.Url]);
-        await SaysAsync(run, "Ctrl-C ends the run");
-        await WaitForAnswersAsync(leader);
+        await SaysAsync(run, Enough);
         await missing.KillAsync();
         await SaysAsync(run, $"{missing.Name} does not serve");
         run.Send(UnixSignal.Interrupt);
@@ -185,9 +184,10 @@ public sealed class VerifyCommandTests(ITestOutputHelper output)
     [FactOnLinux]
     public async Task A_token_for_the_keys_of_the_run_is_enough()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
         using var files = new TemporaryDirectory();
         var node = cluster.Nodes[0];
+        Assert.True((await node.Client.SendAsync(HttpMethod.Put, "/v1/spaces/cache/")).IsSuccess);
         var (admin, own) = (files.Sub("admin"), files.Sub("own"));
         await CreateAsync("admin", "--allow", "admin", "--bootstrap", "--working-directory", node.DataDirectory, "--output", admin);
         await CreateAsync("verify", "--allow", "write:keva-verify/*", "--token-file", admin, "--output", own);
@@ -196,12 +196,60 @@ public sealed class VerifyCommandTests(ITestOutputHelper output)
         Assert.Equal(1, refused.ExitCode);
         Assert.Contains("pass a valid token with --token-file or KEVA_TOKEN", refused.Errors, StringComparison.Ordinal);
 
-        // On a busy machine, the clients get their first answers after about a second. Without answers, there is no verdict.
-        var end = await node.OperateAsync("verify", "--duration", "5s", "--token-file", own);
+        var end = await RunUntilEnoughAsync(node, "--token-file", own);
         Assert.Equal((0, ""), (end.ExitCode, end.Errors));
+
+        // The token has no right in the space.
+        end = await RunUntilEnoughAsync(node, "--token-file", own, "--all-spaces");
+        Assert.Equal((Undecided, ""), (end.ExitCode, end.Errors));
+        Assert.Contains("not checked: cache/", end.Output, StringComparison.Ordinal);
 
         async Task CreateAsync(params string[] options) =>
             Assert.Equal(0, (await node.OperateAsync(["token", "create", .. options])).ExitCode);
+    }
+
+    [FactOnLinux]
+    public async Task Only_the_chosen_spaces_are_checked_and_their_keys_stay_as_they_were()
+    {
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
+        var node = cluster.Nodes[0];
+        foreach (var space in new[] { "app/", "cache/" })
+        {
+            Assert.True((await node.Client.SendAsync(HttpMethod.Put, $"/v1/spaces/{space}")).IsSuccess);
+            await Eventually.BecomesTrueAsync(async () => (await node.Client.SetAsync(space + "a", "1")).IsSuccess, $"{space} serves");
+        }
+
+        var untouched = await RevisionOfAsync("app/");
+        var before = await RevisionOfAsync("cache/");
+        var end = await RunUntilEnoughAsync(node, "--space", "cache/");
+
+        Assert.Equal((0, ""), (end.ExitCode, end.Errors));
+        Assert.Contains("not checked: app/", end.Output, StringComparison.Ordinal);
+        Assert.Equal(untouched, await RevisionOfAsync("app/"));
+        Assert.True(await RevisionOfAsync("cache/") > before + 10);
+        Assert.Equal(["app/a", "cache/a"], await KeysAsync(node));
+        Assert.Equal(4, (await node.OperateAsync("verify", "--space", "other/")).ExitCode);
+
+        // A node that acknowledges writes to the space, and drops them.
+        var lies = 0;
+        await using var liar = new LyingServer(node, (request, forward) =>
+        {
+            if (request.Method != "PUT" || !request.Path.StartsWith("/v1/storage/key/cache", StringComparison.Ordinal))
+            {
+                return forward();
+            }
+
+            Interlocked.Increment(ref lies);
+            return Task.FromResult(Acknowledgement);
+        });
+        var report = await ReportAsync(liar.Url, () => lies, "--clients", "1", "--all-spaces");
+        Assert.All(
+            report.GetProperty("findings").EnumerateArray(),
+            finding => Assert.StartsWith("cache/keva-verify/", finding.GetProperty("key").GetString(), StringComparison.Ordinal));
+        Assert.Equal(["app/", "cache/"], report.GetProperty("spaces").EnumerateArray().Select(each => $"{each.GetProperty("prefix")}"));
+
+        async Task<long> RevisionOfAsync(string space) =>
+            (await node.Client.SendAsync(HttpMethod.Get, $"/v1/storage/keys?prefix={space}")).Revision;
     }
 
     [Theory]
@@ -221,8 +269,7 @@ public sealed class VerifyCommandTests(ITestOutputHelper output)
     {
         var leader = await cluster.LeaderAsync();
         await using var run = KevaProcess.Start(["verify", "--address", cluster.Nodes[0].Url, "--rate", "500"]);
-        await SaysAsync(run, "Ctrl-C ends the run");
-        await WaitForAnswersAsync(leader);
+        await SaysAsync(run, Enough);
         await cluster.Nodes[0].Client.SetAsync("other", "1");
 
         await fail(leader);
@@ -238,16 +285,22 @@ public sealed class VerifyCommandTests(ITestOutputHelper output)
         Assert.Equal(["other"], await KeysAsync(cluster.Nodes[0]));
     }
 
-    /// <summary>A key exists before its writer has the answer. With many more writes than clients, the clients have had answers.</summary>
-    private static Task WaitForAnswersAsync(NodeUnderTest node) => Eventually.BecomesTrueAsync(
-        async () => await node.Client.SendAsync(HttpMethod.Get, "/v1/storage/keys") is { IsSuccess: true, Revision: >= 50 },
-        "the clients have got answers");
+    private async Task<ProgramResult> RunUntilEnoughAsync(NodeUnderTest node, params string[] options)
+    {
+        await using var run = KevaProcess.Start(["verify", "--address", node.Url, "--rate", "500", .. options]);
+        await SaysAsync(run, Enough);
+        run.Send(UnixSignal.Interrupt);
+        var end = await run.WaitForEndAsync(2 * Eventually.Deadline);
+        output.WriteLine(end.Output);
+        return end;
+    }
 
     private static Task SaysAsync(KevaProcess run, string text) => Eventually.BecomesTrueAsync(
         () =>
             run.Output.Contains(text, StringComparison.Ordinal)
             || (run.HasExited ? throw new InvalidOperationException($"it has ended: {run.Output}{run.Errors}") : false),
-        $"the command says '{text}'");
+        $"the command says '{text}'",
+        2 * Eventually.Deadline);
 
     private static async Task<string[]> KeysAsync(NodeUnderTest node) =>
         [.. (await node.Client.SendAsync(HttpMethod.Get, "/v1/storage/keys")).Json

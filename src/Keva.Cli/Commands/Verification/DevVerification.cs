@@ -32,7 +32,8 @@ internal static class DevVerification
         var faults = new NodeFaults(cluster, display.ShowFault, new Random()).RunAsync(end.Token);
         try
         {
-            return await VerifyCommand.RunAsync(connection, output, display, VerifyLoad.Default, duration: null, end.Token);
+            var load = VerifyLoad.Default with { Spaces = SpaceChoice.All };
+            return await VerifyCommand.RunAsync(connection, output, display, load, duration: null, end.Token);
         }
         catch (KevaException exception)
         {

@@ -31,6 +31,16 @@ internal sealed class FailureLog(long ticksPerSecond)
 
     public WritePause Longest { get; private set; }
 
+    /// <summary>Whether <see cref="Longest"/> lasted until the run ended. The whole pause may have been longer.</summary>
+    public bool IsLongestUnfinished { get; private set; }
+
+    /// <summary>Adds a pause that lasted until the run ended.</summary>
+    public void AddUnfinished(WritePause pause)
+    {
+        IsLongestUnfinished |= pause.Length > Longest.Length;
+        Add(pause);
+    }
+
     public void Add(NodeOutage failure)
     {
         Count++;

@@ -7,9 +7,9 @@ namespace Keva.Cli.Commands.Verification;
 /// Chooses the key for each operation of the clients. After a limited number of operations, a new key takes the place of the old one. So
 /// the history of each key is short. It can be checked quickly and then discarded, while the clients continue with other keys.
 /// </summary>
-/// <param name="prefix">The prefix of all keys.</param>
+/// <param name="group">The Raft group of all keys.</param>
 /// <param name="count">How many keys are in use at the same time.</param>
-internal sealed class KeySupply(string prefix, int count)
+internal sealed class KeySupply(VerifiedGroup group, int count)
 {
     private const int MostOperations = 100;
 
@@ -17,13 +17,15 @@ internal sealed class KeySupply(string prefix, int count)
     private readonly VerifiedKey?[] inUse = new VerifiedKey?[count];
     private int lastNumber;
 
+    public VerifiedGroup Group => group;
+
     /// <summary>Returns a key for one operation.</summary>
     public VerifiedKey Take(Random random)
     {
         lock (gate)
         {
             var place = random.Next(inUse.Length);
-            var history = inUse[place] ??= new VerifiedKey(string.Create(CultureInfo.InvariantCulture, $"{prefix}{++lastNumber}"));
+            var history = inUse[place] ??= new VerifiedKey(string.Create(CultureInfo.InvariantCulture, $"{group.Prefix}{++lastNumber}"));
             if (++history.Begun == MostOperations)
             {
                 inUse[place] = null;

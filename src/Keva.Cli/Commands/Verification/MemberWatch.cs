@@ -120,7 +120,7 @@ internal sealed class MemberWatch(NodeConnection connection, NodeRoster roster, 
     {
         if (!known.TryGetValue((name, url), out var node))
         {
-            node = new VerifiedNode(name, url.ToString(), connection.ForNode(url, RequestTimeout), clock);
+            node = new VerifiedNode(name, url.ToString(), () => connection.ForNode(url, RequestTimeout), clock);
             known.Add((name, url), node);
         }
 

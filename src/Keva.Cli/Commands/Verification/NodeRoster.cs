@@ -17,7 +17,9 @@ internal sealed class NodeRoster(int clients, TimeProvider clock)
     private const int MostLeaders = 16;
 
     private readonly Lock gate = new();
-    private readonly WritePauses pauses = new();
+
+    // Each Raft group has its own pauses, so that the writes to one group do not hide a pause of another group.
+    private readonly Dictionary<VerifiedGroup, WritePauses> pauses = [];
     private readonly FailureLog failures = new(clock.TimestampFrequency);
     private readonly List<(string? Name, long Since)> leaders = [];
     private VerifiedNode[] nodes = [];
@@ -56,7 +58,7 @@ internal sealed class NodeRoster(int clients, TimeProvider clock)
     }
 
     /// <summary>Chooses a node for a request; null if each node already has its share of the requests in flight.</summary>
-    public VerifiedNode? TryTake(Random random, bool isWrite)
+    public VerifiedNode? TryTake(Random random, VerifiedGroup group, bool isWrite)
     {
         lock (gate)
         {
@@ -73,7 +75,8 @@ internal sealed class NodeRoster(int clients, TimeProvider clock)
             node.UnderWay++;
             if (isWrite)
             {
-                pauses.Begin(now);
+                pauses.TryAdd(group, new WritePauses());
+                pauses[group].Begin(now);
             }
 
             return node;
@@ -82,22 +85,26 @@ internal sealed class NodeRoster(int clients, TimeProvider clock)
 
     /// <summary>Records the outcome of a request.</summary>
     /// <param name="node">The node from <see cref="TryTake"/>.</param>
+    /// <param name="group">The Raft group of the key.</param>
     /// <param name="began">When the request was sent.</param>
     /// <param name="isWrite">Whether it was a write.</param>
     /// <param name="failure">Why it failed; null if it was answered.</param>
-    public void Return(VerifiedNode node, long began, bool isWrite, KevaException? failure)
+    public void Return(VerifiedNode node, VerifiedGroup group, long began, bool isWrite, KevaException? failure)
     {
         NodeOutage? changed;
         lock (gate)
         {
             var now = clock.GetTimestamp();
             node.UnderWay--;
-            if (isWrite && pauses.End(now, isAcknowledged: failure is null) is { } pause)
+            if (isWrite && pauses[group].End(now, isAcknowledged: failure is null) is { } pause)
             {
                 failures.Add(pause);
             }
 
-            changed = failure is null ? OnAnswer(node, began, now) : OnFailure(node, began, now, failure);
+            // A healthy node returns errors for a space without a leader. These errors do not show that the node has failed.
+            changed = failure is null ? OnAnswer(node, began, now)
+                : group.Space is null || failure.Code == KevaException.NoAnswer ? OnFailure(node, began, now, failure)
+                : null;
         }
 
         if (changed is not null)
@@ -111,9 +118,10 @@ internal sealed class NodeRoster(int clients, TimeProvider clock)
     {
         lock (gate)
         {
-            if (pauses.Unfinished(clock.GetTimestamp()) is { } pause)
+            var now = clock.GetTimestamp();
+            foreach (var pause in pauses.Values.Select(each => each.Unfinished(now)).OfType<WritePause>())
             {
-                failures.Add(pause);
+                failures.AddUnfinished(pause);
             }
 
             return failures;

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Globalization;
 using Keva.Client;
 using Keva.Linearizability;
@@ -10,9 +11,9 @@ namespace Keva.Cli.Commands.Verification;
 /// </summary>
 /// <param name="name">The name of the node.</param>
 /// <param name="url">The address of the node, as text.</param>
-/// <param name="keva">A client that asks only this node.</param>
+/// <param name="connect">Returns a new client that asks only this node.</param>
 /// <param name="clock">The clock of the history.</param>
-internal sealed class VerifiedNode(string name, string url, KevaClient keva, TimeProvider clock)
+internal sealed class VerifiedNode(string name, string url, Func<KevaClient> connect, TimeProvider clock)
 {
     /// <summary>Stands for a value that no client of this run has written.</summary>
     public const long ForeignValue = -1;
@@ -21,6 +22,9 @@ internal sealed class VerifiedNode(string name, string url, KevaClient keva, Tim
     // killed, or if a hung node resumes and carries out a write after the run has ended. The time to live is long, because a leader whose
     // clock is ahead expires keys early, and that would look like a lost write.
     public static readonly TimeSpan TimeToLive = TimeSpan.FromDays(30);
+
+    // A client batches concurrent requests, and a batch fails as a whole. So each key prefix, and thus each Raft group, has its own client.
+    private readonly ConcurrentDictionary<string, KevaClient> clients = new(StringComparer.Ordinal);
 
     public string Name => name;
 
@@ -57,6 +61,7 @@ internal sealed class VerifiedNode(string name, string url, KevaClient keva, Tim
     /// </returns>
     public async Task<(Operation Operation, KevaException? Failure)> AskAsync(Operation asked)
     {
+        var keva = clients.GetOrAdd(asked.Key[..asked.Key.LastIndexOf('/')], static (_, create) => create(), connect);
         try
         {
             switch (asked.Kind)

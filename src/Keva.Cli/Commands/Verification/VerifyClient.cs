@@ -11,10 +11,12 @@ namespace Keva.Cli.Commands.Verification;
 /// <param name="pace">
 /// The time between the starts of two successive requests. If an answer takes longer than this, the next request is delayed.
 /// </param>
+/// <param name="supplies">The keys of each Raft group. The client uses the groups in turn.</param>
 internal sealed class VerifyClient(
-    int number, TimeSpan pace, KeySupply keys, NodeRoster nodes, KeyJudge judge, VerifyTally tally, TimeProvider clock)
+    int number, TimeSpan pace, KeySupply[] supplies, NodeRoster nodes, KeyJudge judge, VerifyTally tally, TimeProvider clock)
 {
     private readonly Random random = new(number);
+    private int turn;
 
     /// <summary>
     /// Sends requests until cancelled, but at least one, so that a run has something to check. Cancellation does not interrupt a request
@@ -50,7 +52,9 @@ internal sealed class VerifyClient(
             _ => OperationKind.Delete,
         };
         var isWrite = kind != OperationKind.Read;
-        if (nodes.TryTake(random, isWrite) is not { } node)
+        turn = (turn + 1) % supplies.Length;
+        var keys = supplies[(number + turn) % supplies.Length];
+        if (nodes.TryTake(random, keys.Group, isWrite) is not { } node)
         {
             return;
         }
@@ -66,8 +70,8 @@ internal sealed class VerifyClient(
             Invoked = clock.GetTimestamp(),
         };
         var (operation, failure) = await node.AskAsync(asked);
-        nodes.Return(node, asked.Invoked, isWrite, failure);
-        tally.Count(operation);
+        nodes.Return(node, keys.Group, asked.Invoked, isWrite, failure);
+        tally.Count(keys.Group, operation);
 
         // An unanswered read says nothing about the key.
         if (keys.Return(key, operation.IsOutcomeKnown || isWrite ? operation : null))

@@ -19,12 +19,15 @@ internal static class VerifyCommand
         Checks whether your cluster keeps its consistency guarantees while nodes fail. The command runs clients that read and write test
         keys, and deletes these keys at the end. Meanwhile, kill, pause or disconnect nodes as you like. Ctrl-C ends the run. Then keva says
         whether acknowledged writes were lost, whether reads were linearizable, and how long writes were interrupted by each failure. It
-        exits with 0 if all guarantees held, with 6 if a guarantee was violated, and with 7 if keva cannot decide, for example because
-        requests got no answer.
+        exits with 0 if all guarantees held, with 6 if a guarantee was violated, and with 7 if keva has checked too little to be certain.
+        A verdict needs 100 answered reads and 100 acknowledged writes.
+
+        The test keys begin with keva-verify/. To check a space, too, add --space or --all-spaces. The command then writes test keys such
+        as cache/keva-verify/… into the space. Applications that list or watch the space see these keys.
 
         Example:
           keva verify
-          keva verify --duration 10s --rate 1000
+          keva verify --duration 10m --rate 1000 --all-spaces
         """;
 
     public static Command Create()
@@ -37,14 +40,21 @@ internal static class VerifyCommand
         var clients = Number("--clients", "how many clients there are", VerifyLoad.Default.Clients, MostClients);
         var rate = Number(
             "--rate", "the maximum requests per second, for all clients together", VerifyLoad.Default.Rate, HighestRate);
+        var space = new Option<string[]>("--space")
+        {
+            HelpName = "prefix",
+            Description = "also write and check test keys in this space; may be given several times",
+        };
+        var allSpaces = new Option<bool>("--all-spaces") { Description = "also write and check test keys in every space" };
         var node = new NodeOptions();
-        var command = new Command("verify", Description) { duration, clients, rate };
+        var command = new Command("verify", Description) { duration, clients, rate, space, allSpaces };
         duration.Validators.Add(CheckTime);
         node.AddTo(command);
         command.SetAction((parsed, cancellation) => node.RunAsync(parsed, async (connection, output) =>
         {
             using var signals = new StopSignals(cancellation);
-            var load = new VerifyLoad(parsed.GetValue(clients), parsed.GetValue(rate));
+            var load = new VerifyLoad(
+                parsed.GetValue(clients), parsed.GetValue(rate), new SpaceChoice(parsed.GetValue(space) ?? [], parsed.GetValue(allSpaces)));
             var time = parsed.GetValue(duration) is { } text ? ReadTime(text) : null;
             using var display = new VerifyDisplay(output, TimeProvider.System);
             return await RunAsync(connection, output, display, load, time, signals.Token);

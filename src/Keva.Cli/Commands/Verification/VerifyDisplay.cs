@@ -24,15 +24,20 @@ internal sealed class VerifyDisplay : IDisposable
 
     public RunTime Time { get; }
 
-    public void ShowBeginning(string? cluster, IReadOnlyList<VerifiedNode> nodes, VerifyLoad load, string prefix)
+    public void ShowBeginning(string? cluster, IReadOnlyList<VerifiedNode> nodes, VerifyLoad load, RunScope scope)
     {
         var whole = cluster is null ? "a cluster" : $"the cluster '{cluster}'";
         ShowText(string.Create(
             CultureInfo.InvariantCulture,
             $"Verifying {whole}: "
             + $"{load.Clients} clients send up to {load.Rate} requests a second to {string.Join(", ", nodes.Select(node => node.Name))}."));
-        ShowText($"Their keys begin with {prefix} and are deleted at the end.");
-        ShowText("Kill, pause or disconnect nodes as you like. Ctrl-C ends the run and prints the verdict.");
+        ShowText($"Their keys begin with {RunEvidence.Some(scope.Groups.Select(group => group.Prefix))} and are deleted at the end.");
+        foreach (var line in RunScope.LinesOf(scope.Skipped))
+        {
+            ShowText($"Spaces {line}.");
+        }
+
+        ShowText("Kill, pause or disconnect nodes as you like. Press Ctrl-C to stop.");
     }
 
     public void ShowEnding()
@@ -51,7 +56,7 @@ internal sealed class VerifyDisplay : IDisposable
         if (failure.Ended is { } ended)
         {
             var pause = failure.LongestPause == 0
-                ? "writes did not pause"
+                ? "no pause of writes was seen"
                 : $"writes paused for {RunTime.TextOf(Time.Between(0, failure.LongestPause))}";
             ShowEvent(
                 ended,
@@ -82,12 +87,19 @@ internal sealed class VerifyDisplay : IDisposable
         }
     }
 
-    /// <summary>Shows the progress of the run on a terminal, until cancelled.</summary>
+    /// <summary>Shows the progress on a terminal, and announces when the run has enough answers. Runs until cancelled.</summary>
     public async Task ShowProgressAsync(VerifyTally tally, CancellationToken stop)
     {
         var began = clock.GetTimestamp();
+        var isEnough = false;
         while (!stop.IsCancellationRequested)
         {
+            if (!isEnough && tally.Evidence.Groups.All(group => group is { IsEnough: true, HasMostlyFailed: false }))
+            {
+                isEnough = true;
+                ShowEvent(clock.GetTimestamp(), "enough requests are answered; Ctrl-C ends the run and prints the verdict", Style.Plain);
+            }
+
             lock (gate)
             {
                 progress.Show(() => string.Create(

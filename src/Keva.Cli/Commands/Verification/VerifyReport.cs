@@ -1,5 +1,3 @@
-using System.Globalization;
-
 namespace Keva.Cli.Commands.Verification;
 
 /// <summary>The result of a run.</summary>
@@ -11,21 +9,23 @@ internal enum RunVerdict
     /// <summary>The answers of the cluster violate a guarantee.</summary>
     Broken,
 
-    /// <summary>No answer violates a guarantee, but the check is incomplete, because some answers are missing.</summary>
+    /// <summary>No answer violates a guarantee, but the run has checked too little.</summary>
     Undecided,
 }
 
 /// <summary>What a run has shown.</summary>
 /// <param name="tally">The counts and findings.</param>
+/// <param name="evidence">The basis of the verdict.</param>
 /// <param name="failures">The failures of nodes.</param>
-/// <param name="unread">The members that have failed and answered none of the final reads. They may have lost writes.</param>
 /// <param name="lasted">How long the clients ran.</param>
 /// <param name="notes">What else the user should know.</param>
 /// <param name="time">Converts the timestamps of the run.</param>
 internal sealed class VerifyReport(
-    VerifyTally tally, FailureLog failures, IReadOnlyList<string> unread, TimeSpan lasted, IReadOnlyList<string> notes, RunTime time)
+    VerifyTally tally, RunEvidence evidence, FailureLog failures, TimeSpan lasted, IReadOnlyList<string> notes, RunTime time)
 {
     public VerifyTally Tally => tally;
+
+    public RunEvidence Evidence => evidence;
 
     public FailureLog Failures => failures;
 
@@ -45,9 +45,7 @@ internal sealed class VerifyReport(
             .ThenBy(finding => finding.OperationCount),
     ];
 
-    public RunVerdict Verdict => tally.KeysWithLostWrites + tally.KeysWithWrongAnswers > 0 ? RunVerdict.Broken
-        : Doubts.Any() ? RunVerdict.Undecided
-        : RunVerdict.Held;
+    public RunVerdict Verdict => evidence.Verdict;
 
     public int ExitCode => Verdict switch
     {
@@ -56,34 +54,6 @@ internal sealed class VerifyReport(
         _ => Cli.ExitCode.Undecided,
     };
 
-    /// <summary>The reasons why the run cannot confirm that the cluster has met its guarantees.</summary>
-    public IEnumerable<string> Doubts
-    {
-        get
-        {
-            if (tally.Writes == 0 || tally.Reads == 0)
-            {
-                yield return "the cluster has not answered enough requests";
-            }
-
-            if (tally.Unread > 0)
-            {
-                yield return string.Create(CultureInfo.InvariantCulture, $"no node answered the last reads of {tally.Unread} keys");
-            }
-
-            if (unread.Count > 0)
-            {
-                yield return $"the last reads were not answered by {string.Join(", ", unread)}";
-            }
-
-            if (tally.Undecided > 0)
-            {
-                yield return string.Create(
-                    CultureInfo.InvariantCulture, $"the requests on {tally.Undecided} keys overlap too much to be checked");
-            }
-        }
-    }
-
     public TimeSpan LongestPause => LengthOf(failures.Longest.Length);
 
     public TimeSpan LengthOf(long ticks) => time.Between(0, ticks);
@@ -91,7 +61,8 @@ internal sealed class VerifyReport(
     public object ToJson() => new
     {
         verdict = Verdict.ToString().ToLowerInvariant(),
-        doubts = Doubts,
+        doubts = evidence.Doubts.Select(doubt => doubt.Reason),
+        advice = evidence.Doubts.Select(doubt => doubt.Advice),
         seconds = Seconds(lasted),
         keys = tally.Keys,
         reads = tally.Reads,
@@ -100,6 +71,7 @@ internal sealed class VerifyReport(
         keys_with_lost_writes = tally.KeysWithLostWrites,
         keys_with_wrong_answers = tally.KeysWithWrongAnswers,
         longest_pause = Seconds(LongestPause),
+        longest_pause_unfinished = failures.IsLongestUnfinished,
         failure_count = failures.Count,
         failures = failures.Failures.Select(failure => new
         {
@@ -111,6 +83,10 @@ internal sealed class VerifyReport(
             reason = failure.Reason,
         }),
         findings = Findings.Select(finding => finding.ToJson()),
+        spaces = evidence.Groups
+            .Where(group => group.Space is not null)
+            .Select(group => new { prefix = group.Space, reads = group.Reads, writes = group.Writes, failed_requests = group.Failed }),
+        unchecked_spaces = evidence.Skipped.Select(space => new { prefix = space.Prefix, reason = space.Reason }),
         notes,
     };
 

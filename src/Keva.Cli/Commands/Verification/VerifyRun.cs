@@ -6,9 +6,10 @@ namespace Keva.Cli.Commands.Verification;
 /// <summary>The load that a run puts on the cluster.</summary>
 /// <param name="Clients">How many clients there are.</param>
 /// <param name="Rate">The maximum number of requests per second, for all clients together.</param>
-internal sealed record VerifyLoad(int Clients, int Rate)
+/// <param name="Spaces">The spaces that get a share of the requests.</param>
+internal sealed record VerifyLoad(int Clients, int Rate, SpaceChoice Spaces)
 {
-    public static VerifyLoad Default { get; } = new(Clients: 12, Rate: 200);
+    public static VerifyLoad Default { get; } = new(Clients: 12, Rate: 200, new SpaceChoice([], IsAll: false));
 }
 
 /// <summary>
@@ -17,7 +18,7 @@ internal sealed record VerifyLoad(int Clients, int Rate)
 /// </summary>
 internal sealed class VerifyRun
 {
-    /// <summary>The prefix that the keys of all runs share.</summary>
+    /// <summary>The prefix that the keys of all runs share. In a space, it follows the space's prefix.</summary>
     public const string KeyPrefix = "keva-verify/";
 
     private const int ClientsForKey = 4;
@@ -34,7 +35,7 @@ internal sealed class VerifyRun
     private readonly VerifyDisplay display;
     private readonly TimeProvider clock;
     private readonly string prefix;
-    private readonly KevaClient keva;
+    private readonly Func<KevaClient> connect;
     private readonly NodeRoster nodes;
     private readonly MemberWatch members;
     private readonly VerifyTally tally = new();
@@ -52,10 +53,10 @@ internal sealed class VerifyRun
         this.display = display;
         this.clock = clock;
         prefix = $"{KeyPrefix}{run}/";
-        keva = new KevaClient(connection.ForCluster(RequestTimeout));
+        connect = () => new KevaClient(connection.ForCluster(RequestTimeout));
         nodes = new NodeRoster(load.Clients, clock) { Changed = display.Show };
         members = new MemberWatch(connection, nodes, clock);
-        judge = new KeyJudge(nodes, keva, tally, clock) { Found = display.Show };
+        judge = new KeyJudge(nodes, connect(), tally, clock) { Found = display.Show };
     }
 
     /// <summary>Runs until cancelled, or until the time limit is reached.</summary>
@@ -65,8 +66,9 @@ internal sealed class VerifyRun
     public async Task<VerifyReport> RunAsync(TimeSpan? duration, CancellationToken stop)
     {
         await members.FindAsync(stop);
-        await TryAsync(stop);
-        display.ShowBeginning(members.Cluster, nodes.Nodes, load, prefix);
+        var scope = await RunScope.FindAsync(connect, prefix, load.Spaces, stop);
+        tally.Begin(scope.Groups);
+        display.ShowBeginning(members.Cluster, nodes.Nodes, load, scope);
 
         var began = clock.GetTimestamp();
         using (var end = CancellationTokenSource.CreateLinkedTokenSource(stop))
@@ -76,7 +78,7 @@ internal sealed class VerifyRun
                 end.CancelAfter(time);
             }
 
-            await WorkAsync(end);
+            await WorkAsync(scope.Groups, end);
         }
 
         var (lasted, failures) = (clock.GetElapsedTime(began), nodes.Close());
@@ -84,34 +86,43 @@ internal sealed class VerifyRun
         // A second Ctrl-C skips the remaining final reads.
         using var signals = new StopSignals(CancellationToken.None);
         display.ShowEnding();
-        var unread = await FinishAsync(signals.Token);
-        var leftover = await DeleteAsync(signals.Token);
-        var silent = nodes.Nodes
-            .Where(node => !node.HasServed && !node.HasLastRead)
-            .Select(node => $"{node.Name} was not verified: it has never answered at {node.Url}");
-        return new VerifyReport(tally, failures, unread, lasted, [.. silent, .. leftover], display.Time);
+        var unread = await FinishAsync(scope.Groups[0], signals.Token);
+        var leftover = await Task.WhenAll(scope.Groups.Select(group => DeleteAsync(group.Prefix, signals.Token)));
+        var evidence = tally.Evidence with { Skipped = scope.Skipped, UnreadMembers = unread };
+        return new VerifyReport(tally, evidence, failures, lasted, [.. LimitsOf(scope), .. leftover.OfType<string>()], display.Time);
     }
 
-    /// <summary>Sets, reads and deletes one key before the run, so that the user learns at once if the token lacks a right.</summary>
-    private async Task TryAsync(CancellationToken cancellation)
+    /// <summary>Notes about the parts of the cluster that the run could not reach.</summary>
+    private IEnumerable<string> LimitsOf(RunScope scope)
     {
-        var key = prefix + "0";
-        await keva.SetAsync(key, "0", VerifiedNode.TimeToLive, cancellation);
-        await keva.GetAsync(key, cancellation);
-        await keva.DeletePrefixAsync(prefix, cancellation);
+        foreach (var node in nodes.Nodes.Where(node => !node.HasServed && !node.HasLastRead))
+        {
+            yield return $"{node.Name} was not verified: it has never answered at {node.Url}";
+        }
+
+        if (members.Cluster is null)
+        {
+            yield return "Only the nodes in --address were verified. To find the other nodes, the token needs the right 'operate'.";
+        }
+
+        if (scope.Groups[0].Space is { } space)
+        {
+            yield return $"No key outside the spaces was verified, because {space} is a space.";
+        }
     }
 
-    private async Task WorkAsync(CancellationTokenSource end)
+    private async Task WorkAsync(IReadOnlyList<VerifiedGroup> groups, CancellationTokenSource end)
     {
         var stop = end.Token;
-        var keys = new KeySupply(prefix, Math.Max(1, load.Clients / ClientsForKey));
+        var keysAtOnce = Math.Max(1, load.Clients / ClientsForKey / groups.Count);
+        KeySupply[] supplies = [.. groups.Select(group => new KeySupply(group, keysAtOnce))];
         var pace = TimeSpan.FromSeconds((double)load.Clients / load.Rate);
         var clients = Enumerable.Range(1, load.Clients)
-            .Select(number => new VerifyClient(number, pace, keys, nodes, judge, tally, clock)
+            .Select(number => new VerifyClient(number, pace, supplies, nodes, judge, tally, clock)
                 .RunAsync(() => Interlocked.Increment(ref lastValue), stop));
         Task[] all = [.. clients, members.RunAsync(stop), judge.RunAsync(stop), display.ShowProgressAsync(tally, stop)];
         await Task.WhenAll(all.Select(EndAllIfItFailsAsync));
-        foreach (var key in keys.TakeRest())
+        foreach (var key in supplies.SelectMany(keys => keys.TakeRest()))
         {
             judge.Add(key);
         }
@@ -133,7 +144,7 @@ internal sealed class VerifyRun
 
     /// <summary>Reads all keys for the last time, through all members. Failed members get some time to recover.</summary>
     /// <returns>The names of the members that answered earlier requests but none of these final reads.</returns>
-    private async Task<string[]> FinishAsync(CancellationToken hurry)
+    private async Task<string[]> FinishAsync(VerifiedGroup first, CancellationToken hurry)
     {
         var expected = nodes.Nodes;
         using var end = CancellationTokenSource.CreateLinkedTokenSource(hurry);
@@ -141,7 +152,7 @@ internal sealed class VerifyRun
 
         using var wait = CancellationTokenSource.CreateLinkedTokenSource(hurry);
         wait.CancelAfter(LastPatience);
-        var answers = await Task.WhenAll(expected.Select(node => AnswersAsync(node, wait.Token)));
+        var answers = await Task.WhenAll(expected.Select(node => AnswersAsync(node, first.TrialKey, wait.Token)));
 
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(hurry);
         patience.CancelAfter(LastPatience);
@@ -156,14 +167,14 @@ internal sealed class VerifyRun
 
     /// <summary>Waits until the member answers a read. A member that has never answered is asked only once.</summary>
     /// <returns>Whether the member answers.</returns>
-    private async Task<bool> AnswersAsync(VerifiedNode member, CancellationToken hurry)
+    private async Task<bool> AnswersAsync(VerifiedNode member, string key, CancellationToken hurry)
     {
         while (!hurry.IsCancellationRequested && nodes.Nodes.Contains(member))
         {
             var read = new Operation
             {
                 Client = KeyJudge.LastReader,
-                Key = prefix + "0",
+                Key = key,
                 Kind = OperationKind.Read,
                 Invoked = clock.GetTimestamp(),
             };
@@ -183,19 +194,19 @@ internal sealed class VerifyRun
         return false;
     }
 
-    /// <summary>Deletes all keys.</summary>
-    /// <returns>A note that says why keys remain; empty if all keys were deleted.</returns>
-    private async Task<string[]> DeleteAsync(CancellationToken hurry)
+    /// <summary>Deletes the run's keys in one Raft group.</summary>
+    /// <returns>A note that says why keys remain; null if all keys were deleted.</returns>
+    private async Task<string?> DeleteAsync(string keys, CancellationToken hurry)
     {
         try
         {
-            await keva.DeletePrefixAsync(prefix, hurry);
-            return [];
+            await connect().DeletePrefixAsync(keys, hurry);
+            return null;
         }
         catch (Exception exception) when (exception is KevaException or OperationCanceledException)
         {
             var reason = exception is KevaException failure ? RequestFailure.ReasonOf(failure) : "the run was stopped";
-            return [$"The keys that begin with {prefix} are not deleted: {reason}. 'keva kv delete --prefix {prefix}' deletes them."];
+            return $"The keys that begin with {keys} are not deleted: {reason}. 'keva kv delete --prefix {keys}' deletes them.";
         }
     }
 }

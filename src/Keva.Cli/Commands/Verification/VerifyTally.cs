@@ -13,6 +13,7 @@ internal sealed class VerifyTally
 
     private readonly Lock gate = new();
     private readonly List<VerifyFinding> findings = [];
+    private readonly OrderedDictionary<VerifiedGroup, GroupCounts> groups = [];
 
     /// <summary>Reads with an answer.</summary>
     public long Reads { get; private set; }
@@ -42,13 +43,42 @@ internal sealed class VerifyTally
 
     public IReadOnlyList<VerifyFinding> Findings => findings;
 
-    public void Count(Operation operation)
+    /// <summary>What the run has seen so far.</summary>
+    public RunEvidence Evidence
     {
+        get
+        {
+            lock (gate)
+            {
+                return new RunEvidence([.. groups.Values])
+                {
+                    UnreadKeys = Unread,
+                    UndecidedKeys = Undecided,
+                    BrokenKeys = KeysWithLostWrites + KeysWithWrongAnswers,
+                };
+            }
+        }
+    }
+
+    /// <summary>Names the Raft groups of the run. To be called before the clients begin.</summary>
+    public void Begin(IEnumerable<VerifiedGroup> all)
+    {
+        foreach (var group in all)
+        {
+            groups.Add(group, new GroupCounts(group.Space));
+        }
+    }
+
+    public void Count(VerifiedGroup group, Operation operation)
+    {
+        var failed = operation.IsOutcomeKnown ? 0 : 1;
+        var reads = operation is { IsOutcomeKnown: true, IsWrite: false } ? 1 : 0;
+        var writes = operation is { IsOutcomeKnown: true, IsWrite: true } ? 1 : 0;
         lock (gate)
         {
-            Failed += operation.IsOutcomeKnown ? 0 : 1;
-            Reads += operation is { IsOutcomeKnown: true, IsWrite: false } ? 1 : 0;
-            Writes += operation is { IsOutcomeKnown: true, IsWrite: true } ? 1 : 0;
+            (Reads, Writes, Failed) = (Reads + reads, Writes + writes, Failed + failed);
+            var before = groups[group];
+            groups[group] = before with { Reads = before.Reads + reads, Writes = before.Writes + writes, Failed = before.Failed + failed };
         }
     }
 

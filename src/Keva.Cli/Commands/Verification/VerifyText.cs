@@ -14,6 +14,7 @@ internal sealed class VerifyText(VerifyReport report)
     private static readonly string[] FailureHeadings = ["failed", "node", "served again", "longest pause", "reason"];
 
     private readonly VerifyTally tally = report.Tally;
+    private readonly RunEvidence evidence = report.Evidence;
 
     public string ToText() => string.Join(
         "\n\n", Parts().Select(part => part.Text).Prepend(Columns.Align([.. Facts().Select(fact => new[] { fact.Label, fact.Text })])));
@@ -33,23 +34,30 @@ internal sealed class VerifyText(VerifyReport report)
     {
         yield return report.Verdict switch
         {
+            RunVerdict.Held when evidence.Skipped.Count > 0 =>
+                ("verdict", "everything held for the checked keys, but spaces were left out", TerminalTable.Good),
             RunVerdict.Held => ("verdict", "everything held", TerminalTable.Good),
             RunVerdict.Broken => ("verdict", "A PROMISE WAS BROKEN", TerminalTable.Bad),
-            _ => ("verdict", $"NOT CERTAIN: {string.Join("; ", report.Doubts)}", TerminalTable.Doubtful),
+            _ => ("verdict", $"NOT CERTAIN: {string.Join("; ", evidence.Doubts.Select(doubt => doubt.Reason))}", TerminalTable.Doubtful),
         };
-        yield return tally.KeysWithLostWrites > 0
-            ? ("writes", Say($"LOST: acknowledged writes of {tally.KeysWithLostWrites} keys are gone"), TerminalTable.Bad)
-            : ("writes", Say($"none of {tally.Writes} acknowledged writes was lost"), Style.Plain);
-        var wrong = tally.KeysWithLostWrites + tally.KeysWithWrongAnswers;
-        yield return wrong > 0
-            ? ("reads", Say($"NOT LINEARIZABLE: the answers about {wrong} of {tally.Keys} keys contradict each other"), TerminalTable.Bad)
-            : ("reads", Say($"linearizable: {tally.Reads} reads returned the latest value"), Style.Plain);
-        yield return ("pauses", Say($"at most {RunTime.TextOf(report.LongestPause)} without an acknowledged write"), Style.Plain);
+        foreach (var (number, doubt) in evidence.Doubts.Where(_ => report.Verdict == RunVerdict.Undecided).Index())
+        {
+            yield return (number == 0 ? "to do" : "", doubt.Advice, Style.Plain);
+        }
+
+        yield return ("writes", Writes(), tally.KeysWithLostWrites > 0 ? TerminalTable.Bad : Style.Plain);
+        yield return ("reads", Reads(), evidence.BrokenKeys > 0 ? TerminalTable.Bad : Style.Plain);
+        foreach (var (number, line) in Spaces().Index())
+        {
+            yield return (number == 0 ? "spaces" : "", line, Style.Plain);
+        }
+
+        yield return ("pauses", Pauses(), Style.Plain);
         yield return (
             "failures",
             report.Failures.Count switch
             {
-                0 => "no node failed",
+                0 => "none was seen, so the run does not show how the cluster handles failures",
                 1 => "one node failed once",
                 var count => Say($"nodes failed {count} times"),
             },
@@ -59,6 +67,33 @@ internal sealed class VerifyText(VerifyReport report)
             Say($"{RunTime.TextOf(report.Lasted)}, {tally.Keys} keys, {tally.Failed} requests without an answer or with an error"),
             Style.Plain);
     }
+
+    // Nobody can check a write that is overwritten before a read. So even the best result is that no loss was found.
+    private string Writes() =>
+        tally.KeysWithLostWrites > 0 ? Say($"LOST: acknowledged writes of {tally.KeysWithLostWrites} keys are gone")
+        : tally.Writes == 0 ? "not checked: no write was acknowledged"
+        : report.Verdict == RunVerdict.Held ? Say($"no loss found among {tally.Writes} acknowledged writes")
+        : Say($"not certain: {tally.Writes} writes were acknowledged");
+
+    private string Reads() =>
+        evidence.BrokenKeys > 0
+            ? Say($"NOT LINEARIZABLE: the answers about {evidence.BrokenKeys} of {tally.Keys} keys contradict each other")
+        : tally.Reads == 0 ? "not checked: no read was answered"
+        : report.Verdict == RunVerdict.Held ? Say($"linearizable: {tally.Reads} reads returned the latest value")
+        : Say($"not certain: {tally.Reads} reads were answered");
+
+    private IEnumerable<string> Spaces()
+    {
+        string[] used = [.. evidence.Groups.Select(group => group.Space).OfType<string>()];
+        var skipped = RunScope.LinesOf(evidence.Skipped);
+        return used.Length > 0 ? skipped.Prepend($"test keys in {RunEvidence.Some(used)}") : skipped;
+    }
+
+    private string Pauses() =>
+        tally.Writes == 0 ? "not measured: no write was acknowledged"
+        : report.Failures.IsLongestUnfinished ? $"no acknowledged write in the last {RunTime.TextOf(report.LongestPause)} of the run"
+            + (evidence.Groups.Count > 1 ? ", in at least one Raft group" : "")
+        : $"at most {RunTime.TextOf(report.LongestPause)} without an acknowledged write";
 
     private IEnumerable<(string Text, Style Style)> Parts()
     {
@@ -94,7 +129,7 @@ internal sealed class VerifyText(VerifyReport report)
         report.Time.TextOf(failure.Began),
         failure.WasLeader ? $"{failure.Node} (leader)" : failure.Node,
         failure.Ended is { } ended ? "after " + RunTime.TextOf(report.Time.Between(failure.Began, ended)) : "not yet",
-        failure.LongestPause == 0 ? "none" : RunTime.TextOf(report.LengthOf(failure.LongestPause)),
+        failure.LongestPause == 0 ? "none seen" : RunTime.TextOf(report.LengthOf(failure.LongestPause)),
         failure.Reason,
     ];
 

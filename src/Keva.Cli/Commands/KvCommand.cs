@@ -20,8 +20,8 @@ internal static class KvCommand
         """;
 
     private const string SetDescription = """
-        Sets a key, and prints the revision of the change. When the command returns, a majority of the voters has the change on disk.
-        Exits with 5 if the condition of --if-revision or --create does not hold.
+        Sets a key, and prints the revision of the change. When the command returns, a majority of the key's replicas has the change on
+        disk. Exits with 5 if the condition of --if-revision or --create does not hold.
 
         Example:
           keva kv set greeting hello

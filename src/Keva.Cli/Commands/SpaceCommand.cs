@@ -9,8 +9,9 @@ namespace Keva.Cli.Commands;
 internal static class SpaceCommand
 {
     private const string CreateDescription = """
-        Gives all keys with the given prefix a Raft group of their own, on three nodes. Such a prefix is called a space. The command fails
-        if a key with the prefix already exists. Once the cluster has a space, its nodes cannot be downgraded to an older release.
+        Gives all keys with the given prefix a Raft group of their own, on three nodes. Such a prefix is called a space. A space survives
+        the failure of one node. The command fails if a key with the prefix already exists. Once the cluster has a space, its nodes cannot
+        be downgraded to an older release.
 
         Example:
           keva space create cache/
@@ -31,8 +32,9 @@ internal static class SpaceCommand
         """;
 
     private const string MoveDescription = """
-        Moves a replica of a space to another node, and waits until the move is complete. Clients notice nothing. The cluster moves replicas
-        automatically when nodes join or leave, so use this command only to take load off a node.
+        Moves a replica of a space to another node, and waits until the move is complete. The space keeps serving, but a request through
+        the old node may time out. The cluster moves replicas automatically when nodes join or leave, so use this command only to take load
+        off a node.
 
         Example:
           keva space move cache/ --from host1 --to host4

@@ -14,6 +14,8 @@ internal static class ClusterMemberCommands
         could not survive the failure of one voter, the command needs --yes. If the remaining voters would have no working majority, the
         command fails even with --yes.
 
+        Check 'keva space list' first: a space that keeps fewer than two running replicas loses its majority for good.
+
         Example:
           keva cluster leave --address http://127.0.0.1:3802 --yes
         """;
@@ -22,6 +24,8 @@ internal static class ClusterMemberCommands
         Removes a member from the cluster. If the member is still running, it stops. If the remaining cluster could not survive the failure
         of one voter, the command needs --yes. If the remaining voters would have no working majority, the command fails even with --yes.
 
+        Check 'keva space list' first: a space that keeps fewer than two running replicas loses its majority for good.
+
         Example:
           keva cluster remove host3 --yes
         """;
@@ -29,12 +33,16 @@ internal static class ClusterMemberCommands
     private const string DownDescription = """
         Removes a member that has failed. If the member still answers, the command refuses to remove it.
 
+        Check 'keva space list' first: a space that keeps fewer than two running replicas loses its majority for good.
+
         Example:
           keva cluster down host3
         """;
 
     private const string DownUnreachableDescription = """
         Removes all members that have failed.
+
+        Check 'keva space list' first: a space that keeps fewer than two running replicas loses its majority for good.
 
         Example:
           keva cluster down-unreachable

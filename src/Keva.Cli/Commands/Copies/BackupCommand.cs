@@ -12,10 +12,11 @@ namespace Keva.Cli.Commands.Copies;
 internal static class BackupCommand
 {
     private const string Description = """
-        Writes a backup file with all data as it was at one revision. The cluster keeps serving requests meanwhile. The backup includes
-        every write that was acknowledged before the backup began. It contains the access tokens, and the keys with their revisions and
-        times to live. It contains no sessions, and no keys that are bound to a session. An existing file is replaced only when the new
-        backup is complete. 'keva restore' makes a new cluster from a backup.
+        Writes a backup file with all data. The cluster keeps serving requests meanwhile. The backup includes every write that was
+        acknowledged before the backup began. Without spaces, it shows the data at one revision. Each space is read at a different moment.
+        The backup contains the access tokens, and the keys with their revisions and times to live. It contains no sessions, and no keys
+        that are bound to a session. An existing file is replaced only when the new backup is complete. 'keva restore' makes a new cluster
+        from a backup.
 
         With --working-directory, the command reads the data of a stopped node, instead of asking a running node. The cluster need not be
         running. Such a backup contains a space (see 'keva space') only if that node has a replica of the space.

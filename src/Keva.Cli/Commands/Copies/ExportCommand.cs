@@ -10,7 +10,7 @@ internal static class ExportCommand
     private const string Description = """
         Prints keys with their values as JSON, one per line: {"key":"a","val":"1"}. A value that is not text appears as base64, in the
         property val64. A key that expires also has the property ttl. 'keva import' reads this output. If keys change during the export,
-        the output may have their old or their new values. For a consistent copy of all data at one revision, use 'keva backup'.
+        the output may have their old or their new values. For a consistent copy, use 'keva backup'.
 
         Example:
           keva export users/

@@ -23,9 +23,8 @@ internal static class RestoreCommand
         empty. If the command is interrupted, run it again.
 
         With --space, the command makes no new cluster. Instead, it writes the keys of one space (see 'keva space') into a running cluster.
-        The space must exist and be empty. If the backup has more keys than one node can hold, first restore it without the keys of its
-        spaces. To skip a space's keys, pass its prefix to --without. When all nodes have joined, create the spaces, and restore each with
-        --space.
+        The space must exist and be empty, and its keys get new revisions. To get a cluster's spaces back, first restore the backup without
+        their keys: pass each space's prefix to --without. When all nodes have joined, create the spaces, and restore each with --space.
 
         Example:
           keva restore nightly.backup --working-directory ./restored1 --node-identity host1

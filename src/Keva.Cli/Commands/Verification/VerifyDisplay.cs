@@ -55,12 +55,11 @@ internal sealed class VerifyDisplay : IDisposable
     {
         if (failure.Ended is { } ended)
         {
-            var pause = failure.LongestPause == 0
-                ? "no pause of writes was seen"
-                : $"writes paused for {RunTime.TextOf(Time.Between(0, failure.LongestPause))}";
+            // A pause is known only when it ends. The node may answer a read before that, so zero does not mean that writes went on.
+            var pause = failure.LongestPause == 0 ? "" : $"; writes paused for {RunTime.TextOf(Time.Between(0, failure.LongestPause))}";
             ShowEvent(
                 ended,
-                $"{failure.Node} serves again after {RunTime.TextOf(Time.Between(failure.Began, ended))}; {pause}",
+                $"{failure.Node} serves again after {RunTime.TextOf(Time.Between(failure.Began, ended))}{pause}",
                 TerminalTable.Good);
         }
         else

@@ -10,9 +10,9 @@ using Microsoft.Extensions.Logging;
 namespace Keva.Node.Copies;
 
 /// <summary>
-/// <c>GET /v1/backup</c>: sends the store's data as it was at a single revision. Records that are valid only in this cluster, such as
-/// sessions, are left out. The data is in the format of <see cref="BackupFormat"/>. Like snapshots for followers, the backup is read from
-/// the checkpoint. So no request waits for the backup, and only one chunk at a time is in memory.
+/// <c>GET /v1/backup</c>: sends the data of each Raft group as it was at one revision of that group. Records that are valid only in this
+/// cluster, such as sessions, are left out. The data is in the format of <see cref="BackupFormat"/>. Like snapshots for followers, the
+/// backup is read from the checkpoint. So no request waits for the backup, and only one chunk at a time is in memory.
 /// </summary>
 /// <param name="open">Opens a snapshot of the store.</param>
 /// <param name="service">Gives the cluster's name and id, and this node's name.</param>

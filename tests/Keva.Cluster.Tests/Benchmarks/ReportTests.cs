@@ -5,6 +5,7 @@ using Keva.Benchmarks.Scenarios;
 namespace Keva.Cluster.Tests.Benchmarks;
 
 /// <summary>The calculations in the benchmark's report. Readers would not notice a wrong ratio.</summary>
+[Trait(Tier.Name, Tier.Quick)]
 public sealed class ReportTests
 {
     private const string Release = "keva@1a7bae7";

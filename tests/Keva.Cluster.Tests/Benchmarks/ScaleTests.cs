@@ -7,6 +7,7 @@ using Keva.Cluster.Tests.Harness;
 namespace Keva.Cluster.Tests.Benchmarks;
 
 /// <summary>The comparison of nine nodes with three. Ordinary directories stand in for cgroups.</summary>
+[Trait(Tier.Name, Tier.Quick)]
 public sealed class ScaleTests
 {
     [Fact]

@@ -3,6 +3,7 @@ using Keva.Cli.Commands.Verification;
 namespace Keva.Cluster.Tests.Verification;
 
 /// <summary>The pauses between acknowledged writes, and the failures that have caused them. The moments are milliseconds.</summary>
+[Trait(Tier.Name, Tier.Quick)]
 public sealed class FailureLogTests
 {
     private readonly FailureLog log = new(ticksPerSecond: 1000);

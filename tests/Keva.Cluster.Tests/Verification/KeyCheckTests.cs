@@ -4,6 +4,7 @@ using Keva.Linearizability;
 namespace Keva.Cluster.Tests.Verification;
 
 /// <summary>The history of a key shows whether a write was lost or a read was wrong.</summary>
+[Trait(Tier.Name, Tier.Quick)]
 public sealed class KeyCheckTests
 {
     private const string Key = "k";

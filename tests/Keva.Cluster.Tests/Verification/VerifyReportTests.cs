@@ -6,6 +6,7 @@ using Keva.Linearizability;
 namespace Keva.Cluster.Tests.Verification;
 
 /// <summary>The verdict of <c>keva verify</c>, and each line of its report, claim only what the run has checked.</summary>
+[Trait(Tier.Name, Tier.Quick)]
 public sealed class VerifyReportTests
 {
     private static readonly GroupCounts Enough = new(Space: null, Reads: 100, Writes: 100);

@@ -8,6 +8,7 @@ public sealed partial class PageLinkTests
     public static TheoryData<string> Pages => new(
         Directory.GetFiles(Repository.PathOf("docs"), "*.md", SearchOption.AllDirectories)
             .Append(Repository.PathOf("README.md"))
+            .Append(Repository.PathOf("CONTRIBUTING.md"))
             .Append(Repository.PathOf("tests", "Keva.Simulator", "Planted", "README.md"))
             .Select(path => Path.GetRelativePath(Repository.Root, path)));
 

@@ -19,14 +19,14 @@ internal static class Budgets
     /// <summary>The ratios are those in docs/PERFORMANCE.md.</summary>
     private static readonly Budget[] AgainstEtcd =
     [
-        OverEtcd("writes, 64 connections: throughput", "write-64", Metric.Throughput, measured: 1.5),
-        OverEtcd("writes, 64 connections: p99", "write-64", Metric.P99, measured: 0.7),
-        OverEtcd("reads at the leader, 64 connections: throughput", "read-leader-64", Metric.Throughput, measured: 2.4),
-        OverEtcd("reads at a follower, 64 connections: throughput", "read-follower-64", Metric.Throughput, measured: 2.4),
-        OverEtcd("writes, 64 separate clients: throughput", "write-64-single", Metric.Throughput, measured: 1.5),
-        OverEtcd("reads at the leader, 64 separate clients: throughput", "read-leader-64-single", Metric.Throughput, measured: 2.4),
-        OverEtcd("reads at a follower, 64 separate clients: throughput", "read-follower-64-single", Metric.Throughput, measured: 2.4),
-        OverEtcd("writes, 1 connection: p50", "write-1", Metric.P50, measured: 0.78),
+        OverEtcd("writes, 64 connections: throughput", "write-64", Metric.Throughput, measured: 1.70),
+        OverEtcd("writes, 64 connections: p99", "write-64", Metric.P99, measured: 0.48),
+        OverEtcd("reads at the leader, 64 connections: throughput", "read-leader-64", Metric.Throughput, measured: 2.64),
+        OverEtcd("reads at a follower, 64 connections: throughput", "read-follower-64", Metric.Throughput, measured: 2.42),
+        OverEtcd("writes, 64 separate clients: throughput", "write-64-single", Metric.Throughput, measured: 1.61),
+        OverEtcd("reads at the leader, 64 separate clients: throughput", "read-leader-64-single", Metric.Throughput, measured: 2.57),
+        OverEtcd("reads at a follower, 64 separate clients: throughput", "read-follower-64-single", Metric.Throughput, measured: 2.81),
+        OverEtcd("writes, 1 connection: p50", "write-1", Metric.P50, measured: 0.89),
         OverEtcd("failover: median", FailoverScenario.Failover, Metric.Failover, measured: 0.53),
         Ratio("reads at the leader, 64 connections: throughput", "read-leader-64", Metric.Throughput, Bare, AtLeast(0.5)),
     ];

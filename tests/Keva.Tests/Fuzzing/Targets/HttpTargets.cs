@@ -22,7 +22,8 @@ internal static class HttpTargets
     [
         new FuzzTarget("HTTP command", ReadCommand, CommandJson.Corpus)
         {
-            Covers = ["JsonCommandParser.TryParse"],
+            // The obsolete KevaCommandParser only calls JsonCommandParser.
+            Covers = ["JsonCommandParser.TryParse", "KevaCommandParser.TryParse"],
             Tokens = CommandJson.Tokens,
             Generate = CommandJson.Generate,
             Limits = new FuzzLimits { BytesPerByte = 64 },

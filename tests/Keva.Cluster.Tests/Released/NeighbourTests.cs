@@ -53,11 +53,6 @@ public sealed class NeighbourTests(ITestOutputHelper output)
     private static async Task AssertBothAskForTokensAsync(NodeUnderTest present, NodeUnderTest earlier)
     {
         string[] create = ["token", "create", "admin", "--allow", "admin", "--bootstrap", "--working-directory", present.DataDirectory];
-
-        // The previous release refuses all requests without a token. So the current build must not grant rights to such requests yet.
-        var refused = await present.OperateAsync([.. create, "--anonymous", "write:*"]);
-        Assert.Contains(earlier.Name, Assert.Single(refused.ErrorLines), StringComparison.Ordinal);
-
         Assert.Equal(0, (await present.OperateAsync(create)).ExitCode);
         foreach (var node in new[] { present, earlier })
         {

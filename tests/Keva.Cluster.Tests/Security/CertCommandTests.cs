@@ -40,10 +40,11 @@ public sealed class CertCommandTests : IDisposable
                 "3 of 3 voters serve",
                 (await SucceedsAsync("cluster", "status", "--address", address, "--ca", "certs/ca.pem")).Output,
                 StringComparison.Ordinal);
-            Assert.Contains(
-                "everything held",
-                (await SucceedsAsync("verify", "--duration", "1s", "--address", address, "--ca", "certs/ca.pem")).Output,
-                StringComparison.Ordinal);
+            await using var verify = KevaProcess.Start(["verify", "--address", address, "--ca", "certs/ca.pem"], directory: directory.Path);
+            await Eventually.BecomesTrueAsync(
+                () => verify.HasExited || verify.Output.Contains("enough requests", StringComparison.Ordinal), "verify has enough answers");
+            verify.Send(UnixSignal.Interrupt);
+            Assert.True((await verify.WaitForEndAsync()).ExitCode == 0, verify.Output + verify.Errors);
             Assert.Equal(
                 "keva: This node takes only HTTPS: use its address with https://.\n",
                 (await RunAsync("kv", "get", "greeting", "--address", $"http://localhost:{ports[3]}")).Errors);

@@ -1,4 +1,5 @@
 using System.Net.Security;
+using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
 
 namespace Keva.Client.Requests;
@@ -7,6 +8,12 @@ namespace Keva.Client.Requests;
 internal sealed record ClientSettings(
     Uri[] Nodes, string? Token, X509Certificate2Collection? Authorities, TimeSpan Timeout, HttpMessageHandler? Handler)
 {
+    /// <summary>How long a TCP connection may take. Even a busy machine accepts one at once.</summary>
+    public static readonly TimeSpan TcpTimeout = TimeSpan.FromSeconds(2);
+
+    // A TLS handshake needs processor time on both sides, so it takes longer on a busy machine.
+    private static readonly TimeSpan TcpAndTlsTimeout = TimeSpan.FromSeconds(15);
+
     // The size limit for the file of certificate authorities. Nodes have the same limit.
     private const int MostAuthorityBytes = 1024 * 1024;
 
@@ -46,7 +53,8 @@ internal sealed record ClientSettings(
     /// </summary>
     public SocketsHttpHandler CreateHandler() => new()
     {
-        ConnectTimeout = TimeSpan.FromSeconds(2),
+        ConnectCallback = ConnectAsync,
+        ConnectTimeout = TcpAndTlsTimeout,
         PooledConnectionLifetime = ConnectionLifetime,
         UseProxy = false,
         UseCookies = false,
@@ -60,6 +68,28 @@ internal sealed record ClientSettings(
         RemoteCertificateValidationCallback = (connection, certificate, chain, errors) =>
             UntrustedCertificateException.Judge(connection, certificate, chain, errors, AuthorityPlace),
     };
+
+    private static async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken cancellation)
+    {
+        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        limit.CancelAfter(TcpTimeout);
+        try
+        {
+            await socket.ConnectAsync(context.DnsEndPoint, limit.Token).ConfigureAwait(false);
+            return new NetworkStream(socket, ownsSocket: true);
+        }
+        catch (Exception exception)
+        {
+            socket.Dispose();
+            if (exception is OperationCanceledException && !cancellation.IsCancellationRequested)
+            {
+                throw new SocketException((int)SocketError.TimedOut);
+            }
+
+            throw;
+        }
+    }
 
     private static string? Variable(string name) => Environment.GetEnvironmentVariable(name) is { Length: > 0 } value ? value : null;
 

@@ -16,8 +16,6 @@ internal sealed class BlockingHandler(ClientSettings settings) : HttpMessageHand
     /// </summary>
     public static readonly HttpRequestOptionsKey<TimeSpan> Patience = new("Keva.Patience");
 
-    private static readonly TimeSpan LongestConnect = TimeSpan.FromSeconds(2);
-
     private readonly IdleConnections idle = new(settings.ConnectionLifetime);
 
     /// <summary>The task is complete when this method returns.</summary>
@@ -98,7 +96,10 @@ internal sealed class BlockingHandler(ClientSettings settings) : HttpMessageHand
         try
         {
             connection = TimedConnection.Open(
-                node.IdnHost, node.Port, Math.Min(end, Environment.TickCount64 + (long)LongestConnect.TotalMilliseconds), cancellation);
+                node.IdnHost,
+                node.Port,
+                Math.Min(end, Environment.TickCount64 + (long)ClientSettings.TcpTimeout.TotalMilliseconds),
+                cancellation);
             connection.End = end;
             return new BlockingConnection(
                 connection, node.Scheme == Uri.UriSchemeHttps ? Secure(connection, node.IdnHost, cancellation) : connection);

@@ -1,0 +1,54 @@
+using System.Net;
+using System.Net.Sockets;
+using Keva.Client;
+using Keva.Client.Requests;
+
+namespace Keva.Tests.Clients;
+
+/// <summary>The client gives up soon on a machine that does not answer, but waits for a node that is only busy.</summary>
+public sealed class ConnectTimeoutTests : IDisposable
+{
+    private readonly Socket listener = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+    private readonly HttpClient http = new(ClientSettings.Of(new KevaClientOptions()).CreateHandler());
+
+    public ConnectTimeoutTests()
+    {
+        listener.Bind(new IPEndPoint(IPAddress.Loopback, 0));
+        listener.Listen(backlog: 1);
+    }
+
+    private Uri Url => new($"https://{listener.LocalEndPoint}/");
+
+    public void Dispose()
+    {
+        http.Dispose();
+        listener.Dispose();
+    }
+
+    [Fact]
+    public async Task A_TLS_handshake_may_take_longer_than_the_TCP_connection_may()
+    {
+        var request = http.GetAsync(Url);
+        using var accepted = await listener.AcceptAsync();
+
+        // A slow server, whose late answer is no handshake.
+        await Task.Delay(ClientSettings.TcpTimeout * 1.25);
+        await accepted.SendAsync("HTTP/1.1 400 Bad Request\r\n\r\n"u8.ToArray());
+
+        var failure = await Assert.ThrowsAsync<HttpRequestException>(() => request);
+        Assert.Equal(HttpRequestError.SecureConnectionError, failure.HttpRequestError);
+    }
+
+    [Fact]
+    public async Task A_machine_that_accepts_no_connection_is_a_connection_error()
+    {
+        // Once its backlog is full, the listener ignores or refuses further connections.
+        var others = Enumerable.Range(0, 4).Select(_ => new TcpClient()).ToList();
+        others.ForEach(other => _ = other.ConnectAsync((IPEndPoint)listener.LocalEndPoint!));
+
+        var failure = await Assert.ThrowsAsync<HttpRequestException>(() => http.GetAsync(Url));
+
+        others.ForEach(other => other.Dispose());
+        Assert.Equal(HttpRequestError.ConnectionError, failure.HttpRequestError);
+    }
+}

@@ -60,9 +60,20 @@ public sealed record Transaction(ImmutableArray<Condition> If, ImmutableArray<Tr
     /// </summary>
     public bool IsKeptInBrief { get; init; }
 
-    public long ContentBytes { get; } =
-        If.Sum(condition => (long)condition.Key.Length + condition.Value.Length)
-        + Then.Concat(Else).Sum(step => (long)step.Key.Length + step.Value.Length);
+    // Computed on each call: a stored sum would be wrong in a copy that "with" gives other steps.
+    public long ContentBytes
+    {
+        get
+        {
+            var bytes = BytesOf(Then) + BytesOf(Else);
+            foreach (var condition in If)
+            {
+                bytes += (long)condition.Key.Length + condition.Value.Length;
+            }
+
+            return bytes;
+        }
+    }
 
     /// <summary>
     /// The bytes of the transaction in the log, without the time and the idempotency key. The store uses a hash of these bytes to check
@@ -84,4 +95,15 @@ public sealed record Transaction(ImmutableArray<Condition> If, ImmutableArray<Tr
         new([condition], [step], [TransactionStep.Get(step.Key)]);
 
     public byte[] Encode(ProposalOrigin origin) => CommandCodec.Encode(origin, this);
+
+    private static long BytesOf(ImmutableArray<TransactionStep> steps)
+    {
+        var bytes = 0L;
+        foreach (var step in steps)
+        {
+            bytes += (long)step.Key.Length + step.Value.Length;
+        }
+
+        return bytes;
+    }
 }

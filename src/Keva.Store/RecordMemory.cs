@@ -27,7 +27,14 @@ internal sealed class RecordMemory
     // could stay unused.
     private const int LargestRecord = LargestSegment / 8;
 
+    // One search through all segments chooses this share of them for cleaning. So the search costs each cleaned segment the same time,
+    // however large the state is.
+    private const int SegmentsPerChoice = 16;
+
     private readonly Dictionary<byte[], Segment> segments = new(ReferenceEqualityComparer.Instance);
+
+    // The segments to clean next, the emptiest first.
+    private readonly LinkedList<Segment> toClean = [];
     private Segment? current;
     private long capacity;
     private long usedBytes;
@@ -75,11 +82,11 @@ internal sealed class RecordMemory
         }
     }
 
-    /// <summary>Moves the records that are still in use from the emptiest segment to the segment that is being filled.</summary>
+    /// <summary>Moves the records that are still in use from one of the emptiest segments to the segment that is being filled.</summary>
     /// <param name="records">All records that are in use.</param>
     public void Clean(KeyValueMap records)
     {
-        var emptiest = Emptiest();
+        var emptiest = NextToClean();
         if (emptiest is null)
         {
             return;
@@ -126,23 +133,28 @@ internal sealed class RecordMemory
         return at;
     }
 
-    private Segment? Emptiest()
+    private Segment? NextToClean()
     {
-        Segment? emptiest = null;
-        foreach (var segment in segments.Values)
+        if (toClean.Count == 0)
         {
-            if (segment != current && (emptiest is null || segment.IdleBytes > emptiest.IdleBytes))
+            var emptiestFirst = segments.Values.Where(segment => segment != current).OrderByDescending(segment => segment.IdleBytes);
+            foreach (var segment in emptiestFirst.Take(1 + (segments.Count / SegmentsPerChoice)))
             {
-                emptiest = segment;
+                segment.PlaceInQueue = toClean.AddLast(segment);
             }
         }
 
-        return emptiest;
+        return toClean.First?.Value;
     }
 
     private void Forget(Segment segment)
     {
         segments.Remove(segment.Bytes);
+        if (segment.PlaceInQueue is { } place)
+        {
+            toClean.Remove(place);
+        }
+
         capacity -= segment.Bytes.Length;
 
         // Collections of the oldest generation are rare. Between two such collections, abandoned segments could pile up until they take as
@@ -164,6 +176,9 @@ internal sealed class RecordMemory
 
         /// <summary>The total size of the records in this segment that are still in use.</summary>
         public int UsedBytes { get; set; }
+
+        /// <summary>Null unless the segment has been chosen for cleaning.</summary>
+        public LinkedListNode<Segment>? PlaceInQueue { get; set; }
 
         public int IdleBytes => Bytes.Length - UsedBytes;
     }

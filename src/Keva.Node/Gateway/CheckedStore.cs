@@ -1,0 +1,36 @@
+using Keva.Node.Watching;
+using Keva.Store.Commands;
+
+namespace Keva.Node.Gateway;
+
+/// <summary>The store as clients get it, over HTTP or in the same process. It refuses the requests that break a rule.</summary>
+internal sealed class CheckedStore(IKeyValueStore store, RequestRules rules) : IKeyValueStore
+{
+    public ClusterView View => store.View;
+
+    public Task<WriteOutcome> SetAsync(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value, WriteRouting routing = WriteRouting.Forward) =>
+        rules.CheckSet(key.Span, value.Span) is { } failure ? RefuseAsync(failure) : store.SetAsync(key, value, routing);
+
+    public Task<WriteOutcome> DeleteAsync(ReadOnlyMemory<byte> key, WriteRouting routing = WriteRouting.Forward) =>
+        rules.CheckDelete(key.Span) is { } failure ? RefuseAsync(failure) : store.DeleteAsync(key, routing);
+
+    public Task<WriteOutcome> TransactAsync(Transaction transaction, WriteRouting routing = WriteRouting.Forward) =>
+        rules.CheckTransaction(transaction) is { } failure ? RefuseAsync(failure) : store.TransactAsync(transaction, routing);
+
+    public Task<ReadOutcome> GetAsync(ReadOnlyMemory<byte> key, ReadConsistency consistency = ReadConsistency.Linearizable) =>
+        rules.CheckRead(key.Span, consistency) is { } failure
+            ? Task.FromResult(new ReadOutcome(failure, false, default, 0, 0, consistency, null))
+            : store.GetAsync(key, consistency);
+
+    public Task<ListOutcome> ListAsync(KeyRange range, ReadConsistency consistency = ReadConsistency.Linearizable) =>
+        rules.CheckList(range, consistency) is { } failure
+            ? Task.FromResult(new ListOutcome { Error = failure, Served = consistency })
+            : store.ListAsync(range, consistency);
+
+    public Task<KeyWatch> WatchAsync(ReadOnlyMemory<byte> prefix, long? since = null, CancellationToken cancellation = default) =>
+        rules.CheckPrefix(prefix.Span) is { } failure
+            ? Task.FromResult(KeyWatch.Refused(failure))
+            : store.WatchAsync(prefix, since, cancellation);
+
+    private static Task<WriteOutcome> RefuseAsync(KevaFailure failure) => Task.FromResult(new WriteOutcome(failure, 0, false, default));
+}

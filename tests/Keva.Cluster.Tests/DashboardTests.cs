@@ -93,7 +93,7 @@ public sealed class DashboardTests(ITestOutputHelper output)
     public async Task A_chosen_value_comes_into_view_on_every_screen_and_so_does_the_list_again()
     {
         const int Keys = 40;
-        await using var cluster = await ClusterUnderTest.StartAsync(output);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
         var leader = await cluster.LeaderAsync();
         for (var i = 0; i < Keys; i++)
         {

@@ -71,7 +71,6 @@ public sealed class SpaceTests(ITestOutputHelper output)
     }
 
     [Fact]
-    [Trait(Tier.Name, Tier.Quick)]
     public async Task As_soon_as_a_space_is_created_every_node_takes_writes_for_it()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 4, settings: FaultScenario.CalmElections);
@@ -132,6 +131,7 @@ public sealed class SpaceTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait(Tier.Name, Tier.Quick)]
     public async Task A_space_that_is_deleted_leaves_its_part_of_the_key_tree_to_group_0()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output);

@@ -99,7 +99,11 @@ internal static class PemText
         {
             var body = text[(text.IndexOf(Dashes, Begin.Length, StringComparison.Ordinal) + Dashes.Length)..text.LastIndexOf(
                 "-----END ", StringComparison.Ordinal)];
-            return X509CertificateLoader.LoadCertificate(Convert.FromBase64String(body));
+            var certificate = X509CertificateLoader.LoadCertificate(Convert.FromBase64String(body));
+
+            // .NET parses these fields only when somebody reads them. Damage must show here, where the error can name the file.
+            _ = (certificate.NotBefore, certificate.NotAfter, certificate.Subject, certificate.Issuer, certificate.Extensions.Count);
+            return certificate;
         }
         catch (Exception exception) when (exception is FormatException or CryptographicException)
         {

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
@@ -23,6 +24,8 @@ public sealed class UnusableCertificateTests
         ["cut off in the middle"] =
             (Text(Certificate + Certificate[..200] + "\n" + Certificate), "block 2 in it has no end; perhaps the file was cut off"),
         ["damaged"] = (Text(Certificate + Certificate.Replace("MII", "AII", StringComparison.Ordinal)), "certificate 2 in it is damaged"),
+        ["a damaged first day"] = (WithDamaged(Own.NotBefore), "certificate 1 in it is damaged"),
+        ["a damaged last day"] = (WithDamaged(Own.NotAfter), "certificate 1 in it is damaged"),
         ["DER"] = (Own.RawData, "it has a certificate in DER, not in PEM; openssl x509 -inform der -in FILE -out NEW writes it in PEM"),
         ["PKCS#12"] = (
             Own.Export(X509ContentType.Pkcs12, "password"),
@@ -124,6 +127,14 @@ public sealed class UnusableCertificateTests
             new PemFile("ca", "ca.pem", ca ?? Text(Ca)))).Message;
 
     private static byte[] Text(string text) => Encoding.UTF8.GetBytes(text);
+
+    private static byte[] WithDamaged(DateTime time)
+    {
+        var bytes = Own.RawData;
+        var digits = Text(time.ToUniversalTime().ToString("yyMMddHHmmss", CultureInfo.InvariantCulture));
+        bytes[bytes.AsSpan().IndexOf(digits) + 2] = (byte)'x';
+        return Text(PemEncoding.WriteString("CERTIFICATE", bytes));
+    }
 
     private static byte[] Bundle() => new X509Certificate2Collection(Own).Export(X509ContentType.Pkcs7)!;
 }

@@ -107,7 +107,8 @@ internal static class HttpTargets
         new FuzzTarget(
             "token record",
             ReadTokenRecord,
-            () => Texts("""{"hash":"aGFzaA==","allow":["read:app/*","admin"],"created":1,"by":"a"}""", "{}", "null"))
+            () => Texts(
+                """{"hash":"aGFzaA==","allow":["read:app/*","admin"],"created":1,"by":"a"}""", """{"hash":"","allow":[]}""", "{}", "null"))
         {
             Covers = ["AccessToken.Read"],
             Tokens = Tokens(

@@ -140,7 +140,9 @@ internal static class SpaceRequests
     /// <param name="now">The time of day on this node.</param>
     public static object? DecodeAnswer(object request, ReadOnlyMemory<byte> bytes, DateTimeOffset now)
     {
-        if (Parse(Wire.Answer.Parser, bytes) is not { } wire || (wire.Failure is { } failed && !Enum.IsDefined((KevaError)failed.Error)))
+        const long MaxAge = long.MaxValue / TimeSpan.TicksPerMicrosecond;
+        if (Parse(Wire.Answer.Parser, bytes) is not { Age: >= -MaxAge and <= MaxAge } wire
+            || (wire.Failure is { } failed && !Enum.IsDefined((KevaError)failed.Error)))
         {
             return null;
         }

@@ -157,6 +157,12 @@ public sealed class SpaceRequestsTests
         Assert.Equal(KevaError.AnswerTooLarge, refused.Error?.Error);
     }
 
+    [Theory]
+    [InlineData("58FFFFFFFFFFFFFFFF7F")]
+    [InlineData("5880808080808080808001")]
+    public void An_answer_whose_age_fits_no_time_span_is_refused(string bytes) =>
+        Assert.Null(SpaceRequests.DecodeAnswer(new ClientRead("a"u8.ToArray(), ReadConsistency.Stale), Convert.FromHexString(bytes), Now));
+
     private static object Exchange(int request, object answer) =>
         SpaceRequests.DecodeAnswer(Requests[request], SpaceRequests.EncodeAnswer(answer, Now), Now + ClockDifference)!;
 }

@@ -57,9 +57,15 @@ internal sealed class Healing(SimulatedCluster cluster, Dice dice)
         }
 
         Await("every node is ready", PatienceWithSnapshot, IsEveryNodeReady);
+
+        // A node that was ready before it fell behind stays ready while it receives a snapshot.
         foreach (var machine in Machines)
         {
-            Demand(machine, $"a write through {machine.Name}", done => Prober.Write(machine, cluster.History.Key(0), done));
+            Demand(
+                machine,
+                $"a write through {machine.Name}",
+                done => Prober.Write(machine, cluster.History.Key(0), done),
+                PatienceWithSnapshot);
         }
 
         foreach (var key in cluster.History.Keys.ToArray())
@@ -263,13 +269,14 @@ internal sealed class Healing(SimulatedCluster cluster, Dice dice)
                         $"{peer.Name} {peer.Node} {peer.PeerAddress} {peer.Status}{(peer.IsJoining ? " joining" : "")}"))));
 
     /// <summary>Repeats a request until it succeeds. A node may refuse requests for a short time after the healing.</summary>
-    private void Demand(SimulatedMachine machine, string what, Action<Action<bool>> request)
+    private void Demand(SimulatedMachine machine, string what, Action<Action<bool>> request, TimeSpan? timeout = null)
     {
-        var deadline = cluster.World.Now + Patience;
+        var limit = timeout ?? Patience;
+        var deadline = cluster.World.Now + limit;
         bool? isDone = null;
         do
         {
-            Require(cluster.World.Now < deadline, Progress, $"{what} within {Patience.TotalSeconds} s: {Describe()}");
+            Require(cluster.World.Now < deadline, Progress, $"{what} within {(int)limit.TotalSeconds} s: {Describe()}");
             isDone = null;
             var begin = cluster.World.Now;
             cluster.World.Execute(() => request(done => isDone = done));

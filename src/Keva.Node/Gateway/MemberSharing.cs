@@ -11,6 +11,7 @@ internal sealed class MemberSharing(MemberOrigins members)
     /// <summary>The prefix of all paths that are only for dashboards.</summary>
     public const string DashboardPath = "/v1/dashboard";
 
+    private const string SpacesPath = "/v1/spaces";
     private const string Methods = "GET, PUT, DELETE";
     private const string AllowedHeaders = "Authorization, If-Match, If-None-Match";
     private const string PreflightSeconds = "600";
@@ -61,6 +62,7 @@ internal sealed class MemberSharing(MemberOrigins members)
     private static bool IsShared(ReadOnlySpan<char> path) =>
         path.StartsWith(StorageEndpoint.PathPrefix, StringComparison.Ordinal)
         || path.SequenceEqual(WatchEndpoint.Path)
+        || path.SequenceEqual(SpacesPath)
         || (path.StartsWith(DashboardPath, StringComparison.Ordinal)
             && (path.Length == DashboardPath.Length || path[DashboardPath.Length] == '/'));
 }

@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Keva.Node.Access;
 using Keva.Node.Gateway.Http;
 using Keva.Tests.Gateway;
@@ -5,7 +6,7 @@ using Keva.Tests.Gateway;
 namespace Keva.Tests.Dashboard;
 
 /// <summary>The members are 127.0.0.1:3801 (host1, the leader), 127.0.0.1:3801 and 127.0.0.1:3802.</summary>
-public sealed class MemberSharingTests : IAsyncLifetime
+public sealed partial class MemberSharingTests : IAsyncLifetime
 {
     private const string Key = "/v1/storage/key/a";
 
@@ -65,8 +66,26 @@ public sealed class MemberSharingTests : IAsyncLifetime
         Assert.Null(gateway.Service["a"]);
     }
 
+    [Fact]
+    public async Task Every_path_that_the_scripts_of_the_page_request_is_shared()
+    {
+        var paths = Directory.GetFiles(Repository.PathOf("src/Keva.Node/Dashboard/Page"), "*.js")
+            .SelectMany(script => ApiPath().Matches(File.ReadAllText(script)))
+            .Select(match => match.Value)
+            .ToArray();
+
+        Assert.Contains("/v1/spaces", paths);
+        foreach (var path in paths)
+        {
+            var preflight = await gateway.SendAsync(
+                "OPTIONS", path, "Origin: http://127.0.0.1:3802\r\nAccess-Control-Request-Method: GET\r\n");
+            Assert.True(preflight.Headers.ContainsKey("access-control-allow-origin"), $"{path} is not shared");
+        }
+    }
+
     [Theory]
     [InlineData("POST", "/")]
+    [InlineData("DELETE", "/v1/spaces/a")]
     [InlineData("POST", "/v1/cluster/leave")]
     [InlineData("GET", "/v1/cluster")]
     [InlineData("GET", "/v1/dashboardx")]
@@ -99,4 +118,7 @@ public sealed class MemberSharingTests : IAsyncLifetime
 
         Assert.Equal("http://keva.example", response.Headers["access-control-allow-origin"]);
     }
+
+    [GeneratedRegex("(?<=})/v1/[a-z/]+", RegexOptions.None, matchTimeoutMilliseconds: 10_000)]
+    private static partial Regex ApiPath();
 }

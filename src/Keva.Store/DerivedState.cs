@@ -28,9 +28,11 @@ internal sealed class DerivedState
 
     public UInt128 HashAt(long revision) => hash.At(revision);
 
-    public void Add(KeyValueRecord record)
+    public void Add(KeyValueRecord record) => Add(record, record.ContentHash);
+
+    public void Add(KeyValueRecord record, UInt128 contentHash)
     {
-        hash.Add(record);
+        hash.Add(contentHash);
         if (record.IsLimited)
         {
             Lifetimes.Add(record);

@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.Security.Cryptography;
 
 namespace Keva.Store;
 
@@ -9,30 +8,22 @@ namespace Keva.Store;
 /// </summary>
 /// <remarks>
 /// A record is a range of bytes in an array, and this struct only points to the range. So no key needs an object of its own, which saves
-/// the garbage collector most of its work once there are millions of keys. The record's hash is computed directly from that range, without
-/// copying it. Layout, little endian:
+/// the garbage collector most of its work once there are millions of keys. The layout exists only in memory. Its numbers have a variable
+/// length (<see cref="Varint"/>):
 /// <code>
-/// released : byte | value length : int32 | content hash : 16 bytes | key length : int32
-/// | create : int64 | mod : int64 | version : int64 | key | value
+/// flags : byte | key length | key | value length | value | mod revision | mod revision - create revision | version | hash : 16 bytes
 /// </code>
-/// The first byte belongs to <see cref="RecordMemory"/> and is not part of the record. The content hash is the first half of SHA-256 over
-/// all bytes that follow it. The content hash is stored because it must be subtracted from the state hash when the record is replaced or
-/// deleted. Storing it costs sixteen bytes per key, and halves the hashing work.
+/// When a record is replaced or deleted, its <see cref="RecordHash"/> must be subtracted from the state hash. A long record stores its
+/// hash. A short record does not, because its hash is quick to compute and would take a large share of its memory.
 /// </remarks>
 public readonly struct KeyValueRecord : IEquatable<KeyValueRecord>
 {
     private const int HashSize = 16;
-    private const int ValueLengthAt = 1;
-    private const int HashAt = ValueLengthAt + 4;
-    private const int KeyLengthAt = HashAt + HashSize;
-    private const int CreateRevisionAt = KeyLengthAt + 4;
-    private const int ModRevisionAt = CreateRevisionAt + 8;
-    private const int VersionAt = ModRevisionAt + 8;
-    private const int KeyAt = VersionAt + 8;
 
-    // Creating a hasher takes longer than hashing a record, so each thread creates only one.
-    [ThreadStatic]
-    private static IncrementalHash? hasher;
+    // The two lowest flags say which parts of a lifetime precede the value.
+    private const int LifetimeFlags = 3;
+    private const int KeyOnlyFlag = 4;
+    private const int ReleasedFlag = 8;
 
     private readonly byte[]? memory;
     private readonly int start;
@@ -45,41 +36,48 @@ public readonly struct KeyValueRecord : IEquatable<KeyValueRecord>
 
     public bool IsNone => memory is null;
 
-    public ReadOnlyMemory<byte> Key => memory.AsMemory(start + KeyAt, KeyLength);
+    public ReadOnlyMemory<byte> Key => memory.AsMemory(FindKey(out var length), length);
 
-    public ReadOnlyMemory<byte> Value => KeptValue[Lifetime.SizeOf(KeptVersion)..];
+    public ReadOnlyMemory<byte> Value => KeptValue[Lifetime.SizeOf(LifetimeMarks)..];
 
     /// <summary>The value as it is stored: the record's <see cref="Lifetime"/>, if it has one, precedes the value.</summary>
-    public ReadOnlyMemory<byte> KeptValue => memory.AsMemory(start + KeyAt + KeyLength, ValueLength);
+    public ReadOnlyMemory<byte> KeptValue => memory.AsMemory(FindValue(out var length), length);
 
     /// <summary>
     /// The revision of the store at which the key was created, at least 1. If a key was deleted and set again, this is the revision at
     /// which it was set again.
     /// </summary>
-    public long CreateRevision => BinaryPrimitives.ReadInt64LittleEndian(memory.AsSpan(start + CreateRevisionAt));
+    public long CreateRevision => ReadNumbers().Create;
 
     /// <summary>The revision of the store at which the value was last set.</summary>
-    public long ModRevision => BinaryPrimitives.ReadInt64LittleEndian(memory.AsSpan(start + ModRevisionAt));
+    public long ModRevision => ReadNumbers().Mod;
 
     /// <summary>How many times the value was set since the key was created. The first value has version 1.</summary>
-    public long Version => Lifetime.VersionOf(KeptVersion);
+    public long Version => ReadNumbers().Version;
 
     /// <summary>
     /// The version as it is stored: its highest byte says which parts of a lifetime precede the value (see <see cref="Lifetime"/>).
     /// </summary>
-    public long KeptVersion => BinaryPrimitives.ReadInt64LittleEndian(memory.AsSpan(start + VersionAt));
+    public long KeptVersion => Version | LifetimeMarks;
 
-    public Lifetime Lifetime => Lifetime.Read(KeptVersion, ValueSpan);
+    public Lifetime Lifetime => IsLimited ? Lifetime.Read(LifetimeMarks, ValueSpan) : default;
 
-    public RecordView View => new(KeySpan, ValueSpan, CreateRevision, ModRevision, KeptVersion);
+    public RecordView View
+    {
+        get
+        {
+            var (create, mod, version, _) = ReadNumbers();
+            return new RecordView(KeySpan, ValueSpan, create, mod, version | LifetimeMarks);
+        }
+    }
 
-    internal ReadOnlySpan<byte> KeySpan => memory.AsSpan(start + KeyAt, KeyLength);
+    internal ReadOnlySpan<byte> KeySpan => memory.AsSpan(FindKey(out var length), length);
 
     /// <summary>The size of the key plus the value, in bytes.</summary>
-    internal int ContentSize => KeyLength + ValueLength;
+    internal int ContentSize => KeySpan.Length + ValueSpan.Length;
 
     /// <summary>The size of the whole record, in bytes.</summary>
-    internal int Size => KeyAt + ContentSize;
+    internal int Size => ReadNumbers().End - start + (StoresHash(ContentSize) ? HashSize : 0);
 
     /// <summary>The array that contains the record, alone or with others.</summary>
     internal byte[] Memory => memory!;
@@ -87,34 +85,39 @@ public readonly struct KeyValueRecord : IEquatable<KeyValueRecord>
     /// <summary>
     /// Whether the state no longer contains the record. Only <see cref="RecordMemory"/>, which owns the record's memory, may use this flag.
     /// </summary>
-    internal bool IsReleased => memory![start] != 0;
+    internal bool IsReleased => (Flags & ReleasedFlag) != 0;
 
     /// <summary>The hash that this record adds to the hash of the state.</summary>
-    internal UInt128 ContentHash => BinaryPrimitives.ReadUInt128LittleEndian(memory.AsSpan(start + HashAt));
+    internal UInt128 ContentHash => StoresHash(ContentSize)
+        ? BinaryPrimitives.ReadUInt128LittleEndian(memory.AsSpan(ReadNumbers().End))
+        : RecomputeContentHash();
 
     /// <summary>Whether this is a key without a value, revisions or version: see <see cref="KeyOnly(ReadOnlySpan{byte})"/>.</summary>
-    internal bool IsKeyOnly => KeptVersion == 0;
+    internal bool IsKeyOnly => (Flags & KeyOnlyFlag) != 0;
 
     /// <summary>Whether the record has a <see cref="Lifetime"/> and so may be removed automatically.</summary>
-    internal bool IsLimited => KeptVersion != Version;
+    internal bool IsLimited => (Flags & LifetimeFlags) != 0;
 
-    private int KeyLength => BinaryPrimitives.ReadInt32LittleEndian(memory.AsSpan(start + KeyLengthAt));
+    private int Flags => memory![start];
 
-    private int ValueLength => BinaryPrimitives.ReadInt32LittleEndian(memory.AsSpan(start + ValueLengthAt));
+    private long LifetimeMarks => (long)(Flags & LifetimeFlags) << Lifetime.MarksShift;
 
-    private ReadOnlySpan<byte> ValueSpan => memory.AsSpan(start + KeyAt + KeyLength, ValueLength);
-
-    private ReadOnlySpan<byte> Bytes => memory.AsSpan(start, Size);
+    private ReadOnlySpan<byte> ValueSpan => memory.AsSpan(FindValue(out var length), length);
 
     /// <summary>
     /// Copies key and value into a record with an array of its own. The key and the value usually lie in a network or journal buffer of up
-    /// to several megabytes, and a reference to them would keep the whole buffer alive. The copy is cheap: it takes nanoseconds, while
-    /// hashing the record takes hundreds of nanoseconds.
+    /// to several megabytes, and a reference to them would keep the whole buffer alive.
     /// </summary>
     public static KeyValueRecord Create(RecordView view) => At(GC.AllocateUninitializedArray<byte>(SizeOf(view)), 0).Write(view);
 
     /// <summary>How many bytes a record with this content takes.</summary>
-    internal static int SizeOf(RecordView view) => checked(KeyAt + view.Key.Length + view.ValueLength);
+    internal static int SizeOf(RecordView view)
+    {
+        var content = checked(view.Key.Length + view.ValueLength);
+        return checked(1 + Varint.SizeOf(view.Key.Length) + Varint.SizeOf(view.ValueLength) + content
+            + Varint.SizeOf(view.ModRevision) + Varint.SizeOf(view.ModRevision - view.CreateRevision)
+            + Varint.SizeOf(Lifetime.VersionOf(view.Version)) + (StoresHash(content) ? HashSize : 0));
+    }
 
     /// <summary>
     /// Writes a record to the memory that this struct points to. No other thread may have a reference to that memory yet.
@@ -122,17 +125,21 @@ public readonly struct KeyValueRecord : IEquatable<KeyValueRecord>
     internal KeyValueRecord Write(RecordView view)
     {
         StoreInvariant.Check(view.IsWellFormed, "a record has a key, rising revisions and a version");
-        var bytes = memory.AsSpan(start, SizeOf(view));
-        bytes[0] = 0;
-        BinaryPrimitives.WriteInt32LittleEndian(bytes[ValueLengthAt..], view.ValueLength);
-        BinaryPrimitives.WriteInt32LittleEndian(bytes[KeyLengthAt..], view.Key.Length);
-        BinaryPrimitives.WriteInt64LittleEndian(bytes[CreateRevisionAt..], view.CreateRevision);
-        BinaryPrimitives.WriteInt64LittleEndian(bytes[ModRevisionAt..], view.ModRevision);
-        BinaryPrimitives.WriteInt64LittleEndian(bytes[VersionAt..], view.Version);
-        view.Key.CopyTo(bytes[KeyAt..]);
-        view.Front.CopyTo(bytes[(KeyAt + view.Key.Length)..]);
-        view.Value.CopyTo(bytes[(KeyAt + view.Key.Length + view.Front.Length)..]);
-        BinaryPrimitives.WriteUInt128LittleEndian(bytes[HashAt..], HashContent(bytes));
+        var (bytes, at) = (memory!, start);
+        bytes[at++] = (byte)(view.Version >> Lifetime.MarksShift);
+        Varint.Write(bytes, ref at, view.Key.Length);
+        Append(bytes, ref at, view.Key);
+        Varint.Write(bytes, ref at, view.ValueLength);
+        Append(bytes, ref at, view.Front);
+        Append(bytes, ref at, view.Value);
+        Varint.Write(bytes, ref at, view.ModRevision);
+        Varint.Write(bytes, ref at, view.ModRevision - view.CreateRevision);
+        Varint.Write(bytes, ref at, Lifetime.VersionOf(view.Version));
+        if (StoresHash(view.Key.Length + view.ValueLength))
+        {
+            BinaryPrimitives.WriteUInt128LittleEndian(bytes.AsSpan(at), RecomputeContentHash());
+        }
+
         return this;
     }
 
@@ -148,20 +155,24 @@ public readonly struct KeyValueRecord : IEquatable<KeyValueRecord>
     /// <summary>Creates a record that has only a key, by concatenating the two parts.</summary>
     internal static KeyValueRecord KeyOnly(ReadOnlySpan<byte> beginning, ReadOnlySpan<byte> rest)
     {
-        var record = new byte[KeyAt + beginning.Length + rest.Length];
-        BinaryPrimitives.WriteInt32LittleEndian(record.AsSpan(KeyLengthAt), beginning.Length + rest.Length);
-        beginning.CopyTo(record.AsSpan(KeyAt));
-        rest.CopyTo(record.AsSpan(KeyAt + beginning.Length));
-        return new KeyValueRecord(record, 0);
+        // The value length, the two revisions and the version are zero, and take one byte each.
+        const int Zeros = 4;
+        var (length, at) = (beginning.Length + rest.Length, 0);
+        var bytes = new byte[1 + Varint.SizeOf(length) + length + Zeros + (StoresHash(length) ? HashSize : 0)];
+        bytes[at++] = KeyOnlyFlag;
+        Varint.Write(bytes, ref at, length);
+        Append(bytes, ref at, beginning);
+        Append(bytes, ref at, rest);
+        return new KeyValueRecord(bytes, 0);
     }
 
     /// <inheritdoc cref="IsReleased"/>
-    internal void MarkReleased() => memory![start] = 1;
+    internal void MarkReleased() => memory![start] |= ReleasedFlag;
 
     /// <summary>Copies the record into the target array at the given offset.</summary>
     internal KeyValueRecord CopyTo(byte[] target, int at)
     {
-        Bytes.CopyTo(target.AsSpan(at));
+        memory.AsSpan(start, Size).CopyTo(target.AsSpan(at));
         return new KeyValueRecord(target, at);
     }
 
@@ -169,10 +180,12 @@ public readonly struct KeyValueRecord : IEquatable<KeyValueRecord>
     internal bool IsSamePlace(KeyValueRecord other) => ReferenceEquals(memory, other.memory) && start == other.start;
 
     /// <summary>Computes the content hash from the bytes, without trusting the stored one.</summary>
-    internal UInt128 RecomputeContentHash() => HashContent(Bytes);
+    internal UInt128 RecomputeContentHash() => RecordHash.Of(View);
 
     public bool Equals(KeyValueRecord other) =>
-        IsSamePlace(other) || (!IsNone && !other.IsNone && Bytes[1..].SequenceEqual(other.Bytes[1..]));
+        IsSamePlace(other)
+        || (!IsNone && !other.IsNone && LifetimeMarks == other.LifetimeMarks
+            && memory.AsSpan(start + 1, Size - 1).SequenceEqual(other.memory.AsSpan(other.start + 1, other.Size - 1)));
 
     public override bool Equals(object? obj) => obj is KeyValueRecord other && Equals(other);
 
@@ -182,12 +195,34 @@ public readonly struct KeyValueRecord : IEquatable<KeyValueRecord>
 
     public static bool operator !=(KeyValueRecord left, KeyValueRecord right) => !left.Equals(right);
 
-    private static UInt128 HashContent(ReadOnlySpan<byte> bytes)
+    private static bool StoresHash(int contentSize) => contentSize >= RecordHash.ShortContent;
+
+    private static void Append(byte[] bytes, ref int at, ReadOnlySpan<byte> part)
     {
-        Span<byte> digest = stackalloc byte[SHA256.HashSizeInBytes];
-        hasher ??= IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
-        hasher.AppendData(bytes[KeyLengthAt..]);
-        hasher.GetHashAndReset(digest);
-        return BinaryPrimitives.ReadUInt128LittleEndian(digest);
+        part.CopyTo(bytes.AsSpan(at));
+        at += part.Length;
+    }
+
+    private int FindKey(out int length)
+    {
+        var at = start + 1;
+        length = (int)Varint.Read(memory!, ref at);
+        return at;
+    }
+
+    private int FindValue(out int length)
+    {
+        var at = FindKey(out var keyLength) + keyLength;
+        length = (int)Varint.Read(memory!, ref at);
+        return at;
+    }
+
+    private (long Create, long Mod, long Version, int End) ReadNumbers()
+    {
+        var at = FindValue(out var length) + length;
+        var mod = Varint.Read(memory!, ref at);
+        var create = mod - Varint.Read(memory!, ref at);
+        var version = Varint.Read(memory!, ref at);
+        return (create, mod, version, at);
     }
 }

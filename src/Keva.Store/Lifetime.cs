@@ -22,10 +22,10 @@ public readonly record struct Lifetime(long EndsAt, UInt128 Session)
     public const long Longest = 100L * 365 * 24 * 60 * 60 * 1000;
 
     internal const int LargestSize = EndSize + SessionSize;
+    internal const int MarksShift = 56;
 
     private const int EndSize = sizeof(long);
     private const int SessionSize = 16;
-    private const int MarksShift = 56;
     private const long MarkOfEnd = 1L << MarksShift;
     private const long MarkOfSession = 2L << MarksShift;
 

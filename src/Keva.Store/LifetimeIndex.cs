@@ -8,23 +8,16 @@ namespace Keva.Store;
 /// </summary>
 internal sealed class LifetimeIndex
 {
-    private const int EndSize = sizeof(long);
     private const int SessionSize = 16;
 
-    // Each entry is the expiry time or the session, big endian, followed by the key of the record.
-    private readonly KeyValueMap byEnd = new();
+    private readonly ExpiryIndex byEnd = new();
+
+    // Each entry is the session, big endian, followed by the key of the record.
     private readonly KeyValueMap bySession = new();
     private readonly Dictionary<UInt128, int> countOfSession = [];
 
     /// <summary>When the next record expires, in milliseconds since 1970; null if no record has an expiry time.</summary>
-    public long? FirstEnd
-    {
-        get
-        {
-            var entries = byEnd.All().GetEnumerator();
-            return byEnd.Count > 0 && entries.MoveNext() ? BinaryPrimitives.ReadInt64BigEndian(entries.Current.KeySpan) : null;
-        }
-    }
+    public long? FirstEnd => byEnd.FirstDeadline;
 
     public int CountOf(UInt128 session) => countOfSession.GetValueOrDefault(session);
 
@@ -33,7 +26,7 @@ internal sealed class LifetimeIndex
         var (endsAt, session) = record.Lifetime;
         if (endsAt != 0)
         {
-            byEnd.Put(ByEnd(endsAt, record.KeySpan));
+            byEnd.Put(endsAt, record);
         }
 
         if (session != UInt128.Zero)
@@ -43,12 +36,21 @@ internal sealed class LifetimeIndex
         }
     }
 
+    /// <summary>The record has moved in memory. A reference to its old place would keep that whole segment alive.</summary>
+    public void OnMoved(KeyValueRecord record)
+    {
+        if (record.Lifetime.EndsAt is not 0 and var endsAt)
+        {
+            byEnd.Put(endsAt, record);
+        }
+    }
+
     public void Remove(KeyValueRecord record)
     {
         var (endsAt, session) = record.Lifetime;
         if (endsAt != 0)
         {
-            byEnd.Remove(ByEnd(endsAt, record.KeySpan).KeySpan);
+            byEnd.Remove(endsAt, record);
         }
 
         if (session != UInt128.Zero)
@@ -69,21 +71,7 @@ internal sealed class LifetimeIndex
     /// <summary>
     /// Returns up to <paramref name="most"/> keys that have expired by the given time. The key that expired first comes first.
     /// </summary>
-    public List<ReadOnlyMemory<byte>> DueAt(long time, int most)
-    {
-        var due = new List<ReadOnlyMemory<byte>>();
-        foreach (var entry in byEnd.All())
-        {
-            if (due.Count == most || BinaryPrimitives.ReadInt64BigEndian(entry.KeySpan) > time)
-            {
-                break;
-            }
-
-            due.Add(entry.Key[EndSize..]);
-        }
-
-        return due;
-    }
+    public List<ReadOnlyMemory<byte>> DueAt(long time, int most) => [.. byEnd.DueAt(time).Take(most).Select(record => record.Key)];
 
     /// <summary>The keys that belong to the session and begin with the prefix.</summary>
     public List<ReadOnlyMemory<byte>> Of(UInt128 session, ReadOnlySpan<byte> prefix = default)
@@ -101,13 +89,6 @@ internal sealed class LifetimeIndex
         }
 
         return found;
-    }
-
-    private static KeyValueRecord ByEnd(long endsAt, ReadOnlySpan<byte> key)
-    {
-        Span<byte> order = stackalloc byte[EndSize];
-        BinaryPrimitives.WriteInt64BigEndian(order, endsAt);
-        return KeyValueRecord.KeyOnly(order, key);
     }
 
     private static KeyValueRecord BySession(UInt128 session, ReadOnlySpan<byte> key)

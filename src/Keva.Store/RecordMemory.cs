@@ -21,11 +21,13 @@ internal sealed class RecordMemory
     public const int LargestSegment = 256 * 1024;
 
     private const int SmallestSegment = 4 * 1024;
-    private const long LeastToCollect = 32 * 1024 * 1024;
 
-    // A record above this size gets an array of its own. If such a record did not fit at the end of a segment, too much of the segment
-    // could stay unused.
-    private const int LargestRecord = LargestSegment / 8;
+    // A new segment has this fraction of the size of all records, so that a node with many small states wastes little memory.
+    private const int SegmentsOfSmallState = 8;
+
+    // A record above this fraction of a new segment gets an array of its own. If such a record did not fit at the end of a segment, too
+    // much of the segment could stay unused.
+    private const int FewestRecordsPerSegment = 8;
 
     // One search through all segments chooses this share of them for cleaning. So the search costs each cleaned segment the same time,
     // however large the state is.
@@ -38,16 +40,22 @@ internal sealed class RecordMemory
     private Segment? current;
     private long capacity;
     private long usedBytes;
-    private long forgottenBytes;
+
+    // The size of all live records, including those with an array of their own.
+    private long recordBytes;
 
     /// <summary>The total size of all segments, in bytes.</summary>
     public long Capacity => capacity;
 
     /// <summary>
-    /// Whether it is time to call <see cref="Clean"/>. That is so if the unused bytes in all segments exceed the sum of two sizes: half the
-    /// size of the live records, and the size of two segments. The two extra segments allow for the segment that is being filled.
+    /// Whether it is time to call <see cref="Clean"/>. That is so if the unused bytes in all segments exceed the sum of two sizes: a
+    /// quarter of the live records in segments, and two segments. The two extra segments allow for the segment that is being filled.
     /// </summary>
-    public bool IsSparse => current is not null && capacity - usedBytes > (usedBytes / 2) + (2 * current.Bytes.Length);
+    public bool IsSparse => current is not null && capacity - usedBytes > (usedBytes / 4) + (2 * current.Bytes.Length);
+
+    public int SegmentCount => segments.Count;
+
+    private int NewSegmentBytes => (int)Math.Clamp(recordBytes / SegmentsOfSmallState, SmallestSegment, LargestSegment);
 
     /// <summary>Copies a record out of a buffer that belongs to the caller.</summary>
     public KeyValueRecord Add(RecordView view) => Reserve(view).Write(view);
@@ -56,7 +64,8 @@ internal sealed class RecordMemory
     public KeyValueRecord Reserve(RecordView view)
     {
         var size = KeyValueRecord.SizeOf(view);
-        if (size > LargestRecord)
+        recordBytes += size;
+        if (size > NewSegmentBytes / FewestRecordsPerSegment)
         {
             return KeyValueRecord.At(GC.AllocateUninitializedArray<byte>(size), 0);
         }
@@ -68,23 +77,19 @@ internal sealed class RecordMemory
     /// <summary>Call this for each record that the state no longer contains. The bytes of the record stay as they are.</summary>
     public void Release(KeyValueRecord record)
     {
-        if (!segments.TryGetValue(record.Memory, out var segment))
+        var size = record.Size;
+        recordBytes -= size;
+        if (segments.TryGetValue(record.Memory, out var segment))
         {
-            return;
-        }
-
-        record.MarkReleased();
-        segment.UsedBytes -= record.Size;
-        usedBytes -= record.Size;
-        if (segment.UsedBytes == 0 && segment != current)
-        {
-            Forget(segment);
+            record.MarkReleased();
+            Vacate(segment, size);
         }
     }
 
     /// <summary>Moves the records that are still in use from one of the emptiest segments to the segment that is being filled.</summary>
     /// <param name="records">All records that are in use.</param>
-    public void Clean(KeyValueMap records)
+    /// <param name="lifetimes">The index that points to the records that expire; null if there is none.</param>
+    public void Clean(KeyValueMap records, LifetimeIndex? lifetimes = null)
     {
         var emptiest = NextToClean();
         if (emptiest is null)
@@ -95,27 +100,38 @@ internal sealed class RecordMemory
         for (var at = 0; at < emptiest.End;)
         {
             var record = KeyValueRecord.At(emptiest.Bytes, at);
-            at += record.Size;
+            var size = record.Size;
+            at += size;
             if (!record.IsReleased)
             {
                 var slot = records.Locate(record.KeySpan);
                 StoreInvariant.Check(slot.Record.IsSamePlace(record), "a replaced record is released");
-                var place = Take(record.Size);
-                records.Put(slot, record.CopyTo(current!.Bytes, place));
-                Release(record);
+                var place = Take(size);
+                var moved = record.CopyTo(current!.Bytes, place);
+                records.Put(slot, moved);
+                lifetimes?.OnMoved(moved);
+                Vacate(emptiest, size);
             }
         }
 
         StoreInvariant.Check(!segments.ContainsKey(emptiest.Bytes), "a cleaned segment holds no record that is in use");
     }
 
+    private void Vacate(Segment segment, int size)
+    {
+        segment.UsedBytes -= size;
+        usedBytes -= size;
+        if (segment.UsedBytes == 0 && segment != current)
+        {
+            Forget(segment);
+        }
+    }
+
     private int Take(int size)
     {
         if (current is null || current.Bytes.Length - current.End < size)
         {
-            // The new segment is as large as all segments so far together. So a small state takes little memory, and a large one soon has
-            // segments of full size.
-            var length = Math.Max(size, (int)Math.Clamp(capacity, SmallestSegment, LargestSegment));
+            var length = Math.Max(size, NewSegmentBytes);
             var full = current;
             current = new Segment(GC.AllocateUninitializedArray<byte>(length));
             segments.Add(current.Bytes, current);
@@ -156,15 +172,6 @@ internal sealed class RecordMemory
         }
 
         capacity -= segment.Bytes.Length;
-
-        // Collections of the oldest generation are rare. Between two such collections, abandoned segments could pile up until they take as
-        // much memory as the live records. So trigger a background collection. It costs little, because there are few objects.
-        forgottenBytes += segment.Bytes.Length;
-        if (forgottenBytes > Math.Max(LeastToCollect, capacity / 8))
-        {
-            forgottenBytes = 0;
-            GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: false);
-        }
     }
 
     private sealed class Segment(byte[] bytes)

@@ -63,6 +63,7 @@ internal sealed class RecordTable(KeyValueMap records, RecordMemory memory, Deri
 
         Dirty.Deleted(key);
         Drop(removed);
+        CleanIfSparse();
         Note(kind, revision, removed);
         if (SystemKeys.IsSession(removed.KeySpan, out var session))
         {
@@ -100,6 +101,7 @@ internal sealed class RecordTable(KeyValueMap records, RecordMemory memory, Deri
 
         derived.Add(record);
         Dirty.Changed(record);
+        CleanIfSparse();
     }
 
     /// <summary>Forgets a record that is no longer in the map. Callers that have the record can still read it.</summary>
@@ -107,9 +109,13 @@ internal sealed class RecordTable(KeyValueMap records, RecordMemory memory, Deri
     {
         derived.Remove(record);
         memory.Release(record);
+    }
+
+    private void CleanIfSparse()
+    {
         if (memory.IsSparse)
         {
-            memory.Clean(records);
+            memory.Clean(records, derived.Lifetimes);
         }
     }
 }

@@ -77,16 +77,17 @@ public sealed class StateMachineLoader
             places[i] = record.IsWellFormed && !ChangeRecord.IsOne(record.Key) ? memory.Reserve(record) : default;
         }
 
+        var hashes = new UInt128[number];
         forEach(places.Length, i =>
         {
             if (!places[i].IsNone)
             {
-                places[i].Write(recordAt(i));
+                hashes[i] = places[i].Write(recordAt(i)).ContentHash;
             }
         });
         for (var i = 0; i < places.Length; i++)
         {
-            if (!(places[i].IsNone ? Add(recordAt(i)) : Append(places[i])))
+            if (!(places[i].IsNone ? Add(recordAt(i)) : Append(places[i], hashes[i])))
             {
                 return false;
             }
@@ -106,7 +107,13 @@ public sealed class StateMachineLoader
             return Refuse(LoadProblem.MalformedRecord, $"Record {count} (counted from 0) is malformed.");
         }
 
-        return ChangeRecord.IsOne(record.Key) ? MayFollow(record) && TakeChange(record) : Append(memory.Add(record));
+        if (ChangeRecord.IsOne(record.Key))
+        {
+            return MayFollow(record) && TakeChange(record);
+        }
+
+        var copy = memory.Add(record);
+        return Append(copy, copy.ContentHash);
     }
 
     /// <summary>Checks the state as a whole. Call it once, after the last record.</summary>
@@ -130,7 +137,7 @@ public sealed class StateMachineLoader
             : new LoadResult(problem, detail, null);
     }
 
-    private bool Append(KeyValueRecord record)
+    private bool Append(KeyValueRecord record, UInt128 contentHash)
     {
         if (!MayFollow(record.View))
         {
@@ -138,7 +145,7 @@ public sealed class StateMachineLoader
         }
 
         tree.Append(record);
-        derived.Add(record);
+        derived.Add(record, contentHash);
         count++;
         return true;
     }

@@ -8,7 +8,10 @@ internal sealed class DerivedState
     private StateHash hash;
 
     /// <summary>Which records expire or belong to a session, and when they expire.</summary>
-    public LifetimeIndex Lifetimes { get; } = new();
+    public LifetimeIndex Lifetimes { get; private set; } = new();
+
+    /// <summary>The sum of the <see cref="RecordCharge"/> of all records.</summary>
+    public long UsedBytes { get; private set; }
 
     /// <summary>How many records belong to the store itself, and not to users (<see cref="SystemKeys"/>).</summary>
     public int SystemCount { get; private set; }
@@ -52,8 +55,12 @@ internal sealed class DerivedState
         Count(record, -1);
     }
 
+    /// <summary>Drops all references to records. The counters, the hash and the table of spaces stay.</summary>
+    public void DiscardIndexes() => Lifetimes = new LifetimeIndex();
+
     private void Count(KeyValueRecord record, int change)
     {
+        UsedBytes += change * RecordCharge.Of(record);
         var key = record.KeySpan;
         if (!SystemKeys.Contains(key))
         {

@@ -15,4 +15,16 @@ public enum KeyChangeKind
 /// The new record. If the key was removed, this record contains only the key. A reference to the removed record would prevent the old value
 /// from being garbage collected.
 /// </param>
-public readonly record struct KeyChange(KeyChangeKind Kind, long Revision, KeyValueRecord Record);
+public readonly record struct KeyChange(KeyChangeKind Kind, long Revision, KeyValueRecord Record)
+{
+    /// <summary>The memory that a change needs besides its key and its value.</summary>
+    internal const int Overhead = 64;
+
+    /// <summary>
+    /// Whether this change stands for the removal of too many keys to list. The record's key is then a prefix of all these keys. Only a
+    /// state machine with <see cref="StateMachine.SummarizeRemovalsAbove"/> reports such a change, and no watcher ever receives one.
+    /// </summary>
+    internal bool IsSummary { get; init; }
+
+    internal long Bytes => Overhead + Record.Key.Length + Record.Value.Length;
+}

@@ -119,6 +119,13 @@ public sealed class KeyValueMap
         return new RecordRange(this, slot.Leaf, slot.Position);
     }
 
+    /// <summary>The first record whose key begins with the prefix; none if there is no such key.</summary>
+    internal KeyValueRecord FirstOf(ReadOnlySpan<byte> prefix)
+    {
+        var found = From(prefix).GetEnumerator();
+        return found.MoveNext() && found.Current.KeySpan.StartsWith(prefix) ? found.Current : default;
+    }
+
     /// <summary>Throws <see cref="StoreInvariantException"/> if a rule of the tree is violated. Reads the whole tree.</summary>
     public void CheckInvariants() => TreeChecks.Check(root, first, Count, ContentBytes);
 

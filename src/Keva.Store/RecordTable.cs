@@ -9,14 +9,19 @@ namespace Keva.Store;
 /// </summary>
 internal sealed class RecordTable(KeyValueMap records, RecordMemory memory, DerivedState derived, long appliedIndex)
 {
+    // Up to this many keys, listing the deleted keys costs the checkpoint less than deleting a range.
+    private const int MaxListedKeys = 256;
+
     public KeyValueMap Records => records;
 
     public DerivedState Derived => derived;
 
     public DirtyRecords Dirty { get; } = new(appliedIndex);
 
-    /// <summary>The list to which changes of keys are added; null if the changes need not be recorded.</summary>
-    public List<KeyChange>? Changes { get; set; }
+    public ChangeLog Changes { get; } = new();
+
+    /// <summary>Whether a delta may name a prefix instead of its keys (<see cref="CheckpointDelta.DeletedPrefixes"/>).</summary>
+    public bool MayDeleteRanges { get; set; }
 
     /// <summary>Sets the value of the key.</summary>
     /// <param name="revision">The revision of the change.</param>
@@ -31,7 +36,7 @@ internal sealed class RecordTable(KeyValueMap records, RecordMemory memory, Deri
         var keptVersion = lifetime.Write(ref front, version);
         record = memory.Add(new RecordView(key, value, created, revision, keptVersion) { Front = front });
         Replace(slot, previous, record);
-        Note(KeyChangeKind.Set, revision, record);
+        Changes.Add(KeyChangeKind.Set, revision, record);
         return slot.Found;
     }
 
@@ -64,7 +69,7 @@ internal sealed class RecordTable(KeyValueMap records, RecordMemory memory, Deri
         Dirty.Deleted(key);
         Drop(removed);
         CleanIfSparse();
-        Note(kind, revision, removed);
+        Changes.Add(kind, revision, removed);
         if (SystemKeys.IsSession(removed.KeySpan, out var session))
         {
             foreach (var owned in derived.Lifetimes.Of(session))
@@ -76,18 +81,68 @@ internal sealed class RecordTable(KeyValueMap records, RecordMemory memory, Deri
         return removed;
     }
 
-    /// <summary>The first record whose key begins with the prefix; none if there is no such key.</summary>
-    public KeyValueRecord FirstOf(ReadOnlySpan<byte> prefix)
+    /// <summary>Removes all keys with the prefix, and returns their number.</summary>
+    public int RemovePrefix(ReadOnlySpan<byte> prefix, long revision)
     {
-        var found = records.From(prefix).GetEnumerator();
-        return found.MoveNext() && found.Current.KeySpan.StartsWith(prefix) ? found.Current : default;
+        var (count, changeBytes) = Measure(prefix);
+        var mayBeRange = MayDeleteRanges && count > 0 && !SystemKeys.Contains(prefix);
+        var isSummary = mayBeRange && !Changes.HasRoomFor(changeBytes);
+        if (isSummary || (mayBeRange && count > MaxListedKeys))
+        {
+            RemoveRange(prefix, count, revision, isSummary);
+            return count;
+        }
+
+        for (var left = count; left > 0 && FirstOf(prefix) is { IsNone: false } first; left--)
+        {
+            Remove(first.KeySpan, KeyChangeKind.Deleted, revision);
+        }
+
+        return count;
     }
 
-    private void Note(KeyChangeKind kind, long revision, KeyValueRecord record)
+    /// <inheritdoc cref="KeyValueMap.FirstOf"/>
+    public KeyValueRecord FirstOf(ReadOnlySpan<byte> prefix) => records.FirstOf(prefix);
+
+    private (int Count, long ChangeBytes) Measure(ReadOnlySpan<byte> prefix)
     {
-        if (Changes is not null && !SystemKeys.IsInternal(record.KeySpan))
+        var (count, changeBytes) = (0, 0L);
+        foreach (var record in records.From(prefix))
         {
-            Changes.Add(new KeyChange(kind, revision, kind == KeyChangeKind.Set ? record : KeyValueRecord.KeyOnly(record.KeySpan)));
+            if (!record.KeySpan.StartsWith(prefix))
+            {
+                break;
+            }
+
+            count++;
+            changeBytes += KeyChange.Overhead + record.KeySpan.Length;
+        }
+
+        return (count, changeBytes);
+    }
+
+    private void RemoveRange(ReadOnlySpan<byte> prefix, int count, long revision, bool isSummary)
+    {
+        Dirty.DeletedPrefix(prefix);
+        if (isSummary)
+        {
+            Changes.AddSummary(prefix, revision);
+        }
+
+        for (var left = count; left > 0; left--)
+        {
+            var removed = records.Remove(FirstOf(prefix).KeySpan);
+            Drop(removed);
+            if (!isSummary)
+            {
+                Changes.Add(KeyChangeKind.Deleted, revision, removed);
+            }
+        }
+
+        // Cleaning any earlier would move records that are about to be removed.
+        for (var left = memory.SegmentCount; left > 0 && memory.IsSparse; left--)
+        {
+            memory.Clean(records, derived.Lifetimes);
         }
     }
 

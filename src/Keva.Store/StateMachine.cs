@@ -10,8 +10,8 @@ namespace Keva.Store;
 /// </summary>
 public sealed class StateMachine
 {
-    private readonly RecordTable table;
     private readonly StateMarks marks = new();
+    private RecordTable table;
     private IReadOnlyList<KeyChange> changesBefore;
 
     /// <summary>The empty state, before the first entry.</summary>
@@ -60,6 +60,9 @@ public sealed class StateMachine
 
     /// <summary>The total size of all keys and values, including the store's own records.</summary>
     public long ContentBytes => table.Records.ContentBytes;
+
+    /// <summary>What the records count towards a node's limit on data (<see cref="RecordCharge"/>).</summary>
+    internal long UsedBytes => table.Derived.UsedBytes;
 
     /// <summary>How many sessions there are.</summary>
     public int SessionCount => table.Derived.SessionCount;
@@ -138,7 +141,7 @@ public sealed class StateMachine
     /// <param name="changes">The list to which the changes of keys are added; null if the changes need not be recorded.</param>
     public ApplyResult Apply(long index, long term, ReadOnlyMemory<byte> payload, List<KeyChange>? changes = null)
     {
-        table.Changes = changes;
+        table.Changes.Begin(changes);
         CheckNext(index, term);
         if (!CommandCodec.TryReadEnvelope(payload, out var envelope))
         {
@@ -251,6 +254,26 @@ public sealed class StateMachine
         }
 
         StoreInvariant.Check(scanned.At(Revision) == StateHash, "the state hash is the hash of the content");
+    }
+
+    /// <inheritdoc cref="RecordTable.FirstOf"/>
+    internal KeyValueRecord FirstOf(ReadOnlySpan<byte> prefix) => table.FirstOf(prefix);
+
+    /// <summary>
+    /// Bounds the memory that a command needs to remove many keys. From now on, the caller must understand
+    /// <see cref="KeyChange.IsSummary"/> and <see cref="CheckpointDelta.DeletedPrefixes"/>. The state itself does not depend on this call.
+    /// </summary>
+    /// <param name="bytes">The limit for the removals that one command lists, as measured by <see cref="KeyChange.Bytes"/>.</param>
+    internal void SummarizeRemovalsAbove(long bytes) => (table.Changes.MaxRemovedBytes, table.MayDeleteRanges) = (bytes, true);
+
+    /// <summary>
+    /// Gives up the records, so that their memory is free for another state, even if somebody still refers to this object. Only the
+    /// position, the hash and the table of spaces stay valid.
+    /// </summary>
+    internal void Discard()
+    {
+        table.Derived.DiscardIndexes();
+        table = new RecordTable(new KeyValueMap(), new RecordMemory(), table.Derived, AppliedIndex);
     }
 
     /// <summary>Refuses a change of a key that another Raft group holds.</summary>

@@ -120,7 +120,7 @@ internal readonly struct TransactionRun(RecordTable table, Transaction transacti
                 return !result.IsNone;
             case StepKind.DeletePrefix:
                 var before = deleted;
-                deleted += DeletePrefix(key);
+                deleted += table.RemovePrefix(key, revision);
                 return deleted > before;
             case StepKind.Touch:
                 result = Touch(step);
@@ -183,26 +183,4 @@ internal readonly struct TransactionRun(RecordTable table, Transaction transacti
         table.Derived.Lifetimes.Of(step.Session, step.Key.Span) is [var place, ..] && table.Records.TryGet(place.Span, out var record)
             ? record
             : default;
-
-    private int DeletePrefix(ReadOnlySpan<byte> prefix)
-    {
-        // Collect the keys first: a deletion would invalidate the enumerator.
-        var found = new List<ReadOnlyMemory<byte>>();
-        foreach (var record in table.Records.From(prefix))
-        {
-            if (!record.KeySpan.StartsWith(prefix))
-            {
-                break;
-            }
-
-            found.Add(record.Key);
-        }
-
-        foreach (var key in found)
-        {
-            table.Remove(key.Span, KeyChangeKind.Deleted, revision);
-        }
-
-        return found.Count;
-    }
 }

@@ -31,6 +31,12 @@ public sealed class CheckpointDelta : IReadOnlyCollection<RecordChange>
     /// <summary>The total size of the keys and values in the delta.</summary>
     public long ContentBytes => changes.ContentBytes;
 
+    /// <summary>
+    /// The checkpoint must delete all keys with these prefixes before it takes the other changes. Empty unless
+    /// <see cref="StateMachine.SummarizeRemovalsAbove"/> was called.
+    /// </summary>
+    internal IReadOnlyList<byte[]> DeletedPrefixes { get; init; } = [];
+
     internal DirtyRecords Owner { get; }
 
     /// <summary>

@@ -8,6 +8,7 @@ namespace Keva.Store.Checkpoints;
 internal sealed class DirtyRecords(long baseIndex)
 {
     private KeyValueMap entries = new();
+    private List<byte[]> deletedPrefixes = [];
     private long baseIndex = baseIndex;
     private DeltaLink next = new();
 
@@ -19,10 +20,20 @@ internal sealed class DirtyRecords(long baseIndex)
 
     public void Deleted(ReadOnlySpan<byte> key) => entries.Put(KeyValueRecord.KeyOnly(key));
 
+    public void DeletedPrefix(ReadOnlySpan<byte> prefix)
+    {
+        deletedPrefixes.Add(prefix.ToArray());
+        while (entries.FirstOf(prefix) is { IsNone: false } first)
+        {
+            entries.Remove(first.KeySpan);
+        }
+    }
+
     public CheckpointDelta Take(StoreMetadata metadata)
     {
-        var delta = new CheckpointDelta(this, baseIndex, metadata, entries);
+        var delta = new CheckpointDelta(this, baseIndex, metadata, entries) { DeletedPrefixes = deletedPrefixes };
         entries = new KeyValueMap();
+        deletedPrefixes = [];
         baseIndex = metadata.AppliedIndex;
         next.Delta = delta;
         next = delta.Successor;
@@ -46,6 +57,9 @@ internal sealed class DirtyRecords(long baseIndex)
             {
                 lost.IsReturned = true;
                 baseIndex = Math.Min(baseIndex, lost.BaseIndex);
+
+                // A key that exists under one of these prefixes was set after the deletion, so it is marked as changed, too.
+                deletedPrefixes.AddRange(lost.DeletedPrefixes);
                 MarkDirty(lost, current);
             }
         }

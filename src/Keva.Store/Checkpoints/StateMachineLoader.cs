@@ -41,6 +41,9 @@ public sealed class StateMachineLoader
     private readonly RecordMemory memory = new();
     private readonly DerivedState derived = new();
     private readonly List<KeyChange> changes = [];
+    private StateHash hash;
+    private ReadOnlyMemory<byte> lastKey;
+    private long lastChange;
     private long count;
     private LoadProblem problem;
     private string detail = "";
@@ -53,6 +56,11 @@ public sealed class StateMachineLoader
             Refuse(LoadProblem.MalformedMetadata, $"No state can have this metadata: {metadata}.");
         }
     }
+
+    /// <summary>
+    /// Whether the loader only checks the records, and keeps none of them. The result of <see cref="Complete"/> then has no state machine.
+    /// </summary>
+    internal bool OnlyVerifies { get; init; }
 
     /// <summary>
     /// Like <see cref="Add(RecordView)"/>, but adds several records. Copying and hashing them is most of the work and can run on several
@@ -112,6 +120,11 @@ public sealed class StateMachineLoader
             return MayFollow(record) && TakeChange(record);
         }
 
+        if (OnlyVerifies)
+        {
+            return MayFollow(record) && Count(record.Key.ToArray(), RecordHash.Of(record));
+        }
+
         var copy = memory.Add(record);
         return Append(copy, copy.ContentHash);
     }
@@ -124,14 +137,14 @@ public sealed class StateMachineLoader
             Refuse(LoadProblem.WrongRecordCount, $"There are {count} records, but the metadata says {metadata.RecordCount}.");
         }
 
-        if (problem == LoadProblem.None && derived.HashAt(metadata.Revision) != metadata.StateHash)
+        if (problem == LoadProblem.None && hash.At(metadata.Revision) != metadata.StateHash)
         {
             Refuse(
                 LoadProblem.HashMismatch,
-                $"The content has the hash {derived.HashAt(metadata.Revision):x32}, but the metadata says {metadata.StateHash:x32}.");
+                $"The content has the hash {hash.At(metadata.Revision):x32}, but the metadata says {metadata.StateHash:x32}.");
         }
 
-        return problem == LoadProblem.None
+        return problem == LoadProblem.None && !OnlyVerifies
             ? new LoadResult(
                 problem, detail, new StateMachine(new RecordTable(tree.Build(), memory, derived, metadata.AppliedIndex), metadata, changes))
             : new LoadResult(problem, detail, null);
@@ -146,6 +159,13 @@ public sealed class StateMachineLoader
 
         tree.Append(record);
         derived.Add(record, contentHash);
+        return Count(record.Key, contentHash);
+    }
+
+    private bool Count(ReadOnlyMemory<byte> key, UInt128 contentHash)
+    {
+        lastKey = key;
+        hash.Add(contentHash);
         count++;
         return true;
     }
@@ -163,7 +183,7 @@ public sealed class StateMachineLoader
             return Refuse(LoadProblem.MalformedRecord, $"Record {count} (counted from 0) is newer than revision {metadata.Revision}.");
         }
 
-        if (!tree.IsInOrder(record.Key))
+        if (lastKey.Span.SequenceCompareTo(record.Key) >= 0)
         {
             return Refuse(
                 LoadProblem.KeyOutOfOrder,
@@ -177,7 +197,7 @@ public sealed class StateMachineLoader
     private bool TakeChange(RecordView record)
     {
         if (!ChangeRecord.TryRead(record, out var change)
-            || (changes.Count > 0 && change.Revision < changes[^1].Revision)
+            || change.Revision < lastChange
             || change.Revision > metadata.Revision)
         {
             return Refuse(
@@ -185,7 +205,12 @@ public sealed class StateMachineLoader
                 $"Record {count} (counted from 0) should be a change of a key, but cannot be read or is out of order.");
         }
 
-        changes.Add(change);
+        if (!OnlyVerifies)
+        {
+            changes.Add(change);
+        }
+
+        lastChange = change.Revision;
         count++;
         return true;
     }

@@ -19,6 +19,11 @@ internal sealed class CheckpointCopy
             return false;
         }
 
+        foreach (var key in rows.Keys.Where(key => delta.DeletedPrefixes.Any(prefix => key.AsSpan().StartsWith(prefix))).ToArray())
+        {
+            rows.Remove(key);
+        }
+
         foreach (var change in delta)
         {
             if (change.IsDelete)
@@ -27,8 +32,8 @@ internal sealed class CheckpointCopy
             }
             else
             {
-                var record = change.Record;
-                rows[change.Key.ToArray()] = new Row(record.Value.ToArray(), record.CreateRevision, record.ModRevision, record.Version);
+                var view = change.Record.View;
+                rows[change.Key.ToArray()] = new Row(view.Value.ToArray(), view.CreateRevision, view.ModRevision, view.Version);
             }
         }
 

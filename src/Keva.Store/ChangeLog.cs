@@ -1,0 +1,66 @@
+namespace Keva.Store;
+
+/// <summary>
+/// Collects the changes of keys that one command makes. A short command can remove millions of keys. Beyond a limit, this class records
+/// only a prefix of the removed keys (<see cref="KeyChange.IsSummary"/>), so that deleting needs little memory.
+/// </summary>
+internal sealed class ChangeLog
+{
+    private List<KeyChange>? changes;
+    private long removedBytes;
+
+    // The positions of the two summaries in the list; -1 for none. A common summary of both would concern every watcher.
+    private int summaryOfKeys;
+    private int summaryOfQueues;
+
+    /// <summary>The limit for the removals of one command, as measured by <see cref="KeyChange.Bytes"/>.</summary>
+    public long MaxRemovedBytes { get; set; } = long.MaxValue;
+
+    /// <param name="list">The list to which the changes of the next command are added; null if they need not be recorded.</param>
+    public void Begin(List<KeyChange>? list) => (changes, removedBytes, summaryOfKeys, summaryOfQueues) = (list, 0, -1, -1);
+
+    public bool HasRoomFor(long bytesOfRemovals) => bytesOfRemovals <= MaxRemovedBytes - removedBytes;
+
+    public void Add(KeyChangeKind kind, long revision, KeyValueRecord record)
+    {
+        var key = record.KeySpan;
+        if (changes is null || SystemKeys.IsInternal(key))
+        {
+            return;
+        }
+
+        if (kind == KeyChangeKind.Set)
+        {
+            changes.Add(new KeyChange(kind, revision, record));
+        }
+        else if (HasRoomFor(KeyChange.Overhead + key.Length) || (SystemKeys.Contains(key) && !SystemKeys.IsQueue(key, out _)))
+        {
+            // Removals of tokens and of spaces are few, and the node itself must hear of each.
+            removedBytes += KeyChange.Overhead + key.Length;
+            changes.Add(new KeyChange(kind, revision, KeyValueRecord.KeyOnly(key)));
+        }
+        else
+        {
+            Widen(changes, ref SystemKeys.Contains(key) ? ref summaryOfQueues : ref summaryOfKeys, key, revision);
+        }
+    }
+
+    /// <summary>Records that the keys with this prefix were removed, without naming them.</summary>
+    public void AddSummary(ReadOnlySpan<byte> prefix, long revision) => changes?.Add(SummaryOf(prefix, revision));
+
+    private static KeyChange SummaryOf(ReadOnlySpan<byte> prefix, long revision) =>
+        new(KeyChangeKind.Deleted, revision, KeyValueRecord.KeyOnly(prefix)) { IsSummary = true };
+
+    private static void Widen(List<KeyChange> changes, ref int summary, ReadOnlySpan<byte> key, long revision)
+    {
+        if (summary < 0)
+        {
+            summary = changes.Count;
+            changes.Add(SummaryOf(key, revision));
+        }
+        else if (!key.StartsWith(changes[summary].Record.KeySpan))
+        {
+            changes[summary] = SummaryOf(key[..key.CommonPrefixLength(changes[summary].Record.KeySpan)], revision);
+        }
+    }
+}

@@ -1,0 +1,122 @@
+using System.Collections.Immutable;
+using Keva.Store.Commands;
+
+namespace Keva.Store;
+
+/// <summary>By how much a command can raise <see cref="StateMachine.UsedBytes"/>. A leader asks before it takes the command.</summary>
+/// <param name="Data">The growth of users' data.</param>
+/// <param name="Bookkeeping">
+/// The growth through sessions, locks, tokens, spaces, deadlines and kept answers. Clients need these records even if the store is full.
+/// </param>
+internal readonly record struct Growth(long Data, long Bookkeeping)
+{
+    /// <summary>A key of a session counts as a lock if its value has at most this many bytes. Akka's leases are such keys.</summary>
+    private const int MaxLockValueBytes = 1024;
+
+    // In a kept answer, a step takes at most this many bytes besides its key and its value, and so does the answer's header.
+    private const int BytesOfKeptStep = 48;
+
+    // No step adds more than this many bytes for each byte that it has in the log.
+    private const int MaxBytesPerLogByte = 16;
+
+    public long Total => Data + Bookkeeping;
+
+    /// <summary>Whether the command concerns a session, a lock, a token or a space.</summary>
+    public bool IsForCoordination { get; init; }
+
+    /// <summary>Returns a quick and generous estimate, which needs no state and does not decode the command.</summary>
+    public static long EstimateOf(ReadOnlyMemory<byte> payload) => !CommandCodec.TryReadEnvelope(payload, out var envelope)
+        ? 0
+        : envelope.Kind switch
+        {
+            CommandKind.Delete or CommandKind.EndDue => 0,
+            CommandKind.Set => payload.Length + RecordCharge.PerKey,
+            CommandKind.Transaction => (long)payload.Length * MaxBytesPerLogByte,
+            _ => ((long)payload.Length * MaxBytesPerLogByte) + KeptAnswers.MostValueBytes,
+        };
+
+    /// <summary>Whether the command can create or replace a key. Deletions, renewals and expiry cannot.</summary>
+    public static bool SetsKeys(ReadOnlyMemory<byte> payload) =>
+        CommandCodec.TryReadEnvelope(payload, out var envelope)
+        && (envelope.Kind == CommandKind.Set
+            || (CommandCodec.TryReadTransaction(envelope, out var transaction)
+                && transaction.Then.Concat(transaction.Else)
+                    .Any(step => step.Kind is StepKind.Set or StepKind.Join or StepKind.CreateSpace)));
+
+    /// <summary>
+    /// Returns the growth if the command were applied to this state. Other commands may come first, so the result is the larger of a
+    /// transaction's two branches. For the same reason, a deletion makes no room for the data of other steps: many transactions could
+    /// count on deleting the same key.
+    /// </summary>
+    public static Growth Of(ReadOnlyMemory<byte> payload, StateMachine state)
+    {
+        if (!CommandCodec.TryReadCommand(payload, out var command))
+        {
+            return default;
+        }
+
+        switch (command)
+        {
+            case SetCommand set:
+                return OfSet(TransactionStep.Set(set.Key, set.Value), state);
+            case Transaction transaction when !IsRetry(transaction, state):
+                var (then, otherwise) = (Of(transaction, transaction.Then, state), Of(transaction, transaction.Else, state));
+                return new Growth(Math.Max(then.Data, otherwise.Data), Math.Max(then.Bookkeeping, otherwise.Bookkeeping))
+                {
+                    IsForCoordination = transaction.Then.Concat(transaction.Else).Any(
+                        step => step.Session != UInt128.Zero || SystemKeys.Contains(step.Key.Span) || step.Form.Target == StepTarget.Space),
+                };
+            default:
+                return default;
+        }
+    }
+
+    private static bool IsRetry(Transaction transaction, StateMachine state) =>
+        !transaction.IdempotencyKey.IsEmpty && state.TryGet(SystemKeys.Answer(transaction.IdempotencyKey.Span), out _);
+
+    private static Growth Of(Transaction transaction, ImmutableArray<TransactionStep> steps, StateMachine state)
+    {
+        var (data, bookkeeping, answer) = (0L, 0L, (long)BytesOfKeptStep);
+        foreach (var step in steps)
+        {
+            var record = step.Kind == StepKind.DeletePrefix ? state.FirstOf(step.Key.Span)
+                : state.TryGet(step.Key.Span, out var found) ? found
+                : default;
+            var growth = OfStep(step, record, state);
+            data += growth.Data;
+            bookkeeping += growth.Bookkeeping;
+            var answersValue = step.Form.Answer != StepAnswer.Revision && !record.IsNone;
+            answer += BytesOfKeptStep + step.Key.Length + (answersValue ? record.Value.Length : 0);
+        }
+
+        if (!transaction.IdempotencyKey.IsEmpty)
+        {
+            bookkeeping += RecordCharge.Of(transaction.IdempotencyKey.Length, answer, expires: true, hasSession: false);
+        }
+
+        return new Growth(data, Math.Max(0, bookkeeping));
+    }
+
+    private static Growth OfStep(in TransactionStep step, KeyValueRecord record, StateMachine state) => step.Kind switch
+    {
+        StepKind.Set => OfSet(step, state),
+        StepKind.Delete or StepKind.DeletePrefix => new Growth(0, -RecordCharge.Of(record)),
+        StepKind.Touch when record is { IsNone: false, Lifetime: { EndsAt: 0, Session: var session } } =>
+            new Growth(0, RecordCharge.Of(step.Key.Length, record.Value.Length, true, session != UInt128.Zero) - RecordCharge.Of(record)),
+        StepKind.Join or StepKind.CreateSpace =>
+            new Growth(0, RecordCharge.Of(step.Key.Length + sizeof(long), 2L * step.Value.Length, expires: false, hasSession: true)),
+        _ => default,
+    };
+
+    private static Growth OfSet(in TransactionStep step, StateMachine state)
+    {
+        var hasSession = step.Session != UInt128.Zero;
+        var exists = state.TryGet(step.Key.Span, out var old);
+        var charge = RecordCharge.Of(step.Key.Length, step.Value.Length, step.TimeToLive != 0, hasSession);
+        var more = Math.Max(0, charge - RecordCharge.Of(exists ? old : default));
+        var isBookkeeping = SystemKeys.Contains(step.Key.Span)
+            || (hasSession && step.Value.Length <= MaxLockValueBytes)
+            || (exists && step.Value.Length <= old.Value.Length);
+        return isBookkeeping ? new Growth(0, more) : new Growth(more, 0);
+    }
+}

@@ -30,6 +30,8 @@ public sealed class SqliteCheckpointStore : ICheckpointStore
     private CheckpointFile? file;
     private SqliteIncomingCheckpoint? incoming;
     private StorageProblem? broken;
+    private bool isShrinkPosted;
+    private bool isClosed;
 
     private SqliteCheckpointStore(string path)
     {
@@ -80,11 +82,13 @@ public sealed class SqliteCheckpointStore : ICheckpointStore
     public void Write(Func<ReadOnlyMemory<CheckpointChange>> changes, CheckpointMetadata metadata, Action<StorageProblem?> completed) =>
         Post(() =>
         {
+            // If this write fills the disk, the log can give the space back only if it holds no earlier commit.
+            Guarded(() => Writing(() => file!.TryEmptyWal()));
             completed(Guarded(() => Writing(() => file!.Write(changes().Span, metadata))));
 
             // Empty the write-ahead log only after reporting the result of the write, so that the caller does not have to wait for the
             // emptying. But empty it before the next write, so that the log does not grow indefinitely.
-            Guarded(() => Writing(() => file!.TryEmptyWal()));
+            Shrink();
         });
 
     public void OpenSnapshot(int chunkBytes, Action<SnapshotOpening> completed) => Post(() =>
@@ -115,9 +119,27 @@ public sealed class SqliteCheckpointStore : ICheckpointStore
             incoming?.End();
             EndSnapshots();
             file?.Dispose();
+            isClosed = true;
         });
         worker.Complete();
         worker.Join();
+    }
+
+    /// <summary>Empties the write-ahead log, and returns free pages to the file system. Other work can run between two steps.</summary>
+    private void Shrink()
+    {
+        // An open snapshot keeps the write-ahead log from being emptied, and each step would make that log longer.
+        var hasShrunk = false;
+        Guarded(() => Writing(() => hasShrunk = !isClosed && file!.TryEmptyWal() && file.TryShrink()));
+        if (hasShrunk && !isShrinkPosted)
+        {
+            isShrinkPosted = true;
+            Post(() =>
+            {
+                isShrinkPosted = false;
+                Shrink();
+            });
+        }
     }
 
     private CheckpointFile OpenFile()

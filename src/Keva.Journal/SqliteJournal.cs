@@ -38,6 +38,7 @@ public sealed class SqliteJournal : IJournal
     private bool replayed;
     private bool stalled;
     private long lastProbe = Stopwatch.GetTimestamp();
+    private long lastCommit = Stopwatch.GetTimestamp();
 
     internal SqliteJournal(IJournalStorage storage, string path, IJournalEvents events, JournalOptions options)
     {
@@ -201,9 +202,10 @@ public sealed class SqliteJournal : IJournal
         var idle = false;
         while (true)
         {
-            if (!stalled && UntilProbe <= TimeSpan.Zero)
+            if (!stalled && UntilProbe <= TimeSpan.Zero && TryProbe())
             {
-                TryProbe();
+                // The disk may have had no space for the reserve when the node started.
+                reserve.TryFill();
             }
 
             lock (gate)
@@ -234,6 +236,12 @@ public sealed class SqliteJournal : IJournal
             }
 
             if (DeleteSuperfluous())
+            {
+                continue;
+            }
+
+            // Shrink only a journal that has been quiet for a while. A journal in use would soon need the space again.
+            if (Stopwatch.GetElapsedTime(lastCommit) >= options.ProbeInterval && storage.TryShrink(isUrgent: false))
             {
                 continue;
             }
@@ -292,15 +300,36 @@ public sealed class SqliteJournal : IJournal
 
         if (stalled)
         {
-            DeleteSuperfluous();
+            FreeSpace();
             if (reserve.TryFill() && TryProbe())
             {
                 SetStalled(false);
                 events.Resumed();
             }
+            else
+            {
+                // The checkpoint needs the reserve's space to write a deletion.
+                reserve.TryRelease();
+            }
         }
 
         return true;
+    }
+
+    /// <summary>Deletes old rows and returns their space to the full disk, until nothing is left or a request is waiting.</summary>
+    private void FreeSpace()
+    {
+        while (DeleteSuperfluous() || storage.TryShrink(isUrgent: true))
+        {
+            storage.MakeRoom();
+            lock (gate)
+            {
+                if (closing || incoming.Count > 0)
+                {
+                    return;
+                }
+            }
+        }
     }
 
     /// <summary>
@@ -361,7 +390,7 @@ public sealed class SqliteJournal : IJournal
 
         // The transaction also deletes rows that are no longer needed. It tries to delete more rows than it adds, so that obsolete rows do
         // not pile up under any load.
-        var started = Stopwatch.GetTimestamp();
+        var started = lastCommit = Stopwatch.GetTimestamp();
         var deletion = stalled ? null : ledger.NextDeletion(Math.Max(64, 4 * rows), FirstUnstored);
         var deletedUpTo = storage.Commit(batch, deletion);
         var duration = Stopwatch.GetElapsedTime(started);

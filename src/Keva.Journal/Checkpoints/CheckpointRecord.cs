@@ -23,7 +23,22 @@ public readonly record struct CheckpointRecord(
 /// <summary>
 /// Holds a key that has changed since the last checkpoint, and that key's new record. The record is null if the key was deleted.
 /// </summary>
-public readonly record struct CheckpointChange(ReadOnlyMemory<byte> Key, CheckpointRecord? Record);
+public readonly record struct CheckpointChange(ReadOnlyMemory<byte> Key, CheckpointRecord? Record)
+{
+    /// <summary>
+    /// If not null, the change deletes all keys from <see cref="Key"/> up to, but not including, this key. Such changes must come first in
+    /// a delta, and take effect before the others.
+    /// </summary>
+    internal byte[]? RangeEnd { get; init; }
+
+    /// <param name="prefix">Its first byte must be below 0xff.</param>
+    internal static CheckpointChange DeletePrefix(byte[] prefix)
+    {
+        var end = prefix[..(prefix.AsSpan().LastIndexOfAnyExcept(byte.MaxValue) + 1)];
+        end[^1]++;
+        return new CheckpointChange(prefix, null) { RangeEnd = end };
+    }
+}
 
 /// <summary>Describes the state that a checkpoint contains.</summary>
 /// <param name="Applied">The last log entry that was applied to the state.</param>

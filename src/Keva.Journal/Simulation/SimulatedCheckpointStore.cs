@@ -186,7 +186,12 @@ public sealed class SimulatedCheckpointStore : ICheckpointStore
         var records = disk.Records.ToBuilder();
         foreach (ref readonly var change in changes.Span)
         {
-            if (change.Record is { } record)
+            if (change is { RangeEnd: { } end, Key: var from })
+            {
+                records.RemoveRange(
+                    [.. records.Keys.Where(key => key.Span.SequenceCompareTo(from.Span) >= 0 && key.Span.SequenceCompareTo(end) < 0)]);
+            }
+            else if (change.Record is { } record)
             {
                 records[change.Key] = record;
             }

@@ -69,6 +69,13 @@ internal sealed class CheckpointBlockTable(SqliteDatabase database, string path,
         }
     }
 
+    /// <summary>Removes a block whose records the caller has already subtracted from the totals.</summary>
+    public void Remove(long row)
+    {
+        delete.Bind(1, row);
+        delete.Run();
+    }
+
     /// <exception cref="StorageException">The block's content does not match its stored checksum.</exception>
     public static void Verify(string path, ReadOnlySpan<byte> firstKey, long checksum, ReadOnlySpan<byte> records)
     {
@@ -168,8 +175,7 @@ internal sealed class CheckpointBlockTable(SqliteDatabase database, string path,
         readUpTo.Reset();
         if (isTaken)
         {
-            delete.Bind(1, row);
-            delete.Run();
+            Remove(row);
         }
 
         return isTaken;
@@ -229,8 +235,7 @@ internal sealed class CheckpointBlockTable(SqliteDatabase database, string path,
 
         if (row is { } emptied)
         {
-            delete.Bind(1, emptied);
-            delete.Run();
+            Remove(emptied);
         }
     }
 }

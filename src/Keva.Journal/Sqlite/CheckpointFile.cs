@@ -36,11 +36,13 @@ internal sealed class CheckpointFile : IDisposable
     private readonly string path;
     private readonly SqliteDatabase database;
     private readonly Lazy<CheckpointBlockTable> blocks;
+    private readonly FreePages freePages;
 
     private CheckpointFile(string path, SqliteDatabase database)
     {
         this.path = path;
         this.database = database;
+        freePages = new FreePages(database, CheckpointBlockTable.PageSize, stepBytes: 4 << 20);
         blocks = new Lazy<CheckpointBlockTable>(() => new CheckpointBlockTable(database, path), isThreadSafe: false);
     }
 
@@ -135,8 +137,14 @@ internal sealed class CheckpointFile : IDisposable
         try
         {
             var totals = ReadMetadata()?.Totals ?? default;
+            for (; delta is [{ RangeEnd: { } end } range, ..]; delta = delta[1..])
+            {
+                new CheckpointRangeDeletion(database, path, blocks.Value).Run(range.Key.ToArray(), end, ref totals);
+            }
+
             blocks.Value.Apply(new OrderedChanges(delta), ref totals);
             WriteMetadata(metadata, totals);
+            RequireSpaceToGrow();
             database.Execute("COMMIT");
         }
         catch
@@ -194,6 +202,9 @@ internal sealed class CheckpointFile : IDisposable
     /// </summary>
     public bool TryEmptyWal() => database.CheckpointWal(truncate: true);
 
+    /// <inheritdoc cref="FreePages.TryRelease"/>
+    public bool TryShrink() => freePages.TryRelease(isUrgent: false);
+
     /// <summary>Forbids all further writes, including those that closing the file would cause.</summary>
     public void Abandon() => database.LeaveFilesOnClose();
 
@@ -222,6 +233,7 @@ internal sealed class CheckpointFile : IDisposable
         {
             // The page size takes effect only if the file is new.
             connection.Execute($"PRAGMA page_size={CheckpointBlockTable.PageSize}");
+            FreePages.AllowReleaseIfNew(connection);
             connection.Execute(configuration);
             verify?.Invoke(connection, path);
             return new CheckpointFile(path, connection);
@@ -231,6 +243,36 @@ internal sealed class CheckpointFile : IDisposable
             connection.LeaveFilesOnClose();
             connection.Dispose();
             throw;
+        }
+    }
+
+    /// <summary>
+    /// A commit stays in the write-ahead log until the file can grow to take it. If the disk has no space for that, the log would keep the
+    /// last free space for good, and no deletion could be written any more.
+    /// </summary>
+    private void RequireSpaceToGrow()
+    {
+        // The commit itself still writes the pages that SQLite has in its cache.
+        const long MaxCachedBytes = 8 << 20;
+        var growth = (database.QueryInteger("PRAGMA page_count") * CheckpointBlockTable.PageSize) - LengthOfFile();
+        if (growth > 0 && FreeSpace() < growth + Math.Min(growth, MaxCachedBytes))
+        {
+            throw SqliteFailure.Translate(path, SQLitePCL.raw.SQLITE_FULL, 0, "the file has no space to grow", "COMMIT");
+        }
+    }
+
+    private long LengthOfFile() => new FileInfo(path) is { Exists: true } file ? file.Length : 0;
+
+    /// <summary>Returns null if the file system does not tell.</summary>
+    private long? FreeSpace()
+    {
+        try
+        {
+            return new DriveInfo(path) is { TotalSize: > 0 } drive ? drive.AvailableFreeSpace : null;
+        }
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException or ArgumentException)
+        {
+            return null;
         }
     }
 }

@@ -39,6 +39,7 @@ internal sealed class JournalFile : IJournalStorage
     private readonly SqliteDatabase database;
     private readonly DataSync log;
     private readonly TailFile tail;
+    private readonly FreePages freePages;
     private readonly SqliteStatement begin;
     private readonly SqliteStatement commit;
     private readonly SqliteStatement insert;
@@ -53,6 +54,7 @@ internal sealed class JournalFile : IJournalStorage
         this.database = database;
         this.log = log;
         this.tail = tail;
+        freePages = new FreePages(database, PageSize, stepBytes: 1 << 20);
         walBytesAtNextCheckpoint = options.CheckpointBytes;
         begin = database.Prepare("BEGIN IMMEDIATE");
         commit = database.Prepare("COMMIT");
@@ -189,6 +191,25 @@ internal sealed class JournalFile : IJournalStorage
     // disk space.
     public void MakeRoom() => CheckpointWal();
 
+    public bool TryShrink(bool isUrgent)
+    {
+        try
+        {
+            if (!freePages.TryRelease(isUrgent))
+            {
+                return false;
+            }
+        }
+        catch (StorageException e) when (e.Problem.IsTransient)
+        {
+            return false;
+        }
+
+        // The file gets shorter only when the write-ahead log is copied into it.
+        CheckpointWal();
+        return true;
+    }
+
     public void Abandon() => database.LeaveFilesOnClose();
 
     public void Dispose()
@@ -259,6 +280,7 @@ internal sealed class JournalFile : IJournalStorage
 
         // Set this before anything touches the write-ahead log. Otherwise, SQLite creates a shared-memory file.
         database.Execute("PRAGMA locking_mode=EXCLUSIVE");
+        FreePages.AllowReleaseIfNew(database);
         if (!string.Equals(database.QueryText("PRAGMA journal_mode=WAL"), "wal", StringComparison.Ordinal))
         {
             throw database.Failure(SQLitePCL.raw.SQLITE_CANTOPEN, "switch to the write-ahead log");

@@ -29,6 +29,10 @@ internal interface IJournalStorage : IDisposable
     /// <summary>Frees as much space as possible. Called when the disk is full.</summary>
     void MakeRoom();
 
+    /// <summary>Returns a part of the file's unused space to the file system. Returns false if there is nothing worth returning.</summary>
+    /// <param name="isUrgent">Whether the disk is full. If not, the file keeps some room for the next rows.</param>
+    bool TryShrink(bool isUrgent);
+
     /// <summary>Forbids all further writes, including those that closing the file would cause.</summary>
     void Abandon();
 }

@@ -43,6 +43,12 @@ internal sealed class TimedStorage(IJournalStorage inner) : IJournalStorage
         inner.MakeRoom();
     }
 
+    public bool TryShrink(bool isUrgent)
+    {
+        using var work = new Work(this);
+        return inner.TryShrink(isUrgent);
+    }
+
     public void Abandon() => inner.Abandon();
 
     public void Dispose() => inner.Dispose();

@@ -56,6 +56,28 @@ public abstract class CheckpointStoreContract
         Assert.Equal(At(9, node: 2), loaded.Metadata);
     }
 
+    [Theory]
+    [InlineData("a")] // Most of the keys.
+    [InlineData("a07")]
+    [InlineData("a0777")]
+    [InlineData("b")]
+    [InlineData("c")] // No key.
+    public void Deleting_a_prefix_takes_effect_before_the_other_changes_and_spares_all_other_keys(string prefix)
+    {
+        using var harness = CreateHarness();
+        harness.Open();
+        string[] keys = [.. Enumerable.Range(0, 3000).Select(i => $"{(i < 2900 ? 'a' : 'b')}{i:d4}"), "0", "d"];
+        Assert.Null(harness.Write(At(1), [.. keys.Select(key => Put(key, new string('v', 50)))]));
+
+        Assert.Null(harness.Write(At(2), CheckpointChange.DeletePrefix(Encoding.UTF8.GetBytes(prefix)), Put(prefix + "new", "1")));
+
+        harness.Reopen();
+        Assert.Equal(
+            keys.Where(key => !key.StartsWith(prefix, StringComparison.Ordinal)).Append(prefix + "new").Order(StringComparer.Ordinal),
+            harness.Load().Records.Select(record => Encoding.UTF8.GetString(record.Key.Span)),
+            StringComparer.Ordinal);
+    }
+
     [Fact]
     public void The_last_change_of_a_key_in_one_delta_counts()
     {

@@ -186,6 +186,14 @@ internal sealed class FaultyStorage(IJournalStorage inner) : IJournalStorage
         }
     }
 
+    public bool TryShrink(bool isUrgent)
+    {
+        lock (gate)
+        {
+            return !isDead && !IsFull && inner.TryShrink(isUrgent);
+        }
+    }
+
     public void Abandon() => inner.Abandon();
 
     public void Dispose()

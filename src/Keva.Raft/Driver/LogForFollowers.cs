@@ -11,12 +11,15 @@ internal sealed class LogForFollowers(RaftCore core, RaftOptions options)
     // Maps each follower that has installed a snapshot, but has not caught up with the log yet, to the size of that snapshot.
     private readonly Dictionary<NodeId, long> catchingUp = [];
 
+    /// <summary>This group's part of the node's memory for the log; null for no limits but those in the options.</summary>
+    public LogShare? Share { get; set; }
+
     public void OnSnapshotInstalled(SnapshotSending sending) => catchingUp[sending.Peer] = sending.Bytes;
 
     /// <summary>Returns the index up to which the log can be trimmed.</summary>
     public LogIndex TrimPoint(LogIndex checkpoint, IReadOnlyCollection<SnapshotSending> sendings)
     {
-        var to = core.Log.TrimPoint(checkpoint, options.RetainedLogEntries, options.RetainedLogBytes);
+        var to = core.Log.TrimPoint(checkpoint, options.RetainedLogEntries, Share?.RetainedBytes ?? options.RetainedLogBytes);
         foreach (var id in catchingUp.Keys.Where(id => !IsCatchingUp(id, to)).ToArray())
         {
             catchingUp.Remove(id);
@@ -24,9 +27,10 @@ internal sealed class LogForFollowers(RaftCore core, RaftOptions options)
 
         // Clients continue to write while a snapshot is being sent and installed. The longer that takes, the more entries the follower
         // needs afterwards. If the follower receives data faster than clients write, these entries together are no larger than the
-        // snapshot. So let the log grow to the size of the snapshot, even if that exceeds the configured limit.
+        // snapshot. So let the log grow to the size of the snapshot, as far as the node's memory allows.
         var most = options.RetainedLogBytesForFollowers;
         most = Math.Max(most, sendings.Select(sending => sending.Bytes).Concat(catchingUp.Values).DefaultIfEmpty().Max());
+        most = Math.Min(most, Share?.MaxBytesForFollowers ?? long.MaxValue);
         return core.Log.RetainedBytes <= most ? LogIndex.Min(to, NeededByFollowers(sendings)) : to;
     }
 
@@ -56,3 +60,8 @@ internal sealed class LogForFollowers(RaftCore core, RaftOptions options)
         return needed;
     }
 }
+
+/// <summary>How much of its log a group may keep after a checkpoint.</summary>
+/// <param name="RetainedBytes">Replaces <see cref="RaftOptions.RetainedLogBytes"/>.</param>
+/// <param name="MaxBytesForFollowers">The most that a leader keeps for followers, even during the transfer of a larger snapshot.</param>
+internal readonly record struct LogShare(long RetainedBytes, long MaxBytesForFollowers);

@@ -83,6 +83,15 @@ public sealed class RaftDriver
     /// <summary>See <see cref="RaftCore.TicksUntilDue"/>.</summary>
     public int TicksUntilDue => !MustGiveWay && sendings.Count == 0 && forwards.IsEmpty && changes.IsEmpty ? core.TicksUntilDue : 1;
 
+    /// <inheritdoc cref="LogForFollowers.Share"/>
+    internal LogShare? LogShare { get => logForFollowers.Share; set => logForFollowers.Share = value; }
+
+    /// <summary>Whether a complete snapshot is replacing this server's state.</summary>
+    internal bool IsInstallingSnapshot => receiving.IsInstalling;
+
+    /// <summary>Called with the follower and the reason when this server abandons the transfer of a snapshot.</summary>
+    internal Action<NodeId, string>? SnapshotAbandoned { get; init; }
+
     // Whether this server should hand over its leadership. A leader must be able to write to its disk, and to send its checkpoint to
     // followers that lag far behind.
     private bool MustGiveWay => !CanPersist || IsStopping || hasDamagedCheckpoint;
@@ -571,6 +580,8 @@ public sealed class RaftDriver
     {
         if (!IsLeader || sending.IsTimedOut)
         {
+            var reason = sending.IsTimedOut ? "it has stored no further chunk in time" : "this node no longer leads";
+            SnapshotAbandoned?.Invoke(sending.Peer, reason);
             OnSnapshotFailed(sending.Peer);
         }
         else if (sending.Tick(core.Term) is { } again)

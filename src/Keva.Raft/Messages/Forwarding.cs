@@ -7,7 +7,11 @@ namespace Keva.Raft.Messages;
 public readonly record struct ProposalId(ulong Session, ulong Sequence);
 
 /// <summary>A command that a client wants in the log. Raft does not look at the payload.</summary>
-public sealed record Proposal(ProposalId Id, ReadOnlyMemory<byte> Payload);
+public sealed record Proposal(ProposalId Id, ReadOnlyMemory<byte> Payload)
+{
+    /// <summary>Whether a leader takes the proposal even if its disk is full, because users need such commands to free space.</summary>
+    internal bool MayUseReserve { get; init; }
+}
 
 /// <summary>
 /// A follower forwards its clients' proposals to the leader. The receiver accepts them only if it is the leader in this message's
@@ -30,6 +34,9 @@ public enum ProposalRefusal : byte
 
     /// <summary>The leader is handing over its leadership, or it is stopping.</summary>
     Stopping = 4,
+
+    /// <summary>The proposal would add data, and a voter has reached its limit on data.</summary>
+    StoreFull = 5,
 }
 
 /// <summary>
@@ -37,7 +44,11 @@ public enum ProposalRefusal : byte
 /// forwarding server does not mistake a late refusal for the answer to a later attempt.
 /// </summary>
 public sealed record ForwardRefused(Term Term, Term ProposedFor, IReadOnlyList<ProposalId> Proposals, ProposalRefusal Reason)
-    : RaftMessage(Term);
+    : RaftMessage(Term)
+{
+    /// <summary>For <see cref="ProposalRefusal.StoreFull"/>: the voter that has the least room.</summary>
+    internal MemberCapacity? Fullest { get; init; }
+}
 
 /// <summary>
 /// A follower sends this message if it has waited a while for the outcome of its forwarded proposals and suspects that they were lost.

@@ -23,7 +23,20 @@ public enum JournalCondition : byte
 /// </param>
 /// <param name="Journal">Whether the sender's journal accepts writes.</param>
 /// <param name="OutOfReach">The members to which the sender has no connection, ascending.</param>
-public sealed record ConditionReport(Term Term, JournalCondition Journal, ImmutableArray<NodeId> OutOfReach) : RaftMessage(Term);
+public sealed record ConditionReport(Term Term, JournalCondition Journal, ImmutableArray<NodeId> OutOfReach) : RaftMessage(Term)
+{
+    /// <summary>The sender's room for data; null if the sender runs a release without a limit.</summary>
+    internal NodeCapacity? Capacity { get; init; }
+
+    /// <summary>How much of the sender's use belongs to the group that the report is for.</summary>
+    internal long GroupBytes { get; init; }
+
+    /// <summary>In group 0: the size of each of the sender's groups.</summary>
+    internal ImmutableArray<GroupSize> Groups { get; init; } = [];
+
+    /// <summary>How much of the sender's use belongs to its other groups.</summary>
+    internal long OtherBytes => Math.Max(0, (Capacity?.UsedBytes ?? 0) - GroupBytes);
+}
 
 /// <summary>The health of a member.</summary>
 public enum MemberStanding : byte
@@ -86,4 +99,10 @@ public sealed record HealthReport(Term Term, ImmutableArray<MemberReport> Member
     /// does not send this field.
     /// </summary>
     public long LogTime { get; init; }
+
+    /// <summary>The room for data on each member that has reported it, ascending.</summary>
+    internal ImmutableArray<MemberCapacity> Capacities { get; init; } = [];
+
+    /// <summary>In group 0: the size of each group that a member has reported, ascending.</summary>
+    internal ImmutableArray<GroupSize> Groups { get; init; } = [];
 }

@@ -378,7 +378,7 @@ internal sealed class LeaderRole : Role
 
     private ProposalRefusal? RefusalOf(Proposal proposal, long bytesBefore)
     {
-        if (!State.CanPersist)
+        if (!State.CanPersist && !proposal.MayUseReserve)
         {
             return ProposalRefusal.DiskFull;
         }

@@ -200,7 +200,7 @@ public sealed class KevaClient : IKevaClient, IAsyncDisposable, IDisposable
                 yield break;
             }
 
-            range = range with { After = page.Next };
+            range = range.Following(page);
         }
     }
 

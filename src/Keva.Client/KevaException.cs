@@ -29,7 +29,8 @@ public sealed class KevaException : Exception
     public int Status { get; init; }
 
     /// <summary>
-    /// Whether the same request may succeed later. If so, the client has already retried the request until the timeout was reached.
+    /// Whether the same request may succeed later. If so, the client has already retried the request until the timeout was reached,
+    /// unless the code is <c>store_full</c>.
     /// </summary>
     public bool IsTransient => Code is NoAnswer or "change_under_way" || Status is 421 or 429 or 500 or 503 or 504 or 507;
 }

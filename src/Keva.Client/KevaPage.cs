@@ -25,6 +25,11 @@ public sealed record KevaRange
     public bool WithValues { get; init; }
 
     public KevaConsistency Consistency { get; init; }
+
+    /// <summary>Replaces <see cref="After"/> if the previous page has ended with a key that is not UTF-8.</summary>
+    internal byte[]? AfterBytes { get; init; }
+
+    internal KevaRange Following(KevaPage page) => this with { After = page.Next, AfterBytes = page.NextBytes };
 }
 
 /// <summary>A page of keys, sorted by their UTF-8 bytes. Each page is a consistent snapshot.</summary>
@@ -32,7 +37,11 @@ public sealed record KevaRange
 /// <param name="Prefixes">The groups of keys, if <see cref="KevaRange.Delimiter"/> was set.</param>
 /// <param name="Next">The value of <see cref="KevaRange.After"/> for the next page; null on the last page.</param>
 /// <param name="Revision">The revision of the whole store.</param>
-public sealed record KevaPage(IReadOnlyList<KevaKey> Keys, IReadOnlyList<string> Prefixes, string? Next, long Revision);
+public sealed record KevaPage(IReadOnlyList<KevaKey> Keys, IReadOnlyList<string> Prefixes, string? Next, long Revision)
+{
+    /// <summary>The exact value of <see cref="Next"/>, if it is not UTF-8.</summary>
+    internal byte[]? NextBytes { get; init; }
+}
 
 /// <summary>A key in a list.</summary>
 /// <param name="Key">The key.</param>
@@ -56,4 +65,7 @@ public sealed record KevaKey(string Key, long Revision)
 
     /// <summary>The value, if <see cref="KevaRange.WithValues"/> is true.</summary>
     public ReadOnlyMemory<byte> Value { get; init; }
+
+    /// <summary>The exact key, if it is not UTF-8. Older releases stored such keys for applications that embed a node.</summary>
+    internal byte[]? Bytes { get; init; }
 }

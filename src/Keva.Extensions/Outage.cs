@@ -41,10 +41,11 @@ internal sealed partial class Outage(string calls, Func<Task> probe, TimeProvide
     /// Whether the call sends so much data that it can time out although the cluster is available. The timeout of such a call does not
     /// prove an outage. So while the call waits, the probe of the <c>wider</c> breaker tests whether the cluster answers.
     /// </param>
+    /// <param name="addsData">Whether the call needs room. A call that needs none is also sent while the disks are full.</param>
     /// <exception cref="KevaException">This call has failed, or was not sent because an earlier call has failed.</exception>
-    public async ValueTask<T> CallAsync<T>(Func<Task<T>> call, bool isLong = false)
+    public async ValueTask<T> CallAsync<T>(Func<Task<T>> call, bool isLong = false, bool addsData = true)
     {
-        if (Reason is { } known)
+        if (Reason is { } known && (addsData || known.Status != DiskFull))
         {
             var message = $"The cluster does not answer this application, so the request was not sent. The last error was: {known.Message}";
             throw new KevaException(known.Code, message, known) { Status = known.Status };
@@ -81,10 +82,10 @@ internal sealed partial class Outage(string calls, Func<Task> probe, TimeProvide
 
     /// <summary>
     /// Whether the error shows that the cluster is unavailable. The error "busy" does not count, because a busy cluster still serves other
-    /// calls.
+    /// calls. Nor does a full store: it refuses quickly, and still takes writes that add no data.
     /// </summary>
     private static bool ShowsOutage(KevaException exception) =>
-        exception.Code == KevaException.NoAnswer || exception.Status is 503 or DiskFull;
+        exception.Code == KevaException.NoAnswer || (exception.Status is 503 or DiskFull && exception.Code != "store_full");
 
     /// <summary>Sends the probe after a short pause, unless the caller disposes of the returned object first.</summary>
     private IDisposable CheckSoon() => clock.CreateTimer(state => _ = CheckAsync(), null, FirstPause, Timeout.InfiniteTimeSpan);

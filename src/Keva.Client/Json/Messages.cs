@@ -20,6 +20,9 @@ internal sealed record DeletedMessage(int Deleted);
 
 internal sealed record KeyMessage(string Key, long Revision) : ValueMessage
 {
+    /// <summary>The exact key, if it is not UTF-8.</summary>
+    public byte[]? Key64 { get; init; }
+
     public long Created { get; init; }
 
     public long Version { get; init; }
@@ -37,6 +40,8 @@ internal sealed record PageMessage(long Revision, IReadOnlyList<KeyMessage> Keys
     public IReadOnlyList<string>? Prefixes { get; init; }
 
     public string? Next { get; init; }
+
+    public byte[]? Next64 { get; init; }
 }
 
 internal sealed record ConditionMessage(string Key) : ValueMessage

@@ -12,14 +12,22 @@ internal static class Listing
         ArgumentNullException.ThrowIfNull(range);
         var answer = await requester.AskAsync(new NodeRequest("list", HttpMethod.Get, PathOf(range)), cancellation).ConfigureAwait(false);
         var page = KevaJson.Read(answer.Body.Span, KevaJson.Default.PageMessage);
-        return new KevaPage([.. page.Keys.Select(ToKey)], page.Prefixes ?? [], page.Next, page.Revision);
+        return new KevaPage([.. page.Keys.Select(ToKey)], page.Prefixes ?? [], page.Next, page.Revision) { NextBytes = page.Next64 };
     }
 
     private static string PathOf(KevaRange range)
     {
         var path = new StringBuilder("/v1/storage/keys?limit=").Append(range.Limit.ToString(CultureInfo.InvariantCulture));
         Add("prefix", range.Prefix);
-        Add("after", range.After);
+        if (range.AfterBytes is { } bytes)
+        {
+            path.Append("&after=").AppendJoin("", bytes.Select(one => string.Create(CultureInfo.InvariantCulture, $"%{one:X2}")));
+        }
+        else
+        {
+            Add("after", range.After);
+        }
+
         Add("delimiter", range.Delimiter);
         Add("values", range.WithValues ? "true" : "");
         Add("consistency", KeyRequests.NameOf(range.Consistency));
@@ -42,5 +50,6 @@ internal static class Listing
         TimeToLive = key.Ttl is { } seconds ? TimeSpan.FromSeconds(seconds) : null,
         IsOfSession = key.Session,
         Value = key.Value,
+        Bytes = key.Key64,
     };
 }

@@ -29,6 +29,7 @@ internal sealed class Requester(
     private const int MostDoublings = 10;
 
     /// <summary>The error for a write that has the same idempotency key as an earlier write, but a different body.</summary>
+    private const string StoreFull = "store_full";
     private const string NumberReused = "idempotency_key_reused";
 
     private static readonly Action<object?> Cancel = static timer => ((CancellationTokenSource)timer!).Cancel();
@@ -204,6 +205,12 @@ internal sealed class Requester(
                 ? request with { Number = numbers.MakeRoom(refused) }
                 : request;
             reason = NodeFailure.MoreTelling(reason, trouble, request.IsNumbered);
+            if (trouble.Code == StoreFull && reason == trouble)
+            {
+                // Every node would say the same, and room seldom comes within the timeout.
+                throw reason;
+            }
+
             if (patience >= ShortestJudgement || trouble.InnerException is not OperationCanceledException)
             {
                 nodes.Log.OnFailure(node, trouble);
@@ -218,9 +225,7 @@ internal sealed class Requester(
             // Ask all nodes once without a pause. If none of them answers, wait before asking again, but not beyond the timeout.
             if (attempt + 1 >= nodes.Count)
             {
-                var pause = FirstPause * (1 << Math.Min(attempt + 1 - nodes.Count, MostDoublings));
-                var longest = Math.Clamp((end - clock.GetElapsedTime(began)).Ticks, FirstPause.Ticks, LongestPause.Ticks);
-                await PauseAsync(new TimeSpan(Math.Min(pause.Ticks, longest)), cancellation).ConfigureAwait(false);
+                await PauseAsync(PauseAfter(attempt, end - clock.GetElapsedTime(began)), cancellation).ConfigureAwait(false);
             }
 
             // Leave cancelled writes out of the retry: their callers may have written newer values since.
@@ -229,6 +234,12 @@ internal sealed class Requester(
                 request = rest() is { IsEmpty: false } body ? request with { Body = body } : throw reason;
             }
         }
+    }
+
+    private TimeSpan PauseAfter(int attempt, TimeSpan left)
+    {
+        var pause = FirstPause * (1 << Math.Min(attempt + 1 - nodes.Count, MostDoublings));
+        return new TimeSpan(Math.Min(pause.Ticks, Math.Clamp(left.Ticks, FirstPause.Ticks, LongestPause.Ticks)));
     }
 
     private Task PauseAsync(TimeSpan pause, CancellationToken cancellation)

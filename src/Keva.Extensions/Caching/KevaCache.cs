@@ -30,7 +30,8 @@ internal sealed class KevaCache : IBufferDistributedCache
         keys = new CacheKeys(options.InstanceName);
         var probe = keys.KeyOf("");
         reads = new Outage("the cache's reads", () => this.client.GetAsync(probe), clock, logger);
-        writes = new Outage("the cache's writes", () => this.client.TryDeleteAsync(probe, ifRevision: long.MaxValue), clock, logger, reads);
+        writes = new Outage(
+            "the cache's writes", () => this.client.TrySetAsync(probe, "", ifRevision: long.MaxValue), clock, logger, reads);
         onCallingThread = new KevaCache(this);
     }
 
@@ -104,7 +105,7 @@ internal sealed class KevaCache : IBufferDistributedCache
     public Task RemoveAsync(string key, CancellationToken token = default)
     {
         ArgumentNullException.ThrowIfNull(key);
-        return writes.CallAsync(() => client.DeleteAsync(keys.KeyOf(key), token)).AsTask();
+        return writes.CallAsync(() => client.DeleteAsync(keys.KeyOf(key), token), addsData: false).AsTask();
     }
 
     private async Task<ReadOnlyMemory<byte>?> ReadAsync(string key, CancellationToken token)

@@ -70,10 +70,34 @@ public sealed class CacheOutageTests
         await FailsAsync(() => cache.SetAsync("a", [1], new()), "disk_full");
         var sentBefore = writes;
         await FailsAsync(() => cache.SetAsync("a", [1], new()), "disk_full");
-        await FailsAsync(() => cache.RemoveAsync("a"), "disk_full");
 
         Assert.Equal(sentBefore, writes);
         Assert.Equal([1], await cache.GetAsync("a"));
+    }
+
+    [Theory]
+    [InlineData("disk_full")]
+    [InlineData("store_full")]
+    public async Task A_cluster_without_room_still_gets_the_removals_of_the_cache(string code)
+    {
+        var removals = 0;
+        using var nodes = new StandIn((request, _) =>
+        {
+            if (request.Method != HttpMethod.Delete)
+            {
+                return Task.FromResult(StandIn.Refusal(HttpStatusCode.InsufficientStorage, code));
+            }
+
+            Interlocked.Increment(ref removals);
+            return Task.FromResult(StandIn.Json("""{"revision":1}"""));
+        });
+        await using var keva = nodes.CreateClient();
+        var cache = new KevaCache(keva, new KevaCacheOptions { Timeout = TimeSpan.FromMilliseconds(500) }, clock);
+        await FailsAsync(() => cache.SetAsync("a", [1], new()), code);
+
+        await cache.RemoveAsync("a");
+
+        Assert.Equal(1, removals);
     }
 
     [Fact]

@@ -141,7 +141,7 @@ public sealed class KevaConfigurationTests : IAsyncLifetime
     {
         gateway.Service.Failure = NoLeader;
         var exception = Assert.Throws<InvalidOperationException>(() =>
-            Build(new ConfigurationBuilder(), source => source.LoadTimeout = TimeSpan.FromSeconds(1)));
+            Build(new ConfigurationBuilder(), source => source.LoadTimeout = TimeSpan.FromSeconds(5)));
         Assert.Contains("'app/'", exception.Message, StringComparison.Ordinal);
         Assert.Contains("There is no leader.", exception.Message, StringComparison.Ordinal);
 

@@ -55,7 +55,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} answers writes with {{ $labels.reason }}"
-          action: "busy: the load is too high for the cluster. disk_full: free space. no_leader, outcome_unknown: see the alerts about the leader."
+          action: "busy: the load is too high for the cluster. disk_full: free space. store_full: delete keys, or add memory. no_leader, outcome_unknown: see the alerts about the leader."
 
       # Every write waits for the journal. A local SSD needs 1 ms. If one write in a hundred takes 100 ms, users notice. If writes
       # take as long as the election timeout (500 ms), leaders lose their leadership.
@@ -82,6 +82,23 @@ groups:
         annotations:
           summary: "The journal of {{ $labels.instance }} cannot write: its disk is full or read-only"
           action: "Free space. Then the node continues by itself. No acknowledged write is lost."
+
+      # The node warns at 80 % of its limit, or later if it may evict keys. That leaves time to add memory.
+      - alert: KevaStoreFillsUp
+        expr: keva_warning_active{code="store_almost_full"} == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The data of {{ $labels.instance }} is close to its limit"
+          action: "Delete keys, or give the nodes more memory. Let a cache make room by itself with store.evict-prefixes."
+
+      # One full voter is enough to stop the writes that add data.
+      - alert: KevaStoreFull
+        expr: keva_warning_active{code="store_full"} == 1
+        labels: { severity: critical }
+        annotations:
+          summary: "The data of {{ $labels.instance }} has reached its limit"
+          action: "Delete keys, or restart the nodes one by one with more memory. Then writes resume by themselves."
 
       # The journal keeps all entries that the checkpoint lacks. The node writes the checkpoint at least every five minutes
       # (journal.checkpoint-interval). A replay of a million entries makes a restart slow.

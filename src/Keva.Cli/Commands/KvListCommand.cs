@@ -65,7 +65,7 @@ internal static class KvListCommand
             var page = await client.ListPageAsync(range with { Limit = Math.Min(most, range.Limit) }, cancellation);
             yield return page.Keys;
             most -= page.Keys.Count;
-            range = range with { After = page.Next };
+            range = range.Following(page);
         }
         while (range.After is not null && most > 0);
     }

@@ -40,6 +40,8 @@ internal static class NodeProcess
         using var host = CreateHost(settings);
         var logger = host.Services.GetRequiredService<ILoggerFactory>().CreateLogger("Keva");
         using var hangUp = PosixSignalRegistration.Create(PosixSignal.SIGHUP, OnHangUp);
+        host.Services.GetRequiredService<KevaNode>().CollectGarbage = HeapControl.CollectInBackground;
+        ExplainOutOfMemory();
         try
         {
             await host.StartAsync(stop.Token);
@@ -88,6 +90,7 @@ internal static class NodeProcess
         var node = host.Services.GetRequiredService<KevaNode>();
         _ = StartMemory.GiveBackAsync(TimeProvider.System, stop.Token);
         _ = IdleGarbage.CollectAsync(TimeProvider.System, stop.Token);
+        _ = HeapControl.RunAsync(() => node.HeldBytes, TimeProvider.System, stop.Token);
         var catchUp = CatchUpReport.RunAsync(node.Store, logger, TimeProvider.System, stop.Token);
         var stopRequested = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         await using var registration = stop.Token.Register(() => stopRequested.TrySetResult());
@@ -113,6 +116,19 @@ internal static class NodeProcess
         return (cause as NodeRemovedException ?? cause.InnerException) is NodeRemovedException { WasReady: false }
             ? ExitCode.Usage
             : ExitCode.Failure;
+    }
+
+    // An actor that runs out of memory ends the node with an explanation. On any other thread, the runtime would only abort the process.
+    private static void ExplainOutOfMemory()
+    {
+        var advice = $"keva: {OutOfMemory.Advice}";
+        AppDomain.CurrentDomain.UnhandledException += (_, report) =>
+        {
+            if (OutOfMemory.IsCauseOf(report.ExceptionObject as Exception))
+            {
+                Console.Error.WriteLine(advice);
+            }
+        };
     }
 
     private static void StopWithInput(CancellationTokenSource stop)

@@ -27,7 +27,14 @@ internal static class StartMemory
             return;
         }
 
-        if (GC.GetTotalMemory(forceFullCollection: false) < MostHeapBytes)
+        GiveBack(compacts: GC.GetTotalMemory(forceFullCollection: false) < MostHeapBytes);
+    }
+
+    /// <summary>Returns free memory to the operating system.</summary>
+    /// <param name="compacts">Whether to include the managed heap. That stops the process for a time that grows with the heap.</param>
+    public static void GiveBack(bool compacts)
+    {
+        if (compacts)
         {
             GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
         }
@@ -36,7 +43,7 @@ internal static class StartMemory
         {
             try
             {
-                // The C library keeps memory that the JIT compiler has freed. Make the library return that memory to the system.
+                // The C library keeps memory that the JIT compiler and SQLite have freed. Make it return that memory to the system.
                 _ = TrimNativeHeap(0);
             }
             catch (Exception exception) when (exception is DllNotFoundException or EntryPointNotFoundException)

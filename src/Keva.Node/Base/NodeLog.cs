@@ -94,6 +94,19 @@ internal static partial class NodeLog
     [LoggerMessage(407, LogLevel.Information, "Installed the snapshot of entry {Index} with {Keys} keys")]
     public static partial void SnapshotInstalled(ILogger logger, long index, long keys);
 
+    [LoggerMessage(430, LogLevel.Warning, "Stopped sending a snapshot to {Peer}: {Reason}")]
+    public static partial void SnapshotAbandoned(ILogger logger, string peer, string reason);
+
+    [LoggerMessage(431, LogLevel.Information, "This node holds at most {Limit} of data (store.max-bytes), in {Memory} of memory")]
+    public static partial void DataLimit(ILogger logger, string limit, string memory);
+
+    [LoggerMessage(432, LogLevel.Information, "To fit into its memory, this node lowers these settings: {Settings}")]
+    public static partial void SettingsLowered(ILogger logger, string settings);
+
+    [LoggerMessage(
+        433, LogLevel.Warning, "store.max-bytes is more than this node's memory can hold. Set it to {Limit} or less, or add memory")]
+    public static partial void DataLimitTooHigh(ILogger logger, string limit);
+
     [LoggerMessage(408, LogLevel.Warning, "Receiving a snapshot failed and starts again: {Problem}")]
     public static partial void SnapshotNotReceived(ILogger logger, string problem);
 

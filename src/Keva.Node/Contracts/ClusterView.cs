@@ -56,6 +56,9 @@ public sealed record MemberView(
 
     /// <summary>The member's zone; empty if it has none, or if gossip does not know the member.</summary>
     internal string Zone { get; init; } = "";
+
+    /// <summary>The member's use and limit; null if they are unknown, or if the member runs a release without a limit.</summary>
+    internal NodeCapacity? Capacity { get; init; }
 }
 
 /// <summary>The cluster as one node sees it at one moment. Immutable; replaced as a whole.</summary>
@@ -101,6 +104,9 @@ public sealed record ClusterView(
 
     /// <summary>The health of the members, and how many failures the cluster survives.</summary>
     internal ClusterHealth Health { get; init; } = ClusterHealth.Nothing;
+
+    /// <summary>The size of each Raft group of the cluster, as far as the leader knows.</summary>
+    internal IReadOnlyList<GroupSize> GroupSizes { get; init; } = [];
 
     /// <summary>
     /// Whether this node is alone in its cluster. While the node is still loading its data, this value is derived from the node's settings.

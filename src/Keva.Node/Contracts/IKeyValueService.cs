@@ -100,9 +100,12 @@ public readonly record struct ReadOutcome(
 /// <summary>An error with its message.</summary>
 /// <param name="Error">The kind of the error.</param>
 /// <param name="Message">One sentence that says what is wrong and, if possible, what to do.</param>
-/// <param name="Limit">If something is too large: the limit in bytes.</param>
+/// <param name="Limit">If something is too large, or the store is full: the limit in bytes.</param>
 public sealed record KevaFailure(KevaError Error, string Message, long? Limit = null)
 {
+    /// <summary>For <see cref="KevaError.StoreFull"/>: how many bytes the fullest node uses.</summary>
+    internal long? Used { get; init; }
+
     /// <summary>For <see cref="KevaError.PreconditionFailed"/>: the revision of the key's last change; 0 if there is no such key.</summary>
     public long? Revision { get; init; }
 

@@ -116,4 +116,7 @@ public enum KevaError
     /// request may have taken effect.
     /// </summary>
     AnswerTooLarge,
+
+    /// <summary>Returned when a write would add data, and a node that holds the key has reached its limit. Nothing was done.</summary>
+    StoreFull,
 }

@@ -24,9 +24,14 @@ public sealed class KeyWatch(KevaFailure? error, KeyChanges missed, ChannelReade
 {
     private static readonly KeyChanges Nothing = new([], 0);
 
+    private KeyChanges missed = missed;
+
     public KevaFailure? Error => error;
 
     public KeyChanges Missed => missed;
+
+    /// <summary>Cancelled when the node ends the subscription because the reader is too slow.</summary>
+    internal CancellationToken TooSlow { get; init; }
 
     public ChannelReader<KeyChanges> Changes => changes;
 
@@ -36,6 +41,9 @@ public sealed class KeyWatch(KevaFailure? error, KeyChanges missed, ChannelReade
         nothing.Writer.Complete();
         return new KeyWatch(failure, Nothing, nothing.Reader, static () => { });
     }
+
+    /// <summary>Call this after handling <see cref="Missed"/>. A long subscription would otherwise keep these changes in memory.</summary>
+    internal void ForgetMissed() => missed = new KeyChanges([], missed.Revision);
 
     public void Dispose() => stop();
 }

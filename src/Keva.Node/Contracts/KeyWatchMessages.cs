@@ -7,7 +7,11 @@ namespace Keva.Node.Watching;
 /// <summary>Sent by the store: these changes were applied.</summary>
 /// <param name="Changes">The changes, in order. The changes of one revision are never split across messages.</param>
 /// <param name="Revision">The revision of the store after these changes.</param>
-public sealed record KeysChanged(IReadOnlyList<KeyChange> Changes, long Revision);
+public sealed record KeysChanged(IReadOnlyList<KeyChange> Changes, long Revision)
+{
+    /// <summary>The group's share of the node's memory for history.</summary>
+    internal long HistoryShare { get; init; } = long.MaxValue;
+}
 
 /// <summary>Sent by the store: the store has started at this revision, or a snapshot has moved the store to this revision.</summary>
 /// <param name="Before">The most recent changes that led up to this revision, without gaps.</param>

@@ -77,7 +77,10 @@ public enum NodeAbilities : ulong
     /// </summary>
     AnonymousRights = 1,
 
-    /// <summary>The abilities of this release.</summary>
+    /// <summary>The node has a limit on its data, and can read the refusal of a write that exceeds such a limit.</summary>
+    StoreLimit = 2,
+
+    /// <summary>The abilities of the first release that had this enum. Later abilities are not included.</summary>
     Latest = AnonymousRights,
 }
 

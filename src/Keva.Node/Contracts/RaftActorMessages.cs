@@ -86,7 +86,11 @@ public sealed record ReadConfirmed(long ReadId, LogIndex ReadIndex);
 /// <summary>
 /// Sent to the gateway: these proposals, which were made for the term <paramref name="ProposedFor"/>, are not in the log and will never be.
 /// </summary>
-public sealed record ProposalsRefused(Term ProposedFor, IReadOnlyList<ProposalId> Proposals, ProposalRefusal Reason);
+public sealed record ProposalsRefused(Term ProposedFor, IReadOnlyList<ProposalId> Proposals, ProposalRefusal Reason)
+{
+    /// <inheritdoc cref="ForwardRefused.Fullest"/>
+    internal MemberCapacity? Fullest { get; init; }
+}
 
 /// <summary>
 /// Lets the gateway find out which of its proposals were lost. The message covers the proposals for the term <paramref name="ProposedFor"/>

@@ -54,6 +54,21 @@ public sealed record ReadyForReplacement
 }
 
 /// <summary>
+/// A snapshot is in place on the disk. The store must give up its state, so that the snapshot can be loaded without a second copy in
+/// memory. The store answers with <see cref="StateDropped"/>.
+/// </summary>
+internal sealed record DropState
+{
+    public static readonly DropState Instance = new();
+}
+
+/// <summary>Also sent to the gateway: the store has no state until <see cref="StateReplaced"/>.</summary>
+internal sealed record StateDropped
+{
+    public static readonly StateDropped Instance = new();
+}
+
+/// <summary>
 /// Tells the store to use this state and its Raft configuration from now on. After switching to the new state, the store informs the
 /// gateway. Both arguments are null if the replacement was cancelled.
 /// </summary>

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Keva.Node.Dispatch;
+using Keva.Node.Http;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Hosting.Server.Abstractions;
@@ -13,6 +14,7 @@ internal sealed class KevaHttpApplication(
     HttpRouter router,
     NodeHeaders nodeHeaders,
     ByteQuota quota,
+    BodySender sender,
     RequestMetrics? metrics,
     RequestsUnderWay requests,
     ILogger logger,
@@ -24,8 +26,8 @@ internal sealed class KevaHttpApplication(
     public HttpExchange CreateContext(IFeatureCollection contextFeatures)
     {
         var exchange = contextFeatures is IHostContextContainer<HttpExchange> connection
-            ? connection.HostContext ??= new HttpExchange(quota, requests, metrics, closing)
-            : new HttpExchange(quota, requests, metrics, closing);
+            ? connection.HostContext ??= new HttpExchange(quota, sender, requests, metrics, closing)
+            : new HttpExchange(quota, sender, requests, metrics, closing);
         exchange.Begin(contextFeatures);
         return exchange;
     }

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Keva.Node.Access;
+using Keva.Node.Http;
 using Microsoft.AspNetCore.Hosting.Server.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.Logging;
@@ -59,6 +60,7 @@ public sealed class KevaHttpServer : IAsyncDisposable
             router,
             new NodeHeaders(service, connections),
             new ByteQuota(options.Settings.MaxQueuedBytes),
+            new BodySender(options.UnreadAnswerBytes ?? options.Settings.MaxQueuedBytes),
             metrics,
             requests ?? new RequestsUnderWay(),
             logger,

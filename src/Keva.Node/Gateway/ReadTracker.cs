@@ -228,12 +228,14 @@ internal sealed class ReadTracker<TClient>(GatewayOptions options)
     }
 
     /// <summary>The node is stopping. Refuses all waiting reads, because another node can serve them.</summary>
-    public List<ReadAnswer<TClient>> OnClosing()
+    public List<ReadAnswer<TClient>> OnClosing() => FailAll(new KevaFailure(KevaError.Stopping, "this node is stopping"));
+
+    public List<ReadAnswer<TClient>> FailAll(KevaFailure failure)
     {
         var answers = new List<ReadAnswer<TClient>>();
         foreach (var batch in batches.Values.ToArray())
         {
-            Fail(batch, new KevaFailure(KevaError.Stopping, "this node is stopping"), answers);
+            Fail(batch, failure, answers);
         }
 
         return answers;

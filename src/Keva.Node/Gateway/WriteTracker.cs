@@ -26,6 +26,11 @@ internal sealed class WriteTracker<TClient>(GatewayOptions options, TracedWrites
     // answers within a few milliseconds, and asking costs next to nothing.
     private static readonly TimeSpan LongestSilence = TimeSpan.FromMilliseconds(100);
 
+    // A waiting write takes about this much memory, even if it has no content.
+    private const int BytesPerWrite = 512;
+    private const int FewestPending = 32_768;
+
+    private readonly long maxPending = Math.Max(FewestPending, options.MaxQueuedBytes / BytesPerWrite);
     private readonly SortedDictionary<ulong, PendingWrite> pending = [];
     private readonly List<PendingWrite> unsent = [];
 
@@ -53,7 +58,7 @@ internal sealed class WriteTracker<TClient>(GatewayOptions options, TracedWrites
     public WriteOutcome? Add(ClientWrite write, TClient client, TimeSpan now)
     {
         var bytes = write.Command.ContentBytes;
-        if (QueuedBytes > 0 && QueuedBytes + bytes > options.MaxQueuedBytes)
+        if ((QueuedBytes > 0 && QueuedBytes + bytes > options.MaxQueuedBytes) || pending.Count >= maxPending)
         {
             return Failed(KevaError.Busy, "too many bytes of writes are waiting on this node; try again in a moment");
         }
@@ -177,8 +182,9 @@ internal sealed class WriteTracker<TClient>(GatewayOptions options, TracedWrites
     /// These writes were proposed for the given term, were refused, and will never be applied. If the reason is temporary, they are
     /// proposed again later.
     /// </summary>
+    /// <param name="storeFull">The error for a full store, if the leader has said which node is full.</param>
     public List<(TClient Client, WriteOutcome Outcome)> OnRefused(
-        Term proposedFor, IReadOnlyList<ProposalId> proposals, ProposalRefusal reason)
+        Term proposedFor, IReadOnlyList<ProposalId> proposals, ProposalRefusal reason, KevaFailure? storeFull = null)
     {
         var answers = new List<(TClient Client, WriteOutcome Outcome)>();
         foreach (var id in proposals)
@@ -194,7 +200,11 @@ internal sealed class WriteTracker<TClient>(GatewayOptions options, TracedWrites
                     answers.Add(Finish(write, Failed(KevaError.Busy, "the leader has too many writes under way; try again in a moment")));
                     break;
                 case ProposalRefusal.DiskFull:
-                    answers.Add(Finish(write, Failed(KevaError.DiskFull, "the leader's disk takes no writes; free space on it")));
+                    answers.Add(Finish(
+                        write, Failed(KevaError.DiskFull, "the disks of too many voters are full; free space, or delete keys")));
+                    break;
+                case ProposalRefusal.StoreFull:
+                    answers.Add(Finish(write, new WriteOutcome(storeFull ?? FullStore.Somewhere, 0, false, default)));
                     break;
                 default:
                     ProposeAgain(write, atOnce: false, answers);

@@ -35,6 +35,7 @@ internal sealed record GroupActors(IActorRef Consensus, IActorRef Store, IActorR
         var snapshots = parent.ActorOf(ActorProps.Of(() => new SnapshotActor(state.Checkpoints, store, snapshotChunkBytes, state.Logger)
         {
             NeedsLatest = consensus.Group != GroupId.Zero,
+            BeforeLoad = state.Memory.Node.StateDropped,
         }), "snapshots");
         var collaborators = new RaftCollaborators(journal, store, snapshots, gateway, membership);
         var raft = parent.ActorOf(ActorProps.Of(() => new RaftActor(consensus, collaborators)), "raft");

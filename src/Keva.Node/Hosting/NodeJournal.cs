@@ -41,7 +41,9 @@ internal abstract class NodeJournal : IDisposable
             var options = new JournalOptions
             {
                 CheckpointBytes = settings.WalBytes,
-                ReserveBytes = settings.ReserveBytes,
+
+                // On a full disk, the journal first empties its write-ahead log, which can take as much space again.
+                ReserveBytes = settings.ReserveBytes > 0 ? settings.ReserveBytes + settings.WalBytes : 0,
                 StallRetry = settings.RetryInterval,
             };
             var props = KevaJournalActor.PropsOver(events =>

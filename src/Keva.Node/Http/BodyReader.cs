@@ -26,7 +26,7 @@ internal static class BodyReader
     /// </summary>
     private const int SkippedBytes = 64 * 1024;
 
-    internal static readonly KevaFailure Busy = new(
+    private static readonly KevaFailure Busy = new(
         KevaError.Busy,
         "This node is receiving too many bytes of other requests; nothing was done, try again.");
 

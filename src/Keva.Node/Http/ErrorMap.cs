@@ -70,6 +70,7 @@ public static class ErrorMap
         KevaError.GossipUnavailable => new(StatusCodes.Status503ServiceUnavailable, "gossip_unavailable", RetryAfterSeconds: 1),
         KevaError.OutcomeUnknown => new(StatusCodes.Status504GatewayTimeout, "outcome_unknown"),
         KevaError.DiskFull => new(StatusCodes.Status507InsufficientStorage, "disk_full"),
+        KevaError.StoreFull => new(StatusCodes.Status507InsufficientStorage, "store_full"),
         _ => throw new ArgumentOutOfRangeException(nameof(error), error, "an error without a row"),
     };
 }

@@ -91,6 +91,11 @@ public static class ErrorResponse
             json.WriteNumber("limit"u8, limit);
         }
 
+        if (failure.Used is { } used)
+        {
+            json.WriteNumber("used"u8, used);
+        }
+
         if (failure.Revision is { } revision)
         {
             exchange.ResponseHeaders.ETag = exchange.EntityTagOf(revision);

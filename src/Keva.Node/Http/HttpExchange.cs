@@ -2,9 +2,9 @@ using System.Buffers;
 using System.Diagnostics;
 using System.IO.Pipelines;
 using System.Net;
-using System.Text.Encodings.Web;
 using System.Text.Json;
 using Keva.Node.Access;
+using Keva.Node.Http;
 using Keva.Node.Telemetry.Tracing;
 using Keva.Raft;
 using Microsoft.AspNetCore.Connections;
@@ -20,33 +20,14 @@ namespace Keva.Node.Gateway.Http;
 /// </summary>
 public sealed class HttpExchange
 {
-    /// <summary>
-    /// If the buffer for JSON responses has grown beyond this size, the next request on the connection gets a new buffer.
-    /// </summary>
-    private const int KeptScratchBytes = 64 * 1024;
-
-    /// <summary>
-    /// A long body is written in slices of this size, so that the node copies the body into its send buffers no faster than the client
-    /// reads it.
-    /// </summary>
-    private const int WriteSliceBytes = 64 * 1024;
-
-    private static readonly JsonWriterOptions JsonOptions = new()
-    {
-        // Answers are sent as application/json and never as part of a page, so characters such as "é" and "<" need no escaping.
-        Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
-    };
-
     private readonly ByteQuota quota;
+    private readonly BodySender sender;
     private readonly RequestsUnderWay requests;
     private readonly RequestMetrics? metrics;
     private IFeatureCollection features = null!;
     private IHttpRequestFeature request = null!;
     private IHttpResponseFeature response = null!;
-    private ArrayBufferWriter<byte>? scratch;
-    private Utf8JsonWriter? json;
     private long takenBytes;
-    private long answerBytes;
     private MemberView? spaceLeader;
     private Activity? trace;
     private long startedAt;
@@ -58,9 +39,11 @@ public sealed class HttpExchange
     private NumberHeader revision = new(quoted: false);
     private NumberHeader entityTag = new(quoted: true);
 
-    internal HttpExchange(ByteQuota quota, RequestsUnderWay requests, RequestMetrics? metrics = null, CancellationToken closing = default)
+    internal HttpExchange(
+        ByteQuota quota, BodySender sender, RequestsUnderWay requests, RequestMetrics? metrics = null, CancellationToken closing = default)
     {
         Closing = closing;
+        this.sender = sender;
         this.quota = quota;
         this.requests = requests;
         this.metrics = metrics;
@@ -68,6 +51,9 @@ public sealed class HttpExchange
 
     /// <summary>The number of this request on its connection, starting with 1.</summary>
     internal long Number { get; private set; }
+
+    /// <summary>The JSON answer, or the next piece of a stream.</summary>
+    internal JsonBody Body { get; } = new();
 
     public string Method => request.Method;
 
@@ -151,22 +137,13 @@ public sealed class HttpExchange
         revocation.Dispose();
         closing.Dispose();
         GiveBytesBack();
-        if (answerBytes > 0)
-        {
-            quota.GiveBack(answerBytes);
-            answerBytes = 0;
-        }
-
         CountAnswer(RequestMetrics.ClientGone);
         LeaveThoseUnderWay();
         metrics?.Ended();
         trace?.Dispose();
         trace = null;
-        if (scratch?.Capacity > KeptScratchBytes)
-        {
-            scratch = null;
-            json = null;
-        }
+        Body.Clear();
+        Body.IsOfStream = false;
     }
 
     /// <summary>
@@ -264,39 +241,29 @@ public sealed class HttpExchange
     /// <summary>Returns an empty JSON writer. <see cref="SendJsonAsync"/> sends what was written to it.</summary>
     public Utf8JsonWriter StartJson()
     {
-        scratch ??= new ArrayBufferWriter<byte>(256);
-        scratch.ResetWrittenCount();
-        json ??= new Utf8JsonWriter(scratch, JsonOptions);
-        json.Reset();
-        return json;
+        Body.Clear();
+        return Body.BeginValue();
     }
 
     /// <summary>
-    /// Counts a long answer against the shared memory quota until it has been sent, because the answer stays in memory if the client never
-    /// reads it. Returns false if the quota would be exceeded.
+    /// Whether the node has memory for an answer of this length. An answer stays in memory for as long as the client does not read it.
     /// </summary>
-    internal bool TryHoldJson()
+    internal bool HasRoomForAnswer(long length) => sender.HasRoomFor(length);
+
+    /// <summary>Like <see cref="SendJsonAsync"/>, for a request that has changed nothing, and so may still be refused.</summary>
+    internal ValueTask SendJsonOfReadAsync()
     {
-        json!.Flush();
-        var length = scratch!.WrittenCount;
-        if (length > KeptScratchBytes)
-        {
-            if (!quota.TryTake(length))
-            {
-                return false;
-            }
-
-            answerBytes += length;
-        }
-
-        return true;
+        Body.EndValue();
+        return HasRoomForAnswer(Body.Length) ? SendJsonAsync() : this.SendErrorAsync(BodySender.Busy);
     }
 
     /// <summary>Sends what was written since <see cref="StartJson"/>.</summary>
     public ValueTask SendJsonAsync(int status = StatusCodes.Status200OK)
     {
-        json!.Flush();
-        return SendAsync(status, KevaHeaders.Json, scratch!.WrittenMemory);
+        Body.EndValue();
+        return Body.Whole is { } whole
+            ? SendAsync(status, KevaHeaders.Json, whole)
+            : SendPartsAsync(status, KevaHeaders.Json, Body.ToParts());
     }
 
     /// <summary>
@@ -332,9 +299,25 @@ public sealed class HttpExchange
     /// <exception cref="OperationCanceledException">The client has disconnected.</exception>
     internal ValueTask WriteJsonLineAsync(PipeWriter body)
     {
-        json!.Flush();
-        scratch!.Write("\n"u8);
-        return WritePieceAsync(body, scratch!.WrittenMemory);
+        Body.EndValue();
+        Body.Write("\n"u8);
+        return WriteBodyAsync(body);
+    }
+
+    /// <summary>Sends <see cref="Body"/> as the next piece of a stream, and empties it.</summary>
+    /// <exception cref="OperationCanceledException">The client has disconnected.</exception>
+    internal async ValueTask WriteBodyAsync(PipeWriter stream)
+    {
+        if (Body.Whole is { Length: <= BodySender.SmallSliceBytes } whole)
+        {
+            await WritePieceAsync(stream, whole);
+        }
+        else if (!await sender.SendEventsAsync(stream, Body.ToParts()))
+        {
+            throw new ConnectionAbortedException();
+        }
+
+        Body.Clear();
     }
 
     /// <summary>Sends a piece of a body that <see cref="StartStream"/> has begun.</summary>
@@ -362,25 +345,18 @@ public sealed class HttpExchange
     /// <summary>Sends a body of known length. If the request is a HEAD, sends only the headers.</summary>
     public ValueTask SendAsync(int status, StringValues contentType, ReadOnlyMemory<byte> body)
     {
-        GiveBytesBack();
-        CountAnswer(status);
-        response.StatusCode = status;
-        var headers = response.Headers;
-        headers.ContentType = contentType;
-        headers.ContentLength = body.Length;
-        headers.XContentTypeOptions = KevaHeaders.NoSniff;
+        if (body.Length > BodySender.ShortBodyBytes)
+        {
+            return SendPartsAsync(status, contentType, [new BodyPart(body, PartForm.Plain)]);
+        }
+
+        SetHeaders(status, contentType, body.Length);
         if (IsHead || body.IsEmpty)
         {
             return ValueTask.CompletedTask;
         }
 
-        var writer = features.GetRequiredFeature<IHttpResponseBodyFeature>().Writer;
-        if (body.Length > WriteSliceBytes)
-        {
-            return SendSlicesAsync(writer, body);
-        }
-
-        var written = writer.WriteAsync(body);
+        var written = features.GetRequiredFeature<IHttpResponseBodyFeature>().Writer.WriteAsync(body);
         return written.IsCompletedSuccessfully ? Consume(written) : WaitAsync(written);
     }
 
@@ -392,18 +368,26 @@ public sealed class HttpExchange
 
     private static async ValueTask WaitAsync(ValueTask<FlushResult> written) => await written;
 
-    private static async ValueTask SendSlicesAsync(PipeWriter writer, ReadOnlyMemory<byte> body)
+    private void SetHeaders(int status, StringValues contentType, long length)
     {
-        while (!body.IsEmpty)
-        {
-            var slice = body[..Math.Min(WriteSliceBytes, body.Length)];
-            var flushed = await writer.WriteAsync(slice);
-            if (flushed.IsCompleted)
-            {
-                return; // the client has disconnected
-            }
+        GiveBytesBack();
+        CountAnswer(status);
+        response.StatusCode = status;
+        var headers = response.Headers;
+        headers.ContentType = contentType;
+        headers.ContentLength = length;
+        headers.XContentTypeOptions = KevaHeaders.NoSniff;
+    }
 
-            body = body[slice.Length..];
+    private async ValueTask SendPartsAsync(int status, StringValues contentType, List<BodyPart> parts)
+    {
+        SetHeaders(status, contentType, parts.Sum(static part => part.EncodedLength()));
+        if (!IsHead)
+        {
+            // Before the start, Kestrel would copy the first slice twice.
+            var body = features.GetRequiredFeature<IHttpResponseBodyFeature>();
+            await body.StartAsync(CancellationToken.None);
+            await sender.SendAnswerAsync(body.Writer, parts, Abort);
         }
     }
 }

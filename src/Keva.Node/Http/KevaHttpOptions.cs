@@ -46,6 +46,9 @@ public sealed record KevaHttpOptions
     /// </summary>
     internal int MaxRequestLineBytes => (int)Math.Min(3L * MaxKeyBytes + 8 * 1024, int.MaxValue);
 
+    /// <summary>The limit on the answers that clients have not read yet; null for <see cref="HttpSettings.MaxQueuedBytes"/>.</summary>
+    internal long? UnreadAnswerBytes { get; init; }
+
     /// <summary>The certificate for HTTPS; null for HTTP without TLS.</summary>
     internal CertificateStore? Certificates { get; init; }
 

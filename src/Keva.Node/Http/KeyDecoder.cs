@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Diagnostics.CodeAnalysis;
 using System.Text;
 using System.Text.Unicode;
+using Keva.Store;
 
 namespace Keva.Node.Gateway.Http;
 
@@ -18,11 +19,19 @@ public static class KeyDecoder
         ReadOnlySpan<char> encoded,
         int maxKeyBytes,
         [NotNullWhen(true)] out byte[]? key,
+        [NotNullWhen(false)] out KevaFailure? failure) => TryDecode(encoded, maxKeyBytes, takesAnyBytes: false, out key, out failure);
+
+    /// <param name="takesAnyBytes">Whether the key need not be UTF-8. Older releases stored such keys, which users must delete.</param>
+    internal static bool TryDecode(
+        ReadOnlySpan<char> encoded,
+        int maxKeyBytes,
+        bool takesAnyBytes,
+        [NotNullWhen(true)] out byte[]? key,
         [NotNullWhen(false)] out KevaFailure? failure)
     {
         key = null;
         failure = Check(encoded, "key", out var length) ?? KeyRules.CheckLength(length, maxKeyBytes);
-        return failure is null && TryDecode(encoded, "key", length, out key, out failure);
+        return failure is null && TryDecode(encoded, "key", length, takesAnyBytes, out key, out failure);
     }
 
     /// <summary>Decodes a part of a key, such as a prefix. It may be empty.</summary>
@@ -34,7 +43,8 @@ public static class KeyDecoder
         string name,
         int maxKeyBytes,
         [NotNullWhen(true)] out byte[]? part,
-        [NotNullWhen(false)] out KevaFailure? failure)
+        [NotNullWhen(false)] out KevaFailure? failure,
+        bool takesAnyBytes = false)
     {
         part = null;
         failure = Check(encoded, name, out var length);
@@ -43,19 +53,20 @@ public static class KeyDecoder
             failure = new KevaFailure(KevaError.BadRequest, $"The {name} has {length} bytes, and no key has more than {maxKeyBytes}.");
         }
 
-        return failure is null && TryDecode(encoded, name, length, out part, out failure);
+        return failure is null && TryDecode(encoded, name, length, takesAnyBytes, out part, out failure);
     }
 
     private static bool TryDecode(
         ReadOnlySpan<char> encoded,
         string name,
         int length,
+        bool takesAnyBytes,
         [NotNullWhen(true)] out byte[]? text,
         [NotNullWhen(false)] out KevaFailure? failure)
     {
         var bytes = new byte[length];
         Decode(encoded, bytes);
-        var isText = Utf8.IsValid(bytes);
+        var isText = Utf8.IsValid(bytes) || (takesAnyBytes && !SystemKeys.Contains(bytes));
         text = isText ? bytes : null;
         failure = isText ? null : new KevaFailure(KevaError.BadRequest, $"The {name} is not UTF-8 after percent-decoding.");
         return isText;

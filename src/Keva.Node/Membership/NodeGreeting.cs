@@ -22,6 +22,6 @@ internal static class NodeGreeting
         {
             CommandVersion = CommandVersions.Latest,
             Tls = options.Tls,
-            Abilities = NodeAbilities.Latest,
+            Abilities = OwnAbilities.All,
         };
 }

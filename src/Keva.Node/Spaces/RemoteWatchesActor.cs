@@ -1,5 +1,6 @@
 using System.Threading.Channels;
 using Akka.Actor;
+using Keva.Node.Contracts.Memory;
 using Keva.Node.Dispatch;
 using Keva.Node.Gateway;
 using Keva.Node.Watching;
@@ -102,6 +103,7 @@ internal sealed class RemoteWatchesActor : ReceiveActor, IWithTimers
     {
         if (watch.Asker is { } asker)
         {
+            WatchBacklog.Queue.CountMissed(watch.Client, changes);
             asker.Tell(new KeysWatched(changes, null));
             watch.Asker = null;
         }

@@ -23,6 +23,11 @@ internal sealed class SpaceOperations(IKeyValueStore cluster, IKeyValueStore sto
 
     private static readonly KevaFailure NoSuchSpace = new(KevaError.NotFound, "There is no such space. GET /v1/spaces lists them.");
 
+    private static readonly KevaFailure TooFewMembers = new(
+        KevaError.NotReady,
+        $"A space needs {SpaceMembers.Most} running members; in a smaller cluster, all members must run. "
+        + "Nothing was done: see keva cluster status.");
+
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
 
     /// <summary>
@@ -54,10 +59,10 @@ internal sealed class SpaceOperations(IKeyValueStore cluster, IKeyValueStore sto
 
         if (SpacePlacement.Choose(cluster.View, directory.Table) is not { } founders)
         {
-            return new KevaFailure(
-                KevaError.NotReady,
-                $"A space needs {SpaceMembers.Most} running members; in a smaller cluster, all members must run. "
-                + "Nothing was done: see keva cluster status.");
+            var view = cluster.View;
+            return view.Members.FirstOrDefault(member => !SpaceRoom.Fits(view, directory.Table, null, member.Id)) is { } full
+                ? FullStore.On(full.Name, full.Capacity!.Value)
+                : TooFewMembers;
         }
 
         var outcome = await cluster.TransactAsync(
@@ -124,6 +129,7 @@ internal sealed class SpaceOperations(IKeyValueStore cluster, IKeyValueStore sto
             : wanted.Find(target.Id) is not null ? $"'{to}' has a replica of the space already."
             : !SpacePlacement.CanTake(view, directory.Table, target.Id)
                 ? $"'{to}' does not serve now, or is about to leave, so it cannot take a replica."
+            : !SpaceRoom.Fits(view, directory.Table, space, target.Id) ? $"'{to}' has no room for the space within its store.max-bytes."
             : null;
         if (refusal is not null)
         {

@@ -27,7 +27,8 @@ internal sealed class SpacePlacement(TimeSpan replaceAfter)
     /// </summary>
     public static ClusterConfiguration? Choose(ClusterView view, SpaceTable spaces)
     {
-        var (candidates, chosen) = (ByLoad(Candidates(view, spaces), spaces), new List<NodeId>());
+        var candidates = ByLoad(Candidates(view, spaces).Where(member => SpaceRoom.Fits(view, spaces, null, member.Id)), spaces);
+        var chosen = new List<NodeId>();
         while (chosen.Count < SpaceMembers.Most && BestBeside(view, chosen, candidates) is { IsNone: false } next)
         {
             chosen.Add(next);
@@ -71,8 +72,9 @@ internal sealed class SpacePlacement(TimeSpan replaceAfter)
     public static bool CanEmpty(ClusterView view, SpaceTable spaces, NodeId member)
     {
         var others = Candidates(view, spaces).Where(other => other.Id != member).ToArray();
-        return spaces.All.Select(SpaceMembers.Wanted)
-            .All(wanted => !wanted.IsVoter(member) || others.Any(other => !wanted.IsVoter(other.Id)));
+        return spaces.All.All(space => SpaceMembers.Wanted(space) is var wanted
+            && (!wanted.IsVoter(member)
+                || others.Any(other => !wanted.IsVoter(other.Id) && SpaceRoom.Fits(view, spaces, space, other.Id))));
     }
 
     /// <summary>
@@ -139,7 +141,9 @@ internal sealed class SpacePlacement(TimeSpan replaceAfter)
             var voters = SpaceMembers.Wanted(space).Voters;
             var removed = voters.FirstOrDefault(id => view.Members.All(member => member.Id != id));
             var lost = removed.IsNone ? voters.FirstOrDefault(id => IsLeaving(spaces, id) || IsLost(id, now)) : removed;
-            var substitute = BestBeside(view, voters.Remove(lost), candidates.Where(id => id != lost));
+            var needsMember = !lost.IsNone || voters.Length < SpaceMembers.Most;
+            var substitute = BestBeside(
+                view, voters.Remove(lost), candidates.Where(id => needsMember && id != lost && SpaceRoom.Fits(view, spaces, space, id)));
             if (!lost.IsNone && !substitute.IsNone)
             {
                 return (space, Move(view, space, lost, substitute));
@@ -172,7 +176,8 @@ internal sealed class SpacePlacement(TimeSpan replaceAfter)
             var voters = SpaceMembers.Wanted(space).Voters;
             foreach (var from in Enumerable.Reverse(order).Where(id => voters.Contains(id) && InZoneOf(view, id, voters.Remove(id)) > 0))
             {
-                var to = BestBeside(view, voters.Remove(from), order);
+                var roomy = order.Where(id => id == from || SpaceRoom.FitsWell(view, spaces, space, id));
+                var to = BestBeside(view, voters.Remove(from), roomy);
                 if (GainInZones(view, voters, from, to) > 0)
                 {
                     return (space, Move(view, space, from, to));
@@ -197,7 +202,8 @@ internal sealed class SpacePlacement(TimeSpan replaceAfter)
             {
                 foreach (var (space, voters) in placed)
                 {
-                    if (voters.Contains(from) && !voters.Contains(to) && GainInZones(view, voters, from, to) >= 0)
+                    if (voters.Contains(from) && !voters.Contains(to) && GainInZones(view, voters, from, to) >= 0
+                        && SpaceRoom.FitsWell(view, spaces, space, to))
                     {
                         return (space, Move(view, space, from, to));
                     }

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Keva.Journal.Checkpoints;
 using Keva.Node.Consensus;
+using Keva.Node.Contracts.Memory;
 using Keva.Node.Copies;
 using Keva.Node.Dispatch;
 using Keva.Node.Gateway;
@@ -39,6 +40,7 @@ internal sealed class SpaceReplicaActor : ReceiveActor
     private readonly IActorRef gateway;
     private readonly ICheckpointStore checkpoints;
     private readonly SpaceStewardship stewardship;
+    private readonly NodeMemory.Account memory;
     private SpaceTable moved = SpaceTable.Empty;
     private RecoveredLog? log;
     private CheckpointLoaded? checkpoint;
@@ -57,6 +59,7 @@ internal sealed class SpaceReplicaActor : ReceiveActor
     {
         (this.setup, this.checkpoints, this.remote) = (setup, checkpoints, remote);
         group = new GroupId(first.Space.Group);
+        memory = setup.Memory.Open(group);
         views = new ClusterViewHolder(setup.InitialView);
         var options = setup.Gateway with { Spaces = () => Volatile.Read(ref moved), IsOfSpace = true };
         gateway = Context.ActorOf(
@@ -71,10 +74,7 @@ internal sealed class SpaceReplicaActor : ReceiveActor
         Receive<PrepareToStop>(OnPrepareToStop);
         Receive<GatewayClosing>(OnClosing);
         Receive<PeerMessageReceived>(OnRemoteRequest);
-        Receive<RemoteAnswer>(message => Send(
-            message.To,
-            new ClientAnswer(
-                message.Number, SpaceRequests.EncodeShortAnswer(message.Answer, setup.Clock.GetUtcNow(), setup.MostAnswerBytes))));
+        Receive<RemoteAnswer>(OnRemoteAnswer);
         Receive<SpaceChanged>(stewardship.OnSpace);
         Receive<SpaceDropped>(_ =>
         {
@@ -104,6 +104,8 @@ internal sealed class SpaceReplicaActor : ReceiveActor
         checkpoints.Load(new CheckpointLoading(message => self.Tell(message, ActorRefs.NoSender)));
     }
 
+    protected override void PostStop() => memory.Dispose();
+
     private void OnLoaded(Action remember)
     {
         remember();
@@ -115,6 +117,7 @@ internal sealed class SpaceReplicaActor : ReceiveActor
         var space = stewardship.Space;
         var stored = StoredReplica.Of(setup.Identity.Self, space, log, checkpoint);
         var (server, configuration) = GroupActors.Recover(log, stored.Checkpoint, () => stored.First, setup.Logger);
+        log = null; // The list would keep its entries in memory after the log is trimmed.
         var observer = setup.Observer?.OnReplica(group);
         var raft = new RaftActorSetup(
             setup.Identity,
@@ -130,6 +133,7 @@ internal sealed class SpaceReplicaActor : ReceiveActor
             Group = group,
             Observer = observer,
             JournalBusyFor = setup.JournalBusyFor,
+            Memory = memory,
         };
         var state = new StoreActorSetup(
             stored.Checkpoint.State,
@@ -143,6 +147,7 @@ internal sealed class SpaceReplicaActor : ReceiveActor
             statistics.Store)
         {
             Observer = observer,
+            Memory = memory,
 
             // In the space's own Raft group, this table is empty until the space is deleted (see SpaceChanges.End). From then on, the table
             // makes the replica answer that the keys are in another group.
@@ -171,6 +176,17 @@ internal sealed class SpaceReplicaActor : ReceiveActor
     }
 
     private void Send(NodeId to, RaftMessage message) => actors?.Consensus.Tell(new SendToPeer(to, group, message));
+
+    private void OnRemoteAnswer(RemoteAnswer message)
+    {
+        // An older release drops an answer with an error that it does not know. A full disk has the same HTTP status.
+        var answer = message.Answer is WriteOutcome { Error: { Error: KevaError.StoreFull } full } refused
+            && !OwnAbilities.KnowsStoreLimit(setup.Views.Current.FindMember(message.To)?.Abilities)
+                ? refused with { Error = full with { Error = KevaError.DiskFull, Used = null } }
+                : message.Answer;
+        var bytes = SpaceRequests.EncodeShortAnswer(answer, setup.Clock.GetUtcNow(), setup.MostAnswerBytes);
+        Send(message.To, new ClientAnswer(message.Number, bytes));
+    }
 
     private void OnRemoteRequest(PeerMessageReceived message)
     {

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Keva.Journal.Checkpoints;
 using Keva.Node.Consensus;
+using Keva.Node.Contracts.Memory;
 using Keva.Node.Gateway;
 using Keva.Node.Hosting;
 using Keva.Node.Journaling;
@@ -65,6 +66,9 @@ internal sealed record SpaceReplicaSetup(
 
     /// <summary>The size of the largest answer that this node sends to another node.</summary>
     public int MostAnswerBytes { get; init; } = int.MaxValue;
+
+    /// <summary>The memory that all groups of the node share.</summary>
+    public NodeMemory Memory { get; init; } = new(MemoryBudgets.Unlimited);
 
     /// <summary>Is told about each replica that starts; may be null.</summary>
     public INodeObserver? Observer { get; init; }

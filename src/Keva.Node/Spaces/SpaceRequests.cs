@@ -108,8 +108,10 @@ internal static class SpaceRequests
     /// <param name="most">The maximum size of an answer in bytes. A longer answer is replaced by an error.</param>
     public static byte[] EncodeShortAnswer(object answer, DateTimeOffset now, int most)
     {
-        var whole = EncodeAnswer(answer, now);
-        return whole.Length <= most ? whole : new Wire.Answer
+        // Measure first: a short request can ask for the same long value many times.
+        var whole = ToWire(answer, now);
+        var fits = whole.Records.Sum(record => (long)record.Value.Length) <= most && whole.CalculateSize() <= most;
+        return fits ? whole.ToByteArray() : new Wire.Answer
         {
             Failure = OfFailure(new KevaFailure(KevaError.AnswerTooLarge, answer is WriteOutcome
                 ? "This request was carried out, but its answer is too large to pass from node to node. "
@@ -121,7 +123,9 @@ internal static class SpaceRequests
 
     /// <param name="answer">What a gateway answers, such as <see cref="ReadOutcome"/>.</param>
     /// <param name="now">The time of day on this node.</param>
-    public static byte[] EncodeAnswer(object answer, DateTimeOffset now) => (answer switch
+    public static byte[] EncodeAnswer(object answer, DateTimeOffset now) => ToWire(answer, now).ToByteArray();
+
+    private static Wire.Answer ToWire(object answer, DateTimeOffset now) => answer switch
     {
         WriteOutcome write => OfWrite(write),
         ReadOutcome read => OfRead(read, now),
@@ -133,7 +137,7 @@ internal static class SpaceRequests
         SpaceSnapshotChunk chunk => SnapshotAnswers.Encode(chunk, OfFailure(chunk.Error)),
         WatchPage page => WatchCodec.Encode(page, OfFailure(page.Error)),
         _ => throw new ArgumentException($"{answer.GetType().Name} is no answer to a client", nameof(answer)),
-    }).ToByteArray();
+    };
 
     /// <param name="request">The request that is answered.</param>
     /// <param name="bytes">The answer.</param>
@@ -151,6 +155,7 @@ internal static class SpaceRequests
             ? new KevaFailure((KevaError)one.Error, one.Message, one.HasLimit ? one.Limit : null)
             {
                 Revision = one.HasRevision ? one.Revision : null,
+                Used = one.HasUsed ? one.Used : null,
             }
             : null;
         TimeSpan? age = wire.HasAge ? TimeSpan.FromMicroseconds(wire.Age) : null;
@@ -343,6 +348,11 @@ internal static class SpaceRequests
         if (failure.Limit is { } limit)
         {
             wire.Limit = limit;
+        }
+
+        if (failure.Used is { } used)
+        {
+            wire.Used = used;
         }
 
         if (failure.Revision is { } revision)

@@ -59,7 +59,7 @@ public class CheckpointBenchmarks
         var delta = store.TakeDelta();
         var written = new TaskCompletionSource<StorageProblem?>(TaskCreationOptions.RunContinuationsAsynchronously);
         checkpoint.Write(
-            () => CheckpointRecords.ChangesOf(delta, []),
+            () => CheckpointRecords.ChangesOf(delta, HistoryDelta.None),
             CheckpointRecords.Describe(delta.Metadata, Samples.Configuration),
             written.SetResult);
         if (written.Task.GetAwaiter().GetResult() is { } problem)

@@ -8,7 +8,7 @@ namespace Keva.Tests.Gateway;
 public sealed class CommandEndpointTests
 {
     [Fact]
-    public async Task A_value_that_is_too_long_as_JSON_for_what_requests_may_hold_together_is_refused_and_can_be_read_by_its_URL()
+    public async Task A_value_that_is_longer_as_JSON_than_all_requests_may_hold_together_is_sent_whole()
     {
         await using var gateway = await TestGateway.StartAsync(options =>
             options with { MaxValueBytes = 50_000, Settings = options.Settings with { MaxQueuedBytes = 100_000 } });
@@ -16,9 +16,10 @@ public sealed class CommandEndpointTests
         control.AsSpan().Fill(1);
         using var put = await gateway.Client.PutAsync("/v1/storage/key/k", new ByteArrayContent(control));
 
-        var refused = await gateway.SendAsync("POST", "/", "Content-Type: application/json\r\n", """{"cmd":"get","key":"k"}""");
+        var answer = await gateway.SendAsync("POST", "/", "Content-Type: application/json\r\n", """{"cmd":"get","key":"k"}""");
 
-        Assert.Equal((429, "busy"), (refused.Status, refused.Error.Code));
+        var escaped = string.Concat(Enumerable.Repeat("\\u0001", control.Length));
+        Assert.Equal((200, $$"""{"val":"{{escaped}}"}"""), (answer.Status, answer.Text));
         Assert.Equal(control, await gateway.Client.GetByteArrayAsync("/v1/storage/key/k"));
     }
 

@@ -39,6 +39,7 @@ public sealed class ErrorMapTests
         { KevaError.GossipUnavailable, 503, "gossip_unavailable", true },
         { KevaError.OutcomeUnknown, 504, "outcome_unknown", false },
         { KevaError.DiskFull, 507, "disk_full", false },
+        { KevaError.StoreFull, 507, "store_full", false },
     };
 
     [Fact]

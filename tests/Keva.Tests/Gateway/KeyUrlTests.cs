@@ -62,7 +62,8 @@ public sealed class KeyUrlTests
     {
         await using var gateway = await TestGateway.StartAsync();
 
-        foreach (var method in new[] { "GET", "PUT", "DELETE" })
+        // Older releases stored keys that are not UTF-8, and users must be able to delete them.
+        foreach (var method in reason == "UTF-8" ? ["GET", "PUT"] : new[] { "GET", "PUT", "DELETE" })
         {
             var response = await gateway.SendAsync(method, Prefix + encoded);
 

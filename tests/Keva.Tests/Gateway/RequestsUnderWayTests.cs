@@ -1,4 +1,5 @@
 using Keva.Node.Gateway.Http;
+using Keva.Node.Http;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 
@@ -31,7 +32,8 @@ public sealed class RequestsUnderWayTests
     public void Answers_that_go_on_for_ever_do_not_count()
     {
         var requests = new RequestsUnderWay();
-        var exchanges = Enumerable.Range(0, 10).Select(_ => new HttpExchange(new ByteQuota(1000), requests)).ToArray();
+        var exchanges = Enumerable.Range(0, 10).Select(_ => new HttpExchange(new ByteQuota(1000), new BodySender(1000), requests))
+            .ToArray();
         foreach (var exchange in exchanges)
         {
             exchange.Begin(FeaturesOfARequest());

@@ -166,7 +166,7 @@ public sealed class PeerMessageCodecTests
         { "covers no entry", Snapshot() with { Snapshot = EntryId.Zero } },
         { "configuration", Snapshot() with { Configuration = Keva.Raft.Membership.ClusterConfiguration.Empty } },
         { "chunk's number", Snapshot() with { ChunkNumber = -1 } },
-        { "reason", new ForwardRefused(new Term(1), new Term(1), [], (ProposalRefusal)5) },
+        { "reason", new ForwardRefused(new Term(1), new Term(1), [], (ProposalRefusal)6) },
         { "reason", new ForwardRefused(new Term(1), new Term(1), [], default) },
         { "term is missing", new ForwardRefused(new Term(1), Term.Zero, [], ProposalRefusal.Busy) },
         { "out of range", new CommitNotice(new Term(1), new LogIndex(-1)) },

@@ -63,6 +63,21 @@ internal static class Samples
             ],
             [BrokenLink.Between(Host2.Id, Host1.Id)])),
         ("HealthReport with the leader's time", new HealthReport(new Term(7), [], []) { LogTime = 1_700_000_000_000 }),
+        ("ForwardRefused by a full store", new ForwardRefused(new Term(7), new Term(7), [new ProposalId(5, 1)], ProposalRefusal.StoreFull)
+        {
+            Fullest = new MemberCapacity(Host2.Id, new NodeCapacity(1000, 1024)),
+        }),
+        ("ConditionReport with sizes", new ConditionReport(new Term(7), JournalCondition.TakesWrites, [])
+        {
+            Capacity = new NodeCapacity(1000, 1024),
+            GroupBytes = 600,
+            Groups = [new GroupSize(GroupId.Zero, 600), new GroupSize(new GroupId(3), 400)],
+        }),
+        ("HealthReport with sizes", new HealthReport(new Term(7), [], [])
+        {
+            Capacities = [new MemberCapacity(Host2.Id, new NodeCapacity(1000, 1024))],
+            Groups = [new GroupSize(new GroupId(3), 400)],
+        }),
         ("ClientRequest", new ClientRequest(5, "question"u8.ToArray())),
         ("ClientAnswer", new ClientAnswer(5, default)),
     ];

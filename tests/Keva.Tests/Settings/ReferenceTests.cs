@@ -140,8 +140,8 @@ public sealed class ReferenceTests
             }
         }
 
-        // The 17 settings without a range: five switches, three choices, three names, one key, two addresses and three files.
-        Assert.Equal(Defaults().Count - 17, checkedRanges);
+        // The 18 settings without a range: five switches, three choices, three names, a key, two addresses, three files and a list.
+        Assert.Equal(Defaults().Count - 18, checkedRanges);
     }
 
     [Fact]

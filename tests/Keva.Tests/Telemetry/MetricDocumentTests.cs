@@ -3,6 +3,7 @@ using System.Text.Json;
 using System.Text.RegularExpressions;
 using Keva.Journal.Directories;
 using Keva.Node.Configuration;
+using Keva.Node.Contracts.Memory;
 using Keva.Node.Gateway;
 using Keva.Node.Remoting;
 using Keva.Node.Telemetry;
@@ -169,6 +170,7 @@ public sealed partial class MetricDocumentTests : IDisposable
             new InboundPeers(NullLogger.Instance, TimeProvider.System),
             TimeProvider.System,
             NullLogger.Instance);
+        telemetry.Watch(new NodeMemory(MemoryBudgets.Unlimited), new WatchBacklog(maxBytes: 1), largestWriteBytes: 1);
         listener.Start();
         lock (instruments)
         {

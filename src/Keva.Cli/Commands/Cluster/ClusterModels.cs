@@ -57,6 +57,12 @@ internal sealed record ClusterMember(
     /// </summary>
     public string? Standing { get; init; }
 
+    /// <summary>What the member's data counts towards its limit; null if that is unknown, or if the member has no limit.</summary>
+    public long? UsedBytes { get; init; }
+
+    /// <summary>The member's limit on data.</summary>
+    public long? MaxBytes { get; init; }
+
     [JsonIgnore]
     public bool IsVoter => Role is "leader" or "voter";
 

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Keva.Node.Base;
 using Keva.Node.Gateway.Http;
 using Keva.Node.Health;
 using Keva.Node.Telemetry.Warnings;
@@ -23,7 +24,9 @@ internal sealed record MemberStatusLine(
     string? NotReadyReason,
     string? Version,
     string? Tls,
-    string Standing);
+    string Standing,
+    long? UsedBytes,
+    long? MaxBytes);
 
 /// <summary>A warning, together with the name of the node that reported it.</summary>
 internal sealed record NodeWarning(string Node, string Code, string? Since, string Text, string? Hint);
@@ -111,6 +114,15 @@ internal sealed class ClusterStatusReport
 
     public string QuorumSentence => advice.Sentence;
 
+    /// <summary>How full the fullest member is; null if no member has reported a limit.</summary>
+    public string? DataSentence =>
+        Members.Where(member => member.MaxBytes > 0).MaxBy(member => (double?)member.UsedBytes / member.MaxBytes)
+            is { UsedBytes: { } used, MaxBytes: { } max } fullest
+            ? string.Create(
+                CultureInfo.InvariantCulture,
+                $"{RoundedSize.Of(used)} of {RoundedSize.Of(max)} ({100 * used / max} %) on the fullest member, {fullest.Name}")
+            : null;
+
     /// <summary>What the operator should do and should not do, with the most urgent advice first.</summary>
     public IEnumerable<string> Advice
     {
@@ -194,6 +206,8 @@ internal sealed class ClusterStatusReport
             picture?.NotReadyReason,
             member.Version ?? own?.Version,
             own?.Tls ?? member.Tls,
-            HealthJson.NameOf(Health.Members.First(known => known.Name == member.Name).Standing));
+            HealthJson.NameOf(Health.Members.First(known => known.Name == member.Name).Standing),
+            own?.UsedBytes ?? member.UsedBytes,
+            own?.MaxBytes ?? member.MaxBytes);
     }
 }

@@ -59,6 +59,11 @@ internal sealed class ClusterStatusText(ClusterStatusReport report)
             report.QuorumSentence,
             !report.HasQuorum ? TerminalTable.Bad : report.Health.Spare == 0 ? TerminalTable.Doubtful : TerminalTable.Good);
         yield return ("state", report.State.Sentence, report.State.HasDiverged ? TerminalTable.Bad : Style.Plain);
+        if (report.DataSentence is { } data)
+        {
+            yield return ("data", data, Style.Plain);
+        }
+
         var label = "spaces";
         foreach (var sentence in report.Spaces.Sentences)
         {

@@ -104,7 +104,12 @@ internal ref struct EntryParser
 
         if (key is null)
         {
-            throw new ImportException(unknown is null ? "there is no 'key'" : $"there is no 'key', but '{Terminal.OneLine(unknown)}'");
+            throw new ImportException(unknown switch
+            {
+                null => "there is no 'key'",
+                "key64" => "the key in 'key64' is not UTF-8, so Keva no longer stores it; give the line a 'key' instead",
+                _ => $"there is no 'key', but '{Terminal.OneLine(unknown)}'",
+            });
         }
 
         if (bytes64 is not null || text is not null)

@@ -65,7 +65,7 @@ internal static class ExportCommand
 
             StandardStreams.Output.Write(lines.Written);
             progress.Show(() => string.Create(CultureInfo.InvariantCulture, $"{exported} keys"));
-            range = range with { After = page.Next };
+            range = range.Following(page);
         }
         while (range.After is not null);
 

@@ -27,7 +27,15 @@ internal sealed class ExportLines
         using (var json = new Utf8JsonWriter(line, Options))
         {
             json.WriteStartObject();
-            json.WriteString("key"u8, key.Key);
+            if (key.Bytes is { } bytes)
+            {
+                json.WriteBase64String("key64"u8, bytes);
+            }
+            else
+            {
+                json.WriteString("key"u8, key.Key);
+            }
+
             if (Utf8.IsValid(key.Value.Span))
             {
                 json.WriteString("val"u8, key.Value.Span);

@@ -135,7 +135,12 @@ internal static class HoconLayer
                     throw new ConfigurationSyntaxException(value.Position, "the names of the groups around the settings are too long");
                 }
 
-                settings.Add(new SettingValue(rendered, rendered, text, isText ? null : value.KindName, OriginOf(value.Position)));
+                settings.Add(new SettingValue(rendered, rendered, text, isText ? null : value.KindName, OriginOf(value.Position))
+                {
+                    Items = value is HoconArray array && array.Items.All(item => item is HoconScalar { Kind: not HoconScalarKind.Null })
+                        ? [.. array.Items.Select(item => ((HoconScalar)item).Text)]
+                        : null,
+                });
             }
 
             path.RemoveAt(path.Count - 1);

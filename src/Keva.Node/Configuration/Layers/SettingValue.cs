@@ -13,4 +13,7 @@ internal sealed record SettingValue(string Path, string WrittenAs, string Text, 
     /// value.
     /// </summary>
     public bool IsEmptyVariable { get; init; }
+
+    /// <summary>If the value is an array of texts, these texts; otherwise null.</summary>
+    public IReadOnlyList<string>? Items { get; init; }
 }

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Globalization;
 using Keva.Node.Configuration.Hocon;
 
@@ -51,6 +52,34 @@ internal sealed class SettingsSection(SettingsBinder binder, string name)
         static long Constant(string text) => ByteSizeFormat.TryParse(text, out var parsed, out _)
             ? parsed
             : throw new FormatException(text);
+    }
+
+    /// <summary>Reads a size, or the word "auto". Returns null for that word.</summary>
+    public long? ByteSizeOrAuto(string key, string min, string max) => Take(key) switch
+    {
+        { NotSimple: null, Text: "auto" } => null,
+        var value when value.NotSimple is not null || !ByteSizeFormat.TryParse(value.Text, out _, out _) =>
+            Refuse<long?>(value, "must be auto, or a size such as 2GiB (units: B, KiB, MiB, GiB, kB, MB, GB)", null),
+        _ => ByteSize(key, min, max),
+    };
+
+    /// <summary>Reads prefixes of keys: an array of texts, or one text with commas between them. An empty text means none.</summary>
+    public ImmutableArray<string> Prefixes(string key)
+    {
+        var value = binder.TakeText($"{name}.{key}");
+        var prefixes = value.NotSimple is not null ? value.Items
+            : value.Text.Length == 0 ? []
+            : value.Text.Split(',', StringSplitOptions.TrimEntries);
+
+        // A shell or an environment variable passes an array on as text. Its brackets and quotes would match no key.
+        if (prefixes is null || value is { NotSimple: null, Text: ['[' or '"' or '\'', ..] })
+        {
+            return Refuse<ImmutableArray<string>>(value, "must be prefixes with commas between them, such as cache/,tmp/", []);
+        }
+
+        return prefixes.Contains("", StringComparer.Ordinal)
+            ? Refuse<ImmutableArray<string>>(value, "must not contain an empty prefix, which would match all keys", [])
+            : [.. prefixes];
     }
 
     public long Count(string key, long min, long max)

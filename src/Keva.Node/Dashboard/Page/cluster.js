@@ -70,6 +70,8 @@ function memberOf(member, pictures, leading, judging, commitIndex) {
     version: own?.version ?? member.version,
     akka: ownLine?.akka ?? leadersLine?.akka ?? member.akka,
     address: member.http_address,
+    usedBytes: ownLine?.used_bytes ?? leadersLine?.used_bytes ?? member.used_bytes,
+    maxBytes: ownLine?.max_bytes ?? leadersLine?.max_bytes ?? member.max_bytes,
     own,
   };
 }

@@ -21,7 +21,8 @@ const memberColumns = [
 
 const diskColumns = [
   { label: 'Name', of: (member) => member.name, isHeader: true },
-  { label: 'Free', of: ({ own }) => (own?.disk ? `${bytes(own.disk.free_bytes)}` : nothing), title: ({ own }) => (own?.disk ? `of ${bytes(own.disk.total_bytes)}` : null), isNumber: true, level: ({ own }) => (own?.journal?.stalled ? 'bad' : null) },
+  { label: 'Data', of: (member) => (member.maxBytes ? `${Math.floor((100 * member.usedBytes) / member.maxBytes)} %` : nothing), title: (member) => (member.maxBytes ? `${bytes(member.usedBytes)} of ${bytes(member.maxBytes)}` : null), isNumber: true, level: levelOfData },
+  { label: 'Free disk', of: ({ own }) => (own?.disk ? `${bytes(own.disk.free_bytes)}` : nothing), title: ({ own }) => (own?.disk ? `of ${bytes(own.disk.total_bytes)}` : null), isNumber: true, level: ({ own }) => (own?.journal?.stalled ? 'bad' : null) },
   { label: 'Journal', of: ({ own }) => bytes(own?.disk?.journal_bytes), isNumber: true },
   { label: 'Last sync', of: ({ own }) => milliseconds(own?.journal?.last_commit_ms), isNumber: true },
   { label: 'Checkpoint', of: ({ own }) => bytes(own?.disk?.checkpoint_bytes), isNumber: true },
@@ -47,6 +48,11 @@ export function showDisks(table, cluster) {
 
 export function showSpaces(table, spaces) {
   show(table, spaceColumns, spaces, (space) => space.prefix, null);
+}
+
+function levelOfData({ own }) {
+  const warns = (code) => own?.warnings.some((warning) => warning.code === code);
+  return warns('store_full') ? 'bad' : warns('store_almost_full') ? 'look' : null;
 }
 
 function levelOfSpace({ health }) {

@@ -62,6 +62,8 @@ internal sealed class ClusterEndpoint(IKeyValueService service)
         json.WriteString("akka"u8, member.ActorSystem?.ToString().ToLowerInvariant());
         json.WriteString("tls"u8, member.Tls?.NameOf());
         json.WriteString("standing"u8, HealthJson.NameOf(member.Standing));
+        WriteNumber(json, "used_bytes"u8, member.Capacity?.UsedBytes);
+        WriteNumber(json, "max_bytes"u8, member.Capacity?.MaxBytes);
         json.WriteEndObject();
     }
 

@@ -64,7 +64,7 @@ internal sealed class CommandEndpoint(KevaHttpOptions options)
         }
 
         WriteValue(exchange, outcome.Value);
-        await (exchange.TryHoldJson() ? exchange.SendJsonAsync() : exchange.SendErrorAsync(BodyReader.Busy));
+        await exchange.SendJsonOfReadAsync();
     }
 
     private async ValueTask WriteAsync(HttpExchange exchange, JsonCommand command)
@@ -124,9 +124,6 @@ internal sealed class CommandEndpoint(KevaHttpOptions options)
     private static ValueTask SendValueAsync(HttpExchange exchange, ReadOnlyMemory<byte> value)
     {
         WriteValue(exchange, value);
-
-        // The write has happened, so answer even if the memory quota for all requests is used up.
-        _ = exchange.TryHoldJson();
         return exchange.SendJsonAsync();
     }
 
@@ -134,7 +131,7 @@ internal sealed class CommandEndpoint(KevaHttpOptions options)
     {
         var json = exchange.StartJson();
         json.WriteStartObject();
-        ValueJson.Write(json, value.Span);
+        exchange.Body.WriteStoredValue(value);
         json.WriteEndObject();
     }
 

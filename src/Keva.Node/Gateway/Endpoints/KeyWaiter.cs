@@ -34,11 +34,19 @@ internal sealed class KeyWaiter(IKeyValueStore store)
 
             // Do not rely on the changes that the watch reports. The watch also covers longer keys that begin with this key, and the node
             // may have dropped the changes from its history. Read the key itself instead, which is cheap.
+            watch.ForgetMissed();
             do
             {
                 outcome = await store.GetAsync(key, outcome.Served);
+                if (outcome.Error is not null || !IsUnchanged(exchange, outcome))
+                {
+                    return outcome;
+                }
             }
-            while (outcome.Error is null && IsUnchanged(exchange, outcome) && await HasChangedAsync(watch, key, patience.Token));
+            while (await HasChangedAsync(watch, key, patience.Token));
+
+            // The node has ended the watch, perhaps because the key was deleted together with very many others.
+            outcome = await store.GetAsync(key, outcome.Served) is { Error: null } latest ? latest : outcome;
         }
         catch (OperationCanceledException) when (!exchange.Aborted.IsCancellationRequested)
         {

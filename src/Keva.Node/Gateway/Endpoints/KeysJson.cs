@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Keva.Node.Http;
 
 namespace Keva.Node.Gateway.Http;
 
@@ -16,18 +17,18 @@ internal static class KeysJson
         }
 
         ReadHeaders.Add(exchange, outcome);
-        Write(exchange.StartJson(), range, outcome);
-        await (exchange.TryHoldJson() ? exchange.SendJsonAsync() : exchange.SendErrorAsync(BodyReader.Busy));
+        Write(exchange.StartJson(), exchange.Body, range, outcome);
+        await exchange.SendJsonOfReadAsync();
     }
 
-    private static void Write(Utf8JsonWriter json, KeyRange range, ListOutcome outcome)
+    private static void Write(Utf8JsonWriter json, JsonBody body, KeyRange range, ListOutcome outcome)
     {
         json.WriteStartObject();
         json.WriteNumber("revision"u8, outcome.StoreRevision);
         json.WriteStartArray("keys"u8);
         foreach (var key in outcome.Keys)
         {
-            Write(json, key, range.WithValues);
+            Write(json, body, key, range.WithValues);
         }
 
         json.WriteEndArray();
@@ -45,16 +46,16 @@ internal static class KeysJson
         json.WriteBoolean("more"u8, outcome.Next is not null);
         if (outcome.Next is { } next)
         {
-            json.WriteString("next"u8, next.Span);
+            body.WriteKey("next"u8, next);
         }
 
         json.WriteEndObject();
     }
 
-    private static void Write(Utf8JsonWriter json, in ListedKey key, bool withValue)
+    private static void Write(Utf8JsonWriter json, JsonBody body, in ListedKey key, bool withValue)
     {
         json.WriteStartObject();
-        json.WriteString("key"u8, key.Key.Span);
+        body.WriteKey("key"u8, key.Key);
         json.WriteNumber("revision"u8, key.ModRevision);
         json.WriteNumber("created"u8, key.CreateRevision);
         json.WriteNumber("version"u8, key.Version);
@@ -71,7 +72,7 @@ internal static class KeysJson
 
         if (withValue)
         {
-            ValueJson.Write(json, key.Value.Span);
+            body.WriteStoredValue(key.Value);
         }
 
         json.WriteEndObject();

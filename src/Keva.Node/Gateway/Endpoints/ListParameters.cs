@@ -68,7 +68,8 @@ internal sealed class ListParameters
             return ReadParameters.GivenTwice(name);
         }
 
-        _ = KeyDecoder.TryDecodePart(value, name, maxKeyBytes, out text, out var failure);
+        // A page may end with a key that is not UTF-8, if an older release has stored one.
+        _ = KeyDecoder.TryDecodePart(value, name, maxKeyBytes, out text, out var failure, takesAnyBytes: name == "after");
         return failure;
     }
 

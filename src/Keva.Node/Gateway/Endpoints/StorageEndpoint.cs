@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Runtime.CompilerServices;
+using Keva.Node.Http;
 using Keva.Store.Commands;
 using Microsoft.AspNetCore.Http;
 
@@ -81,6 +82,12 @@ internal sealed class StorageEndpoint(KevaHttpOptions limits, KeyWaiter waiter)
                 await SendFailureAsync(exchange, late);
                 return;
             }
+        }
+
+        if (!exchange.HasRoomForAnswer(outcome.Value.Length))
+        {
+            await exchange.SendErrorAsync(BodySender.Busy);
+            return;
         }
 
         ReadHeaders.Add(exchange, outcome);
@@ -184,7 +191,12 @@ internal sealed class StorageEndpoint(KevaHttpOptions limits, KeyWaiter waiter)
     }
 
     private bool TryDecodeKey(HttpExchange exchange, out byte[]? key, out KevaFailure? failure) =>
-        KeyDecoder.TryDecode(exchange.Target.Path[PathPrefix.Length..], limits.MaxKeyBytes, out key, out failure);
+        KeyDecoder.TryDecode(
+            exchange.Target.Path[PathPrefix.Length..],
+            limits.MaxKeyBytes,
+            takesAnyBytes: exchange.Method == "DELETE",
+            out key,
+            out failure);
 
     private bool TryReadWrite(HttpExchange exchange, out byte[]? key, out KeyWriteOptions options, out KevaFailure? failure)
     {

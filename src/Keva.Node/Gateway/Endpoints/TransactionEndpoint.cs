@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Keva.Node.Http;
 using Keva.Store;
 using Keva.Store.Commands;
 
@@ -61,19 +62,16 @@ internal sealed class TransactionEndpoint(KevaHttpOptions options)
         for (var i = 0; i < records.Count; i++)
         {
             json.WriteStartObject();
-            WriteResult(json, steps[i].Form.Answer, records[i], outcome.Revision);
+            WriteResult(json, exchange.Body, steps[i].Form.Answer, records[i], outcome.Revision);
             json.WriteEndObject();
         }
 
         json.WriteEndArray();
         json.WriteEndObject();
-
-        // The write has happened, so answer even if the memory quota for all requests is used up.
-        _ = exchange.TryHoldJson();
-        return exchange.SendJsonAsync();
+        return transaction.OnlyReads ? exchange.SendJsonOfReadAsync() : exchange.SendJsonAsync();
     }
 
-    private static void WriteResult(Utf8JsonWriter json, StepAnswer answer, KeyValueRecord record, long revision)
+    private static void WriteResult(Utf8JsonWriter json, JsonBody body, StepAnswer answer, KeyValueRecord record, long revision)
     {
         if (record.IsNone)
         {
@@ -84,7 +82,7 @@ internal sealed class TransactionEndpoint(KevaHttpOptions options)
 
         if (answer == StepAnswer.Value)
         {
-            ValueJson.Write(json, record.Value.Span);
+            body.WriteStoredValue(record.Value);
         }
 
         json.WriteNumber("revision"u8, answer == StepAnswer.DeletedValue ? revision : record.ModRevision);

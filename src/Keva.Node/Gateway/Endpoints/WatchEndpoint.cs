@@ -46,11 +46,16 @@ internal sealed class WatchEndpoint(KevaHttpOptions options)
             return;
         }
 
+        // A client that does not read would keep the changes in memory that the node is trying to send.
+        await using var closing = watch.TooSlow.UnsafeRegister(static slow => ((HttpExchange)slow!).Abort(), exchange);
+
         // The first event gives the client a revision. The client will get every change after that revision.
         var stream = new ServerSentEvents(exchange);
         var sent = Math.Max(since ?? 0, watch.Missed.Revision);
         await SendAsync(stream, watch.Missed, since ?? 0);
-        if (watch.Missed.Changes is [.., var last] && last.Revision < sent)
+        var endsWithOldChange = watch.Missed.Changes is [.., { Revision: var last }] && last < sent;
+        watch.ForgetMissed();
+        if (endsWithOldChange)
         {
             // The last change may be so old that the nodes will soon drop it from their history. So give the client a newer revision with
             // which it can reconnect.
@@ -83,17 +88,24 @@ internal sealed class WatchEndpoint(KevaHttpOptions options)
             {
                 var isLast = change.Revision <= next.Revision
                     && (i + 1 == next.Changes.Count || next.Changes[i + 1].Revision > change.Revision);
-                await stream.SendAsync(isLast ? change.Revision : null, NameOf(change.Kind), json =>
+                stream.Add(isLast ? change.Revision : null, NameOf(change.Kind), json =>
                 {
-                    json.WriteString("key"u8, change.Record.Key.Span);
+                    stream.Unsent.WriteKey("key"u8, change.Record.Key);
                     json.WriteNumber("revision"u8, change.Revision);
                     if (change.Kind == KeyChangeKind.Set)
                     {
-                        ValueJson.Write(json, change.Record.Value.Span);
+                        stream.Unsent.WriteStoredValue(change.Record.Value);
                     }
                 });
             }
+
+            if (stream.IsFull)
+            {
+                await stream.FlushAsync();
+            }
         }
+
+        await stream.FlushAsync();
     }
 
     // When a browser reconnects, it sends the last revision that it knows in a header. The header takes precedence over the URL, because

@@ -105,6 +105,7 @@ internal sealed class LockService(IKeyValueStore store, LockRequests requests, T
                 return false;
             }
 
+            watch.ForgetMissed();
             do
             {
                 var page = await store.ListAsync(new KeyRange { Prefix = queue, Limit = 1 }, ReadConsistency.Stale);

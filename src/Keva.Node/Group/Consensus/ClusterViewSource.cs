@@ -1,6 +1,7 @@
 using Keva.Node.Clustering;
 using Keva.Node.Gateway;
 using Keva.Node.Gossip;
+using Keva.Node.Group.Capacity;
 using Keva.Node.Health;
 using Keva.Node.Membership;
 using Keva.Node.Remoting;
@@ -44,6 +45,9 @@ internal sealed class ClusterViewSource(ClusterIdentity identity, RaftCore core,
     /// in the Raft configuration.
     /// </summary>
     public IReadOnlyDictionary<NodeId, MemberAddresses> Addresses { get; set; } = new Dictionary<NodeId, MemberAddresses>();
+
+    /// <summary>Knows how much room for data the members have.</summary>
+    public CapacityWatch? Capacity { get; init; }
 
     public void OnLeaderContact() => leaderContact = now();
 
@@ -110,6 +114,7 @@ internal sealed class ClusterViewSource(ClusterIdentity identity, RaftCore core,
                 CommandVersion = commandVersion,
                 CommandsHeldBackBy = upgrade.HeldBackBy(core.Configuration, connected, wantedCommands),
                 Health = health,
+                GroupSizes = Capacity?.Groups ?? [],
             },
             leaderContact,
             Statistics(driver));
@@ -148,6 +153,11 @@ internal sealed class ClusterViewSource(ClusterIdentity identity, RaftCore core,
             return identity.IsJoiner || !core.Leader.IsNone
                 ? "the node is joining its cluster"
                 : "this node is no longer a member of its cluster; to have it join again, start it with --join";
+        }
+
+        if (driver.IsInstallingSnapshot)
+        {
+            return "the node is catching up: it is loading a snapshot";
         }
 
         if (core.Leader.IsNone)
@@ -238,7 +248,8 @@ internal sealed class ClusterViewSource(ClusterIdentity identity, RaftCore core,
             Standing = standing,
             Zone = candidates.FirstOrDefault(peer => peer.Node == member.Id)?.Zone ?? "",
             Tls = isSelf ? identity.Tls : connected.GetValueOrDefault(member.Id)?.Tls,
-            Abilities = isSelf ? NodeAbilities.Latest : connected.GetValueOrDefault(member.Id)?.Abilities,
+            Abilities = isSelf ? OwnAbilities.All : connected.GetValueOrDefault(member.Id)?.Abilities,
+            Capacity = Capacity?.CapacityOf(member.Id),
         };
     }
 }

@@ -1,7 +1,9 @@
 using Akka.Actor;
 using Keva.Journal;
 using Keva.Node.Clustering;
+using Keva.Node.Contracts.Memory;
 using Keva.Node.Gossip;
+using Keva.Node.Group.Capacity;
 using Keva.Node.Health;
 using Keva.Node.Hosting;
 using Keva.Node.Membership;
@@ -30,7 +32,7 @@ public sealed class RaftActor : UntypedActor, IWithTimers
     private readonly RaftActorPorts ports;
     private readonly ClusterViewSource views;
     private readonly Governor governor;
-    private readonly LeaderClock clock;
+    private readonly WriteAdmission admission;
     private readonly Standstill standstill;
     private readonly HealthWatch health;
     private readonly JournalWatch journal;
@@ -40,6 +42,7 @@ public sealed class RaftActor : UntypedActor, IWithTimers
     private IReadOnlyList<GossipPeer> candidates = [];
     private ActorClusterView? actorCluster;
     private long lastChange;
+    private LogIndex checkpoint;
     private int wantedCommands = CommandVersions.Automatic;
     private Leadership leadership;
     private Leadership toldContact;
@@ -60,17 +63,20 @@ public sealed class RaftActor : UntypedActor, IWithTimers
         var server = setup.Server;
         var core = new RaftCore(options, setup.Self, server.HardState, server.Log, server.Configuration, setup.Random);
         ports = new RaftActorPorts(collaborators, Self, OnChangeEnded);
-        driver = new RaftDriver(setup.Group, options, core, ports.AsPorts(), server.Reset);
+        driver = new RaftDriver(setup.Group, options, core, ports.AsPorts(), server.Reset)
+        {
+            SnapshotAbandoned = (peer, reason) => NodeLog.SnapshotAbandoned(setup.Logger, views!.NameOf(peer), reason),
+        };
         setup.Observer?.OnConsensusStarted(driver);
-        views = new ClusterViewSource(setup.Identity, core, setup.Now);
+        journal = new JournalWatch(setup.JournalBusyFor);
+        admission = new WriteAdmission(driver, ports, setup, journal, connected);
+        views = new ClusterViewSource(setup.Identity, core, setup.Now) { Capacity = admission.Capacity };
         var now = setup.Now();
         ticks = new TickCount(
             options.TickInterval, options.SharesHeartbeats ? new TimeSpan(now.Ticks - (now.Ticks % options.TickInterval.Ticks)) : now);
         governor = new Governor(driver, setup.Membership, setup.Self, setup.DownAfter);
-        clock = new LeaderClock(setup.Clock);
         standstill = new Standstill(setup.Clock, setup.Now, options.LeaseTime);
         health = new HealthWatch(setup.Self);
-        journal = new JournalWatch(setup.JournalBusyFor);
 
         // Request ids start at a random number. Otherwise, after a restart, this node could mistake a late answer to an old request for the
         // answer to a new one.
@@ -114,16 +120,18 @@ public sealed class RaftActor : UntypedActor, IWithTimers
         switch (input)
         {
             case PeerMessageReceived message: OnPeerMessage(message); break;
-            case Propose message: Propose(message.Term, message.Proposals); break;
+            case Propose message: admission.Submit(new Submission(NodeId.None, message.Term, message.Proposals)); break;
             case WritesPersisted message: driver.OnPersisted(message.Sequence); break;
             case EntriesApplied message: OnApplied(message); break;
             case RequestReadIndex message: driver.RequestRead(message.ReadId, message.Lease && standstill.IsOver(), setup.Now()); break;
             case TickDue: armedFor = null; break;
             case RequestBarrier message: driver.RequestBarrier(message.Term, message.Last); break;
-            case EndDueRecords: OnRecordsDue(); break;
+            case EndDueRecords: admission.ProposeOwn([default(EndDueCommand).Encode(default)]); break;
+            case WritesWeighed message: admission.OnWeighed(message); break;
+            case VictimsFound message: admission.OnVictimsFound(message); break;
             case JournalStalled message: OnJournalSaid(message.Problem); break;
             case JournalResumed: OnJournalSaid(problem: null); break;
-            case CheckpointAdvanced message: driver.OnCheckpoint(message.Index); break;
+            case CheckpointAdvanced message: driver.OnCheckpoint(checkpoint = message.Index); break;
             case PeerConnected message: connected[message.Peer] = message; break;
             case PeerDisconnected message: OnPeerDisconnected(message); break;
             case SnapshotOpened message: driver.OnSnapshotOpened(message.Peer, message.Snapshot); break;
@@ -183,9 +191,10 @@ public sealed class RaftActor : UntypedActor, IWithTimers
         {
             LookAtJournal();
             Govern();
+            ShareLog();
         }
 
-        driver.Flush();
+        admission.Flush();
         var now = new Leadership(driver.Core.Term, driver.Core.Leader);
         if (now != leadership)
         {
@@ -231,7 +240,8 @@ public sealed class RaftActor : UntypedActor, IWithTimers
     {
         // The view of the cluster must be published regularly. Usually the flush after a heartbeat publishes it. The timer has to wake the
         // node for this purpose only if there are no heartbeats.
-        ticks.Plan(stopRequester is null ? Math.Min(driver.TicksUntilDue, options.ElectionTicks - ticksSinceView) : 1);
+        var isUrgent = stopRequester is not null || admission.IsWaiting;
+        ticks.Plan(isUrgent ? 1 : Math.Min(driver.TicksUntilDue, options.ElectionTicks - ticksSinceView));
 
         // Only move the timer to an earlier time. A timer that fires too early does no harm, and costs less than resetting the timer for
         // each message.
@@ -243,16 +253,15 @@ public sealed class RaftActor : UntypedActor, IWithTimers
         }
     }
 
-    private void Propose(Term term, IReadOnlyList<Proposal> proposals) =>
-        driver.Propose(term, driver.IsLeader ? clock.Stamp(proposals, driver.Core.Term) : proposals);
-
-    private void OnRecordsDue()
+    // The groups of a node share the memory for the log equally. If another group has come, this group gives up a part of its log.
+    private void ShareLog()
     {
-        // The proposal has no id, because nobody waits for its result. If the proposal gets lost, the store asks again for the expired
-        // records to be deleted.
-        if (driver.IsLeader)
+        var node = setup.Memory.Node;
+        var share = new LogShare(options.RetainedLogBytes / node.GroupCount, node.Budgets.FollowerLogBytes / node.GroupCount);
+        if (share != driver.LogShare)
         {
-            Propose(driver.Core.Term, [new Proposal(default, default(EndDueCommand).Encode(default))]);
+            driver.LogShare = share;
+            driver.OnCheckpoint(checkpoint);
         }
     }
 
@@ -287,6 +296,7 @@ public sealed class RaftActor : UntypedActor, IWithTimers
             return;
         }
 
+        admission.Capacity.Take(message.From, message.Message, driver.Core.Leader, setup.Now());
         if (health.TryTake(message.From, message.Message, setup.Now()))
         {
             return;
@@ -311,10 +321,23 @@ public sealed class RaftActor : UntypedActor, IWithTimers
             views.OnLeaderContact();
         }
 
-        var received = message.Message is ForwardProposals proposed && driver.IsLeader
-            ? proposed with { Proposals = clock.Stamp(proposed.Proposals, driver.Core.Term) }
-            : message.Message;
-        driver.Receive(message.From, received, setup.Now());
+        Receive(message.From, message.Message);
+    }
+
+    private void Receive(NodeId from, RaftMessage received)
+    {
+        switch (received)
+        {
+            case ForwardProposals message: admission.Submit(new Submission(from, message.Term, message.Proposals)); break;
+            case ForwardBarrier message: admission.Submit(new Submission(from, message.Term, []) { Barrier = message }); break;
+            case ForwardRefused { Reason: ProposalRefusal.StoreFull } message: ports.TellClients(message); break;
+            case AppendEntriesRequest message when admission.HasNoRoomFor(message.Entries): break;
+            case HeartbeatResponse message:
+                driver.Receive(from, message, setup.Now());
+                admission.OnFollowerDisk(message.CanPersist);
+                break;
+            default: driver.Receive(from, received, setup.Now()); break;
+        }
     }
 
     private bool IsOutsider(NodeId node) =>
@@ -405,9 +428,11 @@ public sealed class RaftActor : UntypedActor, IWithTimers
             id => candidates.Any(peer => peer.Node == id && peer.Status == Serf.MemberStatus.Failed),
             setup.Now())
         {
-            LogTime = driver.IsLeader ? clock.NowIn(core.Term) : 0,
+            LogTime = driver.IsLeader ? admission.Clock.NowIn(core.Term) : 0,
+            AddCapacity = admission.Capacity.AddTo,
         };
-        health.Look(signs, (to, report) => ports.Send(to, setup.Group, report));
+        admission.Capacity.Look(core.Configuration, driver.IsLeader, signs.Now);
+        health.Look(signs, admission.SendReport);
     }
 
     private sealed record TickDue
@@ -449,4 +474,7 @@ public sealed record RaftActorSetup(
 
     /// <summary>Returns how long the journal's current disk operation has lasted.</summary>
     public Func<TimeSpan> JournalBusyFor { get; init; } = () => TimeSpan.Zero;
+
+    /// <summary>The group's part of the node's memory.</summary>
+    internal NodeMemory.Account Memory { get; init; } = NodeMemory.Account.Alone();
 }

@@ -38,6 +38,12 @@ internal sealed class RaftActorPorts(RaftCollaborators actors, IActorRef self, A
 
     public void Apply(EntryBatch entries) => actors.Store.Tell(new ApplyEntries(entries), self);
 
+    public void AskStore(object request) => actors.Store.Tell(request, self);
+
+    public void TellClients(ForwardRefused refusal) =>
+        actors.Gateway.Tell(
+            new ProposalsRefused(refusal.ProposedFor, refusal.Proposals, refusal.Reason) { Fullest = refusal.Fullest }, self);
+
     public void Open(NodeId peer) => actors.Snapshots.Tell(new OpenSnapshot(peer), self);
 
     public void ReadChunk(NodeId peer, long chunkNumber) => actors.Snapshots.Tell(new ReadSnapshotChunk(peer, chunkNumber), self);

@@ -28,4 +28,7 @@ internal sealed record HealthSigns(
 {
     /// <summary>The time that this node stamps on new log commands, in milliseconds since 1970. Only set if this node leads.</summary>
     public long LogTime { get; init; }
+
+    /// <summary>Adds the room for data to a report that this node is about to send.</summary>
+    public Func<RaftMessage, RaftMessage> AddCapacity { get; init; } = static report => report;
 }

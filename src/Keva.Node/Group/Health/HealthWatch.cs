@@ -19,6 +19,9 @@ internal sealed class HealthWatch(NodeId self)
     /// <summary>A report stays valid for this long, so the loss of one or two reports does no harm.</summary>
     public static readonly TimeSpan ReportLifetime = TimeSpan.FromSeconds(6);
 
+    // A member reports at once when its use has changed by this fraction of its limit.
+    private const int StepsOfLimit = 256;
+
     private readonly FollowerWatch followers = new();
     private readonly SortedDictionary<NodeId, (ConditionReport Report, TimeSpan At)> conditions = [];
     private (NodeId From, HealthReport Report, TimeSpan At)? heard;
@@ -61,7 +64,7 @@ internal sealed class HealthWatch(NodeId self)
             var report = FindOut(signs) with { LogTime = signs.LogTime };
             Time = new LogTime(signs.LogTime, signs.Now);
             Conclude(signs, report, judge: self);
-            SendIfDue(signs, report, others, send);
+            SendIfDue(signs, signs.AddCapacity(report), others, send);
             return;
         }
 
@@ -73,7 +76,7 @@ internal sealed class HealthWatch(NodeId self)
         if (!leader.IsNone)
         {
             var condition = new ConditionReport(signs.DurableTerm, signs.Journal, [.. others.Where(id => !signs.IsConnected(id))]);
-            SendIfDue(signs, condition, [leader], send);
+            SendIfDue(signs, signs.AddCapacity(condition), [leader], send);
         }
     }
 
@@ -176,9 +179,18 @@ internal sealed class HealthWatch(NodeId self)
     // The generated equality of C# records compares arrays by reference, so this method compares the arrays' elements itself.
     private static bool IsSame(RaftMessage one, RaftMessage other) => (one, other) switch
     {
-        (ConditionReport left, ConditionReport right) => left.Journal == right.Journal && left.OutOfReach.SequenceEqual(right.OutOfReach),
+        (ConditionReport left, ConditionReport right) =>
+            left.Journal == right.Journal && left.OutOfReach.SequenceEqual(right.OutOfReach) && IsAboutSameRoom(left, right),
         (HealthReport left, HealthReport right) =>
-            left.Members.SequenceEqual(right.Members) && left.BrokenLinks.SequenceEqual(right.BrokenLinks),
+            left.Members.SequenceEqual(right.Members) && left.BrokenLinks.SequenceEqual(right.BrokenLinks)
+            && left.Capacities.Select(LimitOf).SequenceEqual(right.Capacities.Select(LimitOf)),
         _ => false,
     };
+
+    // The leader knows the size of its own group, so only a change in the sender's other groups is news.
+    private static bool IsAboutSameRoom(ConditionReport one, ConditionReport other) =>
+        one.Capacity?.MaxBytes == other.Capacity?.MaxBytes
+        && Math.Abs(one.OtherBytes - other.OtherBytes) <= (one.Capacity?.MaxBytes ?? 0) / StepsOfLimit;
+
+    private static (NodeId, long) LimitOf(MemberCapacity member) => (member.Member, member.Capacity.MaxBytes);
 }

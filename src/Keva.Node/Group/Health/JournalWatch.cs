@@ -15,6 +15,9 @@ internal sealed class JournalWatch(Func<TimeSpan> busyFor)
 
     private StorageProblemKind? problem;
 
+    /// <summary>Whether the disk works and is only full. The journal's reserve then still takes a few writes.</summary>
+    public bool LacksOnlySpace => problem == StorageProblemKind.DiskFull;
+
     /// <param name="reported">What the journal has reported; null when it takes writes again.</param>
     public void Note(StorageProblem? reported) => problem = reported?.Kind;
 

@@ -14,84 +14,62 @@ internal sealed class CheckpointHistory(long mostBytes)
 {
     private readonly KeyHistory history = new(mostBytes, remembersKeys: false);
 
-    // The changes in the checkpoint, oldest first.
-    private Queue<(long Revision, byte[] Key)> kept = new();
-    private (int Deleted, List<(long Revision, byte[] Key)> Added)? underWay;
+    // The first and the last revision whose changes are in the checkpoint; null for none.
+    private (long First, long Last)? kept;
+    private (long First, long Last)? keptAfterWrite;
+
+    public long Bytes => history.Bytes;
 
     /// <summary>Called after the state was loaded from a checkpoint, with the changes that the checkpoint contains.</summary>
     public void Begin(long revision, IReadOnlyList<KeyChange> changes)
     {
         history.Begin(revision, changes);
-        kept = new(Numbered(changes).Select(item => (item.Change.Revision, ChangeRecord.KeyOf(item.Change.Revision, item.Position))));
-        underWay = null;
+        keptAfterWrite = kept = changes.Count > 0 ? (changes[0].Revision, changes[^1].Revision) : null;
     }
 
-    public void Add(IReadOnlyList<KeyChange> changes, long revision) => history.Add(changes, revision);
+    /// <inheritdoc cref="KeyHistory.Add"/>
+    public void Add(IReadOnlyList<KeyChange> changes, long revision, long share) => history.Add(changes, revision, share);
 
-    /// <summary>Returns the records of past changes to add to the next checkpoint, and the records to remove from it.</summary>
-    public List<PastChange> Take()
+    /// <summary>Returns the past changes to add to the next checkpoint, and those to remove from it.</summary>
+    public HistoryDelta Take()
     {
-        var changes = new List<PastChange>();
-        var deleted = 0;
-        var last = 0L;
-        foreach (var (revision, key) in kept)
-        {
-            if (revision <= history.From)
-            {
-                changes.Add(new PastChange(key, null));
-                deleted++;
-            }
+        var added = history.After(kept?.Last ?? 0);
+        var staying = kept is var (first, last) && last > history.From ? (Math.Max(first, history.From + 1), last) : default((long, long)?);
+        keptAfterWrite = added.Count > 0 ? (staying?.Item1 ?? added[0].Revision, added[^1].Revision) : staying;
+        return new HistoryDelta(kept?.First <= history.From ? history.From : null, added);
+    }
 
-            last = revision;
-        }
-
-        var added = new List<(long Revision, byte[] Key)>();
-        foreach (var (change, position) in Numbered(history.After(last)))
-        {
-            var key = ChangeRecord.KeyOf(change.Revision, position);
-            changes.Add(new PastChange(key, change));
-            added.Add((change.Revision, key));
-        }
-
-        underWay = (deleted, added);
-        return changes;
+    /// <summary>Like <see cref="Take"/>, but leaves the checkpoint without past changes, so that it needs less of a full disk.</summary>
+    public HistoryDelta TakeNone()
+    {
+        keptAfterWrite = null;
+        return new HistoryDelta(kept?.Last, []);
     }
 
     /// <summary>Tells this object whether the changes returned by <see cref="Take"/> are in the checkpoint now.</summary>
-    public void OnWritten(bool isThere)
-    {
-        if (isThere && underWay is var (deleted, added))
-        {
-            for (; deleted > 0; deleted--)
-            {
-                kept.Dequeue();
-            }
+    public void OnWritten(bool isThere) => keptAfterWrite = kept = isThere ? keptAfterWrite : kept;
+}
 
-            added.ForEach(kept.Enqueue);
-        }
+/// <summary>How the history in a checkpoint changes. Any thread may read it.</summary>
+/// <param name="RemovedThrough">The changes up to this revision are removed; null if none are.</param>
+/// <param name="Added">The new changes, in order.</param>
+internal sealed record HistoryDelta(long? RemovedThrough, IReadOnlyList<KeyChange> Added)
+{
+    public static readonly HistoryDelta None = new(null, []);
 
-        underWay = null;
-    }
+    public CheckpointChange? Removal => RemovedThrough is { } revision
+        ? new CheckpointChange(ChangeRecord.KeyOf(0, 0), null) { RangeEnd = ChangeRecord.KeyOf(revision + 1, 0) }
+        : null;
 
-    private static IEnumerable<(KeyChange Change, int Position)> Numbered(IEnumerable<KeyChange> changes)
+    public IEnumerable<CheckpointChange> Additions()
     {
         var (revision, position) = (0L, 0);
-        foreach (var change in changes)
+        foreach (var change in Added)
         {
             position = change.Revision == revision ? position + 1 : 0;
             revision = change.Revision;
-            yield return (change, position);
+            var key = ChangeRecord.KeyOf(revision, position);
+            yield return new CheckpointChange(key, new CheckpointRecord(key, ChangeRecord.ValueOf(change), revision, revision, 1));
         }
     }
-}
-
-/// <summary>A change of a key that is to be added to the checkpoint, or removed from it.</summary>
-/// <param name="Key">The key of the change's record in the checkpoint.</param>
-/// <param name="Change">The change; null to remove it.</param>
-internal readonly record struct PastChange(byte[] Key, KeyChange? Change)
-{
-    /// <summary>Can run on any thread.</summary>
-    public CheckpointChange Encode() => new(
-        Key,
-        Change is { } change ? new CheckpointRecord(Key, ChangeRecord.ValueOf(change), change.Revision, change.Revision, 1) : null);
 }

@@ -21,8 +21,12 @@ internal sealed class CheckpointLoading(Action<object> tell) : ICheckpointLoad
     private StateMachineLoader? loader;
     private CheckpointMetadata? metadata;
 
+    /// <summary>Called before the first record takes memory.</summary>
+    public Action? Begins { get; init; }
+
     public void Describe(CheckpointMetadata description, long recordCount)
     {
+        Begins?.Invoke();
         metadata = description;
         loader = new StateMachineLoader(CheckpointRecords.ToStore(description, recordCount));
     }

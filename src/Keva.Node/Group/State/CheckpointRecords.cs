@@ -18,18 +18,28 @@ internal static class CheckpointRecords
     /// </summary>
     /// <param name="delta">The changed records of the store.</param>
     /// <param name="past">The records to add to, or remove from, the history of key changes in the checkpoint.</param>
-    public static CheckpointChange[] ChangesOf(CheckpointDelta delta, List<PastChange> past)
+    public static CheckpointChange[] ChangesOf(CheckpointDelta delta, HistoryDelta past)
     {
-        var changes = new CheckpointChange[delta.Count + past.Count];
+        var changes = new CheckpointChange[delta.DeletedPrefixes.Count + (past.Removal is null ? 0 : 1) + delta.Count + past.Added.Count];
         var count = 0;
+        foreach (var prefix in delta.DeletedPrefixes)
+        {
+            changes[count++] = CheckpointChange.DeletePrefix(prefix);
+        }
+
+        if (past.Removal is { } removal)
+        {
+            changes[count++] = removal;
+        }
+
         foreach (var change in delta)
         {
             changes[count++] = new CheckpointChange(change.Key, change.IsDelete ? null : From(change.Record));
         }
 
-        foreach (var change in past)
+        foreach (var change in past.Additions())
         {
-            changes[count++] = change.Encode();
+            changes[count++] = change;
         }
 
         return changes;

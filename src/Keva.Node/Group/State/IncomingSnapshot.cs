@@ -1,14 +1,13 @@
 using Keva.Journal.Checkpoints;
 using Keva.Raft.Driver;
-using Keva.Store;
 using Keva.Store.Checkpoints;
 using Keva.Store.Snapshots;
 
 namespace Keva.Node.State;
 
 /// <summary>
-/// Checks the chunks of a snapshot as they arrive, and builds the state from them while the checkpoint is written. The first chunk is the
-/// header; the others contain records.
+/// Checks the chunks of a snapshot as they arrive, and keeps none of their records. The first chunk is the header; the others contain
+/// records.
 /// </summary>
 internal sealed class IncomingSnapshot(SnapshotDescription description)
 {
@@ -50,8 +49,12 @@ internal sealed class IncomingSnapshot(SnapshotDescription description)
         return records;
     }
 
-    /// <summary>Returns the state if the received records match what the header announced; otherwise null.</summary>
-    public StateMachine? Complete() => loader?.Complete().StateMachine;
+    /// <summary>Returns how the received records differ from what the header announced; null if they match.</summary>
+    public string? Complete()
+    {
+        var result = loader?.Complete();
+        return result is null ? "it has no header" : result.Problem == LoadProblem.None ? null : result.Detail;
+    }
 
     private bool TakeHeader(ReadOnlyMemory<byte> data)
     {
@@ -63,7 +66,7 @@ internal sealed class IncomingSnapshot(SnapshotDescription description)
         }
 
         Metadata = CheckpointRecords.Describe(header, Description.Configuration);
-        loader = new StateMachineLoader(header);
+        loader = new StateMachineLoader(header) { OnlyVerifies = true };
         return true;
     }
 }

@@ -3,7 +3,6 @@ using Keva.Journal;
 using Keva.Journal.Checkpoints;
 using Keva.Raft;
 using Keva.Raft.Driver;
-using Keva.Store;
 using Keva.Store.Snapshots;
 using Microsoft.Extensions.Logging;
 
@@ -11,7 +10,8 @@ namespace Keva.Node.State;
 
 /// <summary>
 /// Sends the checkpoint as a snapshot to followers that lag too far behind to catch up from the log, and receives a snapshot if this node
-/// is such a follower. The checkpoint store does the reading and writing; this actor keeps track of the transfers.
+/// is such a follower. The checkpoint store does the reading and writing; this actor keeps track of the transfers. A received snapshot goes
+/// to the disk first. Only when it is durable there does the store drop its state, and this actor load the new one.
 /// </summary>
 public sealed class SnapshotActor : ReceiveActor
 {
@@ -27,7 +27,6 @@ public sealed class SnapshotActor : ReceiveActor
     private IActorRef consensus = ActorRefs.Nobody;
     private IncomingSnapshot? incoming;
     private IIncomingCheckpoint? incomingFile;
-    private StateMachine? incomingState;
     private long receiveNumber;
 
     public SnapshotActor(ICheckpointStore checkpoints, IActorRef store, int chunkBytes, ILogger logger)
@@ -50,6 +49,9 @@ public sealed class SnapshotActor : ReceiveActor
         Receive<InstallSnapshot>(_ => OnInstall());
         Receive<ReadyForReplacement>(_ => OnReadyForReplacement());
         Receive<InstallDone>(OnInstallDone);
+        Receive<StateDropped>(_ => OnStateDropped());
+        Receive<CheckpointLoaded>(OnLoaded);
+        Receive<CheckpointRefused>(message => throw new CheckpointFailedException(message.Problem));
     }
 
     /// <summary>
@@ -58,6 +60,9 @@ public sealed class SnapshotActor : ReceiveActor
     /// of the space refuses a snapshot that is older than the data of that former replica.
     /// </summary>
     public bool NeedsLatest { get; init; }
+
+    /// <inheritdoc cref="Contracts.Memory.NodeMemory.StateDropped"/>
+    internal Action? BeforeLoad { get; init; }
 
     protected override void PostStop()
     {
@@ -242,10 +247,9 @@ public sealed class SnapshotActor : ReceiveActor
 
     private void OnInstall()
     {
-        incomingState = incoming?.Complete();
-        if (incomingState is null)
+        if ((incoming is null ? "its chunks are gone" : incoming.Complete()) is { } problem)
         {
-            FailReceive("the hash of its content differs from the hash in its header");
+            FailReceive(problem);
         }
         else
         {
@@ -273,12 +277,21 @@ public sealed class SnapshotActor : ReceiveActor
             return;
         }
 
-        NodeLog.SnapshotInstalled(logger, incoming!.Description.LastEntry.Index.Value, incomingState!.Count);
+        store.Tell(DropState.Instance);
+    }
+
+    private void OnStateDropped()
+    {
+        var self = Self;
+        checkpoints.Load(new CheckpointLoading(message => self.Tell(message, ActorRefs.NoSender)) { Begins = BeforeLoad });
+    }
+
+    private void OnLoaded(CheckpointLoaded message)
+    {
+        NodeLog.SnapshotInstalled(logger, message.State.AppliedIndex, message.State.Count);
 
         // The store gets its new state before any entry that follows the snapshot, because the store's mailbox keeps the order of messages.
-        store.Tell(new ReplaceState(incomingState, incoming.Description.Configuration));
-        incomingFile!.Dispose();
-        incomingFile = null;
+        store.Tell(new ReplaceState(message.State, incoming!.Description.Configuration));
         ForgetIncoming();
         consensus.Tell(SnapshotInstalled.Instance);
     }
@@ -308,7 +321,6 @@ public sealed class SnapshotActor : ReceiveActor
         incomingFile?.Dispose();
         incomingFile = null;
         incoming = null;
-        incomingState = null;
         waitingChunks.Clear();
     }
 

@@ -2,6 +2,8 @@ using Akka.Actor;
 using Keva.Journal;
 using Keva.Journal.Checkpoints;
 using Keva.Node.Consensus;
+using Keva.Node.Contracts.Memory;
+using Keva.Node.Group.Capacity;
 using Keva.Node.Hosting;
 using Keva.Node.Journaling;
 using Keva.Node.Watching;
@@ -43,6 +45,9 @@ public sealed record StoreActorSetup(
     /// The call comes before any client hears of the change.
     /// </summary>
     public Action<SpaceTable> ShowSpaces { get; init; } = static _ => { };
+
+    /// <summary>The group's part of the node's memory.</summary>
+    internal NodeMemory.Account Memory { get; init; } = NodeMemory.Account.Alone();
 }
 
 /// <summary>
@@ -57,6 +62,9 @@ public sealed class StoreActor : UntypedActor, IWithTimers
     /// </summary>
     private const int FewestLooksPerInterval = 6;
 
+    // One scan for keys to evict picks this fraction of the limit.
+    private const int ScansPerLimit = 32;
+
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(5);
 
     private readonly StoreActorSetup setup;
@@ -67,23 +75,22 @@ public sealed class StoreActor : UntypedActor, IWithTimers
     private readonly TimeOfTerm time;
     private readonly CheckpointHistory history;
     private readonly CheckpointWaits waits = new();
+    private readonly CheckpointLag lag;
+    private readonly NodeMemory.Account memory;
+    private EvictionCandidates candidates;
     private StateMachine state;
     private SpaceTable spaces;
     private ClusterConfiguration configuration;
     private IActorRef consensus = ActorRefs.Nobody;
     private IActorRef? replacer;
     private CheckpointDelta? delta;
-    private long checkpointed;
     private int looksPerInterval;
     private int looksSincePass;
     private long appliedAtLastLook;
-
-    // The total size of the applied log commands at three moments: now, when the running checkpoint write began, and when the last
-    // successful checkpoint write began.
-    private long appliedBytes;
-    private long deltaBytes;
-    private long checkpointedBytes;
     private bool preparingReplacement;
+
+    // The state was dropped, and the snapshot that replaces it is still being loaded.
+    private bool isLoading;
 
     // The last write of the checkpoint failed, for example because the disk is full. The next attempt starts only at the next periodic
     // check, even if the log grows quickly in the meantime.
@@ -102,7 +109,9 @@ public sealed class StoreActor : UntypedActor, IWithTimers
         configuration = setup.Configuration;
         setup.Observer?.OnStateMachine(state);
         setup.ShowSpaces(spaces = state.Spaces);
-        checkpointed = state.AppliedIndex;
+        lag = new CheckpointLag(setup.Settings, state.AppliedIndex);
+        memory = setup.Memory;
+        candidates = new EvictionCandidates(memory.Node.Budgets.EvictPrefixes);
         ShowStatistics();
         history = new CheckpointHistory(setup.HistoryBytes);
         BeginHistory();
@@ -124,6 +133,10 @@ public sealed class StoreActor : UntypedActor, IWithTimers
             case CheckpointWritten message: OnCheckpointWritten(message); break;
             case BringCheckpoint: OnBringCheckpoint(); break;
             case PrepareReplacement: OnPrepareReplacement(); break;
+            case CheckpointWanted: BeginCheckpointUnlessPostponed(); break;
+            case WeighWrites message: OnWeigh(message); break;
+            case FindVictims message: OnFindVictims(message); break;
+            case DropState: OnDropState(); break;
             case ReplaceState message: OnReplace(message); break;
             default: Unhandled(received); break;
         }
@@ -131,6 +144,8 @@ public sealed class StoreActor : UntypedActor, IWithTimers
 
     protected override void PreStart()
     {
+        var self = Self;
+        memory.AskForCheckpoint = () => self.Tell(CheckpointWanted.Instance, ActorRefs.NoSender);
         gateway.Tell(new CommandsApplied(LastApplied, []));
         var interval = setup.Settings.CheckpointInterval;
         looksPerInterval = Math.Max(FewestLooksPerInterval, (int)Math.Ceiling(interval / LongestPause));
@@ -148,13 +163,17 @@ public sealed class StoreActor : UntypedActor, IWithTimers
         {
             if (entry.Kind == EntryKind.Command)
             {
-                appliedBytes += entry.Payload.Length;
+                lag.OnApplied(entry.Payload.Length);
                 var result = state.Apply(entry.Index.Value, entry.Term.Value, entry.Payload, changes);
                 hasEnded |= result.Kind == CommandKind.EndDue;
                 time.OnApplied(entry.Term.Value, result.Time);
                 if (result.Origin.Session == setup.Session)
                 {
                     own.Add(result);
+                }
+                else if (result.Origin == default && result.Transaction is { } eviction)
+                {
+                    memory.CountEvicted(eviction.Deleted);
                 }
             }
             else
@@ -164,23 +183,50 @@ public sealed class StoreActor : UntypedActor, IWithTimers
             }
         }
 
+        // The leader stops counting these entries as under way when it hears that they are applied. So the use must include them first.
+        memory.UsedBytes = state.UsedBytes;
         ShowChangedSpaces();
         gateway.Tell(new CommandsApplied(LastApplied, own));
         consensus.Tell(new EntriesApplied(LastApplied.Index, LatestMark(), state.WantedCommands));
         if (changes.Count > 0)
         {
-            history.Add(changes, state.Revision);
-            watching.Tell(new KeysChanged(changes, state.Revision));
+            Publish(changes);
         }
 
         ServeWaitingReads();
-        ShowStatistics();
         LookAtEndingsAfter(endings.Plan(state.FirstEnd, time.NowIn(state.AppliedTerm), hasEnded));
-        if (!isPostponed
-            && (state.AppliedIndex - checkpointed >= setup.Settings.CheckpointMaxLogEntries
-                || appliedBytes - checkpointedBytes >= setup.Settings.CheckpointMaxLogBytes))
+        if (lag.IsLong(state))
         {
-            BeginCheckpoint();
+            BeginCheckpointUnlessPostponed();
+        }
+
+        ShowStatistics();
+    }
+
+    /// <param name="changes">The new changes. If there are none, the histories only shrink to their share of the node's memory.</param>
+    private void Publish(List<KeyChange> changes)
+    {
+        var share = memory.ShareOfHistory(history.Bytes, setup.HistoryBytes);
+        if (changes.Count > 0 || history.Bytes > share)
+        {
+            history.Add(changes, state.Revision, share);
+            watching.Tell(new KeysChanged(changes, state.Revision) { HistoryShare = share });
+        }
+    }
+
+    private void OnWeigh(WeighWrites message) =>
+        Sender.Tell(new WritesWeighed([.. message.Payloads.Select(payload => Growth.Of(payload, state))]));
+
+    private void OnFindVictims(FindVictims message)
+    {
+        if (candidates.Take(state, message.Bytes, memory.Node.Budgets.MaxDataBytes / ScansPerLimit) is { } deletions)
+        {
+            Sender.Tell(new VictimsFound([.. deletions.Select(deletion => deletion.Encode(default))]));
+        }
+        else
+        {
+            // Go on after the messages that have arrived in the meantime.
+            Self.Forward(message);
         }
     }
 
@@ -194,6 +240,7 @@ public sealed class StoreActor : UntypedActor, IWithTimers
 
     private void BeginHistory()
     {
+        state.SummarizeRemovalsAbove(memory.Node.Budgets.MaxRevisionBytes);
         var before = state.TakeChangesBefore();
         history.Begin(state.Revision, before);
         watching.Tell(new HistoryBegins(state.Revision, before));
@@ -229,7 +276,7 @@ public sealed class StoreActor : UntypedActor, IWithTimers
 
     private void OnRead(ReadKeys message)
     {
-        if (message.NotBefore.Value <= state.AppliedIndex)
+        if (message.NotBefore.Value <= state.AppliedIndex && !isLoading)
         {
             Serve(message, Sender);
         }
@@ -293,6 +340,8 @@ public sealed class StoreActor : UntypedActor, IWithTimers
     /// </summary>
     private void OnLookAtCheckpoint()
     {
+        Publish([]);
+        candidates.ForgetIfUnused();
         var isQuiet = state.AppliedIndex == appliedAtLastLook;
         appliedAtLastLook = state.AppliedIndex;
         if (++looksSincePass >= looksPerInterval || isQuiet)
@@ -301,19 +350,30 @@ public sealed class StoreActor : UntypedActor, IWithTimers
         }
     }
 
+    private void BeginCheckpointUnlessPostponed()
+    {
+        if (!isPostponed)
+        {
+            BeginCheckpoint();
+        }
+    }
+
     private void BeginCheckpoint()
     {
-        if (delta is not null || preparingReplacement || state.AppliedIndex == checkpointed)
+        if (delta is not null || preparingReplacement || state.AppliedIndex == lag.Checkpointed)
         {
             return;
         }
 
         looksSincePass = 0;
+        lag.OnWriteBegins(state);
         var taken = delta = state.TakeDelta();
-        deltaBytes = appliedBytes;
+        ShowLog();
 
         // Members that run older releases cannot load a state that contains records of past changes.
-        var past = configuration.CommandVersion >= CommandVersions.Of(CommandKind.TimedTransaction) ? history.Take() : [];
+        var past = configuration.CommandVersion < CommandVersions.Of(CommandKind.TimedTransaction) ? HistoryDelta.None
+            : isPostponed ? history.TakeNone()
+            : history.Take();
         var self = Self;
         setup.Checkpoints.Write(
             () => CheckpointRecords.ChangesOf(taken, past),
@@ -326,12 +386,11 @@ public sealed class StoreActor : UntypedActor, IWithTimers
         var written = delta!;
         delta = null;
         history.OnWritten(isThere: message.Problem is null);
+        lag.OnWriteEnded(hasSucceeded: message.Problem is null);
         isPostponed = message.Problem is not null;
         if (message.Problem is null)
         {
-            checkpointed = written.Metadata.AppliedIndex;
-            checkpointedBytes = deltaBytes;
-            consensus.Tell(new CheckpointAdvanced(new LogIndex(checkpointed)));
+            consensus.Tell(new CheckpointAdvanced(new LogIndex(lag.Checkpointed)));
         }
         else if (message.Problem.IsTransient)
         {
@@ -363,7 +422,7 @@ public sealed class StoreActor : UntypedActor, IWithTimers
 
     private void AnswerWaits(StorageProblem? problem = null)
     {
-        if (waits.Answer(checkpointed, problem))
+        if (waits.Answer(lag.Checkpointed, problem))
         {
             BeginCheckpoint();
         }
@@ -379,6 +438,16 @@ public sealed class StoreActor : UntypedActor, IWithTimers
         }
     }
 
+    private void OnDropState()
+    {
+        // The statistics and the table of spaces keep showing the old state, because nobody may see an empty one.
+        isLoading = true;
+        state.Discard();
+        candidates = new EvictionCandidates(memory.Node.Budgets.EvictPrefixes);
+        gateway.Tell(StateDropped.Instance);
+        Sender.Tell(StateDropped.Instance);
+    }
+
     private void OnReplace(ReplaceState message)
     {
         preparingReplacement = false;
@@ -392,8 +461,8 @@ public sealed class StoreActor : UntypedActor, IWithTimers
         state = message.State;
         configuration = message.Configuration!;
         setup.Observer?.OnStateMachine(state);
-        checkpointed = state.AppliedIndex;
-        checkpointedBytes = appliedBytes;
+        lag.OnReplaced(state.AppliedIndex);
+        (isLoading, isPostponed) = (false, false);
         ShowChangedSpaces();
         gateway.Tell(new StateReplaced(LastApplied));
         BeginHistory();
@@ -403,7 +472,19 @@ public sealed class StoreActor : UntypedActor, IWithTimers
         ShowStatistics();
     }
 
-    private void ShowStatistics() => setup.Statistics.Show(state, checkpointed, waitingReads.Count);
+    private void ShowStatistics()
+    {
+        setup.Statistics.Show(state, lag.Checkpointed, waitingReads.Count);
+        memory.UsedBytes = state.UsedBytes;
+        ShowLog();
+    }
+
+    private void ShowLog() => memory.ShowLog(lag.BytesWaiting(state), lag.BytesBeingWritten, isPostponed);
+
+    private sealed record CheckpointWanted
+    {
+        public static readonly CheckpointWanted Instance = new();
+    }
 
     private sealed record LookAtEndings
     {

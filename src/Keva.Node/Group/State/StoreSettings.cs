@@ -1,4 +1,6 @@
+using System.Collections.Immutable;
 using Keva.Node.Configuration;
+
 namespace Keva.Node.State;
 
 /// <summary><c>store</c>: the key-value state machine. The limits on keys and values must be equal on all nodes of a cluster.</summary>
@@ -13,10 +15,18 @@ public sealed record StoreSettings
     /// <summary>How many bytes of recent key changes the store keeps for watchers that reconnect. 0 B to 1 GiB.</summary>
     public required long HistoryBytes { get; init; }
 
+    /// <summary>The limit on the data of a node, in bytes; null for a limit that follows the node's memory. 1 MiB to 65,536 GiB.</summary>
+    public long? MaxBytes { get; init; }
+
+    /// <summary>If the store is nearly full, the leader deletes keys with these prefixes. No prefix is empty.</summary>
+    public ImmutableArray<string> EvictPrefixes { get; init; } = [];
+
     internal static StoreSettings Bind(SettingsSection section) => new()
     {
         MaxKeyBytes = (int)section.ByteSize("max-key-bytes", "1B", "64KiB"),
         MaxValueBytes = (int)section.ByteSize("max-value-bytes", "1B", "32MiB"),
         HistoryBytes = section.ByteSize("history-bytes", "0B", "1GiB"),
+        MaxBytes = section.ByteSizeOrAuto("max-bytes", "1MiB", "65536GiB"),
+        EvictPrefixes = section.Prefixes("evict-prefixes"),
     };
 }

@@ -39,8 +39,7 @@ internal sealed class ForgottenChanges
     {
         foreach (var (beginning, revision) in changes)
         {
-            if (revision > since
-                && (beginning.AsSpan().StartsWith(prefix) ? KeyWatchers.IsOf(prefix, beginning) : prefix.StartsWith(beginning)))
+            if (revision > since && KeyWatchers.MayConcern(prefix, beginning))
             {
                 return true;
             }

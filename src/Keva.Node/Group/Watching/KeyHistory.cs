@@ -7,17 +7,14 @@ namespace Keva.Node.Watching;
 /// The latest changes of keys, for watchers that reconnect. For each revision, the history contains either all changes or none.
 /// </summary>
 /// <param name="mostBytes">
-/// The maximum size of all changes together. The size of a change includes its key, its value and some overhead. The last revision is
-/// always kept, however large it is.
+/// The maximum size of all changes together. The size of a change includes its key, its value and some overhead. A larger revision is not
+/// kept, and neither is any revision before it, because the history has no gaps.
 /// </param>
 /// <param name="remembersKeys">
 /// Whether to remember the keys of changes that are dropped from the history. Only <see cref="Since"/> uses this.
 /// </param>
 internal sealed class KeyHistory(long mostBytes, bool remembersKeys = true)
 {
-    /// <summary>The memory that a change needs besides its key and its value.</summary>
-    private const int Overhead = 64;
-
     private readonly ForgottenChanges? forgotten = remembersKeys ? new() : null;
 
     // This is a list and not a queue, so that a watcher's missed changes can be found without reading all older changes. Dropped changes
@@ -54,26 +51,26 @@ internal sealed class KeyHistory(long mostBytes, bool remembersKeys = true)
     }
 
     /// <summary>Adds the changes since the last call, in order.</summary>
-    public void Add(IReadOnlyList<KeyChange> next, long revision)
+    /// <param name="share">A lower limit, because the node's other groups need memory, too. It spares the latest new revision.</param>
+    public void Add(IReadOnlyList<KeyChange> next, long revision, long share = long.MaxValue)
     {
-        foreach (var change in next)
+        var summarized = 0L;
+        for (var i = 0; i < next.Count; i++)
         {
-            changes.Add(change);
-            Bytes += SizeOf(change);
-            BytesAdded += SizeOf(change);
+            var bytes = next[i].Bytes;
+            changes.Add(next[i]);
+            Bytes += bytes;
+            BytesAdded += bytes;
+            summarized = next[i].IsSummary ? next[i].Revision : summarized;
         }
 
         Revision = revision;
-        while (Bytes > mostBytes && changes[dropped].Revision < revision)
+        var spared = next.Count > 0 ? next[^1].Revision : long.MaxValue;
+        while (Count > 0
+            && changes[dropped].Revision is var oldest
+            && (Bytes > mostBytes || oldest <= summarized || (Bytes > share && oldest < spared)))
         {
-            From = changes[dropped].Revision;
-            for (; dropped < changes.Count && changes[dropped].Revision == From; dropped++)
-            {
-                var returned = MovedKeys.ReturningWith(changes[dropped]);
-                forgotten?.Add((returned.IsEmpty ? changes[dropped].Record.Key : returned).Span, From);
-                Bytes -= SizeOf(changes[dropped]);
-                changes[dropped] = default;
-            }
+            DropOldestRevision();
         }
 
         if (dropped > changes.Count / 2)
@@ -117,6 +114,22 @@ internal sealed class KeyHistory(long mostBytes, bool remembersKeys = true)
     /// </summary>
     public IReadOnlyList<KeyChange> After(long revision) => changes[FirstAfter(revision)..];
 
+    private void DropOldestRevision()
+    {
+        From = changes[dropped].Revision;
+        for (; dropped < changes.Count && changes[dropped].Revision == From; dropped++)
+        {
+            if (forgotten is not null)
+            {
+                var returned = MovedKeys.ReturningWith(changes[dropped]);
+                forgotten.Add((returned.IsEmpty ? changes[dropped].Record.Key : returned).Span, From);
+            }
+
+            Bytes -= changes[dropped].Bytes;
+            changes[dropped] = default;
+        }
+    }
+
     private int FirstAfter(long revision)
     {
         var (start, end) = (dropped, changes.Count);
@@ -131,6 +144,4 @@ internal sealed class KeyHistory(long mostBytes, bool remembersKeys = true)
 
     private bool AreForgotten(long revision, ReadOnlySpan<byte> prefix) =>
         revision < From && (revision < began || forgotten is null || forgotten.MayConcern(prefix, revision));
-
-    private static long SizeOf(in KeyChange change) => Overhead + change.Record.Key.Length + change.Record.Value.Length;
 }

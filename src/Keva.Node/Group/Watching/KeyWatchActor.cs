@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Keva.Node.Contracts.Memory;
 using Keva.Node.Gateway;
 using Keva.Node.State;
 using Keva.Store;
@@ -73,7 +74,7 @@ public sealed class KeyWatchActor : UntypedActor, IWithTimers
 
     private void OnKeysChanged(KeysChanged message)
     {
-        history.Add(message.Changes, message.Revision);
+        history.Add(message.Changes, message.Revision, message.HistoryShare);
         Tell(message.Changes, message.Revision);
         TellRevisionIfHistoryMoves();
         ShowStatistics();
@@ -89,6 +90,12 @@ public sealed class KeyWatchActor : UntypedActor, IWithTimers
     {
         for (var i = 0; i < changes.Count; i++)
         {
+            if (changes[i].IsSummary)
+            {
+                TellAroundSummaries(changes, changes[i].Revision, revision);
+                return;
+            }
+
             if (MovedKeys.LeavingWith(changes[i]) is { IsEmpty: false } moved)
             {
                 watchers.Tell([.. changes.Take(i)], changes[i].Revision);
@@ -99,6 +106,18 @@ public sealed class KeyWatchActor : UntypedActor, IWithTimers
         }
 
         watchers.Tell(changes, revision);
+    }
+
+    // The watchers of summarized keys cannot get the whole revision, so they must get no part of it.
+    private void TellAroundSummaries(IReadOnlyList<KeyChange> changes, long summarized, long revision)
+    {
+        watchers.Tell([.. changes.TakeWhile(change => change.Revision < summarized)], summarized - 1);
+        foreach (var summary in changes.Where(change => change.IsSummary && change.Revision == summarized))
+        {
+            watchers.CompleteConcerned(summary.Record.Key);
+        }
+
+        Tell([.. changes.Where(change => change.Revision > summarized || (change.Revision == summarized && !change.IsSummary))], revision);
     }
 
     private void OnWatch(WatchKeys message)
@@ -123,7 +142,9 @@ public sealed class KeyWatchActor : UntypedActor, IWithTimers
         }
 
         watchers.Add(message.Prefix, message.Watcher);
-        Sender.Tell(new KeysWatched(new KeyChanges(missed, Math.Max(history.Revision, message.Since ?? 0)), null));
+        var first = new KeyChanges(missed, Math.Max(history.Revision, message.Since ?? 0));
+        WatchBacklog.Queue.CountMissed(message.Watcher, first);
+        Sender.Tell(new KeysWatched(first, null));
         ShowStatistics();
         if (!Timers.IsTimerActive(SilenceIsLong.Instance))
         {

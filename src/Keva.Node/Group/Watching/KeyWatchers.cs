@@ -1,4 +1,5 @@
 using System.Threading.Channels;
+using Keva.Node.Contracts.Memory;
 using Keva.Store;
 
 namespace Keva.Node.Watching;
@@ -22,6 +23,10 @@ internal sealed class KeyWatchers
     /// <inheritdoc cref="IsOf(ReadOnlySpan{byte}, in KeyChange)"/>
     public static bool IsOf(ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> key) =>
         key.StartsWith(prefix) && (!prefix.IsEmpty || !SystemKeys.Contains(key));
+
+    /// <summary>Whether a change of some key with this beginning may concern watchers of the prefix.</summary>
+    public static bool MayConcern(ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> beginning) =>
+        beginning.StartsWith(prefix) ? IsOf(prefix, beginning) : prefix.StartsWith(beginning);
 
     public void Add(ReadOnlyMemory<byte> prefix, ChannelWriter<KeyChanges> watcher)
     {
@@ -80,8 +85,8 @@ internal sealed class KeyWatchers
 
         foreach (var group in concerned)
         {
-            Tell(group, new KeyChanges([.. group.News], revision));
-            group.News.Clear();
+            Tell(group, new KeyChanges(group.News, revision));
+            group.News = [];
         }
 
         ForgetEmpty(concerned);
@@ -106,38 +111,46 @@ internal sealed class KeyWatchers
     public void CompleteBelow(ReadOnlyMemory<byte> moved, long revision)
     {
         var concerned = groups.Values.Where(group => MovedKeys.Overlap(group.Prefix, moved.Span)).ToList();
-        foreach (var group in concerned)
+
+        // Send the watchers the revision of the move. The Raft group that now has the keys starts at that revision, so the watchers can
+        // resume there.
+        concerned.ForEach(group => Tell(group, new KeyChanges([], revision)));
+        Complete(concerned);
+    }
+
+    /// <summary>Ends all watches that may cover keys with this beginning.</summary>
+    public void CompleteConcerned(ReadOnlyMemory<byte> beginning) =>
+        Complete([.. groups.Values.Where(group => MayConcern(group.Prefix, beginning.Span))]);
+
+    /// <summary>Ends all watches.</summary>
+    public void Complete() => Complete([.. groups.Values]);
+
+    private static bool TryTell(ChannelWriter<KeyChanges> watcher, KeyChanges changes)
+    {
+        if (watcher.TryWrite(changes))
         {
-            // Send the watchers the revision of the move. The Raft group that now has the keys starts at that revision, so the watchers can
-            // resume there.
-            Tell(group, new KeyChanges([], revision));
+            return true;
+        }
+
+        WatchBacklog.Queue.EndAsTooSlow(watcher);
+        return false;
+    }
+
+    private void Complete(List<Group> ended)
+    {
+        foreach (var group in ended)
+        {
             foreach (var watcher in group.Watchers)
             {
                 watcher.TryComplete();
             }
 
             Count -= group.Watchers.Count;
-            group.Watchers.Clear();
+            Forget(group.Prefix);
         }
-
-        ForgetEmpty(concerned);
     }
 
-    /// <summary>Ends all watches.</summary>
-    public void Complete()
-    {
-        foreach (var watcher in groups.Values.SelectMany(group => group.Watchers))
-        {
-            watcher.TryComplete();
-        }
-
-        groups.Clear();
-        lengths.Clear();
-        Count = 0;
-    }
-
-    private void Tell(Group group, KeyChanges changes) =>
-        Count -= group.Watchers.RemoveWhere(watcher => !watcher.TryWrite(changes) && watcher.TryComplete());
+    private void Tell(Group group, KeyChanges changes) => Count -= group.Watchers.RemoveWhere(watcher => !TryTell(watcher, changes));
 
     private void ForgetEmpty(List<Group> told)
     {
@@ -165,6 +178,6 @@ internal sealed class KeyWatchers
 
         public HashSet<ChannelWriter<KeyChanges>> Watchers { get; } = [];
 
-        public List<KeyChange> News { get; } = [];
+        public List<KeyChange> News { get; set; } = [];
     }
 }

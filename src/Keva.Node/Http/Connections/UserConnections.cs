@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
+using Keva.Node.Http;
 using Keva.Node.Remoting;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
@@ -26,6 +27,8 @@ internal sealed class UserConnections : IConnectionListenerFactory, IDisposable
     /// few descriptors, the node itself may use up all unreserved ones. Without this exception, no user could then reach the node.
     /// </summary>
     private const int FewestUsers = 3;
+
+    private const int MaxUnexaminedBytes = 16 * 1024;
 
     /// <summary>
     /// If the server closes a connection while the client sends a request, the client cannot know what became of the request. So when the
@@ -58,8 +61,14 @@ internal sealed class UserConnections : IConnectionListenerFactory, IDisposable
             : ")";
 
         // The thread that reads a request also begins to serve it, and the thread that has the answer also sends it. Handlers must
-        // therefore never block.
-        var options = new SocketConnectionFactoryOptions { UnsafePreferInlineScheduling = true };
+        // therefore never block. By default, each connection may buffer a megabyte that the node has not looked at, and 64 KiB that the
+        // client has not read. Thousands of connections would exceed the node's memory.
+        var options = new SocketConnectionFactoryOptions
+        {
+            UnsafePreferInlineScheduling = true,
+            MaxReadBufferSize = MaxUnexaminedBytes,
+            MaxWriteBufferSize = BodySender.SmallSliceBytes,
+        };
         factory = new SocketConnectionContextFactory(
             options, loggers.CreateLogger("Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets"));
     }

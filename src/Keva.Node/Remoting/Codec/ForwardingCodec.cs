@@ -59,6 +59,9 @@ internal static class ForwardingCodec
             Term = message.Term.Value,
             Reason = (uint)message.Reason,
             ProposedFor = message.ProposedFor.Value,
+            Fullest = message.Fullest?.Member.Value ?? 0,
+            UsedBytes = message.Fullest?.Capacity.UsedBytes ?? 0,
+            MaxBytes = message.Fullest?.Capacity.MaxBytes ?? 0,
         };
         wire.Sessions.Capacity = wire.Sequences.Capacity = message.Proposals.Count;
         foreach (var id in message.Proposals)
@@ -78,8 +81,10 @@ internal static class ForwardingCodec
         checks.Require(count <= MaxProposals, "it has too many proposals");
         checks.Require(wire.Sequences.Count == count, "its lists differ in length");
         checks.Require(
-            wire.Reason is >= (uint)ProposalRefusal.NotLeader and <= (uint)ProposalRefusal.Stopping,
+            wire.Reason is >= (uint)ProposalRefusal.NotLeader and <= (uint)ProposalRefusal.StoreFull,
             "it gives a reason that this version does not know");
+        var capacity = HealthCodec.CapacityOf(wire.UsedBytes, wire.MaxBytes, ref checks);
+        checks.Require(capacity is not null || wire.Fullest == 0, "it names a member without a limit");
         if (checks.Problem is not null)
         {
             return null;
@@ -91,7 +96,10 @@ internal static class ForwardingCodec
             ids[i] = new ProposalId(wire.Sessions[i], wire.Sequences[i]);
         }
 
-        return new ForwardRefused(term, proposedFor, ids, (ProposalRefusal)wire.Reason);
+        return new ForwardRefused(term, proposedFor, ids, (ProposalRefusal)wire.Reason)
+        {
+            Fullest = capacity is { } known ? new MemberCapacity(new NodeId(wire.Fullest), known) : null,
+        };
     }
 
     public static Wire.ForwardBarrier ToWire(ForwardBarrier message) =>

@@ -15,10 +15,11 @@ internal static class ServerInstruments
     private static readonly KevaError[] WriteErrors =
     [
         KevaError.Busy, KevaError.NoLeader, KevaError.NotLeader, KevaError.Stopping,
-        KevaError.Joining, KevaError.OutcomeUnknown, KevaError.DiskFull,
+        KevaError.Joining, KevaError.OutcomeUnknown, KevaError.DiskFull, KevaError.StoreFull, KevaError.NotReady,
     ];
 
-    private static readonly KevaError[] ReadErrors = [KevaError.Busy, KevaError.NoLeader, KevaError.Stopping, KevaError.Joining];
+    private static readonly KevaError[] ReadErrors =
+        [KevaError.Busy, KevaError.NoLeader, KevaError.Stopping, KevaError.Joining, KevaError.NotReady];
 
     public static void Add(Meter meter, ClusterViewHolder views, GatewayStatistics gateway)
     {
@@ -168,6 +169,7 @@ internal static class ServerInstruments
         ProposalRefusal.NotLeader => "not_leader",
         ProposalRefusal.Busy => "busy",
         ProposalRefusal.DiskFull => "disk_full",
+        ProposalRefusal.StoreFull => "store_full",
         _ => "stopping",
     };
 }

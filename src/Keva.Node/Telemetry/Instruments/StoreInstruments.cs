@@ -1,4 +1,5 @@
 using System.Diagnostics.Metrics;
+using Keva.Node.Contracts.Memory;
 using Keva.Node.State;
 
 namespace Keva.Node.Telemetry.Instruments;
@@ -6,6 +7,19 @@ namespace Keva.Node.Telemetry.Instruments;
 /// <summary>The metrics <c>keva_store_…</c>: the size of the stored data.</summary>
 internal static class StoreInstruments
 {
+    public static void Add(Meter meter, NodeMemory memory, WatchBacklog backlog)
+    {
+        meter.CreateObservableGauge(
+            "keva_store_used_bytes", () => memory.Capacity.UsedBytes, "By", "What this node's data counts towards its limit.");
+        meter.CreateObservableGauge("keva_store_max_bytes", () => memory.Capacity.MaxBytes, "By", "This node's limit on data.");
+        meter.CreateObservableCounter(
+            "keva_store_evicted_keys_total", () => memory.EvictedKeys, description: "Keys on this node that were evicted to make room.");
+        meter.CreateObservableGauge(
+            "keva_store_unread_change_bytes", () => backlog.Bytes, "By", "Memory for changes that watchers have not read yet.");
+        meter.CreateObservableCounter(
+            "keva_store_slow_watchers_total", () => backlog.EndedWatches, description: "Watches that ended because they were not read.");
+    }
+
     public static void Add(Meter meter, StoreStatistics store)
     {
         meter.CreateObservableGauge("keva_store_keys", () => store.Keys, description: "Keys that this node has.");

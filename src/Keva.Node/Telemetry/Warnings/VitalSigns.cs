@@ -4,6 +4,7 @@ using Keva.Node.Consensus;
 using Keva.Node.Gateway;
 using Keva.Node.State;
 using Keva.Node.Telemetry.Measuring;
+using Keva.Raft.Messages;
 
 namespace Keva.Node.Telemetry.Warnings;
 
@@ -45,6 +46,15 @@ internal sealed record VitalSigns(
 
     /// <summary>The spaces of which the node has a replica.</summary>
     public IReadOnlyList<SpaceSigns> Spaces { get; init; } = [];
+
+    /// <summary>The node's use and limit; null before they are known.</summary>
+    public NodeCapacity? Capacity { get; init; }
+
+    /// <summary>Whether the node has prefixes whose keys may be evicted.</summary>
+    public bool Evicts { get; init; }
+
+    /// <summary>The size of the longest key together with the longest value.</summary>
+    public long LargestWrite { get; init; }
 
     /// <summary>The requests without a token; null before they are counted.</summary>
     public AnonymousSigns? Anonymous { get; init; }

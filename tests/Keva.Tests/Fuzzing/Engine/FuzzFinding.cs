@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 
 namespace Keva.Tests.Fuzzing.Engine;
@@ -28,7 +29,7 @@ internal sealed class FuzzFinding : Exception
 /// <summary>Assertions for probes.</summary>
 internal static class FuzzCheck
 {
-    public static void That(bool condition, string rule)
+    public static void That([DoesNotReturnIf(false)] bool condition, string rule)
     {
         if (!condition)
         {

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using System.Web;
 using Keva.Node.Access;
 using Keva.Node.Gateway;
 using Keva.Node.Gateway.Http;
@@ -307,7 +308,11 @@ internal static class HttpTargets
                 parameter => Uri.UnescapeDataString(parameter.ElementAtOrDefault(1) ?? ""),
                 StringComparer.Ordinal);
         FuzzCheck.Same(given.GetValueOrDefault("prefix", ""), Encoding.UTF8.GetString(range!.Prefix.Span), "the prefix is what was sent");
-        FuzzCheck.Same(given.GetValueOrDefault("after", ""), Encoding.UTF8.GetString(range.After.Span), "so is what to begin behind");
+        var after = text.Split('&').FirstOrDefault(parameter => parameter.StartsWith("after=", StringComparison.Ordinal))?[6..] ?? "";
+        FuzzCheck.Same(
+            HttpUtility.UrlDecodeToBytes(after.Replace("+", "%2B", StringComparison.Ordinal)),
+            range.After.ToArray(),
+            "so is what to begin behind, which need not be UTF-8");
         FuzzCheck.Same(given.GetValueOrDefault("delimiter", ""), Encoding.UTF8.GetString(range.Delimiter.Span), "and the delimiter");
         FuzzCheck.That(
             range.Limit == int.Parse(given.GetValueOrDefault("limit", "1000"), CultureInfo.InvariantCulture)

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.IO.Pipelines;
 using Keva.Node.Gateway;
 using Keva.Node.Gateway.Http;
+using Keva.Node.Http;
 using Keva.Tests.Fuzzing.Engine;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
@@ -62,7 +63,7 @@ internal static class RequestBodyTargets
         var body = input[ScriptBytes..];
         var quota = new ByteQuota(QuotaBytes);
         var reader = new ScriptedPipeReader(body, pieceBytes: 1 + input[1] * 13, ending);
-        var exchange = new HttpExchange(quota, new RequestsUnderWay());
+        var exchange = new HttpExchange(quota, new BodySender(1000), new RequestsUnderWay());
         exchange.Begin(Features(reader, hasLength ? body.Length : null));
         BodyOutcome outcome;
         using (meter.Measure())

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Globalization;
+using Keva.Journal.Checkpoints;
 using Keva.Node.State;
 using Keva.Raft;
 using Keva.Raft.Driver;
@@ -45,7 +46,7 @@ internal static class StoreTargets
         },
         new FuzzTarget("snapshot", ReadSnapshot, SnapshotCorpus)
         {
-            Covers = ["IncomingSnapshot.Take"],
+            Covers = ["IncomingSnapshot.Take", "Varint.Read"],
             Repair = RepairHash,
         },
     ];
@@ -196,26 +197,32 @@ internal static class StoreTargets
     {
         var pieces = Split(input);
         var description = DescriptionFor(pieces);
-        StateMachine? state;
+        var snapshot = new IncomingSnapshot(description);
+        var written = new List<CheckpointRecord>();
         using (meter.Measure())
         {
-            var snapshot = new IncomingSnapshot(description);
             for (var number = 0; number < pieces.Count; number++)
             {
-                if (snapshot.Take(number, pieces[number]) is null)
+                if (snapshot.Take(number, pieces[number]) is not { } records)
                 {
                     return FuzzOutcome.Refused(number == 0 ? "header" : "records");
                 }
+
+                written.AddRange(records);
             }
 
-            state = snapshot.Complete();
+            if (snapshot.Complete() is not null)
+            {
+                return FuzzOutcome.Refused("whole");
+            }
         }
 
-        if (state is null)
-        {
-            return FuzzOutcome.Refused("whole");
-        }
-
+        // The node gives up its old state now, so it must be able to load what it has verified.
+        SnapshotChunkCodec.TryReadHeader(pieces[0], out var header);
+        var loader = new StateMachineLoader(header);
+        written.ForEach(one => loader.Add(new RecordView(one.Key.Span, one.Value.Span, one.CreateRevision, one.ModRevision, one.Version)));
+        var state = loader.Complete().StateMachine;
+        FuzzCheck.That(state is not null, "a verified snapshot can be loaded");
         state.CheckInvariants();
         FuzzCheck.That(state.AppliedIndex == description.LastEntry.Index.Value, "a snapshot is of the entry that it was announced for");
         return FuzzOutcome.AcceptedAs(state.Count == 0 ? "empty" : "");

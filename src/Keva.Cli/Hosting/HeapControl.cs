@@ -1,0 +1,88 @@
+namespace Keva.Cli.Hosting;
+
+/// <summary>What <see cref="HeapControl"/> asks of the garbage collector.</summary>
+internal enum HeapAction
+{
+    None,
+
+    /// <summary>Collect all generations while the node keeps running.</summary>
+    CollectInBackground,
+
+    /// <summary>Stop the node for a moment, compact the heap, and return all free memory to the system.</summary>
+    Compact,
+}
+
+/// <summary>
+/// Makes the memory of a standalone node follow its data. Left alone, the runtime collects old garbage only when the heap has about
+/// doubled, and never on an idle node. A node inside an application forces no collection.
+/// </summary>
+internal sealed class HeapControl
+{
+    private const long BusyGarbageBytes = 96 << 20;
+    private const long IdleGarbageBytes = 24 << 20;
+
+    // A large node collects when its garbage has reached this fraction of its data.
+    private const int ShareOfGarbage = 8;
+
+    // Compacting stops the node for about a millisecond per megabyte of the heap.
+    private const long MaxCompactedBytes = 96 << 20;
+
+    // A node that allocates more than this between two looks is busy.
+    private const long BusyAllocationBytes = 2 << 20;
+
+    private const int IdleLooksBeforeCompacting = 5;
+
+    private static readonly TimeSpan BusyInterval = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan IdleInterval = TimeSpan.FromSeconds(1);
+
+    // The least by which the heap has exceeded the data since the last collection began. Anything above that is probably garbage.
+    private long leastExcess = long.MaxValue;
+    private long allocatedBefore;
+    private int idleLooks;
+    private bool hasCollected;
+
+    /// <summary>Call this once, when the node has started. The task ends when the node stops.</summary>
+    /// <param name="heldBytes">Returns the size of the node's data and of its log.</param>
+    public static async Task RunAsync(Func<long> heldBytes, TimeProvider clock, CancellationToken stopping)
+    {
+        var control = new HeapControl();
+        using var timer = new PeriodicTimer(IdleInterval, clock);
+        await using var registration = stopping.Register(timer.Dispose);
+        while (await timer.WaitForNextTickAsync(CancellationToken.None))
+        {
+            switch (control.Look(GC.GetTotalMemory(forceFullCollection: false), heldBytes(), GC.GetTotalAllocatedBytes()))
+            {
+                case HeapAction.CollectInBackground: CollectInBackground(); break;
+                case HeapAction.Compact: StartMemory.GiveBack(compacts: true); break;
+            }
+
+            timer.Period = control.idleLooks == 0 ? BusyInterval : IdleInterval;
+        }
+    }
+
+    public static void CollectInBackground() => GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: false);
+
+    /// <param name="heap">The size of all objects, including garbage.</param>
+    /// <param name="held">The size of the node's data and of its log.</param>
+    /// <param name="allocated">How many bytes the process has ever allocated.</param>
+    public HeapAction Look(long heap, long held, long allocated)
+    {
+        idleLooks = allocated - allocatedBefore > BusyAllocationBytes ? 0 : idleLooks + 1;
+        allocatedBefore = allocated;
+        var excess = heap - held;
+        leastExcess = Math.Min(leastExcess, excess);
+        if (excess - leastExcess > Math.Max(idleLooks > 1 ? IdleGarbageBytes : BusyGarbageBytes, held / ShareOfGarbage))
+        {
+            (leastExcess, hasCollected, idleLooks) = (excess, true, Math.Min(idleLooks, 1));
+            return HeapAction.CollectInBackground;
+        }
+
+        if (hasCollected && idleLooks >= IdleLooksBeforeCompacting && heap <= MaxCompactedBytes)
+        {
+            hasCollected = false;
+            return HeapAction.Compact;
+        }
+
+        return HeapAction.None;
+    }
+}

@@ -1,0 +1,12 @@
+namespace Keva.Node.Remoting;
+
+/// <summary>
+/// The abilities of this release. The value of <see cref="NodeAbilities.Latest"/> is part of the released API, so it cannot include them.
+/// </summary>
+internal static class OwnAbilities
+{
+    public const NodeAbilities All = NodeAbilities.AnonymousRights | NodeAbilities.StoreLimit;
+
+    /// <summary>Whether a node with these abilities can read reports of capacity, and refusals by a full store.</summary>
+    public static bool KnowsStoreLimit(NodeAbilities? abilities) => abilities?.HasFlag(NodeAbilities.StoreLimit) == true;
+}

@@ -1,0 +1,20 @@
+using Keva.Node.Base;
+using Keva.Raft.Messages;
+
+namespace Keva.Node.Gateway;
+
+/// <summary>The errors for a store that has reached its limit.</summary>
+internal static class FullStore
+{
+    private const string Advice = "Nothing was written. Delete keys, or raise store.max-bytes and the node's memory.";
+
+    public static KevaFailure Somewhere { get; } = new(KevaError.StoreFull, $"The store is full. {Advice}");
+
+    public static KevaFailure On(string node, NodeCapacity capacity) => new(
+        KevaError.StoreFull,
+        $"The store is full: {node} uses {RoundedSize.Of(capacity.UsedBytes)} of {RoundedSize.Of(capacity.MaxBytes)}. {Advice}",
+        capacity.MaxBytes)
+    {
+        Used = capacity.UsedBytes,
+    };
+}

@@ -1,0 +1,116 @@
+using System.Collections.Immutable;
+using Keva.Node.Contracts.Memory;
+using Keva.Node.Health;
+using Keva.Raft;
+using Keva.Raft.Membership;
+using Keva.Raft.Messages;
+
+namespace Keva.Node.Group.Capacity;
+
+/// <summary>
+/// Knows how much room for data the members of a group have. Each member reports its use and its limit to the leader, and the leader tells
+/// all members. A member that runs a release without a limit reports nothing, and so limits nothing.
+/// </summary>
+internal sealed class CapacityWatch(NodeId self, NodeMemory.Account memory)
+{
+    private readonly SortedDictionary<NodeId, (ConditionReport Report, TimeSpan At)> reports = [];
+
+    // The other voters, each with its limit and with the use of its other groups.
+    private MemberCapacity[] voters = [];
+
+    /// <summary>The use and the limit of the members, as the leader has last found them.</summary>
+    public ImmutableArray<MemberCapacity> Members { get; private set; } = [];
+
+    /// <summary>In group 0: the size of each group of the cluster, as far as the leader knows.</summary>
+    public ImmutableArray<GroupSize> Groups { get; private set; } = [];
+
+    /// <summary>
+    /// For the leader: the voter with the least room. Each voter will hold what the leader holds in this group, even if it lags behind now.
+    /// </summary>
+    public MemberCapacity Fullest
+    {
+        get
+        {
+            var fullest = new MemberCapacity(self, memory.Node.Capacity);
+            foreach (var (member, elsewhere) in voters)
+            {
+                var capacity = elsewhere with { UsedBytes = elsewhere.UsedBytes + memory.UsedBytes };
+                fullest = capacity.Room < fullest.Capacity.Room ? new MemberCapacity(member, capacity) : fullest;
+            }
+
+            return fullest;
+        }
+    }
+
+    public void Take(NodeId from, RaftMessage message, NodeId leader, TimeSpan now)
+    {
+        if (message is ConditionReport condition && leader == self)
+        {
+            reports[from] = (condition, now);
+        }
+        else if (message is HealthReport health && from == leader)
+        {
+            (Members, Groups) = (health.Capacities, health.Groups);
+        }
+    }
+
+    /// <summary>Brings the findings up to date. Call this regularly, and after each change of the leader.</summary>
+    public void Look(ClusterConfiguration configuration, bool leads, TimeSpan now)
+    {
+        foreach (var (id, _) in reports.Where(one => !leads || now - one.Value.At >= HealthWatch.ReportLifetime).ToArray())
+        {
+            reports.Remove(id);
+        }
+
+        if (!leads)
+        {
+            return;
+        }
+
+        Members = [.. configuration.Members.Select(member => Find(member.Id)).OfType<MemberCapacity>()];
+        voters = [.. Members.Where(one => one.Member != self && configuration.IsVoter(one.Member)).Select(WithoutThisGroup)];
+        if (memory.Group == GroupId.Zero)
+        {
+            Groups =
+            [
+                .. reports.Values.SelectMany(one => one.Report.Groups).Concat(memory.Node.GroupSizes)
+                    .GroupBy(size => size.Group.Value, (_, sizes) => sizes.MaxBy(size => size.UsedBytes))
+                    .OrderBy(size => size.Group.Value),
+            ];
+        }
+    }
+
+    public RaftMessage AddTo(RaftMessage report) => report switch
+    {
+        ConditionReport condition => condition with
+        {
+            Capacity = memory.Node.Capacity,
+            GroupBytes = memory.UsedBytes,
+            Groups = memory.Group == GroupId.Zero ? memory.Node.GroupSizes : [],
+        },
+        HealthReport health => health with { Capacities = Members, Groups = Groups },
+        _ => report,
+    };
+
+    public static RaftMessage RemoveFrom(RaftMessage report) => report switch
+    {
+        ConditionReport condition => condition with { Capacity = null, GroupBytes = 0, Groups = [] },
+        HealthReport health => health with { Capacities = [], Groups = [] },
+        _ => report,
+    };
+
+    /// <summary>The use and the limit of a member; null if they are unknown.</summary>
+    public NodeCapacity? CapacityOf(NodeId member) => Find(member)?.Capacity;
+
+    // A silent member keeps its last known limit, because it must hold the data when it returns.
+    private MemberCapacity? Find(NodeId member) =>
+        member == self ? new MemberCapacity(self, memory.Node.Capacity)
+        : reports.TryGetValue(member, out var last) ? last.Report.Capacity is { } capacity ? new MemberCapacity(member, capacity) : null
+        : Members.Where(known => known.Member == member).Cast<MemberCapacity?>().FirstOrDefault();
+
+    // The other groups of a silent member do not count. Otherwise deleting their keys would make no room until that member returns.
+    private MemberCapacity WithoutThisGroup(MemberCapacity member) => member with
+    {
+        Capacity = member.Capacity with { UsedBytes = reports.TryGetValue(member.Member, out var last) ? last.Report.OtherBytes : 0 },
+    };
+}

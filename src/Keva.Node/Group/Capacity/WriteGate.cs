@@ -1,0 +1,321 @@
+using Keva.Node.Contracts.Memory;
+using Keva.Raft;
+using Keva.Raft.Messages;
+using Keva.Store;
+
+namespace Keva.Node.Group.Capacity;
+
+/// <summary>Proposals on their way to the leader's log.</summary>
+/// <param name="From">The follower that forwarded the proposals; <see cref="NodeId.None"/> for this node's clients.</param>
+/// <param name="Term">The term for which the proposals were made.</param>
+internal sealed record Submission(NodeId From, Term Term, IReadOnlyList<Proposal> Proposals)
+{
+    /// <summary>A follower's question about its earlier proposals. It must not overtake them, or they would count as lost.</summary>
+    public ForwardBarrier? Barrier { get; init; }
+}
+
+/// <summary>Which commands the disks of a group can store.</summary>
+internal enum DiskRoom
+{
+    Enough,
+
+    /// <summary>The disks are full, but their reserves still take commands that set no key.</summary>
+    OnlyReserve,
+
+    None,
+}
+
+/// <summary>The log behind a <see cref="WriteGate"/>.</summary>
+internal interface IGatedLog
+{
+    DiskRoom Disks { get; }
+
+    /// <inheritdoc cref="CapacityWatch.Fullest"/>
+    MemberCapacity Fullest { get; }
+
+    /// <summary>Whether evicting keys may make room soon.</summary>
+    bool MayEvict { get; }
+
+    bool LeadsIn(Term term);
+
+    void Pass(Submission submission);
+
+    void Refuse(Submission submission, ProposalRefusal reason);
+
+    /// <summary>Asks the store. The answer must go to <see cref="WriteGate.OnWeighed"/>.</summary>
+    void Weigh(WeighWrites request);
+}
+
+/// <summary>
+/// Decides which writes a leader has room for, before they enter the log. The state machine never refuses a write for lack of room, because
+/// nodes have different limits, and their states must stay equal.
+/// </summary>
+/// <remarks>
+/// Far from all limits, a write passes at once, on an estimate of its growth. Near a limit, the store weighs the write first. If room is
+/// about to come, through a checkpoint or through eviction, the write waits a moment instead of being refused. Writes keep their order.
+/// </remarks>
+internal sealed class WriteGate(IGatedLog log, NodeMemory.Account memory)
+{
+    /// <summary>Later writes wait behind a waiting one, including the renewals of sessions. So the wait must be short.</summary>
+    public static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(1);
+
+    // While eviction catches up, a group leaves this fraction of the limit to the node's other groups.
+    private const int HeadroomOfEviction = 20;
+
+    private readonly Queue<Waiting> waiting = new();
+    private readonly Queue<(LogIndex Last, long Bytes)> reservations = new();
+    private Waiting[]? beingWeighed;
+    private long reservedSinceFlush;
+
+    // The group's lowest use since the store became full; null while the store has room.
+    private long? useWhenFull;
+
+    public bool IsEmpty => waiting.Count == 0;
+
+    /// <summary>How many bytes eviction must free for the first waiting write.</summary>
+    public long Shortfall { get; private set; }
+
+    private MemoryBudgets Budgets => memory.Node.Budgets;
+
+    public void Submit(Submission submission, TimeSpan now)
+    {
+        if (!IsEmpty || !TryPassAtOnce(submission))
+        {
+            waiting.Enqueue(new Waiting(submission, now + MaxWait));
+        }
+    }
+
+    /// <summary>Passes or refuses as many waiting writes as can be decided now.</summary>
+    public void Advance(TimeSpan now)
+    {
+        Shortfall = 0;
+        while (waiting.TryPeek(out var first) && (TryPassAtOnce(first.Submission) || TryDecide(first, mayWait: now < first.Deadline)))
+        {
+            waiting.Dequeue();
+        }
+    }
+
+    public void OnWeighed(WritesWeighed answer)
+    {
+        var growths = answer.Growths.AsMemory();
+        foreach (var weighed in beingWeighed!)
+        {
+            var count = weighed.Submission.Proposals.Count;
+            weighed.Growths = growths[..count];
+            growths = growths[count..];
+        }
+
+        beingWeighed = null;
+    }
+
+    /// <summary>Counts writes as under way until the store has applied them.</summary>
+    public void Reserve(long bytes)
+    {
+        reservedSinceFlush += bytes;
+        memory.ReservedBytes += bytes;
+    }
+
+    /// <summary>Call this after the passed writes have entered the log.</summary>
+    public void OnFlushed(LogIndex last, LogIndex applied, bool leads)
+    {
+        if (reservedSinceFlush > 0)
+        {
+            reservations.Enqueue((last, reservedSinceFlush));
+            reservedSinceFlush = 0;
+        }
+
+        Release(leads ? applied : new LogIndex(long.MaxValue));
+        useWhenFull = leads ? useWhenFull : null;
+    }
+
+    /// <summary>The use of the group now includes the entries up to this index.</summary>
+    public void Release(LogIndex applied)
+    {
+        while (reservations.TryPeek(out var first) && first.Last <= applied)
+        {
+            memory.ReservedBytes -= reservations.Dequeue().Bytes;
+        }
+    }
+
+    private bool TryPassAtOnce(Submission submission)
+    {
+        // A node that does not lead forwards the proposals, or refuses them.
+        if (submission.Barrier is null && log.LeadsIn(submission.Term))
+        {
+            var estimate = 0L;
+            for (var i = 0; i < submission.Proposals.Count; i++)
+            {
+                estimate += Growth.EstimateOf(submission.Proposals[i].Payload);
+            }
+
+            // Estimates take only half of the room, so that they cannot crowd out the weighed writes of other groups.
+            var fullest = log.Fullest.Capacity;
+            if (log.Disks != DiskRoom.Enough
+                || memory.Node.LogBytes >= Budgets.MaxLogBytes
+                || (estimate > 0 && estimate > (fullest.Room - memory.Node.ReservedBytes - HeadroomOf(fullest)) / 2))
+            {
+                return false;
+            }
+
+            Reserve(estimate);
+            useWhenFull = estimate > 0 ? null : useWhenFull;
+        }
+
+        log.Pass(submission);
+        return true;
+    }
+
+    /// <summary>Decides the proposals in order, up to the first one that must wait. Returns whether all are decided.</summary>
+    private bool TryDecide(Waiting first, bool mayWait)
+    {
+        if (first.Growths is not { } growths)
+        {
+            WeighAll();
+            return false;
+        }
+
+        var (submission, verdicts) = (first.Submission, new List<(Proposal Proposal, Verdict Verdict)>());
+        foreach (var proposal in submission.Proposals)
+        {
+            var growth = growths.Span[verdicts.Count];
+            var verdict = JudgeByLog(proposal, mayWait) ?? JudgeByData(growth, mayWait);
+            if (verdict == Verdict.Wait)
+            {
+                break;
+            }
+
+            Reserve(verdict == Verdict.Pass ? growth.Total : 0);
+            verdicts.Add((proposal with { MayUseReserve = log.Disks == DiskRoom.OnlyReserve }, verdict));
+        }
+
+        foreach (var alike in verdicts.GroupBy(one => one.Verdict, one => one.Proposal))
+        {
+            Carry(alike.Key, submission with { Proposals = [.. alike] });
+        }
+
+        if (verdicts.Count > 0)
+        {
+            first.Submission = submission with { Proposals = [.. submission.Proposals.Skip(verdicts.Count)] };
+            first.Growths = growths[verdicts.Count..];
+        }
+
+        return first.Submission.Proposals.Count == 0;
+    }
+
+    private void Carry(Verdict verdict, Submission part)
+    {
+        if (verdict == Verdict.Pass)
+        {
+            log.Pass(part);
+            return;
+        }
+
+        log.Refuse(part, verdict switch
+        {
+            Verdict.Busy => ProposalRefusal.Busy,
+            Verdict.DiskFull => ProposalRefusal.DiskFull,
+            _ => ProposalRefusal.StoreFull,
+        });
+    }
+
+    private void WeighAll()
+    {
+        if (beingWeighed is null)
+        {
+            beingWeighed = [.. waiting.Where(one => one.Growths is null)];
+            log.Weigh(new WeighWrites([.. beingWeighed.SelectMany(one => one.Submission.Proposals).Select(proposal => proposal.Payload)]));
+        }
+    }
+
+    /// <summary>Returns null if the disks and the memory for the log take the proposal.</summary>
+    private Verdict? JudgeByLog(Proposal proposal, bool mayWait)
+    {
+        if (log.Disks != DiskRoom.Enough)
+        {
+            return log.Disks == DiskRoom.None || Growth.SetsKeys(proposal.Payload) ? Verdict.DiskFull : null;
+        }
+
+        var excess = memory.Node.LogBytes - Budgets.MaxLogBytes;
+        if (excess < 0)
+        {
+            return null;
+        }
+
+        // If checkpoints fail for lack of space, only deletions can help.
+        var setsKeys = Growth.SetsKeys(proposal.Payload);
+        return memory.IsCheckpointFailing ? setsKeys ? Verdict.DiskFull : null
+            : setsKeys || excess >= Budgets.MaxLogBytes / 2 ? mayWait ? Verdict.Wait : Verdict.Busy
+            : null;
+    }
+
+    private Verdict JudgeByData(Growth growth, bool mayWait)
+    {
+        if (growth.Total == 0)
+        {
+            return Verdict.Pass;
+        }
+
+        var fullest = log.Fullest.Capacity;
+        var waitsForEviction = mayWait && log.MayEvict && growth.Data > 0 && growth.Total <= fullest.MaxBytes / 2;
+        var room = fullest.Room - (waitsForEviction ? HeadroomOf(fullest) : 0);
+        if (growth.Total <= room - memory.Node.ReservedBytes)
+        {
+            useWhenFull = null;
+            return Verdict.Pass;
+        }
+
+        if (growth.Data == 0)
+        {
+            room = Math.Max(room, RoomForBookkeeping(growth));
+            if (growth.Total <= room - memory.ReservedBytes)
+            {
+                return Verdict.Pass;
+            }
+        }
+
+        if (growth.Total <= room)
+        {
+            // Only reservations are in the way, and they may be too high. The store is full only if it has no room once they are applied.
+            return mayWait ? Verdict.Wait : Verdict.Busy;
+        }
+
+        Shortfall = waitsForEviction ? growth.Total - room : 0;
+        return waitsForEviction ? Verdict.Wait : Verdict.StoreFull;
+    }
+
+    /// <summary>
+    /// Counts from the use at which the store became full, and not from the limit. So locks also work in a store that was far above the
+    /// limit when the node started.
+    /// </summary>
+    private long RoomForBookkeeping(Growth growth)
+    {
+        var used = memory.UsedBytes;
+        useWhenFull = Math.Min(useWhenFull ?? used, used);
+
+        // Sessions exist only in group 0. Kept answers get only half of the room, so that they cannot crowd out locks.
+        var budget = memory.Group == GroupId.Zero ? Budgets.BookkeepingBytes : Budgets.BookkeepingBytes / memory.Node.GroupCount;
+        return useWhenFull.Value + (growth.IsForCoordination ? budget : budget / 2) - used;
+    }
+
+    private long HeadroomOf(NodeCapacity capacity) => log.MayEvict ? capacity.MaxBytes / HeadroomOfEviction : 0;
+
+    private enum Verdict
+    {
+        Pass,
+        Wait,
+        Busy,
+        DiskFull,
+        StoreFull,
+    }
+
+    private sealed class Waiting(Submission submission, TimeSpan deadline)
+    {
+        /// <summary>The proposals that are not decided yet.</summary>
+        public Submission Submission { get; set; } = submission;
+
+        public TimeSpan Deadline => deadline;
+
+        /// <summary>The growth of each proposal; null until the store has weighed them.</summary>
+        public ReadOnlyMemory<Growth>? Growths { get; set; }
+    }
+}

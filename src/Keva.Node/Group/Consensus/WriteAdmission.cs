@@ -1,0 +1,197 @@
+using Akka.Actor;
+using Keva.Node.Contracts.Memory;
+using Keva.Node.Group.Capacity;
+using Keva.Node.Health;
+using Keva.Node.Remoting;
+using Keva.Raft;
+using Keva.Raft.Driver;
+using Keva.Raft.Log;
+using Keva.Raft.Messages;
+using Keva.Raft.Quorum;
+using Keva.Store;
+using Keva.Store.Commands;
+
+namespace Keva.Node.Consensus;
+
+/// <summary>
+/// The way of all commands into the log. Connects the <see cref="WriteGate"/> and the <see cref="EvictionPace"/> with the driver and with
+/// the store, and stamps the leader's time on the commands.
+/// </summary>
+internal sealed class WriteAdmission : IGatedLog
+{
+    // On a full disk, commands stop entering the log once this much waits for the disk. The reserve must also take votes.
+    private const long MaxPendingOnFullDisk = 1 << 20;
+
+    private readonly RaftDriver driver;
+    private readonly RaftActorPorts ports;
+    private readonly RaftActorSetup setup;
+    private readonly JournalWatch journal;
+    private readonly IReadOnlyDictionary<NodeId, PeerConnected> connected;
+    private readonly WriteGate gate;
+    private readonly EvictionPace eviction = new();
+    private Term ledTerm;
+    private bool haveMostVotersSpace = true;
+
+    public WriteAdmission(
+        RaftDriver driver,
+        RaftActorPorts ports,
+        RaftActorSetup setup,
+        JournalWatch journal,
+        IReadOnlyDictionary<NodeId, PeerConnected> connected)
+    {
+        (this.driver, this.ports, this.setup, this.journal, this.connected) = (driver, ports, setup, journal, connected);
+        gate = new WriteGate(this, setup.Memory);
+        Capacity = new CapacityWatch(setup.Self, setup.Memory);
+        Clock = new LeaderClock(setup.Clock);
+    }
+
+    public CapacityWatch Capacity { get; }
+
+    public LeaderClock Clock { get; }
+
+    /// <summary>Whether a write waits for something that no message announces, so that the actor must look again soon.</summary>
+    public bool IsWaiting => !gate.IsEmpty;
+
+    public DiskRoom Disks => driver.CanPersist
+        ? haveMostVotersSpace ? DiskRoom.Enough : DiskRoom.OnlyReserve
+        : journal.LacksOnlySpace && Core.Log.PendingBytes < MaxPendingOnFullDisk ? DiskRoom.OnlyReserve : DiskRoom.None;
+
+    public MemberCapacity Fullest => Capacity.Fullest;
+
+    public bool MayEvict => CanEvict && !eviction.IsExhausted;
+
+    private RaftCore Core => driver.Core;
+
+    private MemoryBudgets Budgets => setup.Memory.Node.Budgets;
+
+    private bool CanEvict =>
+        !Budgets.EvictPrefixes.IsEmpty && Core.Configuration.CommandVersion >= CommandVersions.Of(CommandKind.Transaction);
+
+    public bool LeadsIn(Term term) => driver.IsLeader && term == Core.Term;
+
+    public void Submit(Submission submission)
+    {
+        NoteNewTerm();
+        gate.Submit(submission, setup.Now());
+    }
+
+    public void OnWeighed(WritesWeighed answer) => gate.OnWeighed(answer);
+
+    public void OnVictimsFound(VictimsFound answer)
+    {
+        eviction.OnFound(answer.Payloads.Count > 0, setup.Now());
+        ProposeOwn(answer.Payloads);
+    }
+
+    /// <summary>
+    /// Proposes deletions that the leader itself wants. They have no id, because nobody waits for their result. If they get lost, the need
+    /// for them remains, and the leader proposes them again.
+    /// </summary>
+    public void ProposeOwn(IReadOnlyList<byte[]> payloads)
+    {
+        if (driver.IsLeader && payloads.Count > 0)
+        {
+            var mayUseReserve = Disks == DiskRoom.OnlyReserve;
+            Pass(new Submission(
+                NodeId.None, Core.Term, [.. payloads.Select(payload => new Proposal(default, payload) { MayUseReserve = mayUseReserve })]));
+        }
+    }
+
+    /// <summary>Lets waiting writes pass, and flushes the driver.</summary>
+    public void Flush()
+    {
+        NoteNewTerm();
+        gate.Release(driver.AppliedIndex);
+        if (!gate.IsEmpty || gate.Shortfall > 0)
+        {
+            gate.Advance(setup.Now());
+        }
+
+        if (driver.IsLeader && CanEvict
+            && eviction.Next(Fullest.Capacity, gate.Shortfall, driver.AppliedIndex, setup.Now()) is > 0 and var bytes)
+        {
+            ports.AskStore(new FindVictims(bytes));
+        }
+
+        driver.Flush();
+        gate.OnFlushed(Core.Log.LastIndex, driver.AppliedIndex, driver.IsLeader);
+        eviction.OnFlushed(Core.Log.LastIndex, driver.IsLeader);
+    }
+
+    /// <summary>
+    /// Call this when a follower has said whether its disk takes writes. If most disks are full, more writes would use up their reserves,
+    /// and deletions would be stuck behind those writes.
+    /// </summary>
+    public void OnFollowerDisk(bool takesWrites)
+    {
+        if (!takesWrites || !haveMostVotersSpace)
+        {
+            var full = Core.Followers.Where(follower => !follower.CanPersist).Select(follower => follower.Id).ToArray();
+            haveMostVotersSpace = Majority.Count(Core.Configuration, id => !full.Contains(id)) != VoteResult.Lost;
+        }
+    }
+
+    /// <summary>
+    /// Whether a follower must drop these entries because its checkpoint lags far behind its log. The leader sends them again. This limit
+    /// is higher than the leader's, so it concerns only a follower with a slower disk or with less memory.
+    /// </summary>
+    public bool HasNoRoomFor(EntryBatch entries) =>
+        setup.Memory.Node.LogBytes >= Budgets.MaxLogBytes + (Budgets.MaxLogBytes / 2)
+        && entries.Entries.ToArray().Any(entry => entry.Kind == EntryKind.Command && Growth.SetsKeys(entry.Payload));
+
+    public void Pass(Submission submission)
+    {
+        var (from, term, proposals) = submission;
+        proposals = driver.IsLeader ? Clock.Stamp(proposals, Core.Term) : proposals;
+        if (from.IsNone)
+        {
+            driver.Propose(term, proposals);
+        }
+        else
+        {
+            driver.Receive(from, submission.Barrier ?? (RaftMessage)new ForwardProposals(term, proposals), setup.Now());
+        }
+    }
+
+    public void Refuse(Submission submission, ProposalRefusal reason)
+    {
+        var (from, term, proposals) = submission;
+        var refusal = new ForwardRefused(term, term, [.. proposals.Select(proposal => proposal.Id)], reason)
+        {
+            Fullest = reason == ProposalRefusal.StoreFull ? Fullest : null,
+        };
+        if (from.IsNone)
+        {
+            ports.TellClients(refusal);
+            return;
+        }
+
+        // An older release drops a refusal with a reason that it does not know. A full disk has the same HTTP status.
+        var isUnknown = reason == ProposalRefusal.StoreFull && !KnowsStoreLimit(from);
+        ports.Send(from, setup.Group, isUnknown ? refusal with { Reason = ProposalRefusal.DiskFull, Fullest = null } : refusal);
+    }
+
+    public void Weigh(WeighWrites request) => ports.AskStore(request);
+
+    /// <summary>An older release drops a report with fields that it does not know, so it gets the report without the capacities.</summary>
+    public void SendReport(NodeId to, RaftMessage report) =>
+        ports.Send(to, setup.Group, KnowsStoreLimit(to) ? report : CapacityWatch.RemoveFrom(report));
+
+    private bool KnowsStoreLimit(NodeId peer) => OwnAbilities.KnowsStoreLimit(connected.GetValueOrDefault(peer)?.Abilities);
+
+    // A new leader counts the writes that its predecessors have admitted, and that the store has not applied yet.
+    private void NoteNewTerm()
+    {
+        if (!driver.IsLeader || ledTerm == Core.Term)
+        {
+            return;
+        }
+
+        (ledTerm, haveMostVotersSpace) = (Core.Term, true);
+        Capacity.Look(Core.Configuration, leads: true, setup.Now());
+        for (var index = LogIndex.Max(driver.AppliedIndex, Core.Log.Start.Index).Next(); index <= Core.Log.LastIndex; index = index.Next())
+        {
+            gate.Reserve(Core.Log[index] is { Kind: EntryKind.Command } entry ? Growth.EstimateOf(entry.Payload) : 0);
+        }
+    }
+}

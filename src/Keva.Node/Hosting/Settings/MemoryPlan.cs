@@ -1,0 +1,116 @@
+using System.Collections.Immutable;
+using System.Globalization;
+using System.Text;
+using Keva.Node.Base;
+using Keva.Node.Configuration;
+using Keva.Node.Contracts.Memory;
+
+namespace Keva.Node.Hosting.Settings;
+
+/// <summary>
+/// Divides a node's memory among its data and its queues. The data gets about half. Each queue gets the size in its setting, unless that
+/// size is too large a share of a small node.
+/// </summary>
+internal sealed class MemoryPlan
+{
+    // The runtime, the actors and the connections need this much memory, whatever the data is.
+    private const long FixedBytes = 128 << 20;
+
+    // The records take up to a quarter more than they count, and the garbage collector needs room to work.
+    private const double ShareOfData = 0.6;
+    private const double HighestShareOfData = 0.75;
+
+    // Each queue gets at most this fraction of the memory.
+    private const int ShareOfQueue = 24;
+
+    private const int BytesPerConnection = 64 * 1024;
+    private const long MaxUnreadChangeBytes = 64 << 20;
+    private const long Mebibyte = 1 << 20;
+
+    private readonly List<string> lowered = [];
+
+    /// <param name="heapLimit">The most that the process may allocate.</param>
+    /// <param name="ownsProcess">Whether the node is alone in its process. If not, the application keeps half of the heap.</param>
+    public MemoryPlan(NodeSettings settings, long heapLimit, bool ownsProcess)
+    {
+        MemoryBytes = ownsProcess ? heapLimit : heapLimit / 2;
+        AutomaticLimit = Math.Max((long)(ShareOfData * (MemoryBytes - FixedBytes)), MemoryBytes / 10);
+        var limit = settings.Store.MaxBytes ?? AutomaticLimit;
+        IsLimitTooHigh = limit > Math.Max(AutomaticLimit, HighestShareOfData * (heapLimit - FixedBytes));
+
+        // Every queue must take the largest write, and the next one.
+        var twoWrites = (2L * (settings.Store.MaxKeyBytes + settings.Store.MaxValueBytes)) + (128 * 1024);
+        var queue = Math.Max(MemoryBytes / ShareOfQueue, twoWrites);
+        Settings = Lower(settings, queue);
+        Budgets = new MemoryBudgets
+        {
+            MaxDataBytes = limit,
+            BookkeepingBytes = Math.Max(limit / 20, Mebibyte),
+            MaxLogBytes = 2 * Math.Max(Settings.Journal.CheckpointMaxLogBytes, twoWrites),
+            FollowerLogBytes = 3 * queue,
+            MaxRevisionBytes = Math.Max(Settings.Store.HistoryBytes, Mebibyte),
+            UnreadChangeBytes = Math.Max(Math.Min(queue, MaxUnreadChangeBytes), twoWrites),
+            UnreadAnswerBytes = queue,
+            EvictPrefixes = Outermost(settings.Store.EvictPrefixes),
+        };
+    }
+
+    /// <summary>The memory with which the node plans.</summary>
+    public long MemoryBytes { get; }
+
+    /// <summary>What <c>store.max-bytes = auto</c> stands for.</summary>
+    public long AutomaticLimit { get; }
+
+    /// <summary>Whether the operator has set a limit at which the node would run out of memory.</summary>
+    public bool IsLimitTooHigh { get; }
+
+    /// <summary>The settings with which the node runs.</summary>
+    public NodeSettings Settings { get; }
+
+    public MemoryBudgets Budgets { get; }
+
+    /// <summary>The settings that were lowered, each with its new value.</summary>
+    public IReadOnlyList<string> Lowered => lowered;
+
+    private static ImmutableArray<byte[]> Outermost(ImmutableArray<string> prefixes) =>
+    [
+        .. prefixes.Distinct(StringComparer.Ordinal)
+            .Where(prefix => !prefixes.Any(other => other.Length < prefix.Length && prefix.StartsWith(other, StringComparison.Ordinal)))
+            .Select(Encoding.UTF8.GetBytes),
+    ];
+
+    private NodeSettings Lower(NodeSettings settings, long queue)
+    {
+        var connections = (int)Math.Min(settings.Http.MaxConnections, Math.Max(1, MemoryBytes / BytesPerConnection));
+        if (connections < settings.Http.MaxConnections)
+        {
+            lowered.Add(string.Create(CultureInfo.InvariantCulture, $"http.max-connections to {connections}"));
+        }
+
+        var (http, journal, raft, store) = (settings.Http, settings.Journal, settings.Raft, settings.Store);
+        return settings with
+        {
+            Http = http with { MaxConnections = connections, MaxQueuedBytes = AtMost(queue, "http.max-queued-bytes", http.MaxQueuedBytes) },
+            Journal = journal with
+            {
+                CheckpointMaxLogBytes = AtMost(queue, "journal.checkpoint-max-log-bytes", journal.CheckpointMaxLogBytes),
+            },
+            Raft = raft with
+            {
+                MaxUncommittedBytes = AtMost(queue, "raft.max-uncommitted-bytes", raft.MaxUncommittedBytes),
+                RetainedLogBytes = AtMost(queue / 2, "raft.retained-log-bytes", raft.RetainedLogBytes),
+            },
+            Store = store with { HistoryBytes = AtMost(queue / 2, "store.history-bytes", store.HistoryBytes) },
+        };
+    }
+
+    private long AtMost(long most, string name, long value)
+    {
+        if (value > most)
+        {
+            lowered.Add($"{name} to {RoundedSize.Of(most)}");
+        }
+
+        return Math.Min(value, most);
+    }
+}

@@ -149,9 +149,8 @@ internal sealed class Healing(SimulatedCluster cluster, Dice dice)
 
         const long LargestWrite = 1 << 20;
         var failed = new List<string>();
-        var failedWrites = new List<string>();
         var waiting = 0;
-        void Ask(SimulatedMachine machine, string what, List<string> failures, Action<Action<bool>> request)
+        void Ask(SimulatedMachine machine, string what, Action<Action<bool>> request)
         {
             waiting++;
             cluster.After(dice.Between(TimeSpan.Zero, TimeSpan.FromMilliseconds(200)), () => request(isDone =>
@@ -159,7 +158,7 @@ internal sealed class Healing(SimulatedCluster cluster, Dice dice)
                 waiting--;
                 if (!isDone)
                 {
-                    failures.Add($"{what} through {machine.Name}");
+                    failed.Add($"{what} through {machine.Name}");
                 }
             }));
         }
@@ -167,8 +166,8 @@ internal sealed class Healing(SimulatedCluster cluster, Dice dice)
         var key = dice.Pick(cluster.History.Keys);
         foreach (var machine in others)
         {
-            Ask(machine, "a read", failed, done => Prober.Read(machine, key, done));
-            Ask(machine, "a read", failed, done => Prober.Read(machine, key, done));
+            Ask(machine, "a read", done => Prober.Read(machine, key, done));
+            Ask(machine, "a read", done => Prober.Read(machine, key, done));
         }
 
         // With small limits, a node may be too busy for more than one write. A new leader may even refuse that one, because it also writes
@@ -177,19 +176,18 @@ internal sealed class Healing(SimulatedCluster cluster, Dice dice)
         var snapshots = cluster.Counts.Snapshots;
         if (Math.Min(settings.Raft.MaxUncommittedBytes, settings.Http.MaxQueuedBytes) >= LargestWrite)
         {
-            Ask(writer, "a write", failedWrites, done => Prober.Write(writer, key, done));
+            Ask(writer, "a write", done => Prober.Write(writer, key, done));
         }
 
         cluster.After(dice.Between(TimeSpan.Zero, TimeSpan.FromMilliseconds(200)), () => End(leader));
         Await("an answer to each request", () => waiting == 0 && leader.IsEnded);
-        if (cluster.Counts.Snapshots == snapshots)
-        {
-            // If a node receives a snapshot that covers the entry of its own write, the node cannot know whether the write took effect, and
-            // says so.
-            failed.AddRange(failedWrites);
-        }
 
-        Require(failed.Count == 0, "a change of leader fails no request", $"{string.Join(", ", failed)}: {Describe()}");
+        // A node refuses reads while it loads a snapshot. If the snapshot covers the entry of its own write, the node cannot know whether
+        // the write took effect, and says so.
+        Require(
+            failed.Count == 0 || cluster.Counts.Snapshots != snapshots,
+            "a change of leader fails no request",
+            $"{string.Join(", ", failed)}: {Describe()}");
         Await("every node is ready again", () => Machines.All(machine => machine.Process is { Views.Current.IsReady: true }));
         AwaitEqualCopies();
     }
@@ -225,6 +223,7 @@ internal sealed class Healing(SimulatedCluster cluster, Dice dice)
             if (machine.Process is { } process)
             {
                 process.Resume();
+                process.Memory.Budgets = cluster.BudgetsOf(machine);
                 process.Host.ClockDriftPartsPerMillion = 0;
             }
 

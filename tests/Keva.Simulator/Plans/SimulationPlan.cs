@@ -1,5 +1,6 @@
 using Keva.Node.Clustering;
 using Keva.Node.Configuration;
+using Keva.Node.Contracts.Memory;
 using Keva.Node.Gossip;
 using Keva.Simulator.World;
 
@@ -37,6 +38,8 @@ internal sealed record SimulationPlan
     /// <summary>Whether some of the keys have a Raft group of their own.</summary>
     public required bool HasSpace { get; init; }
 
+    public CapacityPlan Capacity { get; private init; } = new(MemoryBudgets.Unlimited, 0);
+
     /// <summary>How much longer the first node waits for a leader than the others.</summary>
     public required TimeSpan PatienceOfTheFirst { get; init; }
 
@@ -73,7 +76,7 @@ internal sealed record SimulationPlan
             : ActorsPlan.Nodes;
         settings =
             settings with { Store = settings.Store with { HistoryBytes = laterDice.Chance(0.5) ? 0 : laterDice.Between(1_000, 100_000) } };
-        return new SimulationPlan
+        var plan = new SimulationPlan
         {
             Actors = actors,
             Membership = membership,
@@ -90,6 +93,7 @@ internal sealed record SimulationPlan
             PatienceOfTheFirst = patience,
             HasSpace = laterDice.Chance(0.5),
         };
+        return plan with { Capacity = CapacityPlan.Draw(laterDice, plan.Workload, settings) };
     }
 
     // With short logs, a node that was away needs a snapshot.

@@ -28,7 +28,7 @@ internal sealed class StoreRules(WatchRules watches, LockRules locks)
     /// <summary>Called for each revision at which no key of the clients' history has changed.</summary>
     public Action? OnOther { get; init; }
 
-    /// <summary>Called for each key that has expired, or was deleted together with all keys of a prefix.</summary>
+    /// <summary>Called for each key that has expired, was evicted, or was deleted together with all keys of a prefix.</summary>
     public Action<string>? OnEnded { get; init; }
 
     public long Revision => model.Revision;
@@ -47,7 +47,7 @@ internal sealed class StoreRules(WatchRules watches, LockRules locks)
             var before = model.Revision;
             var result = model.Apply(entry.Index.Value, entry.Term.Value, entry.Payload, changes);
             Require(
-                result.Kind == CommandKind.EndDue || applied.Add(result.Origin),
+                result.Origin == default || result.Kind == CommandKind.EndDue || applied.Add(result.Origin),
                 "effect at most once",
                 $"{entry.Id} is a write that took effect before");
             foreach (var change in changes.Where(change => !SystemKeys.Contains(change.Record.Key.Span)))
@@ -93,7 +93,8 @@ internal sealed class StoreRules(WatchRules watches, LockRules locks)
                 $"{key} was to end at {endOf[key]}, and did at {due.Time}");
             OnEnded?.Invoke(key);
         }
-        else if (CommandCodec.TryReadTransaction(envelope, out var deletion) && deletion.Then is [{ Kind: StepKind.DeletePrefix }])
+        else if (envelope.Origin == default
+            || (CommandCodec.TryReadTransaction(envelope, out var deletion) && deletion.Then is [{ Kind: StepKind.DeletePrefix }]))
         {
             OnEnded?.Invoke(key);
         }

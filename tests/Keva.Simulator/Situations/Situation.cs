@@ -25,6 +25,7 @@ internal enum Situation
     OutcomeUnknown,
     RefusedAsBusy,
     RefusedForFullDisk,
+    RefusedForFullStore,
     CrashWhileWriting,
     UnreportedWriteRecovered,
     TornRowRefused,

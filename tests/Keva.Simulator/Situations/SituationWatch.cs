@@ -127,6 +127,9 @@ internal sealed class SituationWatch(SituationCounts counts)
             case KevaError.DiskFull:
                 counts.Count(Situation.RefusedForFullDisk);
                 break;
+            case KevaError.StoreFull:
+                counts.Count(Situation.RefusedForFullStore);
+                break;
             case KevaError.OutcomeUnknown:
                 counts.Count(Situation.OutcomeUnknown);
                 break;

@@ -1,6 +1,7 @@
 using Keva.Linearizability;
 using Keva.Node.Clustering;
 using Keva.Node.Consensus;
+using Keva.Node.Contracts.Memory;
 using Keva.Node.Gateway;
 using Keva.Node.Gossip;
 using Keva.Node.Membership;
@@ -251,6 +252,9 @@ internal sealed class SimulatedCluster
     }
 
     public void OnDatagramCorrupted() => Situations.Count(Situation.DatagramCorrupted);
+
+    public MemoryBudgets BudgetsOf(SimulatedMachine machine) =>
+        IsHealed ? MemoryBudgets.Unlimited : Plan.Capacity.BudgetsOf(Machines.TakeWhile(other => other != machine).Count());
 
     public void OnRefused(KevaError error) => watch.OnRefused(error);
 

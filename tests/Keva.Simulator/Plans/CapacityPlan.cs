@@ -1,0 +1,40 @@
+using System.Text;
+using Keva.Node.Configuration;
+using Keva.Node.Contracts.Memory;
+using Keva.Simulator.World;
+
+namespace Keva.Simulator.Plans;
+
+/// <summary>How little memory the nodes have until the cluster is healed.</summary>
+/// <param name="Budgets">The budgets of the smallest node.</param>
+/// <param name="LimitStep">By how much the limits on data differ between nodes. Different limits must not lead to different states.</param>
+internal sealed record CapacityPlan(MemoryBudgets Budgets, int LimitStep)
+{
+    private const int ChargePerKey = 100;
+
+    public static CapacityPlan Draw(Dice dice, WorkloadPlan workload, NodeSettings settings)
+    {
+        var budgets = MemoryBudgets.Unlimited;
+        budgets = dice.Chance(0.3) ? budgets with { MaxRevisionBytes = dice.Between(0, 300) } : budgets;
+        budgets = dice.Chance(0.15) ? budgets with { MaxLogBytes = 2 * settings.Journal.CheckpointMaxLogBytes } : budgets;
+        if (!dice.Chance(0.25))
+        {
+            return new CapacityPlan(budgets, 0);
+        }
+
+        var allKeys = workload.Keys * (ChargePerKey + (workload.MaximumValueBytes / 2));
+        var limit = (int)(allKeys * dice.Between(0.3, 1.5)) + dice.Between(500, 3000);
+        string[] evicted = dice.Pick<string[]>([[], [], ["many/"], ["k", "many/"]]);
+        return new CapacityPlan(
+            budgets with
+            {
+                MaxDataBytes = limit,
+                BookkeepingBytes = dice.Between(1000, 20_000),
+                EvictPrefixes = [.. evicted.Select(Encoding.UTF8.GetBytes)],
+            },
+            dice.Chance(0.5) ? 0 : dice.Between(1, limit / 2));
+    }
+
+    /// <param name="number">The node's position among the machines.</param>
+    public MemoryBudgets BudgetsOf(int number) => Budgets with { MaxDataBytes = Budgets.MaxDataBytes + (number * LimitStep) };
+}

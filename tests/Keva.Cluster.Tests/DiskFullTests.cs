@@ -1,5 +1,6 @@
 using System.Net;
 using System.Security.Cryptography;
+using Keva.Cluster.Tests.Capacity;
 using Keva.Cluster.Tests.Harness;
 using Keva.Tests.Telemetry;
 using Xunit.Abstractions;
@@ -76,6 +77,34 @@ public sealed class DiskFullTests(ITestOutputHelper output)
         disk.MakeSpace();
         await cramped.WaitForLogAsync("The journal takes writes again");
         await scenario.AssertNothingIsWrongAsync();
+    }
+
+    [FactIfMayMount]
+    public Task A_node_whose_checkpoint_has_filled_its_disk_deletes_the_keys_and_gives_the_space_back() => FillAndDeleteAsync(Settings);
+
+    [FactIfMayMount]
+    public Task A_node_whose_journal_has_filled_its_disk_deletes_the_keys_and_gives_the_space_back() =>
+        FillAndDeleteAsync([.. Settings, "journal.checkpoint-interval=30s"]);
+
+    private async Task FillAndDeleteAsync(string[] settings)
+    {
+        using var disk = new SmallDisk(mebibytes: 120);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1, settings, _ => Path.Combine(disk.Path, "data"));
+        var node = cluster.Nodes[0];
+        Assert.True((await node.Client.SetAsync("before", "kept")).IsSuccess);
+        Assert.Equal("disk_full", (await FillUntilRefusedAsync(node, [])).Code);
+        await node.KillAsync();
+        node.Start();
+
+        await Eventually.BecomesTrueAsync(async () => (await node.DeletePrefixAsync("ballast")).IsSuccess, "the node deletes the keys");
+
+        await node.WaitUntilTakesAsync(512 * 1024);
+        await Eventually.BecomesTrueAsync(() => new DriveInfo(disk.Path).AvailableFreeSpace > 32 << 20, "the files have shrunk");
+        await node.KillAsync();
+        node.Start();
+        await node.WaitUntilReadyAsync();
+        Assert.Equal("kept", (await node.Client.GetAsync("before")).Text);
+        Assert.Equal(HttpStatusCode.NoContent, (await node.Client.GetAsync("ballast 1")).Status);
     }
 
     private static async Task<Answer> FillUntilRefusedAsync(NodeUnderTest node, List<string> acknowledged)

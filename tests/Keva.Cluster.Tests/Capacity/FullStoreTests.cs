@@ -1,0 +1,136 @@
+using System.Net;
+using Keva.Cluster.Tests.Harness;
+using Xunit.Abstractions;
+
+namespace Keva.Cluster.Tests.Capacity;
+
+/// <summary>Clusters whose data has reached <c>store.max-bytes</c>.</summary>
+public sealed class FullStoreTests(ITestOutputHelper output)
+{
+    private const int Limit = 4 << 20;
+    private const string Limited = "store.max-bytes=4MiB";
+    private const int ValueBytes = 4096;
+
+    [Fact]
+    public async Task The_fullest_voter_limits_the_cluster_which_keeps_serving_and_resumes_after_a_delete()
+    {
+        await using var cluster = new ClusterUnderTest(output, settings: Filling.ShortLog);
+        var (large, away, small) = (cluster.Nodes[0], cluster.Nodes[1], cluster.Nodes[2]);
+        large.Start();
+        away.Start();
+        small.Start(Limited);
+        await cluster.WaitUntilReadyAsync();
+        await cluster.LetLeadAsync(large);
+        await WaitUntilLimitsAreKnownAsync(large);
+        await away.KillAsync();
+
+        var written = await Filling.UntilRefusedAsync([large, small], "data/", ValueBytes);
+
+        Assert.InRange((long)written * ValueBytes, Limit * 0.95, Limit);
+        await AssertRefusesAsync(large, small);
+        await AssertRefusesAsync(small, small);
+        await AssertOtherRequestsWorkAsync(small);
+        await AssertOperatorsAreToldAsync(small);
+
+        away.Start();
+        await away.WaitForLogAsync("Installed the snapshot of entry");
+        await cluster.WaitForEqualStatesAsync();
+
+        await small.KillAsync();
+        small.Start(Limited);
+        await small.WaitUntilReadyAsync();
+        await WaitUntilLimitsAreKnownAsync(await cluster.LeaderAsync());
+        await AssertRefusesAsync(small, small);
+
+        Assert.True((await small.DeletePrefixAsync("data/")).IsSuccess);
+        await small.WaitUntilTakesAsync(ValueBytes);
+        await cluster.WaitForEqualStatesAsync();
+    }
+
+    [Fact]
+    public async Task All_spaces_share_the_limit_and_a_node_that_starts_above_its_limit_serves()
+    {
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1, [Limited]);
+        var node = cluster.Nodes[0];
+        await cluster.CreateSpacesAsync("a/", "b/");
+        Assert.True((await node.Client.SetAsync("a/large", Filling.ValueOf(Limit / 4))).IsSuccess);
+        Assert.True((await node.Client.SetAsync("large", Filling.ValueOf(Limit / 4))).IsSuccess);
+
+        var written = await Filling.UntilRefusedAsync([node], "b/", ValueBytes);
+
+        Assert.InRange((long)written * ValueBytes, Limit * 0.45, Limit * 0.5);
+        await AssertRefusesAsync(node, node);
+
+        await node.StopAsync();
+        node.Start("store.max-bytes=1MiB");
+        await node.WaitUntilReadyAsync();
+        await Eventually.BecomesTrueAsync(async () => (await node.Client.GetAsync("a/large")).IsSuccess, "the space serves reads");
+        Assert.Equal("store_full", (await node.Client.SetAsync("new", "x")).Code);
+        await node.LockAsync("deploy");
+        Assert.True((await node.Client.DeleteAsync("large")).IsSuccess);
+        Assert.True((await node.Client.DeleteAsync("a/large")).IsSuccess);
+        await Eventually.BecomesTrueAsync(async () => (await node.DeletePrefixAsync("b/")).IsSuccess, "the space takes the deletion");
+        await node.WaitUntilTakesAsync(ValueBytes);
+    }
+
+    [Fact]
+    public async Task A_cache_takes_five_times_the_limit_and_keeps_locks_sessions_and_other_keys()
+    {
+        const int Keys = 5 * Limit / ValueBytes;
+        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: [Limited, "store.evict-prefixes=bulk/"]);
+        var node = cluster.Nodes[0];
+        var session = await node.LockAsync("deploy");
+        Assert.True((await node.Client.SetAsync("orders/1", "kept")).IsSuccess);
+        Assert.True((await node.Client.SendAsync(HttpMethod.Put, $"/v1/storage/key/bulk/mine?session={session}", [1])).IsSuccess);
+
+        await BulkLoad.RunAsync([.. cluster.Nodes.Select(one => one.UserPort)], connections: 12, Keys, Filling.ValueOf(ValueBytes));
+
+        Assert.Equal(HttpStatusCode.NoContent, (await node.Client.GetAsync(BulkLoad.KeyOf(0))).Status);
+        Assert.Equal(HttpStatusCode.OK, (await node.Client.GetAsync(BulkLoad.KeyOf(Keys - 1))).Status);
+        Assert.Equal(HttpStatusCode.OK, (await node.Client.GetAsync("bulk/mine")).Status);
+        Assert.Equal("kept", (await node.Client.GetAsync("orders/1")).Text);
+        Assert.Equal(HttpStatusCode.Conflict, (await node.TryLockAsync("deploy", await node.LockAsync("other"))).Status);
+        Assert.InRange(await node.MetricAsync("keva_store_used_bytes"), Limit * 0.8, Limit);
+        Assert.InRange(await node.MetricAsync("keva_store_evicted_keys_total"), Keys * 0.8, Keys);
+        await cluster.WaitForEqualStatesAsync();
+    }
+
+    private static Task WaitUntilLimitsAreKnownAsync(NodeUnderTest leader) => Eventually.BecomesTrueAsync(
+        async () => (await leader.Client.SendAsync(HttpMethod.Get, "/v1/cluster")).Text
+            .Contains($"\"max_bytes\":{Limit}", StringComparison.Ordinal),
+        "the leader knows the smallest limit");
+
+    private static async Task AssertRefusesAsync(NodeUnderTest asked, NodeUnderTest fullest)
+    {
+        var refused = await asked.Client.SetAsync("more", Filling.ValueOf(16 * ValueBytes));
+        Assert.Equal((HttpStatusCode.InsufficientStorage, "store_full"), (refused.Status, refused.Code));
+        Assert.Equal(Limit, refused.Json.GetProperty("limit").GetInt64());
+        Assert.InRange(refused.Json.GetProperty("used").GetInt64(), Limit * 0.98, Limit * 1.02);
+        Assert.Contains(fullest.Name, refused.Text, StringComparison.Ordinal);
+        Assert.Equal(HttpStatusCode.NoContent, (await asked.Client.GetAsync("more")).Status);
+    }
+
+    private static async Task AssertOtherRequestsWorkAsync(NodeUnderTest node)
+    {
+        Assert.Equal(ValueBytes, (await node.Client.GetAsync("data/00000001")).Body.Length);
+        Assert.True((await node.Client.SetAsync("data/00000001", new byte[ValueBytes])).IsSuccess);
+        var session = await node.LockAsync("deploy");
+        Assert.True((await node.Client.SendAsync(HttpMethod.Put, "/v1/sessions/" + session)).IsSuccess);
+        var deleted = await node.Client.SendAsync(HttpMethod.Delete, "/v1/storage/key/data/00000002", header: ("Idempotency-Key", "once"));
+        Assert.True(deleted.IsSuccess, deleted.ToString());
+
+        using var files = new TemporaryDirectory();
+        var saved = await node.OperateAsync("backup", files.Sub("full.backup"));
+        Assert.True(saved.ExitCode == 0, saved.Errors);
+    }
+
+    private static async Task AssertOperatorsAreToldAsync(NodeUnderTest node)
+    {
+        await Eventually.BecomesTrueAsync(
+            async () => (await node.Client.SendAsync(HttpMethod.Get, "/v1/warnings")).Text.Contains("store_full", StringComparison.Ordinal),
+            "the full node warns");
+        Assert.Equal(Limit, await node.MetricAsync("keva_store_max_bytes"));
+        Assert.InRange(await node.MetricAsync("keva_store_used_bytes"), Limit * 0.98, Limit * 1.02);
+        Assert.Matches($@"(?m)^data .*{node.Name}", (await node.OperateAsync("cluster", "status")).Output);
+    }
+}

@@ -1,0 +1,180 @@
+using System.Net;
+using System.Net.Sockets;
+using System.Text;
+using Keva.Benchmarks;
+using Keva.Cluster.Tests.Harness;
+using Xunit.Abstractions;
+
+namespace Keva.Cluster.Tests.Capacity;
+
+/// <summary>Nodes with the heap that .NET chooses in a container of 512 MiB, and loads that would need far more.</summary>
+[Trait(Tier.Name, Tier.Release)]
+public sealed class SmallHeapTests(ITestOutputHelper output)
+{
+    private const string WithoutLimit = "332313e";
+    private const long HeapBytes = 384 << 20;
+    private static readonly Dictionary<string, string> SmallHeap = new(StringComparer.Ordinal) { ["DOTNET_GCHeapHardLimit"] = "18000000" };
+
+    [Theory]
+    [InlineData(4096, 0.35)]
+    [InlineData(1 << 20, 0.35)]
+    public async Task Nodes_fill_up_take_overwrites_and_a_snapshot_and_delete_everything_without_dying(int valueBytes, double leastShare)
+    {
+        await using var cluster = await StartAsync(size: 3, "raft.retained-log-entries=10");
+        var keys = await Filling.UntilRefusedAsync(cluster.Nodes, "bulk/", valueBytes, connections: 48);
+        output.WriteLine($"The values take {(double)keys * valueBytes / HeapBytes:p1} of the heap.");
+        Assert.InRange((double)keys * valueBytes / HeapBytes, leastShare, 0.5);
+
+        var leader = await cluster.LeaderAsync();
+        var away = cluster.AllBut(leader)[0];
+        await away.StopAsync();
+        await WriteAsync(leader, keys, valueBytes, connections: 48);
+        away.Start();
+        await away.WaitForLogAsync("Installed the snapshot of entry");
+        await cluster.WaitForEqualStatesAsync();
+
+        Assert.True((await away.DeletePrefixAsync("bulk/")).IsSuccess);
+        await away.WaitUntilTakesAsync(valueBytes);
+        await cluster.WaitForEqualStatesAsync();
+        Assert.Equal(3, cluster.Running.Count());
+    }
+
+    [Fact]
+    public async Task A_node_that_is_full_of_small_keys_deletes_them_all_at_once_and_starts_again()
+    {
+        await using var cluster = await StartAsync(size: 1);
+        var node = cluster.Nodes[0];
+        var keys = await Filling.UntilRefusedAsync([node], "bulk/", valueBytes: 100, connections: 128);
+        Assert.InRange(keys, 800_000, 1_000_000);
+        using var watcher = await WatchAsync(node, "other/");
+
+        var deleted = await node.DeletePrefixAsync("bulk/");
+
+        Assert.Equal(keys, deleted.Json.GetProperty("deleted").GetInt32());
+        Assert.True((await node.Client.SetAsync("other/1", "seen")).IsSuccess);
+        await watcher.ReadUntilAsync("other/1");
+        await node.KillAsync();
+        node.Start();
+        await node.WaitUntilReadyAsync();
+        Assert.Equal(HttpStatusCode.NoContent, (await node.Client.GetAsync("bulk/00000001")).Status);
+    }
+
+    [FactIfCommit(WithoutLimit)]
+    public async Task A_directory_in_which_an_older_release_died_of_a_deletion_starts()
+    {
+        await using var cluster = new ClusterUnderTest(output, size: 1);
+        var node = cluster.Nodes[0];
+        node.Program = (await ReleasedBuild.OfAsync(WithoutLimit, Repository.Root, CancellationToken.None)).Program;
+        node.Start();
+        await node.WaitUntilReadyAsync();
+        await BulkLoad.RunAsync([node.UserPort], connections: 128, count: 1_000_000, Filling.ValueOf(100));
+        await node.StopAsync();
+        node.Environment = SmallHeap;
+        node.Start();
+        await node.WaitUntilReadyAsync();
+        await Record.ExceptionAsync(() => node.DeletePrefixAsync("bulk/"));
+        await Eventually.BecomesTrueAsync(() => !node.IsRunning, "the older release has died");
+
+        node.Program = null;
+        node.Start();
+
+        await node.WaitUntilReadyAsync();
+        Assert.Equal(HttpStatusCode.NoContent, (await node.Client.GetAsync(BulkLoad.KeyOf(1))).Status);
+        await node.WaitUntilTakesAsync(100);
+    }
+
+    [Fact]
+    public async Task Five_thousand_watchers_of_large_values_cost_the_node_nothing_if_a_tenth_of_them_never_read()
+    {
+        await using var cluster = await StartAsync(size: 1);
+        var node = cluster.Nodes[0];
+        var watchers = new List<RawWatcher>();
+        try
+        {
+            for (var number = 0; number < 5000; number++)
+            {
+                watchers.Add(await WatchAsync(node, number % 10 == 0 ? "" : "seen/"));
+            }
+
+            var reading = Task.WhenAll(watchers.Where((_, number) => number % 10 != 0).Select(one => one.ReadUntilAsync("seen/last")));
+            Assert.True((await node.Client.SetAsync("seen/large", Filling.ValueOf(1 << 20))).IsSuccess);
+            Assert.True((await node.Client.SetAsync("seen/last", "x")).IsSuccess);
+            await reading;
+            await WriteAsync(node, keys: 1, valueBytes: 1 << 20, connections: 1, times: 1100);
+
+            Assert.Equal(500, await node.MetricAsync("keva_store_slow_watchers_total"));
+            Assert.True((await node.Client.SetAsync("seen/again", "x")).IsSuccess);
+            await watchers[1].ReadUntilAsync("seen/again");
+        }
+        finally
+        {
+            watchers.ForEach(watcher => watcher.Dispose());
+        }
+    }
+
+    private static async Task WriteAsync(NodeUnderTest node, int keys, int valueBytes, int connections, int times = 1)
+    {
+        var (value, next) = (Filling.ValueOf(valueBytes), 0);
+        await Task.WhenAll(Enumerable.Range(0, connections).Select(_ => Task.Run(async () =>
+        {
+            using var writer = new PatientWriter(node);
+            while (Interlocked.Increment(ref next) is var number && number <= keys * times)
+            {
+                // A full store may have refused this key before, and then refuses it again.
+                await writer.TrySetAsync(BulkLoad.KeyOf(1 + (number % keys)), value);
+            }
+        })));
+    }
+
+    private static async Task<RawWatcher> WatchAsync(NodeUnderTest node, string prefix)
+    {
+        var watcher = new RawWatcher();
+        await watcher.OpenAsync(node.UserPort, prefix);
+        return watcher;
+    }
+
+    private async Task<ClusterUnderTest> StartAsync(int size, params string[] settings)
+    {
+        var cluster = new ClusterUnderTest(output, size, settings);
+        try
+        {
+            Array.ForEach(cluster.Nodes, node => node.Environment = SmallHeap);
+            cluster.StartAll();
+            await cluster.WaitUntilReadyAsync();
+            return cluster;
+        }
+        catch
+        {
+            await cluster.DisposeAsync();
+            throw;
+        }
+    }
+
+    /// <summary>A watch on a socket, which reads only when the test says so, and keeps nothing.</summary>
+    private sealed class RawWatcher : IDisposable
+    {
+        private readonly TcpClient client = new() { ReceiveBufferSize = 64 * 1024 };
+
+        public async Task OpenAsync(int port, string prefix)
+        {
+            await client.ConnectAsync(IPAddress.Loopback, port);
+            var request = $"GET /v1/storage/watch?prefix={prefix} HTTP/1.1\r\nHost: localhost\r\n\r\n";
+            await client.GetStream().WriteAsync(Encoding.ASCII.GetBytes(request));
+            await ReadUntilAsync("200 OK");
+        }
+
+        public async Task ReadUntilAsync(string text)
+        {
+            using var deadline = new CancellationTokenSource(5 * Eventually.Deadline);
+            var (wanted, buffer, length) = (Encoding.ASCII.GetBytes(text), new byte[32 * 1024], 0);
+            while (buffer.AsSpan(0, length).IndexOf(wanted) < 0)
+            {
+                var kept = Math.Min(length, wanted.Length);
+                buffer.AsSpan(length - kept, kept).CopyTo(buffer);
+                length = kept + await client.GetStream().ReadAtLeastAsync(buffer.AsMemory(kept), 1, cancellationToken: deadline.Token);
+            }
+        }
+
+        public void Dispose() => client.Dispose();
+    }
+}

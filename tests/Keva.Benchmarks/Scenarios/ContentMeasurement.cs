@@ -8,12 +8,15 @@ namespace Keva.Benchmarks.Scenarios;
 /// <summary>Measures what the data in a cluster costs: memory, and time to restart.</summary>
 internal sealed class ContentMeasurement(BenchContext context)
 {
-    /// <summary>Records the memory of the largest node.</summary>
-    public void RecordMemory(ServerCluster store, string workload)
+    /// <summary>The memory of the largest node, in bytes.</summary>
+    public static long MemoryOf(ServerCluster store) => store.ProcessIds.Max(id => ProcessUsage.Of(id).ResidentBytes);
+
+    /// <summary>Records the given memory, or else the present memory of the largest node.</summary>
+    public void RecordMemory(ServerCluster store, string workload, long? bytes = null)
     {
         if (context.IsWanted(workload))
         {
-            var megabytes = store.ProcessIds.Max(id => ProcessUsage.Of(id).ResidentBytes) / 1e6;
+            var megabytes = (bytes ?? MemoryOf(store)) / 1e6;
             context.Figures.Add(workload, store.Name, Metric.Memory, megabytes);
             BenchContext.Progress($"{workload} {store.Name}: {megabytes:0} MB");
         }

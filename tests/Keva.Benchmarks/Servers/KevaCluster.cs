@@ -60,6 +60,13 @@ internal sealed class KevaCluster : ServerCluster
         return true;
     }
 
+    /// <summary>Deletes the keys of the load generator, which all begin with the same letter.</summary>
+    public async Task DeleteAllAsync(CancellationToken cancellation)
+    {
+        using var answer = await Client.DeleteAsync($"{Nodes[0].Url}/v1/storage/keys?prefix=v", cancellation);
+        answer.EnsureSuccessStatusCode();
+    }
+
     public async Task CreateSpacesAsync(IEnumerable<string> prefixes, CancellationToken cancellation)
     {
         foreach (var prefix in prefixes)

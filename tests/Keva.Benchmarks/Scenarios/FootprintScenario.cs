@@ -1,0 +1,76 @@
+namespace Keva.Benchmarks.Scenarios;
+
+/// <summary>Measures whether a node's memory follows its data: after a load, during overwrites, and after deleting all keys.</summary>
+internal sealed class FootprintScenario : IScenario
+{
+    /// <summary>Each kind of data, with the goals in MB for the three phases.</summary>
+    public static readonly (int Keys, int ValueBytes, int[] Goals)[] Cases =
+    [
+        (1_000_000, 100, [420, 600, 240]),
+        (200_000, 4096, [1100, 1700, 240]),
+        (2000, 512 * 1024, [1350, 2000, 240]),
+    ];
+
+    private static readonly (string Name, string Title)[] Phases =
+    [
+        ("loaded", "a minute after the load"),
+        ("overwritten", "the peak while all keys are overwritten twice"),
+        ("deleted", "a minute after deleting all keys"),
+    ];
+
+    private static readonly TimeSpan Rest = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan BetweenSamples = TimeSpan.FromMilliseconds(100);
+
+    public IReadOnlyList<(string Name, string Title)> Workloads { get; } =
+        [.. Cases.SelectMany(data => Phases.Select((_, phase) => WorkloadOf(data.Keys, data.ValueBytes, phase)))];
+
+    public bool IsInDefaultRun => false;
+
+    public static (string Name, string Title) WorkloadOf(int keys, int valueBytes, int phase) => (
+        FormattableString.Invariant($"footprint-{valueBytes}-{Phases[phase].Name}"),
+        FormattableString.Invariant($"memory of a single node with {keys:#,0} values of {valueBytes:#,0} bytes, {Phases[phase].Title}"));
+
+    public async Task RunAsync(BenchContext context)
+    {
+        foreach (var (keys, valueBytes, _) in Cases)
+        {
+            var workloads = Phases.Select((_, phase) => WorkloadOf(keys, valueBytes, phase)).ToList();
+            if (workloads.Any(workload => context.IsWanted(workload.Name)))
+            {
+                workloads.ForEach(workload => context.Figures.Describe(workload.Name, workload.Title));
+                await MeasureAsync(context, keys, valueBytes, [.. workloads.Select(workload => workload.Name)]);
+            }
+        }
+    }
+
+    private static async Task MeasureAsync(BenchContext context, int keys, int valueBytes, string[] workloads)
+    {
+        await using var store = await context.StartTodaysAsync(size: 1);
+        var content = new ContentMeasurement(context);
+        await WriteAllAsync();
+        await Task.Delay(Rest, context.Cancellation);
+        content.RecordMemory(store, workloads[0]);
+
+        var overwriting = OverwriteTwiceAsync();
+        var peak = 0L;
+        while (await Task.WhenAny(overwriting, Task.Delay(BetweenSamples, context.Cancellation)) != overwriting)
+        {
+            peak = Math.Max(peak, ContentMeasurement.MemoryOf(store));
+        }
+
+        await overwriting;
+        content.RecordMemory(store, workloads[1], peak);
+
+        await store.DeleteAllAsync(context.Cancellation);
+        await Task.Delay(Rest, context.Cancellation);
+        content.RecordMemory(store, workloads[2]);
+
+        Task WriteAllAsync() => new LoadMeasurement(context).FillAsync(store, keys, valueBytes);
+
+        async Task OverwriteTwiceAsync()
+        {
+            await WriteAllAsync();
+            await WriteAllAsync();
+        }
+    }
+}

@@ -78,6 +78,23 @@ public sealed class EmbeddedNodeTests : IDisposable
     }
 
     [Fact]
+    public async Task A_node_starts_however_short_its_timeout_for_requests_is()
+    {
+        var builder = Host.CreateApplicationBuilder();
+        builder.Services.AddKeva(new StartOptions
+        {
+            WorkingDirectory = directory.FullName,
+            KevaAddress = $"127.0.0.1:{FreePorts.Next()}",
+            UserAddress = $"127.0.0.1:{FreePorts.Next()}",
+            Set = ["http.request-timeout=10ms", "http.leader-wait=10ms"],
+        });
+        using var host = builder.Build();
+
+        Assert.Null(await Record.ExceptionAsync(() => host.StartAsync()));
+        await host.StopAsync();
+    }
+
+    [Fact]
     public async Task A_host_whose_node_has_a_bad_setting_does_not_start_and_says_which()
     {
         var builder = Host.CreateApplicationBuilder();

@@ -15,6 +15,7 @@ internal sealed class Caller
 
     // Without this limit, filling would never end if the store refused all writes.
     private const int MaxFillErrors = 1000;
+    private const int Busy = 429;
 
     private static readonly long AnswerDeadline = 10 * Stopwatch.Frequency;
     private static readonly long UnansweredAtEnd = Stopwatch.Frequency;
@@ -32,6 +33,9 @@ internal sealed class Caller
     private long pausedUntil;
     private bool isWrite;
     private bool isAnswered = true;
+
+    // A fill measures nothing, so a node that slows it down makes no error.
+    private bool isToldToWait;
 
     /// <param name="dialects">One dialect for each prefix that the caller uses.</param>
     public Caller(LoadJob job, IDialect[] dialects, FillCursor? fill, int port, int number)
@@ -88,6 +92,7 @@ internal sealed class Caller
     {
         if (!(isWrite ? dialect.IsAcknowledgement(status, body) : dialect.IsValue(status, body)))
         {
+            isToldToWait = fill is not null && status == Busy;
             return false;
         }
 
@@ -105,11 +110,12 @@ internal sealed class Caller
     public void Fail(string what)
     {
         var now = Stopwatch.GetTimestamp();
-        if (window.Contains(now))
+        if (window.Contains(now) && !isToldToWait)
         {
             counts.Error(what);
         }
 
+        isToldToWait = false;
         IsDone |= fill is not null && counts.Errors > MaxFillErrors;
         IsWaiting = false;
         pausedUntil = now + PauseAfterError;

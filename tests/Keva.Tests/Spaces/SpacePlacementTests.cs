@@ -163,6 +163,20 @@ public sealed class SpacePlacementTests
     }
 
     [Fact]
+    public void A_full_node_gets_no_replica_until_it_has_room()
+    {
+        Enumerable.Range(1, 4).ToList().ForEach(number => Add(number));
+        members[3] = members[3] with { Capacity = new NodeCapacity(UsedBytes: 1000, MaxBytes: 1000) };
+        Enumerable.Range(1, 4).ToList().ForEach(number => Create($"s{number}/"));
+
+        Assert.Equal(0, Settle());
+        Assert.Equal(0, Loads()[3]);
+
+        members[3] = members[3] with { Capacity = new NodeCapacity(UsedBytes: 100, MaxBytes: 1000) };
+        Assert.Equal(3, Settle());
+    }
+
+    [Fact]
     public void Each_node_should_lead_about_equally_many_spaces()
     {
         Enumerable.Range(1, 6).ToList().ForEach(number => Add(number));

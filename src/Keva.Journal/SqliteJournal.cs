@@ -341,7 +341,14 @@ public sealed class SqliteJournal : IJournal
         try
         {
             storage.Probe();
-            return true;
+            if (!reserve.IsNeeded)
+            {
+                return true;
+            }
+
+            Stall(new StorageProblem(
+                StorageProblemKind.DiskFull, $"{path}: the disk is full. Free some space; the node then continues by itself."));
+            return false;
         }
         catch (StorageException e) when (e.Problem.IsTransient)
         {

@@ -255,24 +255,11 @@ internal sealed class CheckpointFile : IDisposable
         // The commit itself still writes the pages that SQLite has in its cache.
         const long MaxCachedBytes = 8 << 20;
         var growth = (database.QueryInteger("PRAGMA page_count") * CheckpointBlockTable.PageSize) - LengthOfFile();
-        if (growth > 0 && FreeSpace() < growth + Math.Min(growth, MaxCachedBytes))
+        if (growth > 0 && DiskSpace.FreeBeside(path) < growth + Math.Min(growth, MaxCachedBytes))
         {
             throw SqliteFailure.Translate(path, SQLitePCL.raw.SQLITE_FULL, 0, "the file has no space to grow", "COMMIT");
         }
     }
 
     private long LengthOfFile() => new FileInfo(path) is { Exists: true } file ? file.Length : 0;
-
-    /// <summary>Returns null if the file system does not tell.</summary>
-    private long? FreeSpace()
-    {
-        try
-        {
-            return new DriveInfo(path) is { TotalSize: > 0 } drive ? drive.AvailableFreeSpace : null;
-        }
-        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException or ArgumentException)
-        {
-            return null;
-        }
-    }
 }

@@ -6,12 +6,25 @@ namespace Keva.Journal.Storage;
 /// </summary>
 internal sealed class ReserveFile(string path, long bytes)
 {
+    /// <summary>
+    /// Whether so little space is left beside the reserve that the disk counts as full. The journal might still fit its writes into its
+    /// files, but the checkpoint could not even store a deletion.
+    /// </summary>
+    public bool IsNeeded => bytes > 0 && DiskSpace.FreeBeside(path) < LeastFreeBytes;
+
+    private long LeastFreeBytes => Math.Min(bytes / 8, 4 << 20);
+
     /// <summary>Creates the file if it does not exist. Returns false if there is no space for it.</summary>
     public bool TryFill()
     {
         if (bytes == 0 || (File.Exists(path) && new FileInfo(path).Length == bytes))
         {
             return true;
+        }
+
+        if (DiskSpace.FreeBeside(path) < bytes + LeastFreeBytes)
+        {
+            return false;
         }
 
         try

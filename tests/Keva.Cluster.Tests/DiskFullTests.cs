@@ -99,7 +99,8 @@ public sealed class DiskFullTests(ITestOutputHelper output)
         await Eventually.BecomesTrueAsync(async () => (await node.DeletePrefixAsync("ballast")).IsSuccess, "the node deletes the keys");
 
         await node.WaitUntilTakesAsync(512 * 1024);
-        await Eventually.BecomesTrueAsync(() => new DriveInfo(disk.Path).AvailableFreeSpace > 32 << 20, "the files have shrunk");
+        await Eventually.BecomesTrueAsync(
+            () => new DirectoryInfo(node.DataDirectory).GetFiles("*.db").Sum(file => file.Length) < 50 << 20, "the files have shrunk");
         await node.KillAsync();
         node.Start();
         await node.WaitUntilReadyAsync();

@@ -189,11 +189,11 @@ public sealed class ConfigurationErrorTests(ITestOutputHelper output)
         var group = await KevaProcess.RunAsync(["config", "show", "store", "--format", "json"]);
         using var settings = JsonDocument.Parse(group.Output);
         Assert.Equal(
-            ["store.history-bytes", "store.max-key-bytes", "store.max-value-bytes"],
+            ["store.evict-prefixes", "store.history-bytes", "store.max-bytes", "store.max-key-bytes", "store.max-value-bytes"],
             settings.RootElement.EnumerateArray().Select(setting => setting.GetProperty("path").GetString()));
         Assert.All(
             settings.RootElement.EnumerateArray(),
-            setting => Assert.Contains("Size, ", setting.GetProperty("description").GetString(), StringComparison.Ordinal));
+            setting => Assert.Matches("Size, |Values: ", setting.GetProperty("description").GetString()));
 
         var unknown = await KevaProcess.RunAsync(["config", "show", "raft.election-timeuot"]);
         Assert.Equal(2, unknown.ExitCode);

@@ -60,7 +60,7 @@ public sealed class LoadRunTests
     }
 
     [FactOnLinux]
-    public void Filling_writes_every_key_once_even_if_some_are_refused_at_first()
+    public void Filling_writes_every_key_once_even_if_some_are_refused_at_first_and_a_busy_node_is_no_error()
     {
         const int keys = 50;
         var stored = new HashSet<string>(StringComparer.Ordinal);
@@ -68,7 +68,7 @@ public sealed class LoadRunTests
         {
             if (number % 7 == 3)
             {
-                return Response(429, "{}");
+                return Response(number == 24 ? 503 : 429, "{}");
             }
 
             lock (stored)
@@ -82,7 +82,7 @@ public sealed class LoadRunTests
 
         Assert.Equal(keys, result.Writes);
         Assert.Equal(keys, stored.Count);
-        Assert.Equal("status 429: {}", result.FirstError);
+        Assert.Equal((1, "status 503: {}"), (result.Errors, result.FirstError));
     }
 
     [FactOnLinux]

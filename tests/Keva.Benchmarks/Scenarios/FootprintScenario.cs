@@ -3,13 +3,7 @@ namespace Keva.Benchmarks.Scenarios;
 /// <summary>Measures whether a node's memory follows its data: after a load, during overwrites, and after deleting all keys.</summary>
 internal sealed class FootprintScenario : IScenario
 {
-    /// <summary>Each kind of data, with the goals in MB for the three phases.</summary>
-    public static readonly (int Keys, int ValueBytes, int[] Goals)[] Cases =
-    [
-        (1_000_000, 100, [420, 600, 240]),
-        (200_000, 4096, [1100, 1700, 240]),
-        (2000, 512 * 1024, [1350, 2000, 240]),
-    ];
+    private static readonly (int Keys, int ValueBytes)[] Cases = [(1_000_000, 100), (200_000, 4096), (2000, 512 * 1024)];
 
     private static readonly (string Name, string Title)[] Phases =
     [
@@ -26,13 +20,9 @@ internal sealed class FootprintScenario : IScenario
 
     public bool IsInDefaultRun => false;
 
-    public static (string Name, string Title) WorkloadOf(int keys, int valueBytes, int phase) => (
-        FormattableString.Invariant($"footprint-{valueBytes}-{Phases[phase].Name}"),
-        FormattableString.Invariant($"memory of a single node with {keys:#,0} values of {valueBytes:#,0} bytes, {Phases[phase].Title}"));
-
     public async Task RunAsync(BenchContext context)
     {
-        foreach (var (keys, valueBytes, _) in Cases)
+        foreach (var (keys, valueBytes) in Cases)
         {
             var workloads = Phases.Select((_, phase) => WorkloadOf(keys, valueBytes, phase)).ToList();
             if (workloads.Any(workload => context.IsWanted(workload.Name)))
@@ -42,6 +32,10 @@ internal sealed class FootprintScenario : IScenario
             }
         }
     }
+
+    private static (string Name, string Title) WorkloadOf(int keys, int valueBytes, int phase) => (
+        FormattableString.Invariant($"footprint-{valueBytes}-{Phases[phase].Name}"),
+        FormattableString.Invariant($"memory of a single node with {keys:#,0} values of {valueBytes:#,0} bytes, {Phases[phase].Title}"));
 
     private static async Task MeasureAsync(BenchContext context, int keys, int valueBytes, string[] workloads)
     {

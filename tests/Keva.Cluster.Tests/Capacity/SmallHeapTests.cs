@@ -16,14 +16,19 @@ public sealed class SmallHeapTests(ITestOutputHelper output)
     private static readonly Dictionary<string, string> SmallHeap = new(StringComparer.Ordinal) { ["DOTNET_GCHeapHardLimit"] = "18000000" };
 
     [Theory]
-    [InlineData(4096, 0.35)]
-    [InlineData(1 << 20, 0.35)]
-    public async Task Nodes_fill_up_take_overwrites_and_a_snapshot_and_delete_everything_without_dying(int valueBytes, double leastShare)
+    [InlineData(4096)]
+    [InlineData(1 << 20)]
+    public async Task Full_nodes_survive_kill_9_overwrites_a_snapshot_and_the_deletion_of_everything(int valueBytes)
     {
         await using var cluster = await StartAsync(size: 3, "raft.retained-log-entries=10");
         var keys = await Filling.UntilRefusedAsync(cluster.Nodes, "bulk/", valueBytes, connections: 48);
         output.WriteLine($"The values take {(double)keys * valueBytes / HeapBytes:p1} of the heap.");
-        Assert.InRange((double)keys * valueBytes / HeapBytes, leastShare, 0.5);
+        Assert.InRange((double)keys * valueBytes / HeapBytes, 0.35, 0.5);
+
+        await Task.WhenAll(cluster.Nodes.Select(node => node.KillAsync()));
+        cluster.StartAll();
+        await cluster.WaitUntilReadyAsync();
+        Assert.Equal("store_full", (await cluster.Nodes[0].Client.SetAsync("more", Filling.ValueOf(1 << 20))).Code);
 
         var leader = await cluster.LeaderAsync();
         var away = cluster.AllBut(leader)[0];

@@ -252,14 +252,26 @@ internal sealed class CheckpointFile : IDisposable
     /// </summary>
     private void RequireSpaceToGrow()
     {
-        // The commit itself still writes the pages that SQLite has in its cache.
-        const long MaxCachedBytes = 8 << 20;
-        var growth = (database.QueryInteger("PRAGMA page_count") * CheckpointBlockTable.PageSize) - LengthOfFile();
-        if (growth > 0 && DiskSpace.FreeBeside(path) < growth + Math.Min(growth, MaxCachedBytes))
+        if (LacksSpaceFor(PagesBeyondFile()))
         {
-            throw SqliteFailure.Translate(path, SQLitePCL.raw.SQLITE_FULL, 0, "the file has no space to grow", "COMMIT");
+            // A deletion may have taken new pages before it freed old ones. Move the new pages into the freed ones.
+            database.Execute($"PRAGMA incremental_vacuum({PagesBeyondFile()})");
+            if (LacksSpaceFor(PagesBeyondFile()))
+            {
+                throw SqliteFailure.Translate(path, SQLitePCL.raw.SQLITE_FULL, 0, "the file has no space to grow", "COMMIT");
+            }
         }
     }
 
-    private long LengthOfFile() => new FileInfo(path) is { Exists: true } file ? file.Length : 0;
+    private bool LacksSpaceFor(long pages)
+    {
+        // Before the file grows, the commit writes the pages in SQLite's cache, and the journal may empty its own write-ahead log.
+        const long MaxMarginBytes = 28 << 20;
+        var growth = pages * CheckpointBlockTable.PageSize;
+        return growth > 0 && DiskSpace.FreeBeside(path) < growth + Math.Min(4 * growth, MaxMarginBytes);
+    }
+
+    private long PagesBeyondFile() =>
+        database.QueryInteger("PRAGMA page_count")
+        - (new FileInfo(path) is { Exists: true } file ? file.Length / CheckpointBlockTable.PageSize : 0);
 }

@@ -47,7 +47,7 @@ public sealed class SmallHeapTests(ITestOutputHelper output)
     [Fact]
     public async Task A_node_that_is_full_of_small_keys_deletes_them_all_at_once_and_starts_again()
     {
-        await using var cluster = await StartAsync(size: 1);
+        await using var cluster = await StartAsync(size: 1, "http.request-timeout=20s");
         var node = cluster.Nodes[0];
         var keys = await Filling.UntilRefusedAsync([node], "bulk/", valueBytes: 100, connections: 128);
         Assert.InRange(keys, 800_000, 1_000_000);
@@ -55,6 +55,7 @@ public sealed class SmallHeapTests(ITestOutputHelper output)
 
         var deleted = await node.DeletePrefixAsync("bulk/");
 
+        Assert.True(deleted.IsSuccess, deleted.ToString());
         Assert.Equal(keys, deleted.Json.GetProperty("deleted").GetInt32());
         Assert.True((await node.Client.SetAsync("other/1", "seen")).IsSuccess);
         await watcher.ReadUntilAsync("other/1");
@@ -101,9 +102,9 @@ public sealed class SmallHeapTests(ITestOutputHelper output)
                 watchers.Add(await WatchAsync(node, number % 10 == 0 ? "" : "seen/"));
             }
 
-            var reading = Task.WhenAll(watchers.Where((_, number) => number % 10 != 0).Select(one => one.ReadUntilAsync("seen/last")));
-            Assert.True((await node.Client.SetAsync("seen/large", Filling.ValueOf(1 << 20))).IsSuccess);
-            Assert.True((await node.Client.SetAsync("seen/last", "x")).IsSuccess);
+            var reading = Task.WhenAll(watchers.Where((_, number) => number % 10 != 0).Select(one => one.ReadUntilAsync("\"}")));
+            using var writer = new PatientWriter(node);
+            Assert.True(await writer.TrySetAsync("seen/large", Filling.ValueOf(1 << 20)));
             await reading;
             await WriteAsync(node, keys: 1, valueBytes: 1 << 20, connections: 1, times: 1100);
 

@@ -84,10 +84,11 @@ internal sealed class SmallDisk : IDisposable
         GoOn();
         if (canStall)
         {
-            TryRun("umount", Path);
+            TryRun("umount", "--lazy", Path);
         }
 
-        TryRun("umount", directory.Path);
+        // A process that another test is starting may still share an open file of this disk, until it runs its program.
+        TryRun("umount", "--lazy", directory.Path);
         directory.Dispose();
     }
 

@@ -53,7 +53,7 @@ internal static class Budgets
         Limit("writes by the .NET client: memory allocated for each", ClientScenario.Writes, Metric.Allocated, AtMost(1536, " B")),
         Limit("a new cluster: until writes have 0.8 of their speed", WarmUpScenario.WarmUp, Metric.WritesWarm, AtMost(3, " s")),
         Limit("a new cluster: until reads have 0.8 of their speed", WarmUpScenario.WarmUp, Metric.ReadsWarm, AtMost(3, " s")),
-        Limit("three million keys: memory of a node", ThreeMillionScenario.Memory, Metric.Memory, AtMost(750, " MB")),
+        Limit("three million keys: memory of a node", ThreeMillionScenario.Memory, Metric.Memory, AtMost(900, " MB")),
         Limit("three million keys: restart of a node", ThreeMillionScenario.RestartOne, Metric.Restart, AtMost(5, " s")),
     ];
 

@@ -181,6 +181,8 @@ internal sealed class Healing(SimulatedCluster cluster, Dice dice)
 
         cluster.After(dice.Between(TimeSpan.Zero, TimeSpan.FromMilliseconds(200)), () => End(leader));
         Await("an answer to each request", () => waiting == 0 && leader.IsEnded);
+        Await("every node is ready again", () => Machines.All(machine => machine.Process is { Views.Current.IsReady: true }));
+        AwaitEqualCopies();
 
         // A node refuses reads while it loads a snapshot. If the snapshot covers the entry of its own write, the node cannot know whether
         // the write took effect, and says so.
@@ -188,8 +190,6 @@ internal sealed class Healing(SimulatedCluster cluster, Dice dice)
             failed.Count == 0 || cluster.Counts.Snapshots != snapshots,
             "a change of leader fails no request",
             $"{string.Join(", ", failed)}: {Describe()}");
-        Await("every node is ready again", () => Machines.All(machine => machine.Process is { Views.Current.IsReady: true }));
-        AwaitEqualCopies();
     }
 
     private void End(SimulatedProcess process)

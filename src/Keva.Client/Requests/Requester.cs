@@ -28,8 +28,9 @@ internal sealed class Requester(
     private static readonly TimeSpan LongestPause = TimeSpan.FromMilliseconds(500);
     private const int MostDoublings = 10;
 
-    /// <summary>The error for a write that has the same idempotency key as an earlier write, but a different body.</summary>
     private const string StoreFull = "store_full";
+
+    /// <summary>The error for a write that has the same idempotency key as an earlier write, but a different body.</summary>
     private const string NumberReused = "idempotency_key_reused";
 
     private static readonly Action<object?> Cancel = static timer => ((CancellationTokenSource)timer!).Cancel();

@@ -133,6 +133,7 @@ internal sealed class CheckpointFile : IDisposable
     /// <summary>Writes all changes and the metadata in one transaction. If that fails, the transaction is rolled back.</summary>
     public void Write(ReadOnlySpan<CheckpointChange> delta, CheckpointMetadata metadata)
     {
+        database.RequireInPlace();
         database.Execute("BEGIN IMMEDIATE");
         try
         {

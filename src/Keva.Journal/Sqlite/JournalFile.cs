@@ -129,6 +129,7 @@ internal sealed class JournalFile : IJournalStorage
 
     public long Commit(IReadOnlyList<PreparedWrite> writes, RowDeletion? deletion)
     {
+        database.RequireInPlace();
         var deletedUpTo = 0L;
         if (deletion is { EndsGroup: true, Group: var ended })
         {
@@ -177,6 +178,7 @@ internal sealed class JournalFile : IJournalStorage
 
     public void Probe()
     {
+        database.RequireInPlace();
         try
         {
             tail.GrowAndShrink();

@@ -11,6 +11,7 @@ internal sealed class SqliteDatabase : IDisposable
 {
     private readonly sqlite3 handle;
     private readonly string path;
+    private readonly string walPath;
 
     static SqliteDatabase() => Batteries_V2.Init();
 
@@ -18,6 +19,7 @@ internal sealed class SqliteDatabase : IDisposable
     {
         this.handle = handle;
         this.path = path;
+        walPath = path + "-wal";
     }
 
     /// <summary>The file's name, for error messages.</summary>
@@ -95,6 +97,21 @@ internal sealed class SqliteDatabase : IDisposable
         return code == raw.SQLITE_OK && logFrames == copiedFrames;
     }
 
+    /// <summary>
+    /// Refuses to go on with a file that was deleted, moved or replaced. The open file would still take writes, but the next start would
+    /// not find them. Call this only in WAL mode.
+    /// </summary>
+    /// <exception cref="StorageException">The file or its write-ahead log is no longer at its path. The problem is transient.</exception>
+    public void RequireInPlace()
+    {
+        const int hasMovedControl = 20; // SQLITE_FCNTL_HAS_MOVED
+        if ((sqlite3_file_control(handle, name: 0, hasMovedControl, out var hasMoved) == raw.SQLITE_OK && hasMoved != 0)
+            || !File.Exists(walPath))
+        {
+            throw new StorageException(StorageProblem.OfMissing(path));
+        }
+    }
+
     /// <summary>Switches on <see cref="GradualSync"/>. Call this in WAL mode, once the file has a table.</summary>
     public void SynchroniseGradually() => GradualSync.Begin(handle);
 
@@ -133,6 +150,11 @@ internal sealed class SqliteDatabase : IDisposable
             throw database.Failure(code, "open");
         }
     }
+
+    // A name of zero stands for the main database.
+    [DllImport("e_sqlite3", CallingConvention = CallingConvention.Cdecl)]
+    [DefaultDllImportSearchPaths(DllImportSearchPath.AssemblyDirectory | DllImportSearchPath.SafeDirectories)]
+    private static extern int sqlite3_file_control(sqlite3 handle, nint name, int operation, out int result);
 
     // Returns the operating system's error number for the last error. SQLitePCL does not offer this function.
     [DllImport("e_sqlite3", CallingConvention = CallingConvention.Cdecl)]

@@ -90,7 +90,10 @@ internal static class SqlJournal
 
         var tail = TailFile.Open(directory.JournalTailPath);
         var setup = new SqlJournalSetup(
-            name, Find, tail, retryInterval, counters, () => TimeProvider.System.GetElapsedTime(0));
+            name, Find, tail, retryInterval, counters, () => TimeProvider.System.GetElapsedTime(0))
+        {
+            Files = settings.IsBesideNode ? [directory.JournalTailPath, directory.JournalPath] : [directory.JournalTailPath],
+        };
         return new JournalPlugin(name, ActorProps.Of(() => new SqlJournalActor(setup))) { BusyFor = () => counters.Current.BusyFor };
     }
 

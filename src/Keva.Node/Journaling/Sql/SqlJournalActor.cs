@@ -108,6 +108,12 @@ internal sealed class SqlJournalActor : ReceiveActor, IWithTimers
         attempt++;
         began = setup.Now();
         setup.Counters.Began();
+        if (step is SqlStep.Write or SqlStep.Probe && setup.Files.FirstOrDefault(path => !File.Exists(path)) is { } missing)
+        {
+            OnFailed(attempt, new StorageException(StorageProblem.OfMissing(missing)));
+            return;
+        }
+
         switch (step)
         {
             case SqlStep.Write write:
@@ -190,7 +196,7 @@ internal sealed class SqlJournalActor : ReceiveActor, IWithTimers
         attempt++;
         setup.Counters.Ended();
         Timers.Cancel(nameof(StepTakesTooLong));
-        var problem = DatabaseProblem.Of(setup.Name, cause);
+        var problem = (cause as StorageException)?.Problem ?? DatabaseProblem.Of(setup.Name, cause);
         if (!problem.IsTransient)
         {
             throw new JournalFailedException(problem.Message, new StorageException(problem, cause));
@@ -331,4 +337,8 @@ internal sealed class SqlJournalActor : ReceiveActor, IWithTimers
 /// <param name="Counters">Receives the journal's statistics.</param>
 /// <param name="Now">Returns the monotonic time.</param>
 internal sealed record SqlJournalSetup(
-    string Name, Func<ActorSystem, IActorRef> Open, TailFile Tail, TimeSpan RetryInterval, JournalCounters Counters, Func<TimeSpan> Now);
+    string Name, Func<ActorSystem, IActorRef> Open, TailFile Tail, TimeSpan RetryInterval, JournalCounters Counters, Func<TimeSpan> Now)
+{
+    /// <summary>The files without which the node could not start again. The journal takes no writes while one is missing.</summary>
+    public IReadOnlyList<string> Files { get; init; } = [];
+}

@@ -69,9 +69,10 @@ internal sealed class FullDiskRule : IWarningRule
 
     public Finding? Judge(VitalSigns signs) => signs.Journal is { IsStalled: true }
         ? new Finding(
-            "The journal takes no writes: its disk is full or read-only. This node still serves reads. "
+            "The journal takes no writes: its disk is full or read-only, or its files were deleted. Reads through this node may fail, too. "
             + "The cluster takes writes as long as the disks of a majority do.",
-            "Free space on the disk of the working directory, or mount it for writing. The node takes writes again by itself.")
+            "Free space on the disk of the working directory, or mount it for writing. The node takes writes again by itself. "
+            + "The node's log names a file that is missing.")
         : null;
 }
 

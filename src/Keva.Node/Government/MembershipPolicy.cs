@@ -29,11 +29,8 @@ internal sealed record MembershipPicture(
 /// </summary>
 internal sealed class MembershipPolicy(MembershipSettings settings, NodeId self)
 {
-    // A learner that lags behind by at most this many entries can catch up with a single message.
-    private const long CaughtUpEntries = 100;
-
-    // Under load, the log grows while entries are in flight, so a learner never has the whole log. A learner therefore also counts as
-    // caught up if it has all entries that the leader had this long ago.
+    // Under load, the log grows while entries are in flight, so a learner never has the whole log. A learner therefore counts as caught up
+    // if it has all entries that the leader had this long ago. A number of entries would say nothing, because their sizes differ.
     private static readonly TimeSpan Pace = TimeSpan.FromSeconds(1);
 
     private readonly SortedDictionary<NodeId, TimeSpan> failedSince = [];
@@ -113,7 +110,7 @@ internal sealed class MembershipPolicy(MembershipSettings settings, NodeId self)
         var ready = picture.Configuration.Learners
             .Where(learner => picture.IsConnected(learner)
                 && picture.Followers.GetValueOrDefault(learner) is { IsActive: true, CanPersist: true } follower
-                && (picture.LastIndex.Value - follower.MatchIndex.Value <= CaughtUpEntries || follower.MatchIndex >= earlier?.Last))
+                && follower.MatchIndex >= (earlier ?? latest)?.Last)
             .Take(Math.Max(0, places))
             .ToImmutableArray();
         return ready.IsEmpty ? null : new ConfigurationChange([], ready, []);

@@ -25,12 +25,14 @@ internal sealed class LogForFollowers(RaftCore core, RaftOptions options)
             catchingUp.Remove(id);
         }
 
-        // Clients continue to write while a snapshot is being sent and installed. The longer that takes, the more entries the follower
-        // needs afterwards. If the follower receives data faster than clients write, these entries together are no larger than the
-        // snapshot. So let the log grow to the size of the snapshot, as far as the node's memory allows.
-        var most = options.RetainedLogBytesForFollowers;
-        most = Math.Max(most, sendings.Select(sending => sending.Bytes).Concat(catchingUp.Values).DefaultIfEmpty().Max());
-        most = Math.Min(most, Share?.MaxBytesForFollowers ?? long.MaxValue);
+        var most = Math.Min(options.RetainedLogBytesForFollowers, Share?.MaxBytesForFollowers ?? long.MaxValue);
+        if (sendings.Count > 0 || catchingUp.Count > 0)
+        {
+            // The follower needs all entries since the snapshot's checkpoint, and clients go on writing. If these entries were trimmed, the
+            // whole transfer would have been in vain. So keep as much as the node's memory allows.
+            most = Share?.MaxBytesForFollowers ?? Math.Max(most, sendings.Select(sending => sending.Bytes).Concat(catchingUp.Values).Max());
+        }
+
         return core.Log.RetainedBytes <= most ? LogIndex.Min(to, NeededByFollowers(sendings)) : to;
     }
 

@@ -84,7 +84,7 @@ public sealed class MembershipPolicyTests
     {
         foreach (var id in new[] { 2, 3, 4 })
         {
-            Follow(id, match: 950);
+            Follow(id, match: 1000);
         }
 
         Assert.Equal([Id(2), Id(3)], Next(Configuration(voters: [1], learners: [2, 3, 4]))!.Promote.ToArray());
@@ -92,6 +92,7 @@ public sealed class MembershipPolicyTests
 
     [Theory]
     [InlineData(899, true)]
+    [InlineData(999, true)]
     [InlineData(1000, false)]
     public void A_learner_that_is_behind_or_gone_is_not_promoted(long match, bool isConnected)
     {

@@ -170,12 +170,19 @@ internal sealed class ClusterViewSource(ClusterIdentity identity, RaftCore core,
         committedAtFirst ??= core.LeaderCommitIndex > LogIndex.Zero ? core.LeaderCommitIndex : null;
         var hasCaughtUp = committedAtFirst is { } target && driver.AppliedIndex >= target;
 
-        // A node whose journal cannot write is not ready. The exception is a node that has caught up and that the other members need: it
-        // stays ready, so that it still serves reads.
-        if (!driver.CanPersist && (!hasCaughtUp || health.GoesOnWithout(identity.Self)))
+        // A node whose journal cannot write is not ready. The exception is a node that has caught up, that can still ask the leader, and
+        // that the other members need: it stays ready, so that it still serves reads.
+        if (!driver.CanPersist && (!hasCaughtUp || !driver.IsHeard || health.GoesOnWithout(identity.Self)))
         {
             const string Reason = "the journal takes no writes: its disk is full or read-only, or does not finish them";
             return health.GoesOnWithout(identity.Self) ? Reason + "; other nodes serve" : Reason;
+        }
+
+        // Reads through a node that lags by seconds run into their timeout.
+        if (health.Members.Any(member => member.Id == identity.Self && member.Standing == MemberStanding.LagsBehind)
+            && health.GoesOnWithout(identity.Self))
+        {
+            return "the node is catching up: its log lags seconds behind the leader's; other nodes serve";
         }
 
         return hasCaughtUp ? null

@@ -21,10 +21,12 @@ internal sealed class DueEndings
     /// Returns the time until the next check for expired records; null if the check is already planned, or if no record expires.
     /// </summary>
     /// <param name="firstEnd">When the first record expires, in milliseconds since 1970; null if no record expires.</param>
-    /// <param name="hasEnded">Whether a record was deleted since the last call because it had expired.</param>
-    public TimeSpan? Plan(long? firstEnd, DateTimeOffset now, bool hasEnded)
+    /// <param name="isOutdated">
+    /// Whether the planned check may be too late: a record has expired since the last call, or another leader's clock now sets the time.
+    /// </param>
+    public TimeSpan? Plan(long? firstEnd, DateTimeOffset now, bool isOutdated)
     {
-        if (firstEnd is not { } end || (planned <= end && !hasEnded))
+        if (firstEnd is not { } end || (planned <= end && !isOutdated))
         {
             return null;
         }

@@ -159,6 +159,7 @@ public sealed class StoreActor : UntypedActor, IWithTimers
         var own = new List<ApplyResult>();
         var changes = new List<KeyChange>();
         var hasEnded = false;
+        var terms = (state.AppliedTerm, time.Term);
         foreach (ref readonly var entry in message.Entries.Entries)
         {
             if (entry.Kind == EntryKind.Command)
@@ -194,7 +195,7 @@ public sealed class StoreActor : UntypedActor, IWithTimers
         }
 
         ServeWaitingReads();
-        LookAtEndingsAfter(endings.Plan(state.FirstEnd, time.NowIn(state.AppliedTerm), hasEnded));
+        LookAtEndingsAfter(endings.Plan(state.FirstEnd, time.NowIn(state.AppliedTerm), hasEnded || terms != (state.AppliedTerm, time.Term)));
         if (lag.IsLong(state))
         {
             BeginCheckpointUnlessPostponed();

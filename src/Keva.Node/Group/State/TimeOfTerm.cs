@@ -10,6 +10,9 @@ internal sealed class TimeOfTerm(TimeProvider clock)
     private DateTimeOffset told;
     private long toldAt;
 
+    /// <summary>The term of the leader whose time is known.</summary>
+    public long Term => term;
+
     /// <summary>Updates the estimate with the time in a log command that was just applied.</summary>
     /// <param name="of">The term of the command.</param>
     /// <param name="time">The time of the command, in milliseconds since 1970; 0 if it has none.</param>

@@ -217,6 +217,9 @@ public sealed class RaftCore : IRoleChanges
     /// <summary>Tells the core whether the disk accepts writes. If the disk does not, a leader tries to hand over its leadership.</summary>
     public void SetCanPersist(bool canPersist) => state.CanPersist = canPersist;
 
+    /// <inheritdoc cref="RaftState.IsLastChoice"/>
+    internal Func<NodeId, bool> IsLastChoice { get => state.IsLastChoice; init => state.IsLastChoice = value; }
+
     /// <summary>Whether this server is about to shut down.</summary>
     public bool IsStopping => state.IsStopping;
 

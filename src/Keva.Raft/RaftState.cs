@@ -87,6 +87,9 @@ internal sealed class RaftState
     /// <summary>Whether the disk accepts writes. If it does not, this server neither stands for election nor accepts proposals.</summary>
     public bool CanPersist { get; set; } = true;
 
+    /// <summary>Says whether a follower should take over the leadership only if no other follower can.</summary>
+    public Func<NodeId, bool> IsLastChoice { get; set; } = static _ => false;
+
     /// <summary>Whether this server is about to shut down. If so, it does not stand for election.</summary>
     public bool IsStopping { get; set; }
 

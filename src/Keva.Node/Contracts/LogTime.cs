@@ -9,5 +9,8 @@ namespace Keva.Node.Consensus;
 /// <param name="At">When this node heard it, in monotonic time.</param>
 public readonly record struct LogTime(long Told, TimeSpan At)
 {
+    /// <summary>A clock that differs this much from the leader's time is wrong. A time service keeps clocks much closer together.</summary>
+    internal static readonly TimeSpan Tolerance = TimeSpan.FromSeconds(5);
+
     public DateTimeOffset TimeAt(TimeSpan now) => DateTimeOffset.FromUnixTimeMilliseconds(Told) + (now - At);
 }

@@ -5,7 +5,8 @@ namespace Keva.Node.Remoting;
 /// </summary>
 internal static class OwnAbilities
 {
-    public const NodeAbilities All = NodeAbilities.AnonymousRights | NodeAbilities.StoreLimit;
+    public const NodeAbilities All =
+        NodeAbilities.AnonymousRights | NodeAbilities.StoreLimit | NodeAbilities.ClockReport | NodeAbilities.SpaceRebuild;
 
     /// <summary>Whether a node with these abilities can read reports of capacity, and refusals by a full store.</summary>
     public static bool KnowsStoreLimit(NodeAbilities? abilities) => abilities?.HasFlag(NodeAbilities.StoreLimit) == true;

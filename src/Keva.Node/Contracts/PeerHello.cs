@@ -80,6 +80,12 @@ public enum NodeAbilities : ulong
     /// <summary>The node has a limit on its data, and can read the refusal of a write that exceeds such a limit.</summary>
     StoreLimit = 2,
 
+    /// <summary>The node can read a follower's report that the follower's clock is wrong.</summary>
+    ClockReport = 4,
+
+    /// <summary>The node can describe its replica of a space, and start a new Raft group from that replica.</summary>
+    SpaceRebuild = 8,
+
     /// <summary>The abilities of the first release that had this enum. Later abilities are not included.</summary>
     Latest = AnonymousRights,
 }

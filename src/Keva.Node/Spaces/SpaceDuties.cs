@@ -21,6 +21,9 @@ internal sealed record SpacePicture(
     /// to transfer its leadership, and the next leader adds the member.
     /// </summary>
     public required IReadOnlySet<NodeId> Removed { get; init; }
+
+    /// <summary>Whether a member's clock is wrong. If such a member led, keys would expire too early or too late.</summary>
+    public Func<NodeId, bool> IsClockOff { get; init; } = static _ => false;
 }
 
 /// <summary>What the leader of a space does next.</summary>
@@ -71,6 +74,7 @@ internal static class SpaceDuties
                 : picture.PreferredLeader != picture.Self
                     && current.IsVoter(picture.PreferredLeader)
                     && picture.Serves(picture.PreferredLeader)
+                    && !picture.IsClockOff(picture.PreferredLeader)
                     ? new SpaceDuty.HandOver(picture.PreferredLeader)
                 : null;
         }
@@ -86,6 +90,7 @@ internal static class SpaceDuties
         var successor = current.Voters
             .Where(voter => voter != picture.Self && picture.Serves(voter))
             .OrderBy(voter => wanted.Find(voter) is null)
+            .ThenBy(picture.IsClockOff)
             .FirstOrDefault();
         if (!missing.IsEmpty || !unwanted.IsEmpty)
         {

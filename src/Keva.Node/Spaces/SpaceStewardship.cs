@@ -124,8 +124,11 @@ internal sealed class SpaceStewardship(SpaceReplicaSetup setup, SpaceChanged fir
 
     private void Lead()
     {
-        var picture =
-            new SpacePicture(self, Space, inForce.Configuration, inForce.IsCommitted, Serves, seen.PreferredLeader) { Removed = removed };
+        var picture = new SpacePicture(self, Space, inForce.Configuration, inForce.IsCommitted, Serves, seen.PreferredLeader)
+        {
+            Removed = removed,
+            IsClockOff = member => views.Current.FindMember(member)?.IsClockOff == true,
+        };
         var duty = isWriting ? null : SpaceDuties.Next(picture);
         looksInOrder = duty is SpaceDuty.HandOver && Space.IsSettled ? looksInOrder + 1 : 0;
         switch (duty)

@@ -34,6 +34,9 @@ public sealed record ConditionReport(Term Term, JournalCondition Journal, Immuta
     /// <summary>In group 0: the size of each of the sender's groups.</summary>
     internal ImmutableArray<GroupSize> Groups { get; init; } = [];
 
+    /// <summary>Whether the sender's clock differs by seconds from the leader's time.</summary>
+    internal bool IsClockOff { get; init; }
+
     /// <summary>How much of the sender's use belongs to its other groups.</summary>
     internal long OtherBytes => Math.Max(0, (Capacity?.UsedBytes ?? 0) - GroupBytes);
 }

@@ -90,7 +90,7 @@ internal sealed class FollowerTable(RaftState state)
         Majority.Count(state.Configuration, id => id == state.Self || (ByNode.TryGetValue(id, out var progress) && progress.IsActive))
             == VoteResult.Won;
 
-    /// <summary>Of the followers that can lead, returns the one with the most entries; null if there is none.</summary>
+    /// <summary>Of the followers that can lead, returns the one with the most entries, unless it is the last choice.</summary>
     public NodeId? BestSuccessor()
     {
         if (!state.CanPersist && !OthersCanElect())
@@ -104,13 +104,15 @@ internal sealed class FollowerTable(RaftState state)
         foreach (var (id, progress) in ByNode)
         {
             if (state.Configuration.IsVoter(id) && progress is { IsActive: true, CanPersist: true, State: not ReplicationState.Snapshot }
-                && (best is null || progress.MatchIndex > ByNode[best.Value].MatchIndex))
+                && (best is null || RankOf(id).CompareTo(RankOf(best.Value)) > 0))
             {
                 best = id;
             }
         }
 
         return best;
+
+        (bool, long) RankOf(NodeId id) => (!state.IsLastChoice(id), ByNode[id].MatchIndex.Value);
     }
 
     /// <summary>

@@ -61,7 +61,13 @@ public sealed class RaftActor : UntypedActor, IWithTimers
         this.collaborators = collaborators;
         options = setup.Options;
         var server = setup.Server;
-        var core = new RaftCore(options, setup.Self, server.HardState, server.Log, server.Configuration, setup.Random);
+        health = new HealthWatch(setup.Self);
+
+        // A new leader takes its time from its own clock, and keys expire by that time.
+        var core = new RaftCore(options, setup.Self, server.HardState, server.Log, server.Configuration, setup.Random)
+        {
+            IsLastChoice = health.IsClockOff,
+        };
         ports = new RaftActorPorts(collaborators, Self, OnChangeEnded);
         driver = new RaftDriver(setup.Group, options, core, ports.AsPorts(), server.Reset)
         {
@@ -76,7 +82,6 @@ public sealed class RaftActor : UntypedActor, IWithTimers
             options.TickInterval, options.SharesHeartbeats ? new TimeSpan(now.Ticks - (now.Ticks % options.TickInterval.Ticks)) : now);
         governor = new Governor(driver, setup.Membership, setup.Self, setup.DownAfter);
         standstill = new Standstill(setup.Clock, setup.Now, options.LeaseTime);
-        health = new HealthWatch(setup.Self);
 
         // Request ids start at a random number. Otherwise, after a restart, this node could mistake a late answer to an old request for the
         // answer to a new one.
@@ -429,6 +434,7 @@ public sealed class RaftActor : UntypedActor, IWithTimers
             setup.Now())
         {
             LogTime = driver.IsLeader ? admission.Clock.NowIn(core.Term) : 0,
+            WallClock = setup.Clock.GetUtcNow(),
             AddCapacity = admission.Capacity.AddTo,
         };
         admission.Capacity.Look(core.Configuration, driver.IsLeader, signs.Now);

@@ -173,9 +173,16 @@ internal sealed class WriteAdmission : IGatedLog
 
     public void Weigh(WeighWrites request) => ports.AskStore(request);
 
-    /// <summary>An older release drops a report with fields that it does not know, so it gets the report without the capacities.</summary>
-    public void SendReport(NodeId to, RaftMessage report) =>
+    /// <summary>An older release drops a report with fields that it does not know, so it gets the report without them.</summary>
+    public void SendReport(NodeId to, RaftMessage report)
+    {
+        if (report is ConditionReport condition && connected.GetValueOrDefault(to)?.Abilities.HasFlag(NodeAbilities.ClockReport) != true)
+        {
+            report = condition with { IsClockOff = false };
+        }
+
         ports.Send(to, setup.Group, KnowsStoreLimit(to) ? report : CapacityWatch.RemoveFrom(report));
+    }
 
     private bool KnowsStoreLimit(NodeId peer) => OwnAbilities.KnowsStoreLimit(connected.GetValueOrDefault(peer)?.Abilities);
 

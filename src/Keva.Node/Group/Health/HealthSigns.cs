@@ -29,6 +29,9 @@ internal sealed record HealthSigns(
     /// <summary>The time that this node stamps on new log commands, in milliseconds since 1970. Only set if this node leads.</summary>
     public long LogTime { get; init; }
 
+    /// <summary>The time of day on this node's clock; null if it need not be compared with the leader's time.</summary>
+    public DateTimeOffset? WallClock { get; init; }
+
     /// <summary>Adds the room for data to a report that this node is about to send.</summary>
     public Func<RaftMessage, RaftMessage> AddCapacity { get; init; } = static report => report;
 }

@@ -52,6 +52,9 @@ internal sealed class HealthWatch(NodeId self)
         }
     }
 
+    /// <summary>For a leader: whether the member has reported that its clock differs from this node's time.</summary>
+    public bool IsClockOff(NodeId member) => conditions.TryGetValue(member, out var last) && last.Report.IsClockOff;
+
     /// <summary>Reassesses the health of the members, and sends any reports that are due.</summary>
     /// <param name="signs">What this node knows.</param>
     /// <param name="send">Sends a report to a member. Reports may be lost.</param>
@@ -75,7 +78,10 @@ internal sealed class HealthWatch(NodeId self)
         Conclude(signs, told ?? Guess(signs), told is null ? NodeId.None : leader);
         if (!leader.IsNone)
         {
-            var condition = new ConditionReport(signs.DurableTerm, signs.Journal, [.. others.Where(id => !signs.IsConnected(id))]);
+            var condition = new ConditionReport(signs.DurableTerm, signs.Journal, [.. others.Where(id => !signs.IsConnected(id))])
+            {
+                IsClockOff = told is not null && (signs.WallClock - Time?.TimeAt(signs.Now))?.Duration() >= LogTime.Tolerance,
+            };
             SendIfDue(signs, signs.AddCapacity(condition), [leader], send);
         }
     }
@@ -180,7 +186,8 @@ internal sealed class HealthWatch(NodeId self)
     private static bool IsSame(RaftMessage one, RaftMessage other) => (one, other) switch
     {
         (ConditionReport left, ConditionReport right) =>
-            left.Journal == right.Journal && left.OutOfReach.SequenceEqual(right.OutOfReach) && IsAboutSameRoom(left, right),
+            left.Journal == right.Journal && left.IsClockOff == right.IsClockOff && left.OutOfReach.SequenceEqual(right.OutOfReach)
+            && IsAboutSameRoom(left, right),
         (HealthReport left, HealthReport right) =>
             left.Members.SequenceEqual(right.Members) && left.BrokenLinks.SequenceEqual(right.BrokenLinks)
             && left.Capacities.Select(LimitOf).SequenceEqual(right.Capacities.Select(LimitOf)),

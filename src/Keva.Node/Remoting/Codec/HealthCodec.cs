@@ -28,6 +28,7 @@ internal static class HealthCodec
             UsedBytes = message.Capacity?.UsedBytes ?? 0,
             MaxBytes = message.Capacity?.MaxBytes ?? 0,
             GroupBytes = message.GroupBytes,
+            ClockIsOff = message.IsClockOff,
             Groups = { message.Groups.Select(size => size.Group.Value) },
             GroupSizes = { message.Groups.Select(size => size.UsedBytes) },
         };
@@ -48,6 +49,7 @@ internal static class HealthCodec
         {
             Capacity = CapacityOf(wire.UsedBytes, wire.MaxBytes, ref checks),
             GroupBytes = wire.GroupBytes,
+            IsClockOff = wire.ClockIsOff,
             Groups = SizesOf(wire.Groups, wire.GroupSizes, ref checks),
         };
     }

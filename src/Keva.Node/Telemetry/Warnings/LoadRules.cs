@@ -116,8 +116,6 @@ internal sealed class ClockRule : IWarningRule
 /// <summary>Warns if the node's clock differs from the leader's time.</summary>
 internal sealed class ClockDifferenceRule : IWarningRule
 {
-    // A time service such as NTP normally keeps clocks much closer together than this.
-    private static readonly TimeSpan Tolerance = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
 
     private readonly Persistence persistence = new();
@@ -127,7 +125,7 @@ internal sealed class ClockDifferenceRule : IWarningRule
     public Finding? Judge(VitalSigns signs)
     {
         var difference = signs.WallClock - (signs.LogTime ?? signs.WallClock);
-        return persistence.Note(difference.Duration() >= Tolerance, signs.Now) < Patience
+        return persistence.Note(difference.Duration() >= Consensus.LogTime.Tolerance, signs.Now) < Patience
             ? null
             : new Finding(
                 string.Create(

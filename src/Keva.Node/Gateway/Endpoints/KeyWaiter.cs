@@ -11,7 +11,7 @@ internal sealed class KeyWaiter(IKeyValueStore store)
 
     /// <summary>
     /// Waits until the key differs from the state that the client knows, and returns the new state. If the wait times out, returns the
-    /// unchanged state.
+    /// state that the key has then.
     /// </summary>
     /// <param name="exchange">The request. Its headers contain the state that the client knows.</param>
     /// <param name="outcome">The present state of the key.</param>
@@ -44,16 +44,14 @@ internal sealed class KeyWaiter(IKeyValueStore store)
                 }
             }
             while (await HasChangedAsync(watch, key, patience.Token));
-
-            // The node has ended the watch, perhaps because the key was deleted together with very many others.
-            outcome = await store.GetAsync(key, outcome.Served) is { Error: null } latest ? latest : outcome;
         }
         catch (OperationCanceledException) when (!exchange.Aborted.IsCancellationRequested)
         {
-            // The wait has timed out. Return the key as it was.
+            // The wait has timed out, or the node is stopping.
         }
 
-        return outcome;
+        // A silent watch does not prove that the key is unchanged: this node may be cut off, or may have ended the watch. So read again.
+        return await store.GetAsync(key, outcome.Served);
     }
 
     private static async Task<bool> HasChangedAsync(Watching.KeyWatch watch, ReadOnlyMemory<byte> key, CancellationToken cancellation)

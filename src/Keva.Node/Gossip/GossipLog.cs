@@ -7,6 +7,11 @@ namespace Keva.Node.Gossip;
 /// <summary>Logs the important events of the gossip.</summary>
 internal sealed class GossipLog(ILogger logger, string ownName)
 {
+    private const int MaxRememberedConflicts = 64;
+
+    // The claimant repeats its claim until the dispute is settled. One line in the log is enough.
+    private readonly HashSet<(string Name, string Claimant)> conflicts = [];
+
     public static string WhyNameLost(string name, NameConflictLost lost) =>
         $"another gossip node is also called '{name}', and "
         + (lost.Answers == 0 ? "no node knows this one: " : $"{lost.Answers - lost.InFavour} of {lost.Answers} nodes know the other one: ")
@@ -19,7 +24,7 @@ internal sealed class GossipLog(ILogger logger, string ownName)
             case MemberChanged { Member: var member } change when !string.Equals(member.Name, ownName, StringComparison.Ordinal):
                 Report(change.Kind, member);
                 break;
-            case NameConflict conflict:
+            case NameConflict conflict when IsNews(conflict):
                 NodeLog.GossipNameConflict(logger, OneLine.Of(conflict.Name), conflict.Known.ToString(), conflict.Claimant.ToString());
                 break;
         }
@@ -42,8 +47,19 @@ internal sealed class GossipLog(ILogger logger, string ownName)
         }
     }
 
+    private bool IsNews(NameConflict conflict)
+    {
+        if (conflicts.Count == MaxRememberedConflicts)
+        {
+            conflicts.Clear();
+        }
+
+        return conflicts.Add((conflict.Name, conflict.Claimant.ToString()));
+    }
+
     private void Report(MemberEventKind kind, Member member)
     {
+        conflicts.Remove((member.Name, member.Address.ToString()));
         var (name, address) = (OneLine.Of(member.Name), member.Address.ToString());
         switch (kind)
         {

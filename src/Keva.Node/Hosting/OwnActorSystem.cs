@@ -16,6 +16,9 @@ namespace Keva.Node.Hosting;
 /// </summary>
 internal sealed class OwnActorSystem : IAsyncDisposable
 {
+    // While the actor system stops, Akka's loggers are gone, and Akka would print each closing connection with a stack trace.
+    private static readonly Config Quiet = ConfigurationFactory.ParseString("akka.stdout-loglevel = OFF");
+
     private readonly ServiceProvider services;
 
     private OwnActorSystem(ServiceProvider services) => (this.services, Actors) = (services, services.GetRequiredService<ActorSystem>());
@@ -46,7 +49,8 @@ internal sealed class OwnActorSystem : IAsyncDisposable
         .WithFallback(RemotingConfiguration.Hocon)
         .WithFallback(ActorClusterConfiguration.Common)
         .WithFallback(ActorClusterConfiguration.WithoutApplication)
-        .WithFallback(ActorSystemConfiguration.Of(settings));
+        .WithFallback(ActorSystemConfiguration.Of(settings))
+        .WithFallback(Quiet);
 
     public async ValueTask DisposeAsync()
     {

@@ -45,7 +45,7 @@ public sealed class NodeRemovedException(bool wasReady) : NodeEndException(
     (wasReady
         ? "this node was removed from its cluster"
         : "this node is no longer a member of its cluster: it left, it was removed, or another node took its place")
-    + "; to have it join again, start it with --join and an empty working directory")
+    + "; to have it join again, start it with --join. Keep its directory until 'keva cluster status' shows that all spaces are healthy")
 {
     public NodeRemovedException()
         : this(wasReady: true)

@@ -86,7 +86,7 @@ public sealed class MembershipActor : ReceiveActor, IWithTimers
         Receive<ConfigurationInForce>(OnConfiguration);
         Receive<AdmissionSaved>(message => message.Require());
         Receive<RemovalDue>(_ => members.OnRemovalDue());
-        Receive<MembershipHasEnded>(_ => members.OnMembershipEnded());
+        Receive<MembershipHasEnded>(_ => OnMembershipEnded());
         Receive<LeaveCluster>(_ => leaving.Add(Sender, members.IsNamed ? consensus : null));
         Receive<ConfigurationChangeEnded>(leaving.OnRemovalEnded);
         Receive<GossipLeft>(_ => leaving.OnLeft());
@@ -213,6 +213,12 @@ public sealed class MembershipActor : ReceiveActor, IWithTimers
         actorCluster.OnConfiguration(message);
         TellOwnTags();
         KeepToCluster();
+    }
+
+    private void OnMembershipEnded()
+    {
+        members.OnMembershipEnded();
+        TellOwnTags();
     }
 
     private void OnActorCluster(ActorClusterSeen message)

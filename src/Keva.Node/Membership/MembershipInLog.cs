@@ -46,7 +46,7 @@ internal sealed class MembershipInLog(MembershipActorSetup setup, NodeId node, L
         own.OnConfiguration(message.Configuration, message.IsCommitted);
         if (own.IsAdmitted != wasAdmitted)
         {
-            setup.Identities.SetAdmitted(own.IsAdmitted, problem => self.Tell(new AdmissionSaved(problem), ActorRefs.NoSender));
+            SaveAdmission();
         }
 
         if (own.HasEnded && !leaving.IsLeaving)
@@ -60,7 +60,18 @@ internal sealed class MembershipInLog(MembershipActorSetup setup, NodeId node, L
     public void OnRemovalDue() => StopIf(own.HasEnded);
 
     /// <summary>The leader says that this node is not a member.</summary>
-    public void OnMembershipEnded() => StopIf(own.CanHaveEndedUnseen);
+    public void OnMembershipEnded()
+    {
+        if (!setup.Views.WasReady && !leaving.IsLeaving && own.TryJoinAgain())
+        {
+            SaveAdmission();
+        }
+
+        StopIf(own.CanHaveEndedUnseen);
+    }
+
+    private void SaveAdmission() =>
+        setup.Identities.SetAdmitted(own.IsAdmitted, problem => self.Tell(new AdmissionSaved(problem), ActorRefs.NoSender));
 
     private void StopIf(bool isRemoved)
     {

@@ -13,6 +13,7 @@ internal sealed class OwnMembership(NodeId self, bool isToldToJoin)
 {
     private bool isCommitted;
     private bool wasNamed;
+    private bool beganAsMember;
 
     /// <summary>Whether any committed Raft configuration has contained this node since the node last asked to join.</summary>
     public bool IsAdmitted { get; private set; }
@@ -32,8 +33,23 @@ internal sealed class OwnMembership(NodeId self, bool isToldToJoin)
     /// </summary>
     public bool CanHaveEndedUnseen => IsAdmitted && (IsNamed || (wasNamed ? !isCommitted : !isToldToJoin));
 
+    /// <summary>
+    /// Called when the leader says that this node is not a member, and the node has not served since its start. If the node was removed
+    /// while it was down and is now told to join, it asks to join with the data that it has. Returns whether it does.
+    /// </summary>
+    public bool TryJoinAgain()
+    {
+        if (!isToldToJoin || !beganAsMember || !CanHaveEndedUnseen)
+        {
+            return false;
+        }
+
+        (IsAdmitted, wasNamed, beganAsMember) = (false, false, false);
+        return true;
+    }
+
     /// <param name="isAdmitted">Whether the node was a member, as stored on its disk.</param>
-    public void Begin(bool isAdmitted) => IsAdmitted = isAdmitted;
+    public void Begin(bool isAdmitted) => IsAdmitted = beganAsMember = isAdmitted;
 
     /// <summary>Called when a new Raft configuration has taken effect, or when the current one has been committed.</summary>
     public void OnConfiguration(ClusterConfiguration configuration, bool committed)

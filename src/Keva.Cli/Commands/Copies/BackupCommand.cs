@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
+using System.Net.Sockets;
 using Keva.Cli.Files;
 using Keva.Client.Operations;
 using Keva.Client.Requests;
@@ -46,10 +47,12 @@ internal static class BackupCommand
                 ? RunAsync(path, node.OutputOf(parsed), (target, stop) => CopyAsync(stopped, target, stop), cancellation)
                 : node.RunAsync(
                     parsed,
-                    (connection, output) =>
+                    async (connection, output) =>
                     {
+                        // Learn the other members first, because this node may be unable to send a backup.
+                        await connection.CheckAsync(cancellation);
                         var nodes = connection.ForCluster(KevaOperations.BackupPatience, asksOnce: true);
-                        return RunAsync(path, output, (target, stop) => CopyAsync(nodes, target, stop), cancellation);
+                        return await RunAsync(path, output, (target, stop) => CopyAsync(nodes, target, stop), cancellation);
                     },
                     KevaOperations.BackupPatience);
         });
@@ -117,7 +120,7 @@ internal static class BackupCommand
                 await using var content = await response.Content.ReadAsStreamAsync(cancellation);
                 return await CopyAsync(content, file.Content, cancellation);
             }
-            catch (Exception exception) when (exception is HttpIOException or HttpRequestException)
+            catch (Exception exception) when (exception is HttpIOException or HttpRequestException or IOException { InnerException: SocketException })
             {
                 var isForgotten = file.TryBeginAgain();
                 if (!isForgotten || left == 1)

@@ -15,6 +15,9 @@ internal static class SpaceTargets
         {
             Covers = ["SpaceRequests.Decode", "CommandCodec.TryReadCommand"],
             Tries = 20_000,
+
+            // An empty key takes two bytes in a request, and becomes an object in a list that grows by doubling.
+            Limits = new FuzzLimits { BytesPerByte = 128 },
         },
         new FuzzTarget(
             "space answer", ReadAnswer, () => [.. SpaceRequestsTests.Answers.Select(answer => SpaceRequests.EncodeAnswer(answer, default))])

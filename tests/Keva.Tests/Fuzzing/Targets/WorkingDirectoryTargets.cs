@@ -27,6 +27,9 @@ internal static class WorkingDirectoryTargets
             Covers = ["NodeIdentityFile.Decode"],
             Tokens = [.. IdentityTokens.Select(Encoding.UTF8.GetBytes)],
             Repair = RepairIdentity,
+
+            // The JSON reader keeps a row for each token, and a token can be as short as one byte.
+            Limits = new FuzzLimits { BytesPerByte = 128 },
         },
         new FuzzTarget("journal tail tail", ReadWitness, WitnessCorpus)
         {

@@ -81,8 +81,9 @@ internal sealed record PemFile(string Setting, string Path, byte[] Bytes)
             algorithm.ImportFromPem(key);
             return true;
         }
-        catch (Exception exception) when (exception is CryptographicException or ArgumentException)
+        catch (Exception exception) when (exception is CryptographicException or ArgumentException or PlatformNotSupportedException)
         {
+            // .NET reports an unknown elliptic curve as a lack of the platform.
             return false;
         }
     }

@@ -68,6 +68,9 @@ public sealed class UnusableCertificateTests
         ["damaged"] = (
             Text(Key.Replace("MIG", "MIF", StringComparison.Ordinal)),
             "the PRIVATE KEY in it is damaged, or of a kind that .NET does not know"),
+        ["an unknown curve"] = (
+            Text(Key.Replace("CCqGSM49AwEH", "CCqGSM49AwF/", StringComparison.Ordinal)),
+            "the PRIVATE KEY in it is damaged, or of a kind that .NET does not know"),
 
         // The example of RFC 8410.
         ["Ed25519"] = (

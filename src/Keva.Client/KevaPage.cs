@@ -29,6 +29,9 @@ public sealed record KevaRange
     /// <summary>Replaces <see cref="After"/> if the previous page has ended with a key that is not UTF-8.</summary>
     internal byte[]? AfterBytes { get; init; }
 
+    /// <summary>Whether to leave out the spaces that do not serve, instead of failing.</summary>
+    internal bool SkipsUnavailable { get; init; }
+
     internal KevaRange Following(KevaPage page) => this with { After = page.Next, AfterBytes = page.NextBytes };
 }
 
@@ -41,6 +44,9 @@ public sealed record KevaPage(IReadOnlyList<KevaKey> Keys, IReadOnlyList<string>
 {
     /// <summary>The exact value of <see cref="Next"/>, if it is not UTF-8.</summary>
     internal byte[]? NextBytes { get; init; }
+
+    /// <summary>The spaces that were left out because of <see cref="KevaRange.SkipsUnavailable"/>; null if there are none.</summary>
+    internal IReadOnlyList<string>? Skipped { get; init; }
 }
 
 /// <summary>A key in a list.</summary>

@@ -48,6 +48,9 @@ public sealed class RaftCore : IRoleChanges
     /// <summary>The latest configuration in the log. It is in effect, whether or not it is committed (§4.1).</summary>
     public ClusterConfiguration Configuration => state.Configuration;
 
+    /// <summary>The configuration that was in effect at the start of the log.</summary>
+    internal ClusterConfiguration StartConfiguration => state.Configurations.AsOf(state.Log.Start.Index);
+
     /// <summary>Whether <see cref="Configuration"/> is an entry of the log. The first configuration of a cluster is not.</summary>
     public bool IsConfigurationInLog => state.IsConfigurationInLog;
 

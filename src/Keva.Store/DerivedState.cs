@@ -82,6 +82,10 @@ internal sealed class DerivedState
         {
             Spaces = change > 0 ? Spaces.With(Space.Of(record)) : Spaces.Without(SystemKeys.PrefixOfSpace(key));
         }
+        else if (SystemKeys.IsSeed(key))
+        {
+            Spaces = change > 0 ? Spaces.With(SpaceSeed.Of(record)) : Spaces.Without(SpaceSeed.Of(record));
+        }
         else if (SystemKeys.IsLeavingMember(key, out var node))
         {
             Spaces = Spaces.WithLeaving(change > 0 ? Spaces.Leaving.Add(node) : Spaces.Leaving.Remove(node));

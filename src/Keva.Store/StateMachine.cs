@@ -256,6 +256,9 @@ public sealed class StateMachine
         StoreInvariant.Check(scanned.At(Revision) == StateHash, "the state hash is the hash of the content");
     }
 
+    /// <summary>The hash that the same records would have in a state with another revision.</summary>
+    internal UInt128 HashAt(long revision) => table.Derived.HashAt(revision);
+
     /// <inheritdoc cref="RecordTable.FirstOf"/>
     internal KeyValueRecord FirstOf(ReadOnlySpan<byte> prefix) => table.FirstOf(prefix);
 

@@ -15,6 +15,7 @@ namespace Keva.Store;
 /// ff 'h' | …                                                 only in checkpoints: a <see cref="Checkpoints.ChangeRecord"/>
 /// ff 'm' | node : uint64                                     a member that is about to leave, and gets no replicas of spaces; no value
 /// ff 'k' | name                                              a token, as the gateway writes it; an empty name means tokens are required
+/// ff 'o' | prefix                                            a <see cref="SpaceSeed"/>: where the data of a space comes from
 /// ff 'p' | prefix                                            a <see cref="Space"/>; with no prefix: the last group number used, uint32
 /// ff 't'                                                     the last term, int64, in which the store renewed all sessions
 /// </code>
@@ -92,6 +93,10 @@ public static class SystemKeys
         node = isMember ? BinaryPrimitives.ReadUInt64BigEndian(key[PrefixSize..]) : 0;
         return isMember;
     }
+
+    internal static byte[] Seed(ReadOnlySpan<byte> prefix) => [Mark, (byte)'o', .. prefix];
+
+    internal static bool IsSeed(ReadOnlySpan<byte> key) => key is [Mark, (byte)'o', _, ..];
 
     internal static bool IsSpace(ReadOnlySpan<byte> key) => key.Length > PrefixSize && key.StartsWith(Spaces.Span);
 

@@ -119,6 +119,8 @@ public sealed class SpaceBackupTests(ITestOutputHelper output) : IDisposable
         Assert.True(restore.ExitCode == 0, restore.Errors);
         cluster.StartAll();
         await cluster.WaitUntilReadyAsync();
+        Assert.Equal(Spaces, (await node.SpacesAsync()).Select(space => space.GetProperty("prefix").GetString()));
+
         var keys = (await node.Client.SendAsync(HttpMethod.Get, "/v1/storage/keys")).Json.GetProperty("keys").EnumerateArray().ToArray();
         return [.. keys
             .Where((key, i) => key.GetProperty("size").GetInt32() == LengthOf(i))

@@ -46,29 +46,18 @@ public sealed class SpaceRecoverTests(ITestOutputHelper output) : IDisposable
             .ToHashSet(StringComparer.Ordinal);
 
         var first = looks.MaxBy(one => (one.Look.GetProperty("last_term").GetInt64(), one.Look.GetProperty("last_index").GetInt64())).Node;
-        var own = (await RecoverAsync(first, expected: 0, "--yes")).GetProperty("spaces_backup").GetString();
+        var recovered = await RecoverAsync(first, expected: 0, "--yes");
+        var own = recovered.GetProperty("spaces_backup").GetString();
         Assert.Equal(await KeysAsync(backups.Single(backup => backup.Node == first).File), await KeysAsync(own!));
-        var replicas = Directory.GetFiles(first.DataDirectory, "space-*.db")
-            .Select(path => (Path: path, Content: File.ReadAllBytes(path)))
-            .ToArray();
-        await StartAgainAsync(cluster, first);
-        foreach (var space in Spaces)
-        {
-            Assert.Equal(204, (int)(await first.Client.GetAsync($"{space}0")).Status);
-            await CreateSpaceAsync(first, space);
-            var newest = looks.MaxBy(one => PlaceOf(one.Look, space)).Node;
-            var restored = await first.OperateAsync("restore", backups.Single(backup => backup.Node == newest).File, "--space", space);
-            Assert.True(restored.ExitCode == 0, restored.Errors);
-            output.WriteLine($"{space} from {newest.Name}: {restored.Output}");
-        }
+        await StartAgainAsync(cluster, first, survivors.Single(node => node != first), recovered.GetProperty("new_cluster").GetString()!);
+        output.WriteLine(await first.DoAsync("space", "rebuild", "--yes"));
+        await first.WaitForWholeSpacesAsync();
 
         var all = place.Sub("after.backup");
         Assert.Equal(0, (await first.OperateAsync("backup", all)).ExitCode);
         var present = await KeysAsync(all);
         Assert.Empty(acknowledged.Where(survived.Contains).Except(present, StringComparer.Ordinal));
         Assert.All(Spaces.Append("k"), prefix => Assert.Contains(present, key => key.StartsWith(prefix, StringComparison.Ordinal)));
-        Assert.NotEmpty(replicas);
-        Assert.All(replicas, replica => Assert.Equal(replica.Content, File.ReadAllBytes(replica.Path)));
         output.WriteLine($"{acknowledged.Count} writes were acknowledged, {survived.Count} keys survived, {present.Length} are there");
     }
 
@@ -176,24 +165,13 @@ public sealed class SpaceRecoverTests(ITestOutputHelper output) : IDisposable
         return document.RootElement.Clone();
     }
 
-    /// <summary>How new the survivor's replica of the space is.</summary>
-    private static (long Group, long Term, long Index) PlaceOf(JsonElement look, string prefix)
-    {
-        var space = look.GetProperty("spaces").EnumerateArray().Single(space => space.GetProperty("prefix").GetString() == prefix);
-        return space.GetProperty("last_term").ValueKind == JsonValueKind.Null
-            ? default
-            : (
-                space.GetProperty("group").GetInt64(),
-                space.GetProperty("last_term").GetInt64(),
-                space.GetProperty("last_index").GetInt64());
-    }
-
-    /// <summary>Starts the recovered node, and two others with empty directories.</summary>
-    private static async Task StartAgainAsync(ClusterUnderTest cluster, NodeUnderTest first)
+    /// <summary>Starts the recovered node, the other survivor with its replicas, and a node with an empty directory.</summary>
+    private static async Task StartAgainAsync(ClusterUnderTest cluster, NodeUnderTest first, NodeUnderTest second, string newCluster)
     {
         first.Start();
         await first.WaitUntilReadyAsync();
-        NodeUnderTest[] nodes = [first, .. cluster.Nodes.Where(node => !Directory.Exists(node.DataDirectory)).Take(2)];
+        await RecoverAsync(second, expected: 0, "--into", newCluster, "--yes");
+        NodeUnderTest[] nodes = [first, second, cluster.Nodes.First(node => !Directory.Exists(node.DataDirectory))];
         foreach (var node in nodes[1..])
         {
             node.Seeds = [first.PeerAddress];
@@ -202,7 +180,13 @@ public sealed class SpaceRecoverTests(ITestOutputHelper output) : IDisposable
         }
 
         await nodes.WaitForMembersAsync(nodes, voters: 3);
+        await first.WriteToAllAsync(await SpacesWithMajorityAsync(first));
     }
+
+    /// <summary>The spaces of which both survivors have a replica. They need no rebuild.</summary>
+    private static async Task<IEnumerable<string>> SpacesWithMajorityAsync(NodeUnderTest node) => (await node.SpacesAsync())
+        .Where(space => !space.TryGetProperty("removed", out var removed) || removed.GetArrayLength() < 2)
+        .Select(space => space.GetProperty("prefix").GetString()!);
 
     private static async Task<string[]> KeysAsync(string file)
     {
@@ -214,7 +198,7 @@ public sealed class SpaceRecoverTests(ITestOutputHelper output) : IDisposable
         {
             foreach (var record in records)
             {
-                Assert.True(record.Key.SequenceEqual(record.Value));
+                Assert.True(record.Key.EndsWith("probe"u8) || record.Key.SequenceEqual(record.Value));
                 keys.Add(Encoding.UTF8.GetString(record.Key));
             }
         }

@@ -12,7 +12,7 @@ public sealed class SpaceRestoreTests(ITestOutputHelper output) : IDisposable
     public void Dispose() => place.Dispose();
 
     [Fact]
-    public async Task The_keys_of_one_space_return_with_their_times_to_live_and_those_of_others_do_not()
+    public async Task The_keys_of_one_space_return_with_their_revisions_and_times_to_live_and_those_of_others_do_not()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
         var node = cluster.Nodes[0];
@@ -25,6 +25,7 @@ public sealed class SpaceRestoreTests(ITestOutputHelper output) : IDisposable
         Assert.True((await node.Client.SetAsync("cache/bytes", [0xff, 0, 1])).IsSuccess);
         Assert.True((await node.Client.SendAsync(HttpMethod.Put, "/v1/storage/key/cache/ends?ttl=1h", [])).IsSuccess);
         Assert.True((await node.Client.SendAsync(HttpMethod.Put, "/v1/storage/key/cache/ended?ttl=1ms", [])).IsSuccess);
+        var revision = (await node.Client.GetAsync("cache/a")).TaggedRevision;
         var file = await BackUpAsync(node);
         await EmptyAsync(node, "c");
         await AssertRefusedAsync(4, "keva space create cache/", "restore", file, "--space", "cache/", "--address", node.Url);
@@ -35,6 +36,7 @@ public sealed class SpaceRestoreTests(ITestOutputHelper output) : IDisposable
         Assert.StartsWith("cache/ has 4 keys as they were at revision ", restored.Output, StringComparison.Ordinal);
         Assert.Equal(["cache/a", "cache/bytes", "cache/ends", "cache/ключ", "other"], await KeysAsync(node));
         Assert.Equal("value of cache/ключ", (await node.Client.GetAsync("cache/ключ")).Text);
+        Assert.Equal(revision, (await node.Client.GetAsync("cache/a")).TaggedRevision);
         Assert.Equal([0xff, 0, 1], (await node.Client.GetAsync("cache/bytes")).Body);
         Assert.InRange(
             int.Parse((await node.Client.GetAsync("cache/ends")).Headers["Keva-Ttl"], CultureInfo.InvariantCulture), 3_300, 3_600);
@@ -80,11 +82,15 @@ public sealed class SpaceRestoreTests(ITestOutputHelper output) : IDisposable
 
         await using (var killed = KevaProcess.Start(["restore", file, "--space", "bulk/", "--address", node.Url]))
         {
-            await Eventually.BecomesTrueAsync(async () => (await KeysAsync(node)).Length > 0, "a part of the keys is restored");
+            await Eventually.BecomesTrueAsync(
+                async () => (await node.SpacesAsync()).Any(space => space.TryGetProperty("restoring", out _)) || killed.HasExited,
+                "the restore has begun");
             await killed.KillAsync();
         }
 
-        output.WriteLine($"{(await KeysAsync(node)).Length} keys of the first thousand were there when the restore was killed");
+        // The restore may have been quick enough to end. In no case does a client see a part of the keys.
+        var listed = await node.Client.SendAsync(HttpMethod.Get, "/v1/storage/keys?limit=1000");
+        Assert.True(!listed.IsSuccess || listed.Json.GetProperty("keys").GetArrayLength() == 1000, listed.Text);
         Assert.StartsWith($"bulk/ has {count} keys", (await RestoreAsync(node, file, "bulk/")).Output, StringComparison.Ordinal);
         Assert.Equal(
             count,

@@ -195,8 +195,7 @@ public sealed class SpaceTests(ITestOutputHelper output)
     private static async Task<string[]> MembersAsync(NodeUnderTest node) => MembersOf((await SpacesAsync(node))[0]);
 
     /// <summary>Has the node leave, which first waits until its replicas are elsewhere.</summary>
-    private static Task LeaveAsync(NodeUnderTest node) => Eventually.BecomesTrueAsync(
-        async () => (await node.OperateAsync("cluster", "leave")).ExitCode == 0, $"{node.Name} has left");
+    private static Task<string> LeaveAsync(NodeUnderTest node) => node.DoAsync("cluster", "leave");
 
     private static Task<NodeUnderTest> LeaderOfSpaceAsync(ClusterUnderTest cluster) => Eventually.ResultOfAsync(
         async () =>

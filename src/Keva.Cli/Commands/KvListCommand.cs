@@ -36,7 +36,8 @@ internal static class KvListCommand
             CustomParser = ParseLimit,
         };
         var stale = new Option<bool>("--stale") { Description = "list the node's local copy, which may be out of date; needs no leader" };
-        var list = new Command("list", Description) { prefix, values, limit, stale };
+        var skip = new Option<bool>("--skip-unavailable") { Description = "leave out the spaces that do not serve, and name them" };
+        var list = new Command("list", Description) { prefix, values, limit, stale, skip };
         list.SetAction((parsed, cancellation) => node.RunAsync(parsed, async (connection, output) =>
         {
             var range = new KevaRange
@@ -44,6 +45,7 @@ internal static class KvListCommand
                 Prefix = parsed.GetValue(prefix) ?? "",
                 WithValues = parsed.GetValue(values),
                 Consistency = parsed.GetValue(stale) ? KevaConsistency.Stale : KevaConsistency.Linearizable,
+                SkipsUnavailable = parsed.GetValue(skip),
             };
             var pages = ReadAsync(
                 connection.Keys, range, parsed.GetResult(limit) is null ? int.MaxValue : parsed.GetValue(limit), cancellation);
@@ -60,9 +62,15 @@ internal static class KvListCommand
     private static async IAsyncEnumerable<IReadOnlyList<KevaKey>> ReadAsync(
         KevaClient client, KevaRange range, int most, [EnumeratorCancellation] CancellationToken cancellation)
     {
+        var skipped = new HashSet<string>();
         do
         {
             var page = await client.ListPageAsync(range with { Limit = Math.Min(most, range.Limit) }, cancellation);
+            foreach (var space in page.Skipped?.Where(skipped.Add) ?? [])
+            {
+                Terminal.Error($"the list lacks the keys of the space '{Terminal.OneLine(space)}', which does not serve");
+            }
+
             yield return page.Keys;
             most -= page.Keys.Count;
             range = range.Following(page);

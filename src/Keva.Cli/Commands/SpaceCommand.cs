@@ -1,5 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
+using Keva.Cli.Commands.Spaces;
+using Keva.Client;
 using Keva.Client.Operations;
 using Spectre.Console;
 
@@ -34,7 +36,7 @@ internal static class SpaceCommand
     private const string MoveDescription = """
         Moves a replica of a space to another node, and waits until the move is complete. The space keeps serving, but a request through
         the old node may time out. The cluster moves replicas automatically when nodes join or leave, so use this command only to take load
-        off a node.
+        off a node. With --cancel, the command undoes the move that is under way.
 
         Example:
           keva space move cache/ --from host1 --to host4
@@ -43,14 +45,12 @@ internal static class SpaceCommand
     private const string DeleteDescription = """
         Deletes a space. If the space has keys, the command needs --yes, and deletes the keys too.
 
-        If most nodes of the space are lost for good, add --force. The command then also deletes the surviving replicas. To save the keys in
-        these replicas, first stop a node that has one, and back it up: keva backup FILE --working-directory DIRECTORY
+        If most nodes of the space are lost for good, add --force. The command then also deletes the surviving replicas. To keep their keys,
+        use 'keva space rebuild' instead.
 
         Example:
           keva space delete cache/ --yes
         """;
-
-    private static readonly TimeSpan BetweenLooks = TimeSpan.FromMilliseconds(250);
 
     public static Command Create()
     {
@@ -59,6 +59,7 @@ internal static class SpaceCommand
         command.Subcommands.Add(CreateList());
         command.Subcommands.Add(CreateShow());
         command.Subcommands.Add(CreateMove());
+        command.Subcommands.Add(SpaceRebuildCommand.Create());
         command.Subcommands.Add(CreateDelete());
         return command;
     }
@@ -81,7 +82,7 @@ internal static class SpaceCommand
             var spaces = await connection.Keys.Operations.GetSpacesAsync(cancellation);
             output.Show(
                 new { spaces },
-                () => string.Join('\n', spaces.Select(space => $"{space.Prefix}  {string.Join(' ', space.Members)}")),
+                () => string.Join('\n', spaces.Select(space => $"{space.Prefix}  {string.Join(' ', MembersOf(space))}")),
                 () => TableOf(spaces));
             return ExitCode.Ok;
         }));
@@ -101,32 +102,44 @@ internal static class SpaceCommand
 
     private static Command CreateMove()
     {
-        var from = new Option<string>("--from") { Description = "the node that gives up its replica", Required = true };
-        var to = new Option<string>("--to") { Description = "the node that gets the replica", Required = true };
+        var from = new Option<string?>("--from") { Description = "the node that gives up its replica" };
+        var to = new Option<string?>("--to") { Description = "the node that gets the replica" };
+        var cancel = new Option<bool>("--cancel") { Description = "undo the move that is under way" };
         from.CompletionSources.Add(MemberNames.Known);
         to.CompletionSources.Add(MemberNames.Known);
-        return OfOne("move", MoveDescription, [from, to], async (parsed, prefix, connection, output, cancellation) =>
+        var move = OfOne("move", MoveDescription, [from, to, cancel], async (parsed, prefix, connection, output, cancellation) =>
         {
-            var space = await connection.Keys.Operations.MoveSpaceAsync(prefix, parsed.GetValue(from)!, parsed.GetValue(to)!, cancellation);
-            if (space is null)
+            var (spaces, target) = (new SpaceClient(connection), parsed.GetValue(to));
+            var begun = target is null
+                ? await spaces.CancelMoveAsync(prefix, cancellation)
+                : await connection.Keys.Operations.MoveSpaceAsync(prefix, parsed.GetValue(from)!, target, cancellation);
+            if (begun is null)
             {
                 return FailWithout(prefix);
             }
 
-            while (space is { MovingTo: not null })
-            {
-                await Task.Delay(BetweenLooks, cancellation);
-                space = await FindAsync(connection, prefix, cancellation);
-            }
-
-            if (space is null)
+            if (await spaces.AwaitAsync(prefix, now => now.MovingTo is null, "moving", cancellation) is not { } space)
             {
                 return Fail($"somebody has deleted the space '{prefix}' meanwhile", ExitCode.NotFound);
+            }
+
+            if (target is not null && !space.Members.Contains(target))
+            {
+                return Fail($"the move was undone, perhaps because {target} has failed; {prefix} is on {string.Join(", ", space.Members)}");
             }
 
             output.Show(space, $"{space.Prefix} is on {string.Join(", ", space.Members)}");
             return ExitCode.Ok;
         });
+        move.Validators.Add(result =>
+        {
+            var given = new[] { from, to }.Count(option => result.GetResult(option) is not null);
+            if (given != (result.GetResult(cancel) is { Implicit: false } ? 0 : 2))
+            {
+                result.AddError("give both --from and --to, or only --cancel");
+            }
+        });
+        return move;
     }
 
     private static Command CreateDelete()
@@ -138,14 +151,10 @@ internal static class SpaceCommand
         };
         return OfOne("delete", DeleteDescription, [yes, force], async (parsed, prefix, connection, output, cancellation) =>
         {
-            // Without a leader, a replica does not know whether its last entries are committed, and may wrongly report no keys. So --force
-            // always needs --yes, whatever the key count is.
             var isForced = parsed.GetValue(force);
-            if (!parsed.GetValue(yes) && await FindAsync(connection, prefix, cancellation) is { } space && (isForced || space.Keys != 0))
+            if (!parsed.GetValue(yes) && await FindAsync(connection, prefix, cancellation) is { } space
+                && (isForced ? "may have keys" : await DescribeKeysAsync(connection, space, cancellation)) is { } keys)
             {
-                var keys = space.Keys is { } count && !isForced
-                    ? string.Create(CultureInfo.InvariantCulture, $"has {count:n0} {(count == 1 ? "key" : "keys")}")
-                    : "may have keys";
                 return Fail($"'{prefix}' {keys}, which would be deleted with it; nothing was done. To delete the space anyway, add --yes");
             }
 
@@ -157,6 +166,25 @@ internal static class SpaceCommand
             output.Done("deleted", $"{prefix} is no longer a space");
             return ExitCode.Ok;
         });
+    }
+
+    /// <summary>Returns null only if a linearizable read finds no key, because the count of a replica may be out of date.</summary>
+    private static async Task<string?> DescribeKeysAsync(NodeConnection connection, KevaSpace space, CancellationToken cancellation)
+    {
+        if (space.Keys is > 0 and var count)
+        {
+            return string.Create(CultureInfo.InvariantCulture, $"has {count:n0} {(count == 1 ? "key" : "keys")}");
+        }
+
+        try
+        {
+            var page = await connection.Keys.ListPageAsync(new KevaRange { Prefix = space.Prefix, Limit = 1 }, cancellation);
+            return page.Keys.Count == 0 ? null : "has keys";
+        }
+        catch (KevaException)
+        {
+            return "may have keys";
+        }
     }
 
     private static Command OfOne(
@@ -191,13 +219,21 @@ internal static class SpaceCommand
     internal static Task<KevaSpace?> FindAsync(NodeConnection connection, string prefix, CancellationToken cancellation) =>
         connection.Keys.Operations.GetSpaceAsync(prefix, cancellation);
 
+    private static IEnumerable<string> MembersOf(KevaSpace space) =>
+        space.Members.Select(member => space.Removed.Contains(member) ? $"{member}(removed)" : member);
+
     private static IEnumerable<(string Name, string Value)> LinesOf(KevaSpace space)
     {
         yield return ("prefix", space.Prefix);
-        yield return ("members", string.Join(", ", space.Members));
+        yield return ("members", string.Join(", ", MembersOf(space)));
         yield return ("leader", space.Leader ?? "nobody");
-        yield return ("holds", space.Keys is null ? "not known: no member answers" : $"{space.Keys:n0} keys, {space.Bytes:n0} bytes");
+        yield return ("holds", space.Keys is null ? "not known" : $"{space.Keys:n0} keys, {space.Bytes:n0} bytes");
         yield return ("health", space.Health.Sentence);
+        foreach (var problem in space.Health.Problems)
+        {
+            yield return ("problem", problem);
+        }
+
         if (space.MovingTo is { } next)
         {
             yield return ("moving to", string.Join(", ", next));
@@ -212,9 +248,12 @@ internal static class SpaceCommand
     private static Table TableOf(IEnumerable<KevaSpace> spaces)
     {
         var table = TerminalTable.Create("prefix", "members", "leader", "keys", "bytes", "health");
+
+        // If no column may wrap, a narrow terminal gets a table without the short columns.
+        table.Columns[1].NoWrap = table.Columns[^1].NoWrap = false;
         foreach (var space in spaces)
         {
-            var members = string.Join(", ", space.Members) + (space.MovingTo is { } next ? $" → {string.Join(", ", next)}" : "");
+            var members = string.Join(", ", MembersOf(space)) + (space.MovingTo is { } next ? $" → {string.Join(", ", next)}" : "");
             table.AddRow(
                 new Text(space.Prefix),
                 new Text(members),

@@ -42,6 +42,8 @@ internal sealed record PageMessage(long Revision, IReadOnlyList<KeyMessage> Keys
     public string? Next { get; init; }
 
     public byte[]? Next64 { get; init; }
+
+    public IReadOnlyList<string>? Skipped { get; init; }
 }
 
 internal sealed record ConditionMessage(string Key) : ValueMessage

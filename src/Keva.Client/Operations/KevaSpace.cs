@@ -10,6 +10,17 @@ public sealed record KevaSpace(string Prefix, IReadOnlyList<string> Members)
     /// <summary>The nodes that will have a replica when the current move has finished; null if no replica is moving.</summary>
     public IReadOnlyList<string>? MovingTo { get; init; }
 
+    /// <summary>Those <see cref="Members"/> that are no longer in the cluster. A new node with the same name lacks the replica.</summary>
+    public IReadOnlyList<string> Removed { get; init => field = value ?? []; } = [];
+
+    /// <summary>Whether so many members were removed that the space serves again only after it is rebuilt or restored.</summary>
+    [JsonPropertyName("lost")]
+    public bool IsLost { get; init; }
+
+    /// <summary>Whether the space waits for its keys from a backup or a surviving replica. It serves nothing until then.</summary>
+    [JsonPropertyName("restoring")]
+    public bool IsRestoring { get; init; }
+
     /// <summary>Whether the space is being deleted.</summary>
     [JsonPropertyName("ending")]
     public bool IsEnding { get; init; }
@@ -17,10 +28,10 @@ public sealed record KevaSpace(string Prefix, IReadOnlyList<string> Members)
     /// <summary>The name of the space's leader; null if there is no leader, or if no node with a replica answers.</summary>
     public string? Leader { get; init; }
 
-    /// <summary>How many keys the space has; null if no member answers.</summary>
+    /// <summary>How many keys the space has; null if no member is known to be up to date.</summary>
     public long? Keys { get; init; }
 
-    /// <summary>The total size of the space's keys and values, in bytes; null if no member answers.</summary>
+    /// <summary>The total size of the space's keys and values, in bytes; null if <see cref="Keys"/> is null.</summary>
     public long? Bytes { get; init; }
 
     /// <summary>The health of the members, and how many failures the space survives.</summary>

@@ -12,7 +12,11 @@ internal static class Listing
         ArgumentNullException.ThrowIfNull(range);
         var answer = await requester.AskAsync(new NodeRequest("list", HttpMethod.Get, PathOf(range)), cancellation).ConfigureAwait(false);
         var page = KevaJson.Read(answer.Body.Span, KevaJson.Default.PageMessage);
-        return new KevaPage([.. page.Keys.Select(ToKey)], page.Prefixes ?? [], page.Next, page.Revision) { NextBytes = page.Next64 };
+        return new KevaPage([.. page.Keys.Select(ToKey)], page.Prefixes ?? [], page.Next, page.Revision)
+        {
+            NextBytes = page.Next64,
+            Skipped = page.Skipped,
+        };
     }
 
     private static string PathOf(KevaRange range)
@@ -30,6 +34,7 @@ internal static class Listing
 
         Add("delimiter", range.Delimiter);
         Add("values", range.WithValues ? "true" : "");
+        Add("skip-unavailable", range.SkipsUnavailable ? "true" : "");
         Add("consistency", KeyRequests.NameOf(range.Consistency));
         return path.ToString();
 

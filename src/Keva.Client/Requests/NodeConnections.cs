@@ -162,11 +162,9 @@ internal sealed class NodeConnections : IDisposable
             }
         }
 
-        if (request.Body is { } body)
-        {
-            message.Content = new ReadOnlyMemoryContent(body) { Headers = { ContentType = request.IsJson ? Json : null } };
-        }
-
+        message.Content = request.Body is { } body
+            ? new ReadOnlyMemoryContent(body) { Headers = { ContentType = request.IsJson ? Json : null } }
+            : request.Upload?.Invoke();
         return message;
     }
 }

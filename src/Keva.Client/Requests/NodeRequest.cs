@@ -8,6 +8,9 @@ internal sealed record NodeRequest(string Operation, HttpMethod Method, string P
 {
     public ReadOnlyMemory<byte>? Body { get; init; }
 
+    /// <summary>Creates a body that is too large for memory. It is called for each attempt.</summary>
+    public Func<HttpContent>? Upload { get; init; }
+
     /// <summary>Whether the body is JSON. If not, the body is the raw value of a key.</summary>
     public bool IsJson { get; init; }
 

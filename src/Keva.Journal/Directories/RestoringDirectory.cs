@@ -18,7 +18,7 @@ public sealed class RestoringDirectory : IDisposable
         + "This directory contains nothing else.\n";
 
     // The name prefixes of all files that a restore creates, including the lock files.
-    private static readonly string[] OwnBeginnings = ["checkpoint.", "journal.db", "node.json", "lock", MarkName];
+    private static readonly string[] OwnBeginnings = ["checkpoint.", "space-", "journal.db", "node.json", "lock", MarkName];
     private static readonly string[] LockNames = ["lock", "lock.pid"];
 
     private readonly DirectoryLock held;
@@ -37,6 +37,8 @@ public sealed class RestoringDirectory : IDisposable
     public string JournalPath => Path.Combine(DirectoryPath, "journal.db");
 
     public string CheckpointPath => Path.Combine(DirectoryPath, "checkpoint.db");
+
+    internal string CheckpointPathOf(GroupId space) => Path.Combine(DirectoryPath, WorkingDirectory.CheckpointNameOf(space));
 
     private string MarkPath => MarkPathIn(DirectoryPath);
 

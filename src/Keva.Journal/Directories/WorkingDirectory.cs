@@ -11,6 +11,9 @@ namespace Keva.Journal.Directories;
 /// </summary>
 public sealed class WorkingDirectory : IDisposable
 {
+    /// <summary>The pattern that matches the main file of each space's checkpoint.</summary>
+    internal const string SpaceCheckpoints = "space-*.db";
+
     private readonly DirectoryLock held;
 
     private WorkingDirectory(string path, DirectoryLock held)
@@ -35,8 +38,9 @@ public sealed class WorkingDirectory : IDisposable
     public string CheckpointPath => Path.Combine(DirectoryPath, "checkpoint.db");
 
     /// <summary>The checkpoint file of a key space that has its own Raft group. The file name contains the group's number.</summary>
-    public string CheckpointPathOf(GroupId space) =>
-        Path.Combine(DirectoryPath, string.Create(CultureInfo.InvariantCulture, $"space-{space}.db"));
+    public string CheckpointPathOf(GroupId space) => Path.Combine(DirectoryPath, CheckpointNameOf(space));
+
+    internal static string CheckpointNameOf(GroupId space) => string.Create(CultureInfo.InvariantCulture, $"space-{space}.db");
 
     /// <summary>
     /// Deletes the checkpoint files of a space. Close the checkpoint first. If a file cannot be deleted, it stays and does no harm.
@@ -146,6 +150,11 @@ public sealed class WorkingDirectory : IDisposable
         Invariant.Check(cluster != Identity.Cluster, "a new cluster has an id of its own");
         Save(Identity with { Cluster = cluster, FirstConfiguration = firstConfiguration, IsAdmitted = true });
     }
+
+    /// <summary>Durably records that the node leaves its cluster, and will ask to join the given one under its present id.</summary>
+    /// <exception cref="IOException">The identity could not be written. Nothing has changed.</exception>
+    internal void JoinAnew(ulong cluster) =>
+        Save(Identity with { Cluster = cluster, FirstConfiguration = ReadOnlyMemory<byte>.Empty, IsAdmitted = false });
 
     /// <summary>Durably records whether the node is a member of its cluster. False means that the node has to rejoin the cluster.</summary>
     /// <exception cref="IOException">The identity could not be written. Nothing has changed.</exception>

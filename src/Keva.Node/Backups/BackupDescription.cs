@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Serialization;
 
 namespace Keva.Node.Copies;
 
@@ -18,6 +19,14 @@ public sealed record BackupDescription(string Cluster, string ClusterId, string 
         RespectRequiredConstructorParameters = true,
     };
 
+    /// <summary>The spaces of the cluster; null if it had none, or if an older release wrote the backup.</summary>
+    [JsonInclude]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal IReadOnlyList<BackupSpace>? Spaces { get; init; }
+
+    /// <summary>The spaces whose keys the backup lacks.</summary>
+    internal IEnumerable<string> MissingSpaces => Spaces?.Where(space => space.IsMissing).Select(space => space.Prefix) ?? [];
+
     internal byte[] Encode() => JsonSerializer.SerializeToUtf8Bytes(this, Json);
 
     /// <summary>Returns null if the bytes are not a description.</summary>
@@ -26,8 +35,9 @@ public sealed record BackupDescription(string Cluster, string ClusterId, string 
         try
         {
             return JsonSerializer.Deserialize<BackupDescription>(bytes, Json) is { Revision: >= 0 and <= MostRevision } description
-                ? description
-                : null;
+                && BackupSpace.AreValid(description.Spaces ?? [])
+                    ? description
+                    : null;
         }
         catch (JsonException)
         {

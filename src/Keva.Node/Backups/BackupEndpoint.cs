@@ -14,12 +14,12 @@ namespace Keva.Node.Copies;
 /// cluster, such as sessions, are left out. The data is in the format of <see cref="BackupFormat"/>. Like snapshots for followers, the
 /// backup is read from the checkpoint. So no request waits for the backup, and only one chunk at a time is in memory.
 /// </summary>
-/// <param name="open">Opens a snapshot of the store.</param>
+/// <param name="open">Opens a snapshot of the store. If its argument is true, it leaves out the spaces that do not serve.</param>
 /// <param name="service">Gives the cluster's name and id, and this node's name.</param>
 /// <param name="clock">Gives the time of day, and measures how long the work takes.</param>
 /// <param name="logger">Logs how each backup ended.</param>
 internal sealed class BackupEndpoint(
-    Func<CancellationToken, Task<BackupOpening>> open, IKeyValueService service, TimeProvider clock, ILogger logger)
+    Func<bool, CancellationToken, Task<BackupOpening>> open, IKeyValueService service, TimeProvider clock, ILogger logger)
 {
     public const string Path = "/v1/backup";
 
@@ -47,7 +47,7 @@ internal sealed class BackupEndpoint(
 
         try
         {
-            var opening = await open(exchange.Aborted);
+            var opening = await open(exchange.Target.Query is "skip-unavailable=true", exchange.Aborted);
             if (opening.Snapshot is not { } snapshot)
             {
                 await exchange.SendErrorAsync(opening.Failure!);
@@ -56,7 +56,7 @@ internal sealed class BackupEndpoint(
 
             using (snapshot)
             {
-                await SendAsync(exchange, snapshot);
+                await SendAsync(exchange, snapshot, opening.Spaces);
             }
         }
         finally
@@ -65,7 +65,7 @@ internal sealed class BackupEndpoint(
         }
     }
 
-    private async Task SendAsync(HttpExchange exchange, ICheckpointSnapshot snapshot)
+    private async Task SendAsync(HttpExchange exchange, ICheckpointSnapshot snapshot, IReadOnlyList<BackupSpace>? spaces)
     {
         var revision = snapshot.Metadata.Revision;
         exchange.SetRevision(revision);
@@ -73,12 +73,9 @@ internal sealed class BackupEndpoint(
         var pace = new BackupPace();
         using var writer = new BackupWriter();
         var view = service.View;
-        await SendAsync(
-            exchange,
-            body,
-            writer.Begin(new BackupDescription(
-                view.ClusterName, view.ClusterId ?? "", view.SelfName, clock.GetUtcNow().UtcDateTime, revision, NodeVersion.Text)),
-            pace);
+        var description = new BackupDescription(
+            view.ClusterName, view.ClusterId ?? "", view.SelfName, clock.GetUtcNow().UtcDateTime, revision, NodeVersion.Text);
+        await SendAsync(exchange, body, writer.Begin(description with { Spaces = spaces }), pace);
         for (var (number, isLast) = (0L, false); !isLast; number++)
         {
             var begin = clock.GetTimestamp();

@@ -4,12 +4,22 @@ using Keva.Node.Gateway;
 namespace Keva.Node.Copies;
 
 /// <summary>Either a snapshot of the store at one revision, or the reason why there is none.</summary>
-internal readonly record struct BackupOpening(ICheckpointSnapshot? Snapshot, KevaFailure? Failure);
+internal readonly record struct BackupOpening(ICheckpointSnapshot? Snapshot, KevaFailure? Failure)
+{
+    /// <summary>The spaces of the cluster; null if it has none.</summary>
+    public IReadOnlyList<BackupSpace>? Spaces { get; init; }
+}
 
 /// <summary>What a backup needs to know about one Raft group.</summary>
 /// <param name="Prefix">The prefix of the group's keys; empty for group 0.</param>
 /// <param name="OpenAsync">Opens a snapshot that has all writes that the group acknowledged before the call.</param>
-internal sealed record BackupGroup(ReadOnlyMemory<byte> Prefix, Func<CancellationToken, Task<BackupOpening>> OpenAsync);
+internal sealed record BackupGroup(ReadOnlyMemory<byte> Prefix, Func<CancellationToken, Task<BackupOpening>> OpenAsync)
+{
+    public uint Number { get; init; }
+
+    /// <summary>Whether the group is known to have no majority, so that opening a snapshot would only run into a timeout.</summary>
+    public bool IsStopped { get; init; }
+}
 
 /// <summary>
 /// Opens a snapshot that contains all writes that the cluster has acknowledged. Writes continue meanwhile, and do not change the snapshot.
@@ -28,7 +38,9 @@ internal sealed class BackupSource(IKeyValueService service, Func<IReadOnlyList<
 
     public static readonly KevaFailure NoData = new(KevaError.Joining, "This node has no data yet; ask another node.");
 
-    public async Task<BackupOpening> OpenAsync(CancellationToken cancellation)
+    /// <param name="skipsUnavailable">Whether to leave out the spaces that do not serve, instead of failing.</param>
+    /// <param name="cancellation">Cancels the opening.</param>
+    public async Task<BackupOpening> OpenAsync(bool skipsUnavailable, CancellationToken cancellation)
     {
         // A node that lags behind may not know all spaces yet. After this linearizable read, it knows every space in which a write was
         // acknowledged.
@@ -38,17 +50,26 @@ internal sealed class BackupSource(IKeyValueService service, Func<IReadOnlyList<
         }
 
         var opened = new List<(ReadOnlyMemory<byte> Prefix, ICheckpointSnapshot Snapshot)>();
+        var spaces = new List<BackupSpace>();
         try
         {
             foreach (var group in groups())
             {
-                var opening = await group.OpenAsync(cancellation);
-                if (opening.Snapshot is not { } snapshot)
+                var isOptional = skipsUnavailable && !group.Prefix.IsEmpty;
+                var opening = isOptional && group.IsStopped ? default : await group.OpenAsync(cancellation);
+                if (opening.Snapshot is { } snapshot)
+                {
+                    opened.Add((group.Prefix, snapshot));
+                }
+                else if (!isOptional)
                 {
                     return opening;
                 }
 
-                opened.Add((group.Prefix, snapshot));
+                if (!group.Prefix.IsEmpty)
+                {
+                    spaces.Add(BackupSpace.Of(group.Prefix, group.Number, opening.Snapshot?.Metadata.Applied));
+                }
             }
 
             var whole = opened.Count switch
@@ -58,7 +79,7 @@ internal sealed class BackupSource(IKeyValueService service, Func<IReadOnlyList<
                 _ => new SnapshotWithSpaces(opened[0].Snapshot, opened[1..]),
             };
             opened.Clear();
-            return whole is null ? new BackupOpening(null, NoData) : new BackupOpening(whole, null);
+            return new BackupOpening(whole, whole is null ? NoData : null) { Spaces = spaces.Count > 0 ? spaces : null };
         }
         finally
         {

@@ -168,6 +168,12 @@ internal static partial class NodeLog
     [LoggerMessage(525, LogLevel.Warning, "This node leaves Akka.Cluster, but remains a member of the store: {Problem}")]
     public static partial void NotLeft(ILogger logger, string problem);
 
+    [LoggerMessage(527, LogLevel.Warning, "The space {Space} is rebuilt from this node's replica, with {Keys} keys")]
+    public static partial void SpaceRebuilt(ILogger logger, string space, long keys);
+
+    [LoggerMessage(528, LogLevel.Error, "The space {Space} cannot be rebuilt now: {Problem}")]
+    public static partial void SpaceNotRebuilt(ILogger logger, string space, string problem);
+
     [LoggerMessage(600, LogLevel.Warning, "{Code}: {Text} {Hint}")]
     public static partial void WarningRaised(ILogger logger, string code, string text, string hint);
 

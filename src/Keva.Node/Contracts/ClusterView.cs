@@ -105,8 +105,11 @@ public sealed record ClusterView(
     /// </summary>
     public IReadOnlyList<string> CommandsHeldBackBy { get; init; } = [];
 
-    /// <summary>The health of the members, and how many failures the cluster survives.</summary>
+    /// <summary>The health of this view's own Raft group. For the whole cluster, use <see cref="JudgeAll"/>.</summary>
     internal ClusterHealth Health { get; init; } = ClusterHealth.Nothing;
+
+    /// <summary>Judges the spaces by what this node has last heard of them. The cost grows with the number of spaces.</summary>
+    internal Func<ClusterView, IReadOnlyList<SpaceHealth>> SpaceJudge { get; init; } = static _ => [];
 
     /// <summary>The size of each Raft group of the cluster, as far as the leader knows.</summary>
     internal IReadOnlyList<GroupSize> GroupSizes { get; init; } = [];
@@ -127,6 +130,13 @@ public sealed record ClusterView(
 
     /// <summary>The leader; null if there is none.</summary>
     public MemberView? LeaderMember => Leader.IsNone ? null : FindMember(Leader);
+
+    internal IReadOnlyList<SpaceHealth> JudgeSpaces() => SpaceJudge(this);
+
+    internal OverallHealth JudgeAll() => new(Health, SpaceSummary.Of(JudgeSpaces()));
+
+    /// <summary>Whether the node is in the Raft configuration. A node that only asks to join is not.</summary>
+    internal bool IsMember(NodeId id) => FindMember(id) is { Status: not MemberStatus.Joining };
 
     internal MemberView? FindMember(NodeId id) => Members.FirstOrDefault(member => member.Id == id);
 }

@@ -1,4 +1,5 @@
 using Keva.Node.Consensus;
+using Keva.Node.Health;
 
 namespace Keva.Node.Gateway;
 
@@ -29,10 +30,14 @@ public sealed class ClusterViewHolder(ClusterView initial)
     public void Publish(ViewPublished view)
     {
         wasReady |= view.View.IsReady;
+        view = SpaceJudge is { } judge ? view with { View = view.View with { SpaceJudge = judge } } : view;
         latest = view.View is { IsReady: false, NotReadyReason: { } reason } && Isolation is not null
             ? view with { View = view.View with { NotReadyReason = $"{reason}; {Isolation}" } }
             : view;
     }
+
+    /// <summary>Each view that is published from now on gets this <see cref="ClusterView.SpaceJudge"/>.</summary>
+    internal Func<ClusterView, IReadOnlyList<SpaceHealth>>? SpaceJudge { get; set; }
 
     /// <summary>Why other nodes cannot reach this one; null if they can.</summary>
     public string? Isolation { get; private set; }

@@ -15,4 +15,8 @@ public sealed record ConsensusStatistics(
     long LogBytes,
     long IgnoredMessages,
     long LeaderChanges,
-    bool CanPersist);
+    bool CanPersist)
+{
+    /// <summary>The term of the last entry in the log.</summary>
+    internal long LastTerm { get; init; }
+}

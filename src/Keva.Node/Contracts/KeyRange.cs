@@ -26,4 +26,7 @@ public sealed record KeyRange
 
     /// <summary>Whether the page contains the values, too.</summary>
     public bool WithValues { get; init; }
+
+    /// <summary>Whether a page over several Raft groups leaves out the spaces that do not serve, instead of failing.</summary>
+    internal bool SkipsUnavailable { get; init; }
 }

@@ -22,6 +22,9 @@ public sealed record ListOutcome
 
     /// <summary>For a stale listing: time since this node last heard from a leader; null if it never did.</summary>
     public TimeSpan? Age { get; init; }
+
+    /// <summary>The spaces that the page leaves out because of <see cref="KeyRange.SkipsUnavailable"/>.</summary>
+    internal IReadOnlyList<string> Skipped { get; init; } = [];
 }
 
 /// <summary>A key on a page.</summary>

@@ -142,3 +142,9 @@ public sealed record TransferLeadership(NodeId Target);
 
 /// <param name="IsUnderWay">False if there is no leader, or no other node that could lead.</param>
 public sealed record TransferBegun(bool IsUnderWay);
+
+/// <summary>Asks for a copy of the log. The answer is a <see cref="Keva.Raft.Driver.RecoveredLog"/>.</summary>
+internal sealed record CopyLog
+{
+    public static readonly CopyLog Instance = new();
+}

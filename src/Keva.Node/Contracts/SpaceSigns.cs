@@ -6,4 +6,5 @@ namespace Keva.Node.State;
 /// <param name="Prefix">The prefix of the space's keys.</param>
 /// <param name="View">The members of the space.</param>
 /// <param name="Statistics">The statistics of the space's data.</param>
-internal sealed record SpaceSigns(string Prefix, ClusterView View, StoreStatistics Statistics);
+/// <param name="WasReady">Whether the replica has caught up since it started.</param>
+internal sealed record SpaceSigns(string Prefix, ClusterView View, StoreStatistics Statistics, bool WasReady);

@@ -3,6 +3,7 @@ using Keva.Journal;
 using Keva.Node.Gateway;
 using Keva.Node.Gateway.Events;
 using Keva.Node.Gateway.Http;
+using Keva.Node.Health;
 using Keva.Node.Telemetry.Measuring;
 using Keva.Node.Telemetry.Warnings;
 
@@ -74,7 +75,9 @@ internal static class DashboardJson
             json.WriteNumber("leader_contact_ms"u8, Milliseconds(age));
         }
 
-        HealthJson.Write(json, view.Health);
+        var spaces = view.JudgeSpaces();
+        HealthJson.Write(json, new OverallHealth(view.Health, SpaceSummary.Of(spaces)));
+        WriteSizes(json, spaces);
         json.WriteStartArray("members"u8);
         foreach (var member in view.Members)
         {
@@ -82,6 +85,18 @@ internal static class DashboardJson
         }
 
         json.WriteEndArray();
+    }
+
+    private static void WriteSizes(Utf8JsonWriter json, IReadOnlyList<SpaceHealth> spaces)
+    {
+        if (spaces.Count > 0)
+        {
+            json.WriteStartObject("in_spaces"u8);
+            json.WriteNumber("keys"u8, spaces.Sum(space => space.Keys ?? 0));
+            json.WriteNumber("bytes"u8, spaces.Sum(space => space.Bytes ?? 0));
+            json.WriteBoolean("complete"u8, spaces.All(space => space.Keys is not null));
+            json.WriteEndObject();
+        }
     }
 
     private static void Write(Utf8JsonWriter json, StoreSize store)

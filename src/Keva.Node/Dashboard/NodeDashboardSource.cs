@@ -10,14 +10,16 @@ namespace Keva.Node.Dashboard;
 /// <param name="views">The cluster as the node sees it.</param>
 /// <param name="telemetry">The statistics of the node.</param>
 /// <param name="clock">Gives the wall clock, and the monotonic time that <paramref name="views"/> uses.</param>
-internal sealed class NodeDashboardSource(ClusterViewHolder views, NodeTelemetry telemetry, TimeProvider clock) : IDashboardSource
+/// <param name="view">Returns the view that clients get, whose readiness includes this node's replicas of spaces.</param>
+internal sealed class NodeDashboardSource(ClusterViewHolder views, NodeTelemetry telemetry, TimeProvider clock, Func<ClusterView> view)
+    : IDashboardSource
 {
     private readonly TrafficMeter traffic = new(telemetry.Meter, clock);
 
     public DashboardPicture Take() => new(
         clock.GetUtcNow(),
         NodeVersion.Text,
-        views.Current,
+        view(),
         views.AgeAt(clock.GetElapsedTime(0)),
         StoreSize.Of(telemetry.Statistics.Store),
         telemetry.Disk,

@@ -23,6 +23,9 @@ internal sealed class Governor(RaftDriver driver, MembershipSettings settings, N
     private readonly ActorClusterPolicy actorSystems = new(downAfter);
     private readonly CommandUpgrade upgrade = new(self);
 
+    /// <inheritdoc cref="MembershipPicture.IsNeededBySpace"/>
+    public required Func<NodeId, bool> IsNeededBySpace { get; init; }
+
     /// <summary>If this node leads, begins the next change. Returns that change if it concerns the members; otherwise null.</summary>
     /// <param name="connected">The nodes that answer.</param>
     /// <param name="candidates">The nodes of this cluster known through gossip.</param>
@@ -64,7 +67,10 @@ internal sealed class Governor(RaftDriver driver, MembershipSettings settings, N
         }
 
         var followers = core.Followers.ToDictionary(follower => follower.Id);
-        var picture = new MembershipPicture(core.Configuration, core.Log.LastIndex, candidates, followers, connected.ContainsKey, now);
+        var picture = new MembershipPicture(core.Configuration, core.Log.LastIndex, candidates, followers, connected.ContainsKey, now)
+        {
+            IsNeededBySpace = IsNeededBySpace,
+        };
         if (members.Next(picture) is { } change && driver.ChangeConfiguration(change, out _) == ConfigurationRefusal.None)
         {
             return change;

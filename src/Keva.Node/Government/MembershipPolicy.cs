@@ -19,7 +19,11 @@ internal sealed record MembershipPicture(
     IReadOnlyList<GossipPeer> Peers,
     IReadOnlyDictionary<NodeId, FollowerStatus> Followers,
     Func<NodeId, bool> IsConnected,
-    TimeSpan Now);
+    TimeSpan Now)
+{
+    /// <summary>Whether a space may lose its majority for good if this member is removed. Then only an operator may remove it.</summary>
+    public Func<NodeId, bool> IsNeededBySpace { get; init; } = static _ => false;
+}
 
 /// <summary>
 /// Decides which membership changes a leader makes automatically. A node that wants to join becomes a learner. A learner that has caught up
@@ -80,7 +84,8 @@ internal sealed class MembershipPolicy(MembershipSettings settings, NodeId self)
 
             if (picture.Configuration.Members.FirstOrDefault(member => member.Name == peer.Name) is { } namesake)
             {
-                if (namesake.Id == self || picture.IsConnected(namesake.Id))
+                // Replace one member at a time: a space may be able to do without either of two members, but not without both.
+                if (namesake.Id == self || picture.IsConnected(namesake.Id) || picture.IsNeededBySpace(namesake.Id) || remove.Count > 0)
                 {
                     continue;
                 }
@@ -111,9 +116,19 @@ internal sealed class MembershipPolicy(MembershipSettings settings, NodeId self)
             .Where(learner => picture.IsConnected(learner)
                 && picture.Followers.GetValueOrDefault(learner) is { IsActive: true, CanPersist: true } follower
                 && follower.MatchIndex >= (earlier ?? latest)?.Last)
-            .Take(Math.Max(0, places))
-            .ToImmutableArray();
-        return ready.IsEmpty ? null : new ConfigurationChange([], ready, []);
+            .ToList();
+        var chosen = new List<NodeId>();
+        while (chosen.Count < places && ready.Except(chosen).OrderBy(VotersInZoneOf).FirstOrDefault() is { IsNone: false } next)
+        {
+            chosen.Add(next);
+        }
+
+        return chosen.Count == 0 ? null : new ConfigurationChange([], [.. chosen], []);
+
+        int VotersInZoneOf(NodeId node) =>
+            ZoneOf(node) is { Length: > 0 } zone ? picture.Configuration.Voters.Concat(chosen).Count(voter => ZoneOf(voter) == zone) : 0;
+
+        string? ZoneOf(NodeId node) => picture.Peers.FirstOrDefault(peer => peer.Node == node)?.Zone;
     }
 
     private ConfigurationChange? CleanUp(MembershipPicture picture)
@@ -125,7 +140,7 @@ internal sealed class MembershipPolicy(MembershipSettings settings, NodeId self)
 
         foreach (var (member, since) in failedSince)
         {
-            if (picture.Now - since >= settings.DeadServerCleanup && LeavesAQuorum(picture, member))
+            if (picture.Now - since >= settings.DeadServerCleanup && LeavesAQuorum(picture, member) && !picture.IsNeededBySpace(member))
             {
                 return ConfigurationChange.ToRemove(member);
             }

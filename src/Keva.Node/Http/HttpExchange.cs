@@ -10,6 +10,8 @@ using Keva.Raft;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 using Microsoft.Extensions.Primitives;
 
 namespace Keva.Node.Gateway.Http;
@@ -108,6 +110,12 @@ public sealed class HttpExchange
     /// invalid.
     /// </summary>
     public void Abort() => features.GetRequiredFeature<IHttpRequestLifetimeFeature>().Abort();
+
+    /// <summary>
+    /// For a body that may be gigabytes long: the client may take any time, as long as it sends 64 KiB a second on average.
+    /// </summary>
+    internal void AllowSlowBody() =>
+        features.Get<IHttpMinRequestBodyDataRateFeature>()?.MinDataRate = new MinDataRate(64 * 1024, TimeSpan.FromSeconds(30));
 
     internal void Begin(IFeatureCollection features)
     {

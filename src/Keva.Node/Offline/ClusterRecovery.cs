@@ -1,5 +1,6 @@
 using Keva.Journal.Directories;
 using Keva.Node.Remoting;
+using Keva.Node.Spaces;
 using Keva.Node.State;
 using Keva.Raft;
 using Keva.Raft.Driver;
@@ -14,9 +15,9 @@ namespace Keva.Node.Offline;
 /// class plans how to turn that node into a single-node cluster that keeps the node's data. The class writes nothing.
 /// <para>
 /// The new cluster begins with the state after the last entry of the node's log, and with an empty log, like a cluster that was restored
-/// from a backup. Its first entry gets a later term than all terms that the node has seen. The new cluster has no spaces (key prefixes with
-/// a Raft group of their own), because those groups would wait for the lost members. The node's replicas of spaces stay on the disk, but
-/// are never started again.
+/// from a backup. Its first entry gets a later term than all terms that the node has seen. The new cluster keeps the table of spaces
+/// (key prefixes with a Raft group of their own). A space serves again as soon as a majority of its nodes has joined the new cluster
+/// (<see cref="SurvivorAdoption"/>). An operator rebuilds the other spaces.
 /// </para>
 /// </summary>
 public sealed class ClusterRecovery
@@ -42,7 +43,7 @@ public sealed class ClusterRecovery
     public StateMachine State { get; }
 
     /// <summary>The records with which the new cluster begins.</summary>
-    public IEnumerable<KeyValueRecord> Records => State.From(default).Where(record => !IsSpace(record.Key.Span));
+    public IEnumerable<KeyValueRecord> Records => State.From(default);
 
     /// <summary>The journal write that resets the log for the new cluster. It must be atomic.</summary>
     public JournalWrite Write =>
@@ -80,10 +81,6 @@ public sealed class ClusterRecovery
         var term = (server.HardState.Term > last.Term ? server.HardState.Term : last.Term).Next();
         return new ClusterRecovery(survivor, alone, new EntryId(last.Index.Next(), term), group.State);
     }
-
-    // The record whose key is exactly SystemKeys.Spaces does not describe a space, so the new cluster keeps that record. It holds the last
-    // Raft group number assigned to a space, so that no later space reuses the number of an old space.
-    private static bool IsSpace(ReadOnlySpan<byte> key) => key.Length > SystemKeys.Spaces.Length && key.StartsWith(SystemKeys.Spaces.Span);
 
     // Returns the node's Raft configurations in the order of the log. The list is never empty.
     private static List<ClusterConfiguration> ConfigurationsOf(RecoveredServer server)

@@ -46,7 +46,8 @@ public sealed class ClusterRestore
         this.description = description;
         this.self = self;
         configuration = ClusterConfiguration.OfVoters(
-            [new RaftMember(self.Node, self.Name, AddressUntilStart, HttpAddressUntilStart)], CommandVersions.Automatic);
+            [new RaftMember(self.Node, self.Name, AddressUntilStart, HttpAddressUntilStart)],
+            description.Spaces is [_, ..] ? CommandVersions.Of(CommandKind.SpaceTransaction) : CommandVersions.Automatic);
         Revision = RestoredRevision.After(description.Revision, self.Time);
     }
 
@@ -54,13 +55,16 @@ public sealed class ClusterRestore
     public long Revision { get; }
 
     /// <summary>
-    /// The restore skips all keys that begin with one of these prefixes. This helps if one node cannot hold all keys: the operator can
-    /// later give each prefix a space (a Raft group of its own) in the new cluster, and copy the skipped keys into those spaces.
+    /// The restore skips all keys that begin with one of these prefixes. This helps if one node cannot hold all keys. A skipped space (a
+    /// key prefix with a Raft group of its own) waits until the operator restores it into the running cluster.
     /// </summary>
     public IReadOnlyList<string> Without { get; init; } = [];
 
     /// <summary>The number of restored keys, not counting Keva's internal records.</summary>
     public long Keys { get; private set; }
+
+    /// <summary>The spaces that wait for their keys, because they were skipped or are not in the backup.</summary>
+    internal IReadOnlyList<string> WaitingSpaces { get; private set; } = [];
 
     /// <summary>Called after each step, so that tests can simulate a crash there.</summary>
     internal Action? StepDone { get; init; }
@@ -75,22 +79,25 @@ public sealed class ClusterRestore
     {
         using var directory = RestoringDirectory.Begin(path);
         StepDone?.Invoke();
-        await WriteCheckpointAsync(directory.CheckpointPath, progress, cancellation);
+        var without = new PrefixFilter(Without);
+        using var spaces = new RestoredSpaces(directory, description.Spaces ?? [], without, (First, Revision, configuration));
+        WaitingSpaces = [.. spaces.Waiting];
+        await WriteCheckpointsAsync(directory.CheckpointPath, spaces, without, progress, cancellation);
         StepDone?.Invoke();
-        await WriteJournalAsync(directory.JournalPath);
+        await WriteJournalAsync(directory.JournalPath, [GroupId.Zero, .. spaces.Groups]);
         StepDone?.Invoke();
         directory.Complete(
             new NodeIdentity(self.Node, self.Name, self.Cluster.Value, ClusterConfigurationCodec.Encode(configuration), IsAdmitted: true));
     }
 
-    private async Task WriteCheckpointAsync(string path, Action? progress, CancellationToken cancellation)
+    private async Task WriteCheckpointsAsync(
+        string path, RestoredSpaces spaces, PrefixFilter without, Action? progress, CancellationToken cancellation)
     {
         using var checkpoints = SqliteCheckpointStore.Open(path);
         using var restored = await NewCheckpoint.BeginAsync(checkpoints);
-        var without = new PrefixFilter(Without);
         while (await backup.ReadAsync(cancellation) is { } records)
         {
-            await restored.AddAsync(Copy(records, without));
+            await restored.AddAsync(await spaces.TakeAsync(Copy(records, without)));
             progress?.Invoke();
             StepDone?.Invoke();
         }
@@ -101,6 +108,7 @@ public sealed class ClusterRestore
         }
 
         // Install the state only now, after the whole backup has been read and verified.
+        await restored.AddAsync(await spaces.FinishAsync());
         await restored.InstallAsync(First, Revision, configuration);
     }
 
@@ -119,11 +127,14 @@ public sealed class ClusterRestore
         return copies;
     }
 
-    private async Task WriteJournalAsync(string path)
+    private async Task WriteJournalAsync(string path, GroupId[] groups)
     {
         using var journal = new StoppedJournal(path, StoppedJournal.Open);
-        await journal.ReadAsync(GroupId.Zero);
-        await journal.WriteAsync(new JournalWrite(
-            GroupId.Zero, Sequence: 1, new HardState(First.Term, NodeId.None), new LogReset(First, configuration), Entries: null));
+        foreach (var group in groups)
+        {
+            await journal.ReadAsync(group);
+            await journal.WriteAsync(new JournalWrite(
+                group, Sequence: 1, new HardState(First.Term, NodeId.None), new LogReset(First, configuration), Entries: null));
+        }
     }
 }

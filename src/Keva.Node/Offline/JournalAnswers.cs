@@ -11,12 +11,12 @@ namespace Keva.Node.Offline;
 internal sealed class JournalAnswers : IJournalEvents
 {
     private readonly ConcurrentDictionary<GroupId, TaskCompletionSource<IReadOnlyList<LogEvent>>> logs = [];
-    private readonly TaskCompletionSource written = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly ConcurrentDictionary<GroupId, TaskCompletionSource> written = [];
     private readonly TaskCompletionSource<StorageException> failed = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    /// <summary>Completes after the first write.</summary>
+    /// <summary>Completes after the first write to the log of a Raft group.</summary>
     /// <exception cref="StorageException">The journal has failed.</exception>
-    public Task Written => UnlessFailedAsync(written.Task);
+    public Task WrittenAsync(GroupId group) => UnlessFailedAsync(WriteOf(group).Task);
 
     /// <summary>Waits until the journal has replayed the log of a Raft group, and returns the log's events.</summary>
     /// <exception cref="StorageException">The journal has failed.</exception>
@@ -29,7 +29,7 @@ internal sealed class JournalAnswers : IJournalEvents
 
     public void Replayed(GroupId group, IReadOnlyList<LogEvent> events) => Of(group).TrySetResult(events);
 
-    public void Persisted(GroupId group, long sequence) => written.TrySetResult();
+    public void Persisted(GroupId group, long sequence) => WriteOf(group).TrySetResult();
 
     public void Committed(JournalCommit commit)
     {
@@ -51,6 +51,9 @@ internal sealed class JournalAnswers : IJournalEvents
     private TaskCompletionSource<IReadOnlyList<LogEvent>> Of(GroupId group) =>
         logs.GetOrAdd(
             group, static _ => new TaskCompletionSource<IReadOnlyList<LogEvent>>(TaskCreationOptions.RunContinuationsAsynchronously));
+
+    private TaskCompletionSource WriteOf(GroupId group) =>
+        written.GetOrAdd(group, static _ => new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
 
     private async Task UnlessFailedAsync(Task answer)
     {

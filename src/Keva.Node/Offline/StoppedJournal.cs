@@ -34,12 +34,12 @@ internal sealed class StoppedJournal(string path, Func<string, IJournalEvents, I
         return ledger.FinishReplay();
     }
 
-    /// <summary>Writes to the log of a group. The caller must have read that log first. Call this only once.</summary>
+    /// <summary>Writes to the log of a group. The caller must have read that log first. Call this only once for each group.</summary>
     /// <exception cref="StorageException">The journal cannot be written.</exception>
     public Task WriteAsync(JournalWrite write)
     {
         journal!.Write(new EventWrite(write.Group, ledgers[write.Group].Write(write)));
-        return answers.Written;
+        return answers.WrittenAsync(write.Group);
     }
 
     public void Dispose() => journal?.Dispose();

@@ -74,7 +74,10 @@ public sealed class StoppedNode : IDisposable
             var replicas = new List<(Space Space, StoredGroup? Replica)>();
             foreach (var space in plan.State.Spaces.All)
             {
-                replicas.Add((space, await ReadReplicaAsync(held, opened, space)));
+                // A space that is being rebuilt has its data in the former replica, until the new checkpoint is complete.
+                var seed = plan.State.Spaces.SeedOf(space);
+                var replica = await ReadReplicaAsync(held, opened, seed is null ? space : space with { HasMoved = true });
+                replicas.Add((space, replica ?? (seed?.Origin is { } origin ? await ReadReplicaAsync(held, opened, origin) : null)));
             }
 
             return new StoppedNode(held, opened, plan, replicas) { StepDone = stepDone };
@@ -108,7 +111,12 @@ public sealed class StoppedNode : IDisposable
             identity.Name,
             time.UtcDateTime,
             whole.Metadata.Revision,
-            NodeVersion.Text);
+            NodeVersion.Text)
+        {
+            Spaces = spaces.Count == 0
+                ? null
+                : [.. spaces.Select(one => BackupSpace.Of(one.Space.Prefix, one.Space.Group, one.Replica?.Server.Log.LastEntry))],
+        };
         await target.WriteAsync(writer.Begin(description), cancellation);
         for (var (number, isLast) = (0L, false); !isLast; number++)
         {
@@ -162,7 +170,8 @@ public sealed class StoppedNode : IDisposable
         directory.Dispose();
     }
 
-    private static void RequireRecoverable(WorkingDirectory held)
+    /// <exception cref="ClusterRecoveryException">The node has no data, or keeps its log in a database.</exception>
+    internal static void RequireRecoverable(WorkingDirectory held)
     {
         if (!held.Identity.IsFormed)
         {

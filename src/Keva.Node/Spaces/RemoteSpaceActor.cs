@@ -81,7 +81,7 @@ internal sealed class RemoteSpaceActor : ReceiveActor, IWithTimers
         ClientWrite => new WriteOutcome(failure, 0, false, default),
         ClientRead read => new ReadOutcome(failure, false, default, 0, 0, read.Consistency, null),
         ClientListing listing => new ListOutcome { Error = failure, Served = listing.Consistency },
-        AskSpaceStatus => SpaceStatus.Unknown(failure),
+        AskSpaceStatus or DescribeReplica => SpaceStatus.Unknown(failure),
         OpenSpaceSnapshot or KeepSpaceSnapshot or CloseSpaceSnapshot => SpaceSnapshotState.Failed(failure),
         ReadSpaceSnapshot => new SpaceSnapshotChunk(failure, null),
         ReadWatch => WatchPage.Failed(failure),
@@ -159,7 +159,7 @@ internal sealed class RemoteSpaceActor : ReceiveActor, IWithTimers
         }
 
         var asked = new Pending(request, SpaceRequests.Encode(request), Sender) { Arrived = setup.Now(), Only = only };
-        if (!only.IsNone)
+        if (!only.IsNone && request is not DescribeReplica)
         {
             asked.Obstacle = LostMember;
         }
@@ -181,6 +181,12 @@ internal sealed class RemoteSpaceActor : ReceiveActor, IWithTimers
         if (asked.IsWaiting)
         {
             asked.Tried.Clear();
+            if (asked.Request is AskSpaceStatus or DescribeReplica)
+            {
+                // That nobody answers is a finding, too, so do not wait for a member to return.
+                Answer(number, asked, asked.Guess ?? Failed(asked.Request, asked.Obstacle));
+            }
+
             return;
         }
 
@@ -189,10 +195,17 @@ internal sealed class RemoteSpaceActor : ReceiveActor, IWithTimers
         peers[next].Tell(new SendToPeer(next, group, new ClientRequest(number, asked.Encoded)));
     }
 
-    private NodeId NextMember(Pending asked) => members.Find(member => asked.MayGoTo(member) && connected.Contains(member));
+    private NodeId NextMember(Pending asked) =>
+        (asked.Only.IsNone ? members : [asked.Only]).Find(member => !asked.Tried.Contains(member) && connected.Contains(member));
 
     private void OnMessage(PeerMessageReceived message)
     {
+        if (message.Message is ClientRequest question && SpaceRequests.AsksForReplica(question.Content))
+        {
+            Context.Parent.Tell(new ReplicaAsked(message.From, group, question.Number));
+            return;
+        }
+
         if (message.Message is ClientRequest request && peers.TryGetValue(message.From, out var peer))
         {
             // The sender wrongly believes that this node has a replica of the space. Refuse the request, so that the sender asks another
@@ -210,6 +223,14 @@ internal sealed class RemoteSpaceActor : ReceiveActor, IWithTimers
         if (asked.Only.IsNone && FailureOf(answer) is { } failure && IsOnlyHere(failure.Error))
         {
             asked.Obstacle = failure;
+            Send(received.Number, asked);
+            return;
+        }
+
+        if (asked.Request is AskSpaceStatus && answer is SpaceStatus { Error: null, Health.Judge.IsNone: true } guess)
+        {
+            // This member has not heard from a leader. It may be the only one that is cut off.
+            asked.Guess ??= guess;
             Send(received.Number, asked);
             return;
         }
@@ -276,6 +297,10 @@ internal sealed class RemoteSpaceActor : ReceiveActor, IWithTimers
             {
                 Send(number, asked);
             }
+            else if (asked.Guess is { } guess && setup.Now() - asked.Sent >= ReadPatience)
+            {
+                Answer(number, asked, guess);
+            }
         }
     }
 
@@ -325,7 +350,8 @@ internal sealed class RemoteSpaceActor : ReceiveActor, IWithTimers
         public KevaFailure Obstacle { get; set; } = new(
             KevaError.NotReady, "No node with a replica of the space answers; nothing was done.");
 
-        public bool MayGoTo(NodeId member) => (Only.IsNone || Only == member) && !Tried.Contains(member);
+        /// <summary>The status according to a member without a leader. It is the answer only if no member knows better.</summary>
+        public SpaceStatus? Guess { get; set; }
     }
 
     private sealed record Tick

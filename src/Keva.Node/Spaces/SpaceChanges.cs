@@ -1,3 +1,5 @@
+using System.Buffers.Binary;
+using Keva.Raft;
 using Keva.Raft.Membership;
 using Keva.Store;
 using Keva.Store.Commands;
@@ -10,6 +12,8 @@ namespace Keva.Node.Spaces;
 /// </summary>
 internal static class SpaceChanges
 {
+    private const long MarkMilliseconds = 10 * 60 * 1000;
+
     /// <summary>Sets the members that the space should have. The space's leader then changes the group's members to match.</summary>
     public static Transaction Move(Space space, ClusterConfiguration wanted) =>
         Replace(space, space with { Wanted = ClusterConfigurationCodec.Encode(wanted) });
@@ -25,7 +29,55 @@ internal static class SpaceChanges
     /// belongs to group 0 again. <paramref name="lastRevision"/> must be at least the highest revision that the space has used.
     /// </summary>
     public static Transaction Drop(Space space, long lastRevision) =>
-        new([IfUnchanged(space)], [TransactionStep.DropSpace(space.Prefix, lastRevision)], []);
+        new([IfUnchanged(space)], [TransactionStep.DropSpace(space.Prefix, lastRevision), DeleteSeed(space)], []);
+
+    /// <summary>
+    /// Gives the prefix of a space to a new Raft group, which has one member and waits for its data. The old group is dropped.
+    /// </summary>
+    /// <param name="old">The space.</param>
+    /// <param name="counter">The record with the last group number.</param>
+    /// <param name="first">The configuration of the new group.</param>
+    /// <param name="revision">The new group's revisions are higher than this.</param>
+    /// <param name="isOrigin">Whether the data comes from the member's replica of the old group, and not from a backup.</param>
+    public static Transaction Reseed(Space old, GroupCounter counter, ClusterConfiguration first, long revision, bool isOrigin)
+    {
+        var members = ClusterConfigurationCodec.Encode(first);
+        var space = new Space(old.Prefix, counter.Next, new SpaceStart(0, 0, revision), members, members) { HasMoved = true };
+        var number = new byte[sizeof(uint)];
+        BinaryPrimitives.WriteUInt32LittleEndian(number, counter.Next);
+        return new Transaction(
+            [IfUnchanged(old), counter.IfUnchanged],
+            [
+                TransactionStep.Set(SystemKeys.Spaces, number),
+                TransactionStep.Set(SystemKeys.Space(old.Prefix.Span), space.Encode()),
+                SetSeed(old.Prefix, new SpaceSeed(counter.Next, first.Voters[0].Value, isOrigin ? old : null)),
+            ],
+            []);
+    }
+
+    /// <summary>Creates a space that has one member, and waits for its data from a backup.</summary>
+    public static Transaction CreateSeeded(ReadOnlyMemory<byte> prefix, GroupCounter counter, ClusterConfiguration first) => new(
+        [counter.IfUnchanged],
+        [
+            TransactionStep.CreateSpace(prefix, ClusterConfigurationCodec.Encode(first)),
+            SetSeed(prefix, new SpaceSeed(counter.Next, first.Voters[0].Value, Origin: null)),
+        ],
+        []);
+
+    /// <summary>
+    /// Records that the first replica of a space is complete, so that the space can begin to serve. The space's record changes, too, so
+    /// that nobody can still replace the space as one that has never served.
+    /// </summary>
+    public static Transaction Sprout(Space space, SpaceSeed seed) => new(
+        [IfUnchanged(space), Condition.RevisionIs(SystemKeys.Seed(space.Prefix.Span), seed.RecordRevision)],
+        [TransactionStep.Set(SystemKeys.Space(space.Prefix.Span), (space with { HasMoved = true }).Encode()), DeleteSeed(space)],
+        []);
+
+    /// <summary>Marks a member as about to leave. If it has not left when the mark expires, it can get replicas again.</summary>
+    public static Transaction Mark(NodeId member) =>
+        Transaction.Of(TransactionStep.Set(SystemKeys.LeavingMember(member.Value), default) with { TimeToLive = MarkMilliseconds });
+
+    public static Transaction Unmark(NodeId member) => Transaction.Of(TransactionStep.Delete(SystemKeys.LeavingMember(member.Value)));
 
     /// <summary>
     /// The last transaction in the space's own Raft group. It copies the space's record from the table of spaces into that group. If a Raft
@@ -34,8 +86,23 @@ internal static class SpaceChanges
     /// </summary>
     public static Transaction End(Space space) => Transaction.Of(TransactionStep.Set(SystemKeys.Space(space.Prefix.Span), space.Encode()));
 
+    private static TransactionStep SetSeed(ReadOnlyMemory<byte> prefix, SpaceSeed seed) =>
+        TransactionStep.Set(SystemKeys.Seed(prefix.Span), seed.Encode());
+
+    private static TransactionStep DeleteSeed(Space space) => TransactionStep.Delete(SystemKeys.Seed(space.Prefix.Span));
+
     private static Transaction Replace(Space old, Space next) =>
         new([IfUnchanged(old)], [TransactionStep.Set(SystemKeys.Space(old.Prefix.Span), next.Encode())], []);
 
     private static Condition IfUnchanged(Space space) => Condition.RevisionIs(SystemKeys.Space(space.Prefix.Span), space.RecordRevision);
+}
+
+/// <summary>The record in group 0 that holds the last number of a Raft group.</summary>
+/// <param name="Last">The number.</param>
+/// <param name="RecordRevision">The revision of the record.</param>
+internal readonly record struct GroupCounter(uint Last, long RecordRevision)
+{
+    public uint Next => checked(Last + 1);
+
+    public Condition IfUnchanged => Condition.RevisionIs(SystemKeys.Spaces, RecordRevision);
 }

@@ -13,7 +13,14 @@ namespace Keva.Node.Spaces;
 /// <param name="Gateway">The actor that takes requests for the space's keys.</param>
 /// <param name="Views">The members of the space's Raft group, as this node sees them.</param>
 /// <param name="Replica">The replica on this node; null if this node has none.</param>
-internal sealed record SpaceRoute(IActorRef Gateway, ClusterViewHolder Views, SpaceReplica? Replica);
+internal sealed record SpaceRoute(IActorRef Gateway, ClusterViewHolder Views, SpaceReplica? Replica)
+{
+    /// <summary>The actor that asks the other members of the space.</summary>
+    public IActorRef Others { get; init; } = Gateway;
+
+    /// <summary>The status as the replica on this node sees it; null if another member must be asked.</summary>
+    public SpaceStatus? OwnStatus => Replica is null ? null : SpaceStatus.Of(Views, Replica.Statistics);
+}
 
 /// <summary>A replica of a space on this node.</summary>
 /// <param name="Statistics">The size of the space's data.</param>
@@ -48,20 +55,17 @@ internal sealed class SpaceDirectory
     /// <summary>The route to the space; null if the space is so new that this node has not set up a route yet.</summary>
     public SpaceRoute? Find(Space space) => routes.GetValueOrDefault(space.Group);
 
-    /// <summary>The prefix of a space that may have a replica on the given node; null if there is none.</summary>
-    public string? PrefixOn(NodeId node) => table.All
-        .Where(space => SpaceMembers.Possible(space).Contains(node))
-        .Select(space => Encoding.UTF8.GetString(space.Prefix.Span))
-        .FirstOrDefault();
-
     /// <summary>The spaces whose replica on this node serves clients.</summary>
     public IReadOnlyList<SpaceSigns> Replicas =>
     [
         .. table.All
             .Select(space => (space.Prefix, Route: Find(space)))
             .Where(space => space.Route?.Replica is not null)
-            .Select(space =>
-                new SpaceSigns(Encoding.UTF8.GetString(space.Prefix.Span), space.Route!.Views.Current, space.Route.Replica!.Statistics)),
+            .Select(space => new SpaceSigns(
+                Encoding.UTF8.GetString(space.Prefix.Span),
+                space.Route!.Views.Current,
+                space.Route.Replica!.Statistics,
+                space.Route.Views.WasReady)),
     ];
 
     /// <summary>Sets the route that requests take to the space. Can be called from any thread.</summary>

@@ -99,7 +99,9 @@ internal static class SpaceDuties
                 : new SpaceDuty.Change(new ConfigurationChange(missing, [], unwanted));
         }
 
-        if (!wanted.Voters.All(voter => current.IsVoter(voter) || picture.Serves(voter)))
+        // The change needs a majority of the wanted voters, too. Without one, the group would stop in the middle of the change.
+        if (!wanted.Voters.All(voter => current.IsVoter(voter) || picture.Serves(voter))
+            || wanted.Voters.Count(picture.Serves) <= wanted.Voters.Length / 2)
         {
             return null;
         }

@@ -1,4 +1,6 @@
+using Keva.Journal.Checkpoints;
 using Keva.Raft;
+using Keva.Raft.Driver;
 using Keva.Store;
 
 namespace Keva.Node.Spaces;
@@ -36,3 +38,37 @@ internal sealed record ReplicaGone
 {
     public static readonly ReplicaGone Instance = new();
 }
+
+/// <summary>
+/// This node has confirmed with the main Raft group that its table of spaces is up to date. From now on, the replica may vote.
+/// </summary>
+internal sealed record TableConfirmed
+{
+    public static readonly TableConfirmed Instance = new();
+}
+
+/// <summary>
+/// Stop the replica, but keep its data, because a new Raft group begins with that data. The answer is <see cref="ReplicaRetired"/>.
+/// </summary>
+internal sealed record RetireReplica
+{
+    public static readonly RetireReplica Instance = new();
+}
+
+/// <param name="Log">The replica's log, which the journal cannot read again while the node runs.</param>
+internal sealed record ReplicaRetired(RecoveredLog Log);
+
+/// <summary>Another node has sent a <see cref="DescribeReplica"/>.</summary>
+internal sealed record ReplicaAsked(NodeId From, GroupId Group, long Number);
+
+/// <summary>Asks a node, which may be this one, for its replica of a space. The answer is a <see cref="SpaceStatus"/>.</summary>
+internal sealed record FindReplica(uint Group, NodeId Node);
+
+/// <summary>
+/// Asks for the checkpoint of a space that waits for a backup on this node. The answer is the <see cref="ICheckpointStore"/>, as soon as it
+/// is open.
+/// </summary>
+internal sealed record OpenSeed(uint Group);
+
+/// <summary>The checkpoint of a space with a seed is complete and durable.</summary>
+internal sealed record SeedPlanted(uint Group);

@@ -1,4 +1,5 @@
 using System.Text;
+using Keva.Node.Copies;
 using Keva.Node.Gateway;
 using Keva.Raft;
 using Keva.Raft.Membership;
@@ -14,14 +15,11 @@ namespace Keva.Node.Spaces;
 /// <param name="clock">Measures the timeout while waiting for a space to be created or deleted.</param>
 internal sealed class SpaceOperations(IKeyValueStore cluster, IKeyValueStore store, SpaceDirectory directory, TimeProvider clock)
 {
-    public const int MostPrefixBytes = 256;
+    public const int MostPrefixBytes = BackupSpace.MaxPrefixBytes;
 
-    /// <summary>
-    /// The maximum number of spaces in a cluster. For each space, its members run a Raft group with its own log and checkpoint.
-    /// </summary>
-    public const int Most = 100;
+    public const int Most = BackupSpace.MaxCount;
 
-    private static readonly KevaFailure NoSuchSpace = new(KevaError.NotFound, "There is no such space. GET /v1/spaces lists them.");
+    public static readonly KevaFailure NoSuchSpace = new(KevaError.NotFound, "There is no such space. GET /v1/spaces lists them.");
 
     private static readonly KevaFailure TooFewMembers = new(
         KevaError.NotReady,
@@ -30,11 +28,8 @@ internal sealed class SpaceOperations(IKeyValueStore cluster, IKeyValueStore sto
 
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
 
-    /// <summary>
-    /// A member that is about to leave the cluster gets no new replicas for this long. If it has not left by then, it can get replicas
-    /// again.
-    /// </summary>
-    private static readonly TimeSpan LeavingMark = TimeSpan.FromMinutes(10);
+    // The first read may time out while the members start their replicas, so this leaves time for more reads.
+    private static readonly TimeSpan FirstElection = TimeSpan.FromSeconds(15);
 
     private static readonly TimeSpan BetweenLooks = TimeSpan.FromMilliseconds(20);
 
@@ -52,7 +47,7 @@ internal sealed class SpaceOperations(IKeyValueStore cluster, IKeyValueStore sto
             return null;
         }
 
-        if (WhyNot(prefix) is { } refusal || (refusal = await UseCommandsAsync()) is not null)
+        if (await PrepareAsync(prefix) is { } refusal)
         {
             return refusal;
         }
@@ -67,8 +62,16 @@ internal sealed class SpaceOperations(IKeyValueStore cluster, IKeyValueStore sto
 
         var outcome = await cluster.TransactAsync(
             Transaction.Of(TransactionStep.CreateSpace(prefix, ClusterConfigurationCodec.Encode(founders))));
-        return outcome.Error ?? await WaitAsync(async () => (await store.GetAsync(prefix)).Error);
+        return outcome.Error ?? await WaitUntilServingAsync(prefix);
     }
+
+    /// <summary>Returns null as soon as the space answers a read; otherwise the error of the last read.</summary>
+    public Task<KevaFailure?> WaitUntilServingAsync(byte[] prefix) =>
+        WaitAsync(async () => (await store.GetAsync(prefix)).Error, FirstElection);
+
+    /// <summary>Whether the space is certain to have no keys. Returns null if the space does not answer.</summary>
+    public async Task<bool?> IsEmptyAsync(byte[] prefix) =>
+        await store.ListAsync(new KeyRange { Prefix = prefix, Limit = 1 }) is { Error: null } page ? page.Keys.Count == 0 : null;
 
     /// <summary>Deletes the space with its keys, and waits until the keys are gone. Returns null on success; otherwise the error.</summary>
     public async Task<KevaFailure?> DeleteAsync(byte[] prefix)
@@ -76,6 +79,12 @@ internal sealed class SpaceOperations(IKeyValueStore cluster, IKeyValueStore sto
         if (FindExactly(prefix) is not { } space)
         {
             return NoSuchSpace;
+        }
+
+        if (directory.Table.SeedOf(space) is not null)
+        {
+            // The group has never run, so it has nothing to end.
+            return await DropAsync(space);
         }
 
         var outcome = space.IsEnding ? default : await cluster.TransactAsync(SpaceChanges.BeginEnd(space));
@@ -104,6 +113,11 @@ internal sealed class SpaceOperations(IKeyValueStore cluster, IKeyValueStore sto
             return new KevaFailure(KevaError.BadRequest, "The space still serves, so it needs no force. Nothing was done.");
         }
 
+        return await DropAsync(space);
+    }
+
+    private async Task<KevaFailure?> DropAsync(Space space)
+    {
         // The last revision of the space is unknown. But group 0 takes over the prefix, and must continue with revisions that are higher
         // than any revision of the space. So group 0's revision jumps far ahead, as it does after a backup is restored.
         var outcome = await cluster.TransactAsync(
@@ -123,7 +137,8 @@ internal sealed class SpaceOperations(IKeyValueStore cluster, IKeyValueStore sto
         var source = wanted.Members.FirstOrDefault(member => member.Name == from);
         var target = view.Members.FirstOrDefault(member => member.Name == to);
         var refusal = space.IsEnding ? "The space is being deleted."
-            : !space.IsSettled ? "Another replica of the space is moving. Try again when it has arrived."
+            : directory.Table.SeedOf(space) is not null ? "The space waits for its keys."
+            : !space.IsSettled ? "Another replica of the space is moving. Wait until it has arrived, or cancel that move."
             : source is null ? $"'{from}' has no replica of the space."
             : target is null ? $"The cluster has no member called '{to}'."
             : wanted.Find(target.Id) is not null ? $"'{to}' has a replica of the space already."
@@ -142,39 +157,28 @@ internal sealed class SpaceOperations(IKeyValueStore cluster, IKeyValueStore sto
         return outcome.Error ?? WhyUnchanged(outcome);
     }
 
-    /// <summary>
-    /// Moves all replicas away from a member that is about to leave. Returns null as soon as the member has no replicas; otherwise the
-    /// error.
-    /// </summary>
-    public async Task<KevaFailure?> EmptyAsync(NodeId member, string name)
+    /// <summary>Lets the space keep the members that it had before a move. Returns null on success; otherwise the error.</summary>
+    public async Task<KevaFailure?> CancelMoveAsync(byte[] prefix)
     {
-        if (directory.PrefixOn(member) is not { } space)
+        if (FindExactly(prefix) is not { } space)
         {
-            return null;
+            return NoSuchSpace;
         }
 
-        if (!SpacePlacement.CanEmpty(cluster.View, directory.Table, member))
-        {
-            return new KevaFailure(
-                KevaError.QuorumAtRisk,
-                $"'{name}' has a replica of the space '{space}', and no other node can take it: "
-                + "without it the space survives fewer failures. To remove the node anyway, add --yes (in HTTP: \"force\":true).");
-        }
-
-        var mark =
-            TransactionStep.Set(SystemKeys.LeavingMember(member.Value), default) with { TimeToLive = (long)LeavingMark.TotalMilliseconds };
-        var outcome = await cluster.TransactAsync(Transaction.Of(mark));
-        return outcome.Error ?? await WaitAsync(() => Task.FromResult(directory.PrefixOn(member) is null ? null : new KevaFailure(
-            KevaError.ChangeUnderWay,
-            $"The replicas of '{name}' are moving to other nodes. Repeat the command until all of them have arrived. "
-            + "To remove the node at once, add --yes (in HTTP: \"force\":true).")));
+        var outcome = space.IsSettled ? default : await cluster.TransactAsync(SpaceChanges.Move(space, SpaceMembers.Known(space)));
+        return outcome.Error ?? WhyUnchanged(outcome);
     }
 
-    private static KevaFailure? WhyUnchanged(WriteOutcome outcome) => outcome.Transaction is { Succeeded: false }
+    /// <summary>
+    /// Checks the prefix of a new space, and prepares the cluster for spaces. Returns null on success; otherwise the error.
+    /// </summary>
+    public async Task<KevaFailure?> PrepareAsync(byte[] prefix) => WhyNot(prefix) ?? await UseCommandsAsync();
+
+    public static KevaFailure? WhyUnchanged(WriteOutcome outcome) => outcome.Transaction is { Succeeded: false }
         ? new KevaFailure(KevaError.ChangeUnderWay, "Somebody else has just changed the space; nothing was done, try again.")
         : null;
 
-    private Space? FindExactly(byte[] prefix) =>
+    public Space? FindExactly(byte[] prefix) =>
         directory.Table.Find(prefix) is { } space && space.Prefix.Span.SequenceEqual(prefix) ? space : null;
 
     private KevaFailure? WhyNot(byte[] prefix) =>
@@ -214,12 +218,12 @@ internal sealed class SpaceOperations(IKeyValueStore cluster, IKeyValueStore sto
     }
 
     /// <summary>Calls <paramref name="look"/> repeatedly until it returns no failure. On timeout, returns the last failure.</summary>
-    private async Task<KevaFailure?> WaitAsync(Func<Task<KevaFailure?>> look)
+    private async Task<KevaFailure?> WaitAsync(Func<Task<KevaFailure?>> look, TimeSpan? patience = null)
     {
         var began = clock.GetTimestamp();
         while (await look() is { } failure)
         {
-            if (clock.GetElapsedTime(began) > Patience)
+            if (clock.GetElapsedTime(began) > (patience ?? Patience))
             {
                 return failure;
             }

@@ -16,7 +16,15 @@ namespace Keva.Node.Spaces;
 /// <param name="replaceAfter">A node that has been silent for this long loses its replicas, if another node can take them.</param>
 internal sealed class SpacePlacement(TimeSpan replaceAfter)
 {
+    /// <summary>A move is undone if the node that should get the replica has been silent for this long.</summary>
+    private static readonly TimeSpan GiveUpTargetAfter = TimeSpan.FromSeconds(30);
+
     private readonly SortedDictionary<NodeId, TimeSpan> silentSince = [];
+
+    /// <summary>
+    /// Whether a space has no majority, and so cannot change its members. Such a space is left alone, and does not hold up the others.
+    /// </summary>
+    public Func<Space, bool> IsStuck { get; init; } = static _ => false;
 
     /// <summary>Forgets how long members have been silent. Called when this node no longer leads group 0.</summary>
     public void Forget() => silentSince.Clear();
@@ -68,13 +76,16 @@ internal sealed class SpacePlacement(TimeSpan replaceAfter)
     public static bool CanTake(ClusterView view, SpaceTable spaces, NodeId member) =>
         Candidates(view, spaces).Any(candidate => candidate.Id == member);
 
-    /// <summary>Whether other nodes can take all replicas of this member.</summary>
-    public static bool CanEmpty(ClusterView view, SpaceTable spaces, NodeId member)
+    /// <summary>The members without the given one, and without those that have left the cluster.</summary>
+    public static ClusterConfiguration Shrink(ClusterView view, Space space, NodeId member) =>
+        Configure(view, SpaceMembers.Wanted(space).Voters.Where(id => id != member && view.IsMember(id)));
+
+    /// <summary>The spaces that should have a replica on this member, and for which no other node can take that replica.</summary>
+    public static IEnumerable<Space> WithoutSubstitute(ClusterView view, SpaceTable spaces, NodeId member)
     {
         var others = Candidates(view, spaces).Where(other => other.Id != member).ToArray();
-        return spaces.All.All(space => SpaceMembers.Wanted(space) is var wanted
-            && (!wanted.IsVoter(member)
-                || others.Any(other => !wanted.IsVoter(other.Id) && SpaceRoom.Fits(view, spaces, space, other.Id))));
+        return spaces.All.Where(space => SpaceMembers.Wanted(space) is var wanted && wanted.IsVoter(member) && spaces.SeedOf(space) is null
+            && !others.Any(other => !wanted.IsVoter(other.Id) && SpaceRoom.Fits(view, spaces, space, other.Id)));
     }
 
     /// <summary>
@@ -84,7 +95,7 @@ internal sealed class SpacePlacement(TimeSpan replaceAfter)
     {
         NoteSilence(view, now);
         return Repair(view, spaces, now)
-            ?? (spaces.All.All(space => space.IsSettled && !space.IsEnding)
+            ?? (spaces.All.All(space => space is { IsSettled: true, IsEnding: false } || IsStuck(space))
                 ? SpreadOverZones(view, spaces) ?? Balance(view, spaces)
                 : null);
     }
@@ -124,7 +135,8 @@ internal sealed class SpacePlacement(TimeSpan replaceAfter)
     private static Dictionary<NodeId, int> LoadsOf(SpaceTable spaces) =>
         spaces.All.SelectMany(space => SpaceMembers.Wanted(space).Voters).CountBy(id => id).ToDictionary();
 
-    private static ClusterConfiguration Configure(ClusterView view, IEnumerable<NodeId> voters, ClusterConfiguration? before = null)
+    /// <summary>The configuration with these voters. A node that the view lacks is taken from <paramref name="before"/>.</summary>
+    public static ClusterConfiguration Configure(ClusterView view, IEnumerable<NodeId> voters, ClusterConfiguration? before = null)
     {
         var members = voters.Select(id => view.FindMember(id) is { } known
             ? new RaftMember(known.Id, known.Name, known.PeerAddress, known.HttpAddress)
@@ -132,43 +144,60 @@ internal sealed class SpacePlacement(TimeSpan replaceAfter)
         return ClusterConfiguration.OfVoters(members.OfType<RaftMember>(), view.CommandVersion);
     }
 
-    /// <summary>Replaces a member that is gone for good, or adds a member to a space that has too few.</summary>
     private (Space Space, ClusterConfiguration Wanted)? Repair(ClusterView view, SpaceTable spaces, TimeSpan now)
     {
         var candidates = ByLoad(Candidates(view, spaces), spaces);
         foreach (var space in spaces.All.Where(space => !space.IsEnding))
         {
-            var voters = SpaceMembers.Wanted(space).Voters;
-            var removed = voters.FirstOrDefault(id => view.Members.All(member => member.Id != id));
-            var lost = removed.IsNone ? voters.FirstOrDefault(id => IsLeaving(spaces, id) || IsLost(id, now)) : removed;
-            var needsMember = !lost.IsNone || voters.Length < SpaceMembers.Most;
-            var substitute = BestBeside(
-                view, voters.Remove(lost), candidates.Where(id => needsMember && id != lost && SpaceRoom.Fits(view, spaces, space, id)));
-            if (!lost.IsNone && !substitute.IsNone)
+            if (Repair(view, spaces, space, candidates, now) is { } wanted && !IsStuck(space))
             {
-                return (space, Move(view, space, lost, substitute));
-            }
-
-            if (!removed.IsNone && voters.Length > 1)
-            {
-                // A node that was removed from the cluster never answers again. Remove it from the space's voters, so that it no longer
-                // counts when a majority is computed.
-                return (space, Configure(view, voters.Where(id => id != removed), SpaceMembers.Wanted(space)));
-            }
-
-            if (space.IsSettled && voters.Length < SpaceMembers.Most && !substitute.IsNone)
-            {
-                return (space, Move(view, space, NodeId.None, substitute));
+                return (space, wanted);
             }
         }
 
         return null;
     }
 
-    private bool IsLost(NodeId member, TimeSpan now) => silentSince.TryGetValue(member, out var since) && now - since >= replaceAfter;
+    /// <summary>
+    /// Replaces a member that is gone for good, undoes a move that cannot end, or adds a member to a space that has too few.
+    /// </summary>
+    private ClusterConfiguration? Repair(ClusterView view, SpaceTable spaces, Space space, NodeId[] candidates, TimeSpan now)
+    {
+        var (voters, known) = (SpaceMembers.Wanted(space).Voters, SpaceMembers.Known(space));
+        if (voters.Any(id => !known.IsVoter(id) && IsSilentFor(GiveUpTargetAfter, id, now)))
+        {
+            return known;
+        }
+
+        var removed = voters.FirstOrDefault(id => !view.IsMember(id));
+        var lost = removed.IsNone ? voters.FirstOrDefault(id => IsLeaving(spaces, id) || IsSilentFor(replaceAfter, id, now)) : removed;
+        var needsMember = !lost.IsNone || voters.Length < SpaceMembers.Most;
+        var substitute = BestBeside(
+            view, voters.Remove(lost), candidates.Where(id => needsMember && id != lost && SpaceRoom.Fits(view, spaces, space, id)));
+        if (!lost.IsNone && !substitute.IsNone)
+        {
+            return Move(view, space, lost, substitute);
+        }
+
+        if (!removed.IsNone && voters.Length > 1)
+        {
+            // A node that was removed from the cluster never answers again. Remove it from the space's voters, so that it no longer counts
+            // when a majority is computed.
+            return Configure(view, voters.Where(id => id != removed), SpaceMembers.Wanted(space));
+        }
+
+        return space.IsSettled && voters.Length < SpaceMembers.Most && !substitute.IsNone
+            ? Move(view, space, NodeId.None, substitute)
+            : null;
+    }
+
+    private bool IsSilentFor(TimeSpan time, NodeId member, TimeSpan now) =>
+        silentSince.TryGetValue(member, out var since) && now - since >= time;
+
+    private bool MayImprove(Space space) => space is { IsSettled: true, IsEnding: false } && !IsStuck(space);
 
     /// <summary>Moves a replica out of a zone that has another replica of the same space.</summary>
-    private static (Space Space, ClusterConfiguration Wanted)? SpreadOverZones(ClusterView view, SpaceTable spaces)
+    private (Space Space, ClusterConfiguration Wanted)? SpreadOverZones(ClusterView view, SpaceTable spaces)
     {
         var order = ByLoad(Candidates(view, spaces), spaces);
         foreach (var space in spaces.All)
@@ -178,7 +207,7 @@ internal sealed class SpacePlacement(TimeSpan replaceAfter)
             {
                 var roomy = order.Where(id => id == from || SpaceRoom.FitsWell(view, spaces, space, id));
                 var to = BestBeside(view, voters.Remove(from), roomy);
-                if (GainInZones(view, voters, from, to) > 0)
+                if (GainInZones(view, voters, from, to) > 0 && MayImprove(space))
                 {
                     return (space, Move(view, space, from, to));
                 }
@@ -192,7 +221,7 @@ internal sealed class SpacePlacement(TimeSpan replaceAfter)
     /// Moves a replica from the node with the most replicas to the node with the fewest, unless the move would put more replicas of a space
     /// into the same zone.
     /// </summary>
-    private static (Space Space, ClusterConfiguration Wanted)? Balance(ClusterView view, SpaceTable spaces)
+    private (Space Space, ClusterConfiguration Wanted)? Balance(ClusterView view, SpaceTable spaces)
     {
         var (loads, order) = (LoadsOf(spaces), ByLoad(Candidates(view, spaces), spaces));
         var placed = spaces.All.Select(space => (Space: space, SpaceMembers.Wanted(space).Voters)).ToArray();
@@ -203,7 +232,7 @@ internal sealed class SpacePlacement(TimeSpan replaceAfter)
                 foreach (var (space, voters) in placed)
                 {
                     if (voters.Contains(from) && !voters.Contains(to) && GainInZones(view, voters, from, to) >= 0
-                        && SpaceRoom.FitsWell(view, spaces, space, to))
+                        && SpaceRoom.FitsWell(view, spaces, space, to) && MayImprove(space))
                     {
                         return (space, Move(view, space, from, to));
                     }

@@ -1,12 +1,15 @@
 using System.Text;
 using Keva.Node.Gateway;
+using Keva.Raft.Membership;
 using Keva.Store;
 
 namespace Keva.Node.Spaces;
 
 /// <summary>
 /// Says whether this node's replicas have caught up since the node started. A rolling restart waits until they have caught up, so that two
-/// replicas of a space are never unavailable at the same time. Replicas that the node gets later do not affect its readiness.
+/// replicas of a space are never unavailable at the same time. A new node also waits while a space lacks the replica of a former member,
+/// so that an operator can replace one node after the other. Replicas that the node gets later do not affect its readiness, and neither
+/// does a space without a majority.
 /// </summary>
 internal sealed class SpaceReadiness(SpaceDirectory directory, TimeProvider clock)
 {
@@ -32,11 +35,7 @@ internal sealed class SpaceReadiness(SpaceDirectory directory, TimeProvider cloc
 
         Interlocked.CompareExchange(ref begin, clock.GetTimestamp(), 0);
         var isPatient = clock.GetElapsedTime(Volatile.Read(ref begin)) <= LongestWait;
-        var behind = directory.Table.All.FirstOrDefault(
-            space =>
-                SpaceMembers.Known(space).IsVoter(view.Self)
-                && SpaceMembers.Wanted(space).IsVoter(view.Self)
-                && !HasCaughtUp(space, isPatient));
+        var behind = directory.Table.All.FirstOrDefault(space => MustWaitFor(space, view, isPatient));
         isOver = behind is null;
         return behind is null
             ? view
@@ -45,6 +44,33 @@ internal sealed class SpaceReadiness(SpaceDirectory directory, TimeProvider cloc
                 IsReady = false,
                 NotReadyReason = $"the node is catching up with the space '{Encoding.UTF8.GetString(behind.Prefix.Span)}'",
             };
+    }
+
+    private static bool ReplacesMemberOf(ClusterConfiguration replicas, ClusterView view) =>
+        replicas.Members.Any(member => member.Name == view.SelfName && member.Id != view.Self);
+
+    // The replica's own view cannot tell: until it is connected, it considers all other members silent.
+    private static bool LacksNodes(ClusterConfiguration replicas, ClusterView view) =>
+        view.Members.Count > 0
+        && replicas.Voters.Count(id => view.FindMember(id) is { Status: MemberStatus.Up or MemberStatus.Leaving })
+            <= replicas.Voters.Length / 2;
+
+    private bool MustWaitFor(Space space, ClusterView view, bool isPatient)
+    {
+        var known = SpaceMembers.Known(space);
+        if (LacksNodes(known, view) || directory.Table.SeedOf(space) is not null)
+        {
+            return false;
+        }
+
+        if (known.IsVoter(view.Self))
+        {
+            return SpaceMembers.Wanted(space).IsVoter(view.Self) && !HasCaughtUp(space, isPatient);
+        }
+
+        var isShort = known.Voters.Count(view.IsMember) < Math.Min(SpaceMembers.Most, view.Members.Count(one => view.IsMember(one.Id)));
+        return (isShort || ReplacesMemberOf(known, view))
+            && (isPatient || (!space.IsSettled && view.JudgeSpaces().Any(one => one.Group == space.Group && one.HasMajority == true)));
     }
 
     /// <param name="isPatient">Whether a space without a leader still counts as not caught up.</param>

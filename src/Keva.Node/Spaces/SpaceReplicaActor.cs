@@ -47,6 +47,11 @@ internal sealed class SpaceReplicaActor : ReceiveActor
     private GroupActors? actors;
     private IActorRef? snapshots;
     private IActorRef? watches;
+    private RecoveredLog? retiredLog;
+    private bool isComplete;
+    private bool hasConsensusStarted;
+    private bool isConfirmed;
+    private bool isRetiring;
     private bool isDropped;
     private bool isLeaving;
     private int stopping;
@@ -70,17 +75,16 @@ internal sealed class SpaceReplicaActor : ReceiveActor
         Receive<JournalRecovered>(message => OnLoaded(() => log = message.Log));
         Receive<CheckpointLoaded>(message => OnLoaded(() => checkpoint = message));
         Receive<CheckpointRefused>(message => throw new NodeStartException(message.Problem));
-        Receive<ConsensusStarted>(setup.MembershipActor.Forward);
+        Receive<ConsensusStarted>(_ => OnMayTakePart(() => hasConsensusStarted = true));
+        Receive<TableConfirmed>(_ => OnMayTakePart(() => isConfirmed = true));
         Receive<PrepareToStop>(OnPrepareToStop);
         Receive<GatewayClosing>(OnClosing);
         Receive<PeerMessageReceived>(OnRemoteRequest);
         Receive<RemoteAnswer>(OnRemoteAnswer);
         Receive<SpaceChanged>(stewardship.OnSpace);
-        Receive<SpaceDropped>(_ =>
-        {
-            isDropped = true;
-            Leave();
-        });
+        Receive<SpaceDropped>(_ => OnDropped());
+        Receive<RetireReplica>(_ => OnRetire());
+        Receive<RecoveredLog>(OnLogCopied);
         Receive<LookAtSpace>(_ => OnLook());
         Receive<ConfigurationInForce>(stewardship.OnConfiguration);
         Receive<MembershipHasEnded>(_ => stewardship.OnMembershipEnded());
@@ -117,6 +121,7 @@ internal sealed class SpaceReplicaActor : ReceiveActor
         var space = stewardship.Space;
         var stored = StoredReplica.Of(setup.Identity.Self, space, log, checkpoint);
         var (server, configuration) = GroupActors.Recover(log, stored.Checkpoint, () => stored.First, setup.Logger);
+        isComplete = stored.IsComplete;
         log = null; // The list would keep its entries in memory after the log is trimmed.
         var observer = setup.Observer?.OnReplica(group);
         var raft = new RaftActorSetup(
@@ -160,19 +165,58 @@ internal sealed class SpaceReplicaActor : ReceiveActor
 
         actors = GroupActors.Start(Context, raft, state, setup.SnapshotChunkBytes, setup.JournalActor, gateway, Self);
         stewardship.Consensus = actors.Consensus;
-        Context.Parent.Tell(new ReplicaLoaded(
-            new SpaceRoute(gateway, views, new SpaceReplica(statistics.Store, actors.Store, checkpoints)), stored.IsComplete));
+        var replica = new SpaceReplica(statistics.Store, actors.Store, checkpoints);
+        Context.Parent.Tell(new ReplicaLoaded(new SpaceRoute(gateway, views, replica) { Others = remote }, stored.IsComplete));
+
+        // All initial members of the space begin with the same empty log. If one of them starts an election at once, the space need not
+        // wait for an election timeout.
         if (stored.IsFounder && SpaceMembers.Known(space).Voters[0] == setup.Identity.Self)
         {
-            // All initial members of the space begin with the same empty log. If one of them starts an election at once, the space need not
-            // wait for an election timeout.
             actors.Consensus.Tell(Campaign.Instance);
         }
 
         if (isDropped)
         {
+            OnDropped();
+        }
+    }
+
+    /// <summary>
+    /// Connects the consensus to the other nodes, but only once the table of spaces is confirmed. While this node was down, it may have
+    /// been removed, and the space may have been rebuilt. Two such nodes could otherwise form a majority of the old Raft group.
+    /// </summary>
+    private void OnMayTakePart(Action remember)
+    {
+        remember();
+        if (hasConsensusStarted && isConfirmed)
+        {
+            setup.MembershipActor.Tell(new ConsensusStarted(group), actors!.Consensus);
+        }
+    }
+
+    private void OnRetire()
+    {
+        isRetiring = true;
+        OnDropped();
+    }
+
+    private void OnDropped()
+    {
+        isDropped = true;
+        if (isRetiring && !isLeaving)
+        {
+            actors?.Consensus.Tell(CopyLog.Instance);
+        }
+        else
+        {
             Leave();
         }
+    }
+
+    private void OnLogCopied(RecoveredLog copy)
+    {
+        retiredLog = copy;
+        Leave();
     }
 
     private void Send(NodeId to, RaftMessage message) => actors?.Consensus.Tell(new SendToPeer(to, group, message));
@@ -196,19 +240,21 @@ internal sealed class SpaceReplicaActor : ReceiveActor
         }
         else if (message.Message is ClientRequest request && SpaceRequests.Decode(request.Content) is { } decoded)
         {
-            if (decoded is AskSpaceStatus)
+            if (decoded is DescribeReplica)
             {
-                Self.Tell(new RemoteAnswer(message.From, request.Number, SpaceStatus.Of(views.Current, statistics.Store)));
+                Context.Parent.Tell(new ReplicaAsked(message.From, group, request.Number));
                 return;
             }
 
-            // If this replica might no longer learn of new commits, refuse the request, so that the sender asks another member. That is the
-            // case if the table of spaces no longer assigns a replica to this node: the Raft group may have removed the node already. A
-            // watch is also refused while the replica is not ready, because without a leader the replica learns of no changes.
-            var isFromClient = decoded is ClientWrite or ClientRead or ClientReadSeveral or ClientListing;
-            if (isLeaving || (isFromClient && !stewardship.IsWanted) || (decoded is ReadWatch && !views.Current.IsReady))
+            if (!MayServe(decoded))
             {
                 Context.Parent.Tell(new RequestNotServed(message.From, group, request.Number));
+                return;
+            }
+
+            if (decoded is AskSpaceStatus)
+            {
+                Self.Tell(new RemoteAnswer(message.From, request.Number, SpaceStatus.Of(views.Current, statistics.Store)));
                 return;
             }
 
@@ -225,6 +271,19 @@ internal sealed class SpaceReplicaActor : ReceiveActor
                 answer => self.Tell(new RemoteAnswer(message.From, request.Number, answer), ActorRefs.NoSender)));
         }
     }
+
+    /// <summary>
+    /// A replica without data refuses every request, because its answer would be "no keys". A replica also refuses clients if it might no
+    /// longer learn of new commits: if the table no longer assigns a replica to this node, the Raft group may have removed the node
+    /// already. The sender then asks another member.
+    /// </summary>
+    private bool MayServe(object request) => !isLeaving && (isComplete || views.WasReady) && request switch
+    {
+        ClientWrite or ClientRead or ClientReadSeveral or ClientListing => stewardship.IsWanted,
+        ReadWatch => views.Current.IsReady,
+        AskSpaceStatus => SpaceStatus.Of(views, statistics.Store) is not null,
+        _ => true,
+    };
 
     /// <summary>The actor that keeps snapshots for other nodes. Most replicas never need one.</summary>
     private IActorRef Snapshots()
@@ -306,7 +365,17 @@ internal sealed class SpaceReplicaActor : ReceiveActor
 
     private void OnActorStopped()
     {
-        if (--stopping == 0)
+        if (--stopping > 0)
+        {
+            return;
+        }
+
+        if (retiredLog is not null)
+        {
+            Context.Parent.Tell(new ReplicaRetired(retiredLog));
+            Context.Stop(Self);
+        }
+        else
         {
             setup.JournalActor.Tell(new ForgetLog(group));
         }

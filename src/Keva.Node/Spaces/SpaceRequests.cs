@@ -27,6 +27,7 @@ internal static class SpaceRequests
     private const uint CloseSnapshot = 9;
     private const uint ReadChanges = 10;
     private const uint EndChanges = 11;
+    private const uint Describe = 12;
 
     // The answer to a read contains this placeholder instead of the key, because the asking node already knows the key. The placeholder is
     // not empty, because a non-empty key in the answer means "found".
@@ -58,6 +59,7 @@ internal static class SpaceRequests
             WithValues = range.WithValues,
         },
         AskSpaceStatus => new Wire.Request { Kind = Status },
+        DescribeReplica => new Wire.Request { Kind = Describe },
         OpenSpaceSnapshot => new Wire.Request { Kind = OpenSnapshot },
         KeepSpaceSnapshot keep => new Wire.Request { Kind = KeepSnapshot, Snapshot = keep.Number },
         ReadSpaceSnapshot read => new Wire.Request { Kind = ReadSnapshot, Snapshot = read.Number, Chunk = read.Chunk },
@@ -66,6 +68,9 @@ internal static class SpaceRequests
         EndWatch end => new Wire.Request { Kind = EndChanges, Watch = end.Watch },
         _ => throw new ArgumentException($"{request.GetType().Name} is no request of a client", nameof(request)),
     }).ToByteArray();
+
+    /// <summary>Whether this is a <see cref="DescribeReplica"/>. Cheaper than decoding a request that will only be refused.</summary>
+    public static bool AsksForReplica(ReadOnlyMemory<byte> bytes) => bytes.Span.SequenceEqual(Encode(DescribeReplica.Instance));
 
     public static object? Decode(ReadOnlyMemory<byte> bytes)
     {
@@ -82,6 +87,7 @@ internal static class SpaceRequests
             Read when wire.Keys is [{ IsEmpty: false } key] => new ClientRead(key.Memory, consistency),
             ReadSeveral when wire.Keys.All(key => !key.IsEmpty) => new ClientReadSeveral([.. wire.Keys.Select(key => key.Memory)]),
             Status => AskSpaceStatus.Instance,
+            Describe => DescribeReplica.Instance,
             OpenSnapshot => OpenSpaceSnapshot.Instance,
             KeepSnapshot => new KeepSpaceSnapshot(wire.Snapshot),
             ReadSnapshot when wire.Chunk >= 0 => new ReadSpaceSnapshot(wire.Snapshot, wire.Chunk),
@@ -180,8 +186,10 @@ internal static class SpaceRequests
             OpenSpaceSnapshot or KeepSpaceSnapshot or CloseSpaceSnapshot => SnapshotAnswers.DecodeState(wire, failure),
             ReadSpaceSnapshot read => SnapshotAnswers.DecodeChunk(wire, failure, read.Chunk),
             ReadWatch => WatchCodec.DecodePage(wire, failure),
-            AskSpaceStatus when failure is not null => SpaceStatus.Unknown(failure),
-            AskSpaceStatus when wire.Status is { BrokenLinks.Count: var ends } status && ends % 2 == 0 => ToStatus(status),
+            AskSpaceStatus or DescribeReplica when failure is not null => SpaceStatus.Unknown(failure),
+            AskSpaceStatus or DescribeReplica
+                when wire.Status is { BrokenLinks.Count: var ends, LastIndex: >= 0, LastTerm: >= 0 } status && ends % 2 == 0 =>
+                ToStatus(status),
             _ => null,
         };
     }
@@ -313,6 +321,8 @@ internal static class SpaceRequests
                 Keys = status.Keys,
                 Bytes = status.Bytes,
                 Judge = status.Health.Judge.Value,
+                LastIndex = status.LastEntry?.Index.Value ?? 0,
+                LastTerm = status.LastEntry?.Term.Value ?? 0,
                 BrokenLinks = { status.Health.BrokenLinks.SelectMany(link => (ulong[])[link.One.Value, link.Other.Value]) },
                 Members =
                 {
@@ -334,7 +344,10 @@ internal static class SpaceRequests
             new NodeId(member.Id), member.Name, member.Address, (VotingPart)member.Part, (MemberStanding)member.Standing));
         var links = wire.BrokenLinks.Chunk(2).Select(ends => BrokenLink.Between(new NodeId(ends[0]), new NodeId(ends[1])));
         var health = new ClusterHealth([.. members], [.. links], hasLeader: wire.Leader.Length > 0) { Judge = new NodeId(wire.Judge) };
-        return new SpaceStatus(null, wire.Leader.Length > 0 ? wire.Leader : null, wire.Keys, wire.Bytes, health);
+        return new SpaceStatus(null, wire.Leader.Length > 0 ? wire.Leader : null, wire.Keys, wire.Bytes, health)
+        {
+            LastEntry = wire.LastIndex > 0 ? new EntryId(new LogIndex(wire.LastIndex), new Term(wire.LastTerm)) : null,
+        };
     }
 
     private static Wire.Failure? OfFailure(KevaFailure? failure)

@@ -14,8 +14,15 @@ namespace Keva.Node.Spaces;
 internal sealed class SpaceSnapshots(SpaceDirectory directory, TimeSpan patience, TimeProvider clock)
 {
     /// <summary>All spaces, in the order of their prefixes.</summary>
-    public IEnumerable<BackupGroup> Groups =>
-        directory.Table.All.Select(space => new BackupGroup(space.Prefix, cancellation => OpenAsync(space, cancellation)));
+    public IEnumerable<BackupGroup> GroupsOf(ClusterView view)
+    {
+        var stopped = view.JudgeSpaces().Where(space => space.HasMajority == false).Select(space => space.Group).ToHashSet();
+        return directory.Table.All.Select(space => new BackupGroup(space.Prefix, cancellation => OpenAsync(space, cancellation))
+        {
+            Number = space.Group,
+            IsStopped = stopped.Contains(space.Group),
+        });
+    }
 
     private async Task<BackupOpening> OpenAsync(Space space, CancellationToken cancellation)
     {
@@ -30,8 +37,11 @@ internal sealed class SpaceSnapshots(SpaceDirectory directory, TimeSpan patience
             { Gateway: var members } => await RemoteSnapshot.OpenAsync(members, name, patience, clock, cancellation),
         };
         return opening.Failure is { } failure
-            ? new BackupOpening(
-                null, failure with { Message = $"The backup failed, because it needs the space '{name}': {failure.Message}" })
+            ? new BackupOpening(null, failure with
+            {
+                Message = $"The backup failed, because it needs the space '{name}': {failure.Message.TrimEnd('.')}. "
+                    + "To back up the rest, add --skip-unavailable (in HTTP: ?skip-unavailable=true).",
+            })
             : opening;
     }
 }

@@ -1,6 +1,7 @@
 using Keva.Node.Gateway;
 using Keva.Node.Health;
 using Keva.Node.State;
+using Keva.Raft;
 
 namespace Keva.Node.Spaces;
 
@@ -8,6 +9,12 @@ namespace Keva.Node.Spaces;
 internal sealed record AskSpaceStatus
 {
     public static readonly AskSpaceStatus Instance = new();
+}
+
+/// <summary>Asks one node whether it has a replica of the space, and how new it is. The answer is a <see cref="SpaceStatus"/>.</summary>
+internal sealed record DescribeReplica
+{
+    public static readonly DescribeReplica Instance = new();
 }
 
 /// <summary>The status of a space, as one of its members sees it.</summary>
@@ -20,7 +27,17 @@ internal sealed record SpaceStatus(KevaFailure? Error, string? Leader, long Keys
 {
     public static SpaceStatus Unknown(KevaFailure error) => new(error, null, 0, 0, ClusterHealth.Nothing);
 
-    /// <summary>The status as the replica on this node sees it.</summary>
+    /// <summary>
+    /// Only in the answer to <see cref="DescribeReplica"/>: the last entry of the replica's log; null if there is no replica.
+    /// </summary>
+    public EntryId? LastEntry { get; init; }
+
+    /// <summary>
+    /// The status as the replica on this node sees it; null while the replica catches up, because its size is wrong then.
+    /// </summary>
+    public static SpaceStatus? Of(ClusterViewHolder views, StoreStatistics statistics) =>
+        views.WasReady || views.Current.Leader.IsNone ? Of(views.Current, statistics) : null;
+
     public static SpaceStatus Of(ClusterView view, StoreStatistics statistics) =>
         new(null, view.LeaderMember?.Name, statistics.Keys, statistics.Bytes, view.Health);
 }

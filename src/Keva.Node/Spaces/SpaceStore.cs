@@ -57,6 +57,12 @@ internal sealed class SpaceStore(
 
     private static WriteOutcome Refused(KevaFailure failure) => new(failure, 0, false, default);
 
+    private static KevaFailure Needing(string space, KevaFailure failure) => failure with
+    {
+        Message = $"The list needs the space '{space}': {failure.Message.TrimEnd('.')}. "
+            + "To list the other keys, add --skip-unavailable (in HTTP: skip-unavailable=true).",
+    };
+
     private async Task<KeyWatch> WatchGroupAsync(ReadOnlyMemory<byte> prefix, long? since, CancellationToken cancellation)
     {
         // A revision marks a client's position in one Raft group only. Existing client releases resume a watch from a single revision. If a
@@ -235,6 +241,7 @@ internal sealed class SpaceStore(
     private async Task<ListOutcome> ListSeveralAsync(SpaceTable table, KeyRange range, ReadConsistency consistency)
     {
         var page = await cluster.ListAsync(range, consistency);
+        var stopped = range.SkipsUnavailable ? cluster.View.JudgeSpaces().Where(space => space.HasMajority == false).ToArray() : [];
         foreach (var space in table.Overlapping(range.Prefix).Where(space => SpacePages.MayHaveKeys(space, range)))
         {
             if (page.Error is not null || (page.Next is { } end && end.Span.SequenceCompareTo(space.Prefix.Span) < 0))
@@ -242,8 +249,15 @@ internal sealed class SpaceStore(
                 break;
             }
 
-            var more = await ListAsync(space, range, consistency);
-            page = more.Error is null ? SpacePages.Merge(page, more, Math.Clamp(range.Limit, 1, KeyRange.MaxLimit)) : more;
+            var name = Encoding.UTF8.GetString(space.Prefix.Span);
+            var more = stopped.Any(one => one.Group == space.Group) ? null : await ListAsync(space, range, consistency);
+            page = more switch
+            {
+                { Error: null } => SpacePages.Merge(page, more, Math.Clamp(range.Limit, 1, KeyRange.MaxLimit)),
+                { Error: var error } when ReferenceEquals(error, TransactionRefusals.Elsewhere) => more,
+                { Error: { } error } when !range.SkipsUnavailable => more with { Error = Needing(name, error) },
+                _ => page with { Skipped = [.. page.Skipped, name] },
+            };
         }
 
         return page;

@@ -3,14 +3,15 @@ using System.Text;
 using Akka.Actor;
 using Keva.Journal.Checkpoints;
 using Keva.Node.Consensus;
+using Keva.Node.Copies;
 using Keva.Node.Dispatch;
 using Keva.Node.Gateway;
 using Keva.Node.Membership;
 using Keva.Node.Remoting;
 using Keva.Raft;
-using Keva.Raft.Membership;
 using Keva.Raft.Messages;
 using Keva.Store;
+using Keva.Store.Commands;
 
 namespace Keva.Node.Spaces;
 
@@ -21,9 +22,17 @@ namespace Keva.Node.Spaces;
 /// </summary>
 internal sealed class SpacesActor : ReceiveActor, IWithTimers
 {
+    /// <summary>At every this many looks, the node asks the members of the other spaces for their status.</summary>
+    private const int LooksBetweenSurveys = 4;
+
     private static readonly TimeSpan BetweenLooks = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan BetweenConfirmations = TimeSpan.FromMilliseconds(50);
+
+    private static readonly SpaceStatus NotLoaded =
+        SpaceStatus.Unknown(new KevaFailure(KevaError.NotReady, "it is still loading its data"));
 
     private readonly SpaceReplicaSetup setup;
+    private readonly SpaceJudge judge;
     private readonly SpacePlacement placement;
     private readonly SortedDictionary<uint, HostedSpace> hosted = [];
 
@@ -31,24 +40,39 @@ internal sealed class SpacesActor : ReceiveActor, IWithTimers
     // checkpoint file open.
     private readonly Dictionary<uint, ICheckpointStore> checkpoints = [];
 
-    // The replica actors that are still running although their space was deleted, each with the number of its Raft group.
+    // The actors that are still running although their space is no longer in the table, each with the number of its Raft group.
     private readonly Dictionary<IActorRef, uint> ending = [];
     private readonly RequestToAll handovers = new(LeadershipHandedOver.Instance);
     private readonly RequestToAll drains = new(GatewayDrained.Instance);
+
     private IReadOnlyDictionary<NodeId, IActorRef> peers = new Dictionary<NodeId, IActorRef>();
     private SpaceTable table = SpaceTable.Empty;
-    private bool isPlacing;
-    private uint replicasStarted;
 
-    public SpacesActor(SpaceReplicaSetup setup)
+    // Whether the table is at least as new as this process. Null until the table has a space.
+    private bool? isConfirmed;
+    private bool isWriting;
+    private uint replicasStarted;
+    private int looks;
+
+    public SpacesActor(SpaceReplicaSetup setup, SpaceJudge judge)
     {
-        this.setup = setup;
-        placement = new SpacePlacement(setup.ReplaceAfter);
+        (this.setup, this.judge) = (setup, judge);
+        placement = new SpacePlacement(setup.ReplaceAfter)
+        {
+            IsStuck = space => judge.Judge(space, setup.Views.Current).HasMajority == false,
+        };
         Receive<SpacesChanged>(OnSpaces);
         Receive<LookAtSpace>(_ => OnLook());
-        Receive<ReplicaLoaded>(message => OnReplica(host => host.Loaded = message));
+        Receive<ReadOutcome>(OnConfirmation);
+        Receive<ConfirmTable>(_ => AskForConfirmation());
+        Receive<SpaceStatus>(OnStatus);
+        Receive<ReplicaLoaded>(OnReplicaLoaded);
         Receive<ReplicaGone>(_ => OnReplicaGone());
-        Receive<WriteOutcome>(_ => { isPlacing = false; });
+        Receive<ReplicaRetired>(OnReplicaRetired);
+        Receive<OpenSeed>(message => hosted.GetValueOrDefault(message.Group)?.Seeder?.Forward(message));
+        Receive<SeedPlanted>(OnSeedPlanted);
+        Receive<Terminated>(message => OnEnded(message.ActorRef));
+        Receive<WriteOutcome>(OnWritten);
         Receive<PrepareToStop>(message => handovers.Begin(message, Sender, [.. Replicas]));
         Receive<GatewayClosing>(message => drains.Begin(message, Sender, [.. Replicas]));
         Receive<LeadershipHandedOver>(_ => handovers.OnAnswer(Sender));
@@ -56,7 +80,10 @@ internal sealed class SpacesActor : ReceiveActor, IWithTimers
         Receive<PeersChanged>(message => peers = message.Actors);
         Receive<PeerConnected>(_ => { });
         Receive<PeerDisconnected>(_ => { });
-        Receive<RequestNotServed>(OnNotServed);
+        Receive<RequestNotServed>(message => Answer(message.From, message.Group, message.Number, SpaceRequests.NotServed));
+        Receive<ReplicaAsked>(message =>
+            Answer(message.From, message.Group, message.Number, SpaceRequests.EncodeAnswer(Describe(message.Group.Value), default)));
+        Receive<FindReplica>(OnFindReplica);
         setup.MembershipActor.Tell(WatchPeers.Instance);
     }
 
@@ -64,57 +91,52 @@ internal sealed class SpacesActor : ReceiveActor, IWithTimers
 
     private IEnumerable<IActorRef> Replicas => hosted.Values.Select(host => host.Replica).OfType<IActorRef>();
 
+    private NodeId ThisNode => setup.Identity.Self;
+
     // If a replica fails, the whole node fails.
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(_ => Directive.Escalate, loggingEnabled: false);
 
-    private void OnNotServed(RequestNotServed message)
+    private static string NameOf(string kind, Space space) => string.Create(CultureInfo.InvariantCulture, $"{kind}-{space.Group}");
+
+    private void Answer(NodeId to, GroupId group, long number, byte[] answer) =>
+        peers.GetValueOrDefault(to)?.Tell(new SendToPeer(to, group, new ClientAnswer(number, answer)));
+
+    private SpaceStatus Describe(uint group) => (isConfirmed == true ? hosted.GetValueOrDefault(group)?.Describe() : null) ?? NotLoaded;
+
+    private void OnFindReplica(FindReplica message)
     {
-        if (peers.TryGetValue(message.From, out var peer))
+        if (message.Node != ThisNode && hosted.TryGetValue(message.Group, out var host))
         {
-            peer.Tell(new SendToPeer(message.From, message.Group, new ClientAnswer(message.Number, SpaceRequests.NotServed)));
+            host.Remote.Forward(new AskMember(message.Node, DescribeReplica.Instance));
+        }
+        else
+        {
+            Sender.Tell(Describe(message.Group));
         }
     }
 
     private void OnSpaces(SpacesChanged message)
     {
         table = message.Table;
-        var leaders = SpacePlacement.PreferredLeaders(table);
-        foreach (var space in table.All)
+        if (isConfirmed is null && !table.IsEmpty && (isConfirmed = setup.Views.WasReady) == false)
         {
-            var change = new SpaceChanged(space, leaders[space.Group]);
-            if (!hosted.TryGetValue(space.Group, out var host))
-            {
-                var remote = ActorProps.Of(() => new RemoteSpaceActor(setup, change));
-                hosted.Add(
-                    space.Group,
-                    host = new HostedSpace(
-                        change, Context.ActorOf(remote, NameOf("remote", space)), new ClusterViewHolder(setup.InitialView))
-                    {
-                        HadReplica = setup.HasCheckpoint(new GroupId(space.Group)),
-                    });
-                RegisterRemote(host);
-            }
-
-            host.Change = change;
-            host.Remote.Tell(change);
-            host.Replica?.Tell(change);
-            Host(host);
+            AskForConfirmation();
         }
 
         foreach (var (group, host) in hosted.Where(entry => table.All.All(space => space.Group != entry.Key)).ToArray())
         {
-            hosted.Remove(group);
-            setup.Directory.Remove(group);
-            host.Remote.Tell(SpaceDropped.Instance);
-            if (host.Replica is { } replica)
-            {
-                replica.Tell(SpaceDropped.Instance);
-                ending.Add(replica, group);
-            }
-            else
-            {
-                DeleteCheckpoints(group);
-            }
+            Drop(group, host);
+        }
+
+        var leaders = SpacePlacement.PreferredLeaders(table);
+        foreach (var space in table.All)
+        {
+            var change = new SpaceChanged(space, leaders[space.Group]);
+            var host = hosted.GetValueOrDefault(space.Group) ?? Add(change);
+            host.Change = change;
+            host.Remote.Tell(change);
+            host.Replica?.Tell(change);
+            Host(host);
         }
 
         if (table.IsEmpty)
@@ -127,7 +149,67 @@ internal sealed class SpacesActor : ReceiveActor, IWithTimers
         }
     }
 
-    private static string NameOf(string kind, Space space) => string.Create(CultureInfo.InvariantCulture, $"{kind}-{space.Group}");
+    private HostedSpace Add(SpaceChanged change)
+    {
+        var remote = Context.ActorOf(ActorProps.Of(() => new RemoteSpaceActor(setup, change)), NameOf("remote", change.Space));
+        var host = new HostedSpace(change, remote, new ClusterViewHolder(setup.InitialView))
+        {
+            HadReplica = setup.HasCheckpoint(new GroupId(change.Space.Group)),
+        };
+        hosted.Add(change.Space.Group, host);
+        RegisterRemote(host);
+        return host;
+    }
+
+    private void Drop(uint group, HostedSpace host)
+    {
+        hosted.Remove(group);
+        judge.Forget(group);
+        setup.Directory.Remove(group);
+        host.Remote.Tell(SpaceDropped.Instance);
+        var isOrigin = SuccessorOf(group) is not null;
+        if (host.Replica is { } replica)
+        {
+            replica.Tell(isOrigin ? RetireReplica.Instance : SpaceDropped.Instance);
+            ending.Add(replica, group);
+        }
+        else if (host.Seeder is { } seeder)
+        {
+            ending.Add(Context.Watch(seeder), group);
+            Context.Stop(seeder);
+        }
+        else if (!isOrigin)
+        {
+            DeleteCheckpoints(group);
+        }
+    }
+
+    /// <summary>The space that this node must rebuild from its replica of the given group; null if there is none.</summary>
+    private Space? SuccessorOf(uint group) =>
+        table.All.FirstOrDefault(space => table.SeedOf(space) is { Origin: { } origin } seed
+            && origin.Group == group && seed.Node == ThisNode.Value);
+
+    /// <summary>
+    /// A linearizable read succeeds only on a member, and only after this node has applied everything that was committed. The store sends
+    /// each new table to this actor before it answers the read.
+    /// </summary>
+    private void AskForConfirmation() => setup.Cluster.Tell(new ClientRead(BackupSource.AnyKey, ReadConsistency.Linearizable));
+
+    private void OnConfirmation(ReadOutcome outcome)
+    {
+        if (outcome.Error is not null)
+        {
+            Timers.StartSingleTimer(ConfirmTable.Instance, ConfirmTable.Instance, BetweenConfirmations);
+            return;
+        }
+
+        isConfirmed = true;
+        foreach (var host in hosted.Values)
+        {
+            host.Replica?.Tell(TableConfirmed.Instance);
+            Host(host);
+        }
+    }
 
     /// <summary>
     /// Registers the space's proxy, its <see cref="RemoteSpaceActor"/>, as the receiver of other nodes' messages for the space. A replica
@@ -135,41 +217,79 @@ internal sealed class SpacesActor : ReceiveActor, IWithTimers
     /// replace the replica's registration, and the replica would never hear from its leader.
     /// </summary>
     private void RegisterRemote(HostedSpace host) =>
-        setup.MembershipActor.Tell(new ConsensusStarted(new GroupId(host.Change.Space.Group)), host.Remote);
+        setup.MembershipActor.Tell(new ConsensusStarted(new GroupId(host.Space.Group)), host.Remote);
 
     /// <summary>Starts the replica if there should be one, and chooses how clients' requests reach the space.</summary>
     private void Host(HostedSpace host)
     {
-        var space = host.Change.Space;
-        var isWanted = SpaceMembers.Wanted(space).IsVoter(setup.Identity.Self);
-        if (host.Replica is null
-            && (isWanted || (!host.HasLeft && (host.HadReplica || SpaceMembers.Known(space).IsVoter(setup.Identity.Self)))))
+        if (table.SeedOf(host.Space) is { } seed)
         {
-            if (!checkpoints.TryGetValue(space.Group, out var checkpoint))
-            {
-                checkpoints.Add(space.Group, checkpoint = setup.OpenCheckpoints(new GroupId(space.Group)));
-            }
-
-            // Each replica numbers its writes from 1, and the space's log may still contain the writes of an earlier replica on this node.
-            // A session of its own keeps the new replica from answering a client with the result of such an old write.
-            replicasStarted++;
-            var session = setup.Gateway.Session + replicasStarted;
-
-            // Random is not thread-safe, so each actor gets its own instance.
-            var own = setup with { Gateway = setup.Gateway with { Session = session }, Random = new Random(setup.Random.Next()) };
-            var (change, remote) = (host.Change, host.Remote);
-            host.Replica = Context.ActorOf(
-                ActorProps.Of(() => new SpaceReplicaActor(own, change, checkpoint, remote)), NameOf($"replica{replicasStarted}", space));
+            Seed(host, seed);
+        }
+        else if (host.Seeder is { } seeder)
+        {
+            // The table was old, and the seed was planted before this process started.
+            Context.Watch(seeder);
+            Context.Stop(seeder);
+        }
+        else if (host.Replica is null && host.NeedsReplica(ThisNode))
+        {
+            StartReplica(host);
         }
 
-        host.ShowRoute(setup.Directory, isWanted);
+        host.ShowRoute(setup.Directory, ThisNode, isConfirmed == true);
     }
 
-    private void OnReplica(Action<HostedSpace> change)
+    private void StartReplica(HostedSpace host)
+    {
+        // Each replica numbers its writes from 1, and the space's log may still contain the writes of an earlier replica on this node. A
+        // session of its own keeps the new replica from answering a client with the result of such an old write.
+        replicasStarted++;
+        var session = setup.Gateway.Session + replicasStarted;
+
+        // Random is not thread-safe, so each actor gets its own instance.
+        var own = setup with { Gateway = setup.Gateway with { Session = session }, Random = new Random(setup.Random.Next()) };
+        var (change, remote, checkpoint) = (host.Change, host.Remote, CheckpointsOf(host.Space.Group));
+        host.Replica = Context.ActorOf(
+            ActorProps.Of(() => new SpaceReplicaActor(own, change, checkpoint, remote)), NameOf($"replica{replicasStarted}", host.Space));
+        if (isConfirmed == true)
+        {
+            host.Replica.Tell(TableConfirmed.Instance);
+        }
+    }
+
+    private void Seed(HostedSpace host, SpaceSeed seed)
+    {
+        var isOriginRunning = seed.Origin is { } running && ending.ContainsValue(running.Group);
+        if (seed.Node == ThisNode.Value && host is { Seeder: null, IsPlanted: false } && isConfirmed == true && !isOriginRunning)
+        {
+            var (space, target) = (host.Space, CheckpointsOf(host.Space.Group));
+            var origin = seed.Origin is { } former ? new SeedOrigin(former, CheckpointsOf(former.Group), host.OriginLog) : null;
+            host.OriginLog = null;
+            host.Seeder = Context.ActorOf(ActorProps.Of(() => new SeedActor(setup, space, target, origin)), NameOf("seed", space));
+        }
+    }
+
+    private void OnSeedPlanted(SeedPlanted message)
+    {
+        if (hosted.TryGetValue(message.Group, out var host) && host.Seeder is { } seeder)
+        {
+            Context.Stop(seeder);
+            (host.Seeder, host.IsPlanted) = (null, true);
+            if (table.SeedOf(host.Space)?.Origin is { } origin)
+            {
+                DeleteCheckpoints(origin.Group);
+            }
+
+            WriteNextChange();
+        }
+    }
+
+    private void OnReplicaLoaded(ReplicaLoaded message)
     {
         if (hosted.Values.FirstOrDefault(host => Sender.Equals(host.Replica)) is { } host)
         {
-            change(host);
+            host.Loaded = message;
             Host(host);
         }
     }
@@ -181,13 +301,42 @@ internal sealed class SpacesActor : ReceiveActor, IWithTimers
             // If the space needs a replica here again, the next check starts a new one.
             (host.Replica, host.Loaded, host.HasLeft) = (null, null, true);
             RegisterRemote(host);
-            host.ShowRoute(setup.Directory, isWanted: false);
+            host.ShowRoute(setup.Directory, ThisNode, isConfirmed == true);
         }
-        else if (ending.Remove(Sender, out var group))
+        else
+        {
+            OnEnded(Sender);
+        }
+    }
+
+    private void OnReplicaRetired(ReplicaRetired message)
+    {
+        if (SuccessorOf(ending[Sender]) is { } successor)
+        {
+            ending.Remove(Sender);
+            hosted[successor.Group].OriginLog = message.Log;
+            Host(hosted[successor.Group]);
+        }
+        else
+        {
+            OnEnded(Sender);
+        }
+    }
+
+    private void OnEnded(IActorRef actor)
+    {
+        if (ending.Remove(actor, out var group) && SuccessorOf(group) is null)
         {
             DeleteCheckpoints(group);
         }
+        else if (hosted.Values.FirstOrDefault(host => actor.Equals(host.Seeder)) is { } host)
+        {
+            host.Seeder = null;
+        }
     }
+
+    private ICheckpointStore CheckpointsOf(uint group) =>
+        checkpoints.TryGetValue(group, out var open) ? open : checkpoints[group] = setup.OpenCheckpoints(new GroupId(group));
 
     private void DeleteCheckpoints(uint group)
     {
@@ -199,65 +348,78 @@ internal sealed class SpacesActor : ReceiveActor, IWithTimers
 
     private void OnLook()
     {
+        var isSurveyDue = looks++ % LooksBetweenSurveys == 0;
         foreach (var host in hosted.Values)
         {
             Host(host);
             host.Replica?.Tell(LookAtSpace.Instance);
+            if (host is { IsAsking: false, LacksStatus: true } && (isSurveyDue || !judge.HasReportOf(host.Space)))
+            {
+                host.IsAsking = true;
+                host.Remote.Tell(AskSpaceStatus.Instance);
+            }
         }
 
-        var view = setup.Views.Current;
-        if (view.Leader != setup.Identity.Self)
+        WriteNextChange();
+    }
+
+    private void OnStatus(SpaceStatus status)
+    {
+        if (hosted.Values.FirstOrDefault(host => Sender.Equals(host.Remote)) is { } host)
         {
-            placement.Forget();
-        }
-        else if (!isPlacing && placement.Next(view, table, setup.Now()) is var (space, wanted))
-        {
-            isPlacing = true;
-            NodeLog.SpaceMoving(
-                setup.Logger, Encoding.UTF8.GetString(space.Prefix.Span), string.Join(", ", wanted.Members.Select(member => member.Name)));
-            setup.Cluster.Tell(new ClientWrite(SpaceChanges.Move(space, wanted), WriteRouting.Forward));
+            host.IsAsking = false;
+            judge.Note(host.Space, status);
         }
     }
 
-    /// <summary>This node's actors and state for one space.</summary>
-    private sealed class HostedSpace(SpaceChanged change, IActorRef remote, ClusterViewHolder remoteViews)
+    private void OnWritten(WriteOutcome outcome)
     {
-        private readonly SpaceRoute toOthers = new(remote, remoteViews, Replica: null);
-        private SpaceRoute? shown;
-
-        public SpaceChanged Change { get; set; } = change;
-
-        public IActorRef Remote => remote;
-
-        /// <summary>The replica; null if there is none.</summary>
-        public IActorRef? Replica { get; set; }
-
-        /// <summary>
-        /// Whether this node had a replica before its last restart. If the space's members are changed twice in quick succession, the table
-        /// of spaces may no longer list this node while the Raft group still needs this replica. So the replica stays until the group has
-        /// removed it.
-        /// </summary>
-        public bool HadReplica { get; init; }
-
-        /// <summary>Whether the space's Raft group has removed an earlier replica on this node.</summary>
-        public bool HasLeft { get; set; }
-
-        /// <summary>Set once the replica has loaded its data.</summary>
-        public ReplicaLoaded? Loaded { get; set; }
-
-        /// <summary>
-        /// Publishes the route to the space. While the local replica is still receiving its data or is about to be removed, requests go to
-        /// other members.
-        /// </summary>
-        public void ShowRoute(SpaceDirectory directory, bool isWanted)
+        isWriting = false;
+        if (outcome.Transaction is { Succeeded: true })
         {
-            var isServing = isWanted && Loaded is { } loaded && (loaded.IsComplete || loaded.Route.Views.Current.IsReady);
-            var route = isServing ? Loaded!.Route : toOthers;
-            if (!ReferenceEquals(route, shown))
-            {
-                shown = route;
-                directory.Set(Change.Space.Group, route);
-            }
+            // When a node is lost, many spaces need a new replica at once.
+            WriteNextChange();
         }
+    }
+
+    private void WriteNextChange()
+    {
+        if (!isWriting && NextChange() is { } change)
+        {
+            isWriting = true;
+            setup.Cluster.Tell(new ClientWrite(change, WriteRouting.Forward));
+        }
+    }
+
+    private Transaction? NextChange()
+    {
+        var view = setup.Views.Current;
+        if (hosted.Values.FirstOrDefault(host => host.IsPlanted && table.SeedOf(host.Space) is not null) is { Space: var planted })
+        {
+            return SpaceChanges.Sprout(planted, table.SeedOf(planted)!);
+        }
+
+        if (view.Leader != ThisNode)
+        {
+            placement.Forget();
+            return null;
+        }
+
+        if (placement.Next(view, table, setup.Now()) is var (space, wanted))
+        {
+            NodeLog.SpaceMoving(
+                setup.Logger, Encoding.UTF8.GetString(space.Prefix.Span), string.Join(", ", wanted.Members.Select(member => member.Name)));
+            return SpaceChanges.Move(space, wanted);
+        }
+
+        // If a node that has left joins again, it can get replicas at once.
+        return table.Leaving.Select(id => new NodeId(id)).FirstOrDefault(id => !view.IsMember(id)) is { IsNone: false } gone
+            ? SpaceChanges.Unmark(gone)
+            : null;
+    }
+
+    private sealed record ConfirmTable
+    {
+        public static readonly ConfirmTable Instance = new();
     }
 }

@@ -12,9 +12,9 @@ namespace Keva.Node.Spaces;
 
 /// <summary>
 /// Serves <c>/v1/spaces</c>. GET lists the spaces. On a path such as <c>/v1/spaces/cache/</c>, PUT creates the space with that prefix,
-/// DELETE deletes the space and its keys, and POST moves one of its replicas.
+/// DELETE deletes the space and its keys, and POST moves one of its replicas, cancels a move, or rebuilds the space.
 /// </summary>
-internal sealed class SpacesEndpoint(SpaceDirectory directory, SpaceOperations operations)
+internal sealed class SpacesEndpoint(SpaceDirectory directory, ClusterViewHolder views, SpaceOperations operations, SpaceRecovery recovery)
 {
     private const string Path = "/v1/spaces";
     private const int MostBodyBytes = 4096;
@@ -28,7 +28,9 @@ internal sealed class SpacesEndpoint(SpaceDirectory directory, SpaceOperations o
     private static readonly KevaFailure TooLong = new(KevaError.BadRequest, $"The body has at most {MostBodyBytes} bytes.");
 
     private static readonly KevaFailure NotUnderstood = new(
-        KevaError.BadRequest, """The body is {"move":{"from":"host1","to":"host4"}}, with the names of two members.""");
+        KevaError.BadRequest,
+        """The body is {"move":{"from":"host1","to":"host4"}} with the names of two members, {"cancel_move":true}, """
+        + """or {"rebuild":{"nodes_are_stopped":false}}.""");
 
     private HttpRoute? one;
 
@@ -36,7 +38,7 @@ internal sealed class SpacesEndpoint(SpaceDirectory directory, SpaceOperations o
     [
         new(Path, RouteAccess.Clients, ("GET", ListAsync)),
         one ??= new HttpRoute(
-            Path + "/{prefix}", RouteAccess.Operators, ("PUT", CreateAsync), ("POST", MoveAsync), ("DELETE", DeleteAsync)),
+            Path + "/{prefix}", RouteAccess.Operators, ("PUT", CreateAsync), ("POST", ChangeAsync), ("DELETE", DeleteAsync)),
     ];
 
     private async ValueTask ListAsync(HttpExchange exchange)
@@ -47,7 +49,7 @@ internal sealed class SpacesEndpoint(SpaceDirectory directory, SpaceOperations o
             return;
         }
 
-        var spaces = directory.Table.All;
+        var spaces = directory.Table.All.Where(space => MaySee(exchange.Token, space)).ToArray();
         var states = await Task.WhenAll(spaces.Select(StatusOfAsync));
         var json = exchange.StartJson();
         json.WriteStartObject();
@@ -62,13 +64,17 @@ internal sealed class SpacesEndpoint(SpaceDirectory directory, SpaceOperations o
         await exchange.SendJsonAsync();
     }
 
+    // The name and the size of a space say something about its keys.
+    private static bool MaySee(AccessToken? token, Space space) =>
+        token is null || token.Rights.MayOperate || token.Rights.MayReadAllBelow(space.Prefix.Span);
+
     private async ValueTask CreateAsync(HttpExchange exchange)
     {
         BodyReader.LeaveUnread(exchange);
         await AnswerAsync(exchange, operations.CreateAsync);
     }
 
-    private async ValueTask MoveAsync(HttpExchange exchange)
+    private async ValueTask ChangeAsync(HttpExchange exchange)
     {
         if (JsonMediaType.Check(exchange.RequestHeaders) is { } wrongType)
         {
@@ -78,9 +84,35 @@ internal sealed class SpacesEndpoint(SpaceDirectory directory, SpaceOperations o
         }
 
         var body = await BodyReader.ReadAsync(exchange, MostBodyBytes, TooLong);
-        await AnswerAsync(exchange, async prefix => body.Failure ?? (Read(body.Bytes) is { From: { } from, To: { } to }
-            ? await operations.MoveAsync(prefix, from, to)
-            : NotUnderstood));
+        var request = Read(body.Bytes);
+        if (request is { Move: null, CancelMove: null, Rebuild: { } rebuild })
+        {
+            await RebuildAsync(exchange, rebuild);
+            return;
+        }
+
+        await AnswerAsync(exchange, async prefix => body.Failure ?? request switch
+        {
+            { Move: { From: { } from, To: { } to }, CancelMove: null, Rebuild: null } => await operations.MoveAsync(prefix, from, to),
+            { Move: null, CancelMove: true, Rebuild: null } => await operations.CancelMoveAsync(prefix),
+            _ => NotUnderstood,
+        });
+    }
+
+    private async Task RebuildAsync(HttpExchange exchange, RequestedRebuild request)
+    {
+        var refusal = FindPrefix(exchange, takesParameters: false, out var prefix);
+        var (lost, failure) = refusal is not null
+            ? (null, refusal)
+            : await recovery.RebuildAsync(prefix!, isDryRun: !request.NodesAreStopped);
+        if (failure is not null)
+        {
+            await exchange.SendErrorAsync(failure);
+            return;
+        }
+
+        SpaceJson.Write(exchange.StartJson(), lost!, isRebuilt: request.NodesAreStopped);
+        await exchange.SendJsonAsync();
     }
 
     private async ValueTask DeleteAsync(HttpExchange exchange)
@@ -90,18 +122,20 @@ internal sealed class SpacesEndpoint(SpaceDirectory directory, SpaceOperations o
         await AnswerAsync(exchange, isForced ? operations.DeleteLostAsync : operations.DeleteAsync, takesParameters: isForced);
     }
 
-    private async Task AnswerAsync(HttpExchange exchange, Func<byte[], Task<KevaFailure?>> operate, bool takesParameters = false)
+    private KevaFailure? FindPrefix(HttpExchange exchange, bool takesParameters, out byte[]? prefix)
     {
         var refusal = takesParameters ? null : ReadParameters.RefuseAny(exchange.Target.Query);
-        byte[]? prefix = null;
-        if (refusal is null
-            && KeyDecoder.TryDecode(one!.NameIn(exchange.Target.Path), SpaceOperations.MostPrefixBytes, out prefix, out refusal))
-        {
-            refusal = exchange.Token is { } token && !token.Rights.MayWriteAllBelow(prefix)
+        prefix = null;
+        return refusal is null
+            && KeyDecoder.TryDecode(one!.NameIn(exchange.Target.Path), SpaceOperations.MostPrefixBytes, out prefix, out refusal)
+            && exchange.Token is { } token && !token.Rights.MayWriteAllBelow(prefix)
                 ? AccessGuard.LacksRight(token, $"write:{Encoding.UTF8.GetString(prefix)}*")
-                : await operate(prefix);
-        }
+                : refusal;
+    }
 
+    private async Task AnswerAsync(HttpExchange exchange, Func<byte[], Task<KevaFailure?>> operate, bool takesParameters = false)
+    {
+        var refusal = FindPrefix(exchange, takesParameters, out var prefix) ?? await operate(prefix!);
         if (refusal is not null)
         {
             await exchange.SendErrorAsync(refusal);
@@ -118,11 +152,11 @@ internal sealed class SpacesEndpoint(SpaceDirectory directory, SpaceOperations o
         }
     }
 
-    private static RequestedMove? Read(byte[]? body)
+    private static SpaceRequest? Read(byte[]? body)
     {
         try
         {
-            return body is null ? null : JsonSerializer.Deserialize(body, SpacesJson.Default.SpaceRequest)?.Move;
+            return body is null ? null : JsonSerializer.Deserialize(body, SpacesJson.Default.SpaceRequest);
         }
         catch (JsonException)
         {
@@ -135,9 +169,9 @@ internal sealed class SpacesEndpoint(SpaceDirectory directory, SpaceOperations o
     {
         switch (directory.Find(space))
         {
-            case { Replica: { } replica, Views: var views }:
-                return SpaceStatus.Of(views.Current, replica.Statistics);
-            case { Gateway: var remote }:
+            case { OwnStatus: { } own }:
+                return own;
+            case { Others: var remote }:
                 try
                 {
                     return await remote.Ask<SpaceStatus>(AskSpaceStatus.Instance, Patience);
@@ -152,46 +186,15 @@ internal sealed class SpacesEndpoint(SpaceDirectory directory, SpaceOperations o
         }
     }
 
-    private static void Write(Utf8JsonWriter json, Space space, SpaceStatus status)
-    {
-        json.WriteStartObject();
-        json.WriteString("prefix"u8, space.Prefix.Span);
-        if (status.Error is null)
-        {
-            json.WriteString("leader"u8, status.Leader);
-            json.WriteNumber("keys"u8, status.Keys);
-            json.WriteNumber("bytes"u8, status.Bytes);
-        }
-
-        WriteNames(json, "members"u8, SpaceMembers.Known(space).Members.Select(member => member.Name));
-        if (!space.IsSettled)
-        {
-            WriteNames(json, "moving_to"u8, SpaceMembers.Wanted(space).Members.Select(member => member.Name));
-        }
-
-        if (space.IsEnding)
-        {
-            json.WriteBoolean("ending"u8, value: true);
-        }
-
-        HealthJson.Write(json, status.Health);
-        json.WriteEndObject();
-    }
-
-    private static void WriteNames(Utf8JsonWriter json, ReadOnlySpan<byte> property, IEnumerable<string> names)
-    {
-        json.WriteStartArray(property);
-        foreach (var name in names.Order(StringComparer.Ordinal))
-        {
-            json.WriteStringValue(name);
-        }
-
-        json.WriteEndArray();
-    }
+    private void Write(Utf8JsonWriter json, Space space, SpaceStatus status) =>
+        SpaceJson.Write(json, space, SpaceJudge.Judge(space, directory.Table.SeedOf(space), status, views.Current), status.Error is null);
 }
 
 /// <summary>The body of a POST request to a space.</summary>
-internal sealed record SpaceRequest(RequestedMove? Move);
+internal sealed record SpaceRequest(RequestedMove? Move, bool? CancelMove, RequestedRebuild? Rebuild);
+
+/// <param name="NodesAreStopped">Whether the operator confirms that the removed nodes are stopped. If not, nothing changes.</param>
+internal sealed record RequestedRebuild(bool NodesAreStopped);
 
 /// <summary>The names of the member that loses its replica, and of the one that gets it.</summary>
 internal sealed record RequestedMove(string? From, string? To);

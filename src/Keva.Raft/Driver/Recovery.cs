@@ -18,6 +18,18 @@ public sealed class RecoveryException(string message) : Exception(message);
 /// <summary>Combines the contents of the journal and of the checkpoint when a server starts.</summary>
 public static class Recovery
 {
+    /// <summary>The log of a running server, as the journal would return it once all writes are durable.</summary>
+    internal static RecoveredLog LogOf(RaftCore core)
+    {
+        var entries = new List<LogEntry>();
+        for (var index = core.Log.Start.Index.Next(); index <= core.Log.LastIndex; index = index.Next())
+        {
+            entries.Add(core.Log[index]);
+        }
+
+        return new RecoveredLog(core.HardState, core.Log.Start, core.StartConfiguration, entries);
+    }
+
     /// <param name="journal">The content of the journal.</param>
     /// <param name="applied">The last entry that the checkpoint contains; zero for none.</param>
     /// <param name="configuration">

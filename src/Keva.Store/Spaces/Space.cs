@@ -58,14 +58,17 @@ public sealed record Space(
         return bytes;
     }
 
-    internal static Space Of(KeyValueRecord record)
+    internal static Space Of(KeyValueRecord record) =>
+        Of(SystemKeys.PrefixOfSpace(record.KeySpan), record.Value.Span, record.ModRevision);
+
+    internal static Space Of(ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> value, long recordRevision)
     {
-        var bytes = record.Value.ToArray();
+        var bytes = value.ToArray();
         StoreInvariant.Check(bytes.Length >= ConfigurationAt, "the record of a space can be read");
         var length = BinaryPrimitives.ReadInt32LittleEndian(bytes.AsSpan(LengthAt));
         StoreInvariant.Check(length >= 0 && length <= bytes.Length - ConfigurationAt, "the record of a space contains two configurations");
         return new Space(
-            SystemKeys.PrefixOfSpace(record.KeySpan).ToArray(),
+            prefix.ToArray(),
             BinaryPrimitives.ReadUInt32LittleEndian(bytes),
             new SpaceStart(
                 BinaryPrimitives.ReadInt64LittleEndian(bytes.AsSpan(4)),
@@ -76,7 +79,7 @@ public sealed record Space(
         {
             HasMoved = (bytes[FlagsAt] & MovedFlag) != 0,
             IsEnding = (bytes[FlagsAt] & EndingFlag) != 0,
-            RecordRevision = record.ModRevision,
+            RecordRevision = recordRevision,
         };
     }
 }

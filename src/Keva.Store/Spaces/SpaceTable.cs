@@ -5,9 +5,12 @@ namespace Keva.Store;
 /// <summary>All spaces of a cluster, in the order of their prefixes. No space contains another one.</summary>
 public sealed class SpaceTable
 {
-    public static readonly SpaceTable Empty = new([], []);
+    public static readonly SpaceTable Empty = new([], [], []);
 
-    private SpaceTable(ImmutableArray<Space> all, ImmutableArray<ulong> leaving) => (All, Leaving) = (all, leaving);
+    private readonly ImmutableArray<SpaceSeed> seeds;
+
+    private SpaceTable(ImmutableArray<Space> all, ImmutableArray<ulong> leaving, ImmutableArray<SpaceSeed> seeds) =>
+        (All, Leaving, this.seeds) = (all, leaving, seeds);
 
     public ImmutableArray<Space> All { get; }
 
@@ -36,15 +39,22 @@ public sealed class SpaceTable
     public IEnumerable<Space> Overlapping(ReadOnlyMemory<byte> prefix) =>
         All.Where(space => space.Prefix.Span.StartsWith(prefix.Span) || prefix.Span.StartsWith(space.Prefix.Span));
 
-    internal SpaceTable With(Space space) => new(All.Insert(CountUpTo(space.Prefix.Span), space), Leaving);
+    internal SpaceTable With(Space space) => new(All.Insert(CountUpTo(space.Prefix.Span), space), Leaving, seeds);
 
-    internal SpaceTable WithLeaving(ImmutableArray<ulong> leaving) => new(All, leaving);
+    internal SpaceTable WithLeaving(ImmutableArray<ulong> leaving) => new(All, leaving, seeds);
+
+    /// <summary>The seed of the space; null if the space does not wait for its data.</summary>
+    internal SpaceSeed? SeedOf(Space space) => seeds.FirstOrDefault(seed => seed.Group == space.Group);
+
+    internal SpaceTable With(SpaceSeed seed) => new(All, Leaving, seeds.Add(seed));
+
+    internal SpaceTable Without(SpaceSeed seed) => new(All, Leaving, seeds.RemoveAll(other => other.Group == seed.Group));
 
     internal SpaceTable Without(ReadOnlySpan<byte> prefix)
     {
         var at = CountUpTo(prefix) - 1;
         StoreInvariant.Check(at >= 0 && All[at].Prefix.Span.SequenceEqual(prefix), "a space that ends was there");
-        return new SpaceTable(All.RemoveAt(at), Leaving);
+        return new SpaceTable(All.RemoveAt(at), Leaving, seeds);
     }
 
     /// <summary>How many spaces have a prefix that sorts at or before the key.</summary>

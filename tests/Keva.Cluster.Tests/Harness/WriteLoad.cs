@@ -17,9 +17,6 @@ internal sealed class WriteLoad : IAsyncDisposable
     private const int Readers = 16;
     private static readonly TimeSpan PauseAfterFailure = TimeSpan.FromMilliseconds(10);
 
-    // Leaves CPU time for the nodes.
-    private static readonly TimeSpan PauseAfterWrite = TimeSpan.FromMilliseconds(15);
-
     private readonly IReadOnlyList<NodeUnderTest> nodes;
     private readonly CancellationTokenSource stop = new();
     private readonly ConcurrentQueue<AcknowledgedWrite> acknowledged = new();
@@ -28,12 +25,22 @@ internal sealed class WriteLoad : IAsyncDisposable
 
     /// <param name="name">Keeps the keys of this load apart from others'.</param>
     public WriteLoad(string name, IReadOnlyList<NodeUnderTest> nodes, int writers = 8)
+        : this([.. Enumerable.Range(0, writers).Select(number => $"{name}/{number}")], nodes)
+    {
+    }
+
+    /// <param name="prefixes">One writer writes below each of these.</param>
+    /// <param name="nodes">The nodes.</param>
+    public WriteLoad(string[] prefixes, IReadOnlyList<NodeUnderTest> nodes)
     {
         this.nodes = nodes;
-        this.writers = Task.WhenAll(Enumerable.Range(0, writers).Select(number => Task.Run(() => WriteAsync($"{name}/{number}", number))));
+        this.writers = Task.WhenAll(prefixes.Select((prefix, number) => Task.Run(() => WriteAsync(prefix, number))));
     }
 
     public IReadOnlyCollection<AcknowledgedWrite> Acknowledged => acknowledged;
+
+    /// <summary>The pause of each writer after a write. It leaves CPU time for the nodes.</summary>
+    public TimeSpan PauseAfterWrite { get; init; } = TimeSpan.FromMilliseconds(15);
 
     /// <summary>How many attempts were not acknowledged.</summary>
     public int Failures => failures;

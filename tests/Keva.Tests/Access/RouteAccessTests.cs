@@ -39,6 +39,7 @@ public sealed class RouteAccessTests(GuardedNode node) : IClassFixture<GuardedNo
         ["/v1/rtt"] = Operators,
         ["/v1/sessions"] = Clients,
         ["/v1/sessions/{id}"] = Clients,
+        ["/v1/restore/{prefix}"] = Operators,
         ["/v1/spaces"] = Clients,
         ["/v1/spaces/{prefix}"] = Operators,
         ["/v1/storage/key/{key}"] = Clients,

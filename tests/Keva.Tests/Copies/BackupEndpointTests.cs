@@ -70,7 +70,8 @@ public sealed class BackupEndpointTests
     }
 
     private Task<TestGateway> StartAsync(Func<CancellationToken, Task<BackupOpening>> open) =>
-        TestGateway.StartAsync(moreRoutes: [new BackupEndpoint(open, service, TimeProvider.System, NullLogger.Instance).Route]);
+        TestGateway.StartAsync(
+            moreRoutes: [new BackupEndpoint((_, stop) => open(stop), service, TimeProvider.System, NullLogger.Instance).Route]);
 
     /// <summary>The sample, a record at a time.</summary>
     private sealed class ScriptedSnapshot : ICheckpointSnapshot

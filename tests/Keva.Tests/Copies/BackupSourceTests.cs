@@ -21,7 +21,7 @@ public sealed class BackupSourceTests
             return Task.CompletedTask;
         };
 
-        var opening = await new BackupSource(service, () => groups).OpenAsync(default);
+        var opening = await new BackupSource(service, () => groups).OpenAsync(false, default);
 
         Assert.Equal(2, opening.Snapshot!.RecordCount);
     }
@@ -34,7 +34,7 @@ public sealed class BackupSourceTests
         Add("b/", opened);
         groups.Add(new BackupGroup("c/"u8.ToArray(), _ => Task.FromResult(new BackupOpening(null, failure))));
 
-        Assert.Equal(new BackupOpening(null, failure), await new BackupSource(service, () => groups).OpenAsync(default));
+        Assert.Equal(new BackupOpening(null, failure), await new BackupSource(service, () => groups).OpenAsync(false, default));
         Assert.True(opened.Closed.Task.IsCompleted);
     }
 

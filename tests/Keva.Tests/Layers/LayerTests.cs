@@ -11,7 +11,7 @@ public sealed class LayerTests
     private static readonly string[][] Layers =
     [
         ["Hosting", "Offline", "Compatibility"],
-        ["Dashboard"],
+        ["Dashboard", "Operations"],
         ["Spaces"],
         ["Gateway"],
         ["Backups", "Telemetry"],

@@ -1,5 +1,6 @@
 using Keva.Node.Gateway;
 using Keva.Node.Membership;
+using Keva.Node.Operations;
 using Keva.Tests.Gateway;
 
 namespace Keva.Tests.Membership;
@@ -67,7 +68,7 @@ public sealed class MembershipEndpointsTests
 
     private Task<TestGateway> StartAsync() => TestGateway.StartAsync(moreRoutes: new MembershipEndpoints(cluster).Routes);
 
-    private sealed class ScriptedClusterService : IClusterService
+    private sealed class ScriptedClusterService : IClusterOperations
     {
         public List<string> Calls { get; } = [];
 
@@ -77,6 +78,12 @@ public sealed class MembershipEndpointsTests
 
         public Task<KevaFailure?> RemoveAsync(string member, bool onlyIfFailed, bool force) =>
             Note($"remove {member} failed={onlyIfFailed} force={force}");
+
+        public async Task<RemovalEnded> RemoveAsync(RemoveMember request) =>
+            new(await RemoveAsync(request.Name!, request.OnlyIfFailed, request.Force))
+            {
+                SpacesAtStake = request.AbandonsSpaces ? ["cache/"] : [],
+            };
 
         public Task<KevaFailure?> TransferAsync(string? member) => Note($"transfer {member}");
 

@@ -41,14 +41,14 @@ public sealed class ClusterRecoveryTests
     }
 
     [Fact]
-    public void The_new_cluster_has_no_spaces_and_never_gives_the_number_of_an_old_group_again()
+    public void The_new_cluster_keeps_its_spaces_and_never_gives_the_number_of_an_old_group_again()
     {
         var space = Transaction.Of(TransactionStep.CreateSpace("cache/"u8.ToArray(), ClusterConfigurationCodec.Encode(Three)));
         var recovery = Plan(LogOf(term: 4, Three, Command(1, 4), Command(2, 4, space)));
 
         Assert.Equal(1u, Assert.Single(recovery.State.Spaces.All).Group);
         Assert.Equal(
-            ["key 1", Encoding.UTF8.GetString(SystemKeys.Spaces.Span)],
+            ["key 1", Encoding.UTF8.GetString(SystemKeys.Spaces.Span), Encoding.UTF8.GetString(SystemKeys.Space("cache/"u8))],
             recovery.Records.Select(record => Encoding.UTF8.GetString(record.Key.Span)));
     }
 

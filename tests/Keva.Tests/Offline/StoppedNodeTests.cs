@@ -3,6 +3,7 @@ using Keva.Journal;
 using Keva.Journal.Directories;
 using Keva.Journal.Events;
 using Keva.Node;
+using Keva.Node.Copies;
 using Keva.Node.Offline;
 using Keva.Node.Remoting;
 using Keva.Node.State;
@@ -105,7 +106,7 @@ public sealed class StoppedNodeTests : IDisposable
             await node.RecoverAsync(New, Now).WaitAsync(Deadline);
         }
 
-        Assert.Empty((await LookAsync()).Spaces);
+        Assert.Equal(2, Assert.Single((await LookAsync()).Spaces).Replica!.Keys);
         Assert.Equal(replica, ReadJournal(Space));
     }
 

@@ -101,6 +101,19 @@ public sealed class SpacePlacementTests
     }
 
     [Fact]
+    public void A_move_whose_target_is_silent_for_half_a_minute_is_undone()
+    {
+        Enumerable.Range(1, 4).ToList().ForEach(number => Add(number));
+        Create("a/");
+        var before = SpaceMembers.Wanted(Spaces.All[0]);
+        Apply(SpaceChanges.Move(Spaces.All[0], SpacePlacement.Move(View, Spaces.All[0], new NodeId(1), new NodeId(4))));
+        Add(4, MemberStatus.Failed);
+
+        Assert.Null(placement.Next(View, Spaces, now));
+        Assert.Equal(before, placement.Next(View, Spaces, TimeSpan.FromSeconds(30))!.Value.Wanted);
+    }
+
+    [Fact]
     public void Without_a_substitute_a_removed_node_only_leaves_and_the_next_node_takes_its_place()
     {
         Enumerable.Range(1, 3).ToList().ForEach(number => Add(number));
@@ -121,13 +134,15 @@ public sealed class SpacePlacementTests
         Create("a/");
         Create("b/");
         var leaving = SpaceMembers.Wanted(Spaces.All[0]).Voters[0];
-        Assert.True(SpacePlacement.CanEmpty(View, Spaces, leaving));
+        Assert.Empty(SpacePlacement.WithoutSubstitute(View, Spaces, leaving));
 
         Apply(Transaction.Of(TransactionStep.Set(SystemKeys.LeavingMember(leaving.Value), default) with { TimeToLive = 60_000 }));
         Settle();
 
         Assert.Equal(0, Loads()[(int)leaving.Value - 1]);
-        Assert.All(members, member => Assert.False(SpacePlacement.CanEmpty(View, Spaces, member.Id) && member.Id != leaving));
+        Assert.All(
+            members.Where(member => member.Id != leaving),
+            member => Assert.Equal(2, SpacePlacement.WithoutSubstitute(View, Spaces, member.Id).Count()));
     }
 
     [Theory]

@@ -31,6 +31,7 @@ public sealed class SpaceRequestsTests
         new ReadWatch(ulong.MaxValue, Bytes("a/"), new WatchPosition(Since: null, Known: 0), TimeSpan.Zero),
         new ReadWatch(5, default, new WatchPosition(Since: 0, Known: 3), TimeSpan.FromSeconds(5)),
         new EndWatch(5),
+        DescribeReplica.Instance,
     ];
 
     internal static readonly object[] Answers =

@@ -1,9 +1,4 @@
-using Keva.Node.Gateway;
-using Keva.Node.Health;
-using Keva.Node.State;
 using Keva.Node.Telemetry.Warnings;
-using Keva.Raft;
-using Keva.Raft.Messages;
 using Keva.Tests.Telemetry;
 
 namespace Keva.Tests.Spaces;
@@ -14,60 +9,60 @@ public sealed class SpaceWarningTests
     private readonly SpaceRule rule = new();
 
     [Theory]
-    [InlineData(2, "'cache/': 2 of 3 voters serve, 2 are needed: survives no more failure")]
-    [InlineData(1, "'cache/': 1 of 3 voters serve, 2 are needed: NO QUORUM")]
-    public void A_space_that_lacks_members_for_ten_seconds_gets_a_warning_until_they_return(int serving, string text)
+    [InlineData("1 of 2 spaces lacks a replica", 1)]
+    [InlineData("1 of 2 spaces has NO QUORUM", 1, 2)]
+    public void A_space_that_lacks_members_for_ten_seconds_gets_a_warning_until_they_return(string text, params int[] down)
     {
-        SpaceSigns[] spaces = [Space("cache/", serving), Space("users/", serving: 3)];
+        var cluster = new JudgedCluster(5).With("cache/", 1, 2, 3).With("users/", 3, 4, 5).Without(down);
 
-        Assert.Null(JudgeAt(0, spaces));
-        Assert.Null(JudgeAt(9, spaces));
-        var warning = JudgeAt(10, spaces)!.Text;
+        Assert.Null(JudgeAt(0, cluster));
+        Assert.Null(JudgeAt(9, cluster));
+        var warning = JudgeAt(10, cluster)!;
 
         Assert.Equal("space_at_risk", rule.Code);
-        Assert.StartsWith($"A space lacks running members. {text}", warning, StringComparison.Ordinal);
-        Assert.DoesNotContain("users/", warning, StringComparison.Ordinal);
-        Assert.Null(JudgeAt(11, Space("cache/", serving: 3)));
+        Assert.StartsWith(text, warning.Text, StringComparison.Ordinal);
+        Assert.Contains("cache/", warning.Text, StringComparison.Ordinal);
+        Assert.DoesNotContain("users/", warning.Text, StringComparison.Ordinal);
+        Assert.DoesNotContain("delete", warning.ToString(), StringComparison.Ordinal);
+        cluster.Down.Clear();
+        Assert.Null(JudgeAt(11, cluster));
     }
 
     [Fact]
-    public void One_warning_names_all_spaces_that_lack_members()
+    public void One_short_warning_covers_a_hundred_spaces_and_names_the_worst_first()
     {
-        SpaceSigns[] spaces = [Space("a/", serving: 2), Space("b/", serving: 1)];
-        JudgeAt(0, spaces);
+        var cluster = new JudgedCluster(5).With("z/", 1, 2, 3);
+        Enumerable.Range(1, 99).ToList().ForEach(number => cluster.With($"s{number}/", 1, 4, 5));
+        JudgeAt(0, cluster.Without(1, 2));
 
-        Assert.Matches("^Spaces lack running members. 'a/': .*; 'b/': ", JudgeAt(10, spaces)!.Text);
+        var text = JudgeAt(10, cluster)!.Text;
+
+        Assert.Matches("z/.*s1/", text);
+        Assert.InRange(text.Length, 1, 300);
     }
 
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
-    public void A_space_of_one_or_two_members_gets_no_warning_for_its_size(int voters)
+    public void A_space_on_all_nodes_of_a_small_cluster_gets_no_warning_for_its_size(int nodes)
     {
-        JudgeAt(0, Space("cache/", voters, voters));
+        var cluster = new JudgedCluster(nodes).With("cache/", [.. Enumerable.Range(1, nodes)]);
+        JudgeAt(0, cluster);
 
-        Assert.Null(JudgeAt(60, Space("cache/", voters, voters)));
+        Assert.Null(JudgeAt(60, cluster));
     }
 
     [Fact]
     public void The_ten_seconds_begin_anew_for_a_space_that_is_created_again()
     {
-        JudgeAt(0, Space("cache/", serving: 1));
-        Assert.Null(JudgeAt(60));
+        var cluster = new JudgedCluster(3).With("cache/", 1, 2, 3).Without(1);
+        JudgeAt(0, cluster);
+        Assert.Null(JudgeAt(60, new JudgedCluster(3)));
 
-        Assert.Null(JudgeAt(61, Space("cache/", serving: 2)));
-        Assert.NotNull(JudgeAt(71, Space("cache/", serving: 2)));
+        Assert.Null(JudgeAt(61, cluster));
+        Assert.NotNull(JudgeAt(71, cluster));
     }
 
-    private static SpaceSigns Space(string prefix, int serving, int voters = 3)
-    {
-        var members = Enumerable.Range(1, voters).Select(number => new MemberHealth(
-            new NodeId((ulong)number), $"host{number}", "", VotingPart.Voter,
-            number <= serving ? MemberStanding.Serves : MemberStanding.Silent));
-        var view = WarningRuleTests.Well.View with { Health = new ClusterHealth([.. members], [], hasLeader: true) };
-        return new SpaceSigns(prefix, view, new StoreStatistics());
-    }
-
-    private Finding? JudgeAt(int second, params SpaceSigns[] spaces) =>
-        rule.Judge(WarningRuleTests.Well with { Now = TimeSpan.FromSeconds(second), Spaces = spaces });
+    private Finding? JudgeAt(int second, JudgedCluster cluster) => rule.Judge(
+        WarningRuleTests.Well with { Now = TimeSpan.FromSeconds(second), View = cluster.View, Spaces = cluster.View.JudgeSpaces() });
 }

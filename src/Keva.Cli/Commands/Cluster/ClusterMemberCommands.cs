@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Keva.Client;
 
 namespace Keva.Cli.Commands.Cluster;
 
@@ -14,7 +15,8 @@ internal static class ClusterMemberCommands
         could not survive the failure of one voter, the command needs --yes. If the remaining voters would have no working majority, the
         command fails even with --yes.
 
-        Check 'keva space list' first: a space that keeps fewer than two running replicas loses its majority for good.
+        The node's replicas of spaces move to other nodes first, and the command waits for that. With --yes, only those replicas move
+        without which a space would lose its majority.
 
         Example:
           keva cluster leave --address http://127.0.0.1:3802 --yes
@@ -24,7 +26,8 @@ internal static class ClusterMemberCommands
         Removes a member from the cluster. If the member is still running, it stops. If the remaining cluster could not survive the failure
         of one voter, the command needs --yes. If the remaining voters would have no working majority, the command fails even with --yes.
 
-        Check 'keva space list' first: a space that keeps fewer than two running replicas loses its majority for good.
+        The node's replicas of spaces move to other nodes first, and the command waits for that. With --yes, only those replicas move
+        without which a space would lose its majority.
 
         Example:
           keva cluster remove host3 --yes
@@ -33,7 +36,8 @@ internal static class ClusterMemberCommands
     private const string DownDescription = """
         Removes a member that has failed. If the member still answers, the command refuses to remove it.
 
-        Check 'keva space list' first: a space that keeps fewer than two running replicas loses its majority for good.
+        If a space could lose its majority for good, the command refuses, and names the space. Start the failed nodes with their
+        directories instead. If their data is lost for good, add --force, and run 'keva space rebuild' afterwards.
 
         Example:
           keva cluster down host3
@@ -42,7 +46,8 @@ internal static class ClusterMemberCommands
     private const string DownUnreachableDescription = """
         Removes all members that have failed.
 
-        Check 'keva space list' first: a space that keeps fewer than two running replicas loses its majority for good.
+        If a space could lose its majority for good, the command refuses, and names the space. Start the failed nodes with their
+        directories instead. If their data is lost for good, add --force, and run 'keva space rebuild' afterwards.
 
         Example:
           keva cluster down-unreachable
@@ -61,8 +66,8 @@ internal static class ClusterMemberCommands
     public static IEnumerable<Command> Create()
     {
         yield return CreateLeave();
-        yield return CreateRemove("remove", RemoveDescription);
-        yield return CreateRemove("down", DownDescription);
+        yield return CreateRemove();
+        yield return CreateDown();
         yield return CreateDownUnreachable();
         yield return CreateTransfer();
     }
@@ -72,41 +77,83 @@ internal static class ClusterMemberCommands
         var yes = Yes();
         return Change("leave", LeaveDescription, [yes], async (parsed, client, output, cancellation) =>
         {
-            await client.PostAsync("leave", new { force = parsed.GetValue(yes) }, cancellation);
+            await client.RemoveAsync("leave", new { force = parsed.GetValue(yes) }, cancellation);
             output.Done("left", "the node has left the cluster and stops");
             return ExitCode.Ok;
         });
     }
 
-    private static Command CreateRemove(string name, string description)
+    private static Command CreateRemove()
     {
-        var member = new Argument<string>("member") { Description = "the member's name" };
-        member.CompletionSources.Add(MemberNames.Known);
-        var yes = Yes();
-        return Change(name, description, [member, yes], async (parsed, client, output, cancellation) =>
+        var (member, yes) = (Member(), Yes());
+        return Change("remove", RemoveDescription, [member, yes], async (parsed, client, output, cancellation) =>
         {
             var who = parsed.GetValue(member)!;
-            await client.PostAsync(name, new { member = who, force = parsed.GetValue(yes) }, cancellation);
+            await client.RemoveAsync("remove", new { member = who, force = parsed.GetValue(yes) }, cancellation);
             output.Done("removed", $"{who} is no longer a member", who);
+            return ExitCode.Ok;
+        });
+    }
+
+    private static Command CreateDown()
+    {
+        var (member, yes, force) = (Member(), Yes(), Force());
+        return Change("down", DownDescription, [member, yes, force], async (parsed, client, output, cancellation) =>
+        {
+            var who = parsed.GetValue(member)!;
+            var atStake = await client.DownAsync(who, parsed.GetValue(yes), parsed.GetValue(force), cancellation);
+            ShowRemoved(output, $"{who} is no longer a member", [who], atStake);
             return ExitCode.Ok;
         });
     }
 
     private static Command CreateDownUnreachable()
     {
-        var yes = Yes();
-        return Change("down-unreachable", DownUnreachableDescription, [yes], async (parsed, client, output, cancellation) =>
+        var (yes, force) = (Yes(), Force());
+        return Change("down-unreachable", DownUnreachableDescription, [yes, force], async (parsed, client, output, cancellation) =>
         {
             var cluster = await client.GetAsync(cancellation);
-            var failed = cluster.Members.Where(member => member.Status == "failed").Select(member => member.Name).ToList();
-            foreach (var who in failed)
+            var (removed, atStake, exitCode) = (new List<string>(), new SortedSet<string>(StringComparer.Ordinal), ExitCode.Ok);
+            foreach (var who in cluster.Members.Where(member => member.Status == "failed").Select(member => member.Name))
             {
-                await client.PostAsync("down", new { member = who, force = parsed.GetValue(yes) }, cancellation);
+                try
+                {
+                    atStake.UnionWith(await client.DownAsync(who, parsed.GetValue(yes), parsed.GetValue(force), cancellation));
+                    removed.Add(who);
+                }
+                catch (KevaException refusal) when (refusal.Code == "quorum_at_risk")
+                {
+                    // A space needs this member, but perhaps no space needs the next one.
+                    Terminal.Error(refusal.Message);
+                    exitCode = RequestFailure.ExitCodeOf(refusal);
+                }
             }
 
-            output.Done("removed", failed.Count == 0 ? "no member has failed" : $"no longer members: {string.Join(", ", failed)}", failed);
-            return ExitCode.Ok;
+            if (removed.Count > 0 || exitCode == ExitCode.Ok)
+            {
+                var sentence = removed.Count == 0 ? "no member has failed" : $"no longer members: {string.Join(", ", removed)}";
+                ShowRemoved(output, sentence, removed, atStake);
+            }
+
+            return exitCode;
         });
+    }
+
+    private static void ShowRemoved(CommandOutput output, string sentence, List<string> members, IReadOnlyCollection<string> atStake)
+    {
+        if (atStake.Count == 0)
+        {
+            output.Done("removed", sentence, members);
+            return;
+        }
+
+        output.Show(
+            new { result = "removed", members, spaces_at_stake = atStake },
+            $"""
+            {sentence}
+            spaces at stake: {string.Join(", ", atStake)}
+            Make sure that the removed nodes are stopped, and keep their directories. Then run: keva space rebuild
+            """);
     }
 
     private static Command CreateTransfer()
@@ -180,10 +227,18 @@ internal static class ClusterMemberCommands
         return null;
     }
 
+    private static Argument<string> Member()
+    {
+        var member = new Argument<string>("member") { Description = "the member's name" };
+        member.CompletionSources.Add(MemberNames.Known);
+        return member;
+    }
+
+    private static Option<bool> Force() => new("--force") { Description = "remove a failed member even if a space loses its majority" };
+
     private static Option<bool> Yes() =>
         new("--yes")
         {
-            Description = "remove the member even if the remaining cluster could not survive the failure of one voter; "
-                + "also skip moving the member's replicas of spaces to other nodes",
+            Description = "remove the member even if the cluster or a space could not survive a failure afterwards",
         };
 }

@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using Keva.Node.Health;
 
 namespace Keva.Cli.Commands.Cluster;
 
@@ -78,7 +79,11 @@ internal sealed record ClusterMember(
 /// <summary>The health of a cluster.</summary>
 /// <param name="JudgedBy">The leader that has determined the health; null if the answering node had to estimate the health itself.</param>
 /// <param name="BrokenLinks">Pairs of members that cannot reach each other.</param>
-internal sealed record HealthModel(string? JudgedBy, IReadOnlyList<IReadOnlyList<string>> BrokenLinks);
+internal sealed record HealthModel(string? JudgedBy, IReadOnlyList<IReadOnlyList<string>> BrokenLinks)
+{
+    /// <summary>The health of all spaces; null if there are none, or if the node has an older release.</summary>
+    public SpaceSummary? Spaces { get; init; }
+}
 
 /// <summary>A problem that a node has noticed.</summary>
 internal sealed record WarningModel(string Code, string? Since, string Text, string? Hint);

@@ -1,4 +1,6 @@
 using System.CommandLine;
+using System.CommandLine.Parsing;
+using System.Globalization;
 using Keva.Cli.Commands.Copies;
 using Keva.Cli.Files;
 using Keva.Node.Hosting;
@@ -16,9 +18,11 @@ internal static class ClusterRecoverCommand
         Makes a new cluster from one surviving node, if most voters are lost for good. Stop the surviving node first. The new cluster
         starts with the data from that node's disk. Without --yes, the command changes nothing: it only shows which data the node has,
         and what may be lost. If several nodes survive, run it without --yes on each, and choose the node whose last log entry has the
-        highest term. If the terms are equal, choose the node whose last entry has the highest index. The new cluster has no spaces (see
-        'keva space'). Create the spaces again, and restore their keys from backups. If the surviving node has replicas of spaces, the
-        command saves their keys in a backup.
+        highest term. If the terms are equal, choose the node whose last entry has the highest index.
+
+        The new cluster keeps its spaces (see 'keva space'). Prepare each other survivor with --into and the id of the new cluster, and
+        start it with --join. It keeps its replicas of spaces. A space whose majority has survived then serves again, and has lost nothing.
+        For the other spaces, use 'keva space rebuild'. In a cluster with spaces, the command first writes a backup into the directory.
 
         Example:
           keva cluster recover --working-directory ./workdir1
@@ -33,15 +37,33 @@ internal static class ClusterRecoverCommand
             Required = true,
         };
         var yes = new Option<bool>("--yes") { Description = "make the new cluster; without --yes, nothing changes" };
+        var into = new Option<ClusterId?>("--into")
+        {
+            HelpName = "cluster id",
+            Description = "make no new cluster, but prepare this survivor to join the recovered cluster that has this id",
+            CustomParser = ParseClusterId,
+        };
         var format = new OutputFormatOption();
-        var command = new Command("recover", Description) { directory, yes };
+        var command = new Command("recover", Description) { directory, yes, into };
         format.AddTo(command);
         command.SetAction((parsed, _) => RunAsync(
-            parsed.GetRequiredValue(directory), parsed.GetValue(yes), format.Read(parsed)));
+            parsed.GetRequiredValue(directory), parsed.GetValue(into), parsed.GetValue(yes), format.Read(parsed)));
         return command;
     }
 
-    private static async Task<int> RunAsync(string directory, bool isConfirmed, CommandOutput output)
+    private static ClusterId? ParseClusterId(ArgumentResult result)
+    {
+        var text = result.Tokens[0].Value;
+        _ = ulong.TryParse(text, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var number);
+        if (number == 0 || new ClusterId(number).ToString() != text)
+        {
+            result.AddError($"--into takes the id that 'keva cluster recover' has printed for the new cluster, not '{text}'");
+        }
+
+        return new ClusterId(number);
+    }
+
+    private static async Task<int> RunAsync(string directory, ClusterId? into, bool isConfirmed, CommandOutput output)
     {
         if (string.IsNullOrWhiteSpace(directory))
         {
@@ -51,21 +73,7 @@ internal static class ClusterRecoverCommand
 
         try
         {
-            using var node = await Progress.ShowAsync("reading the node's log and checkpoint", () => StoppedNode.OpenAsync(directory));
-            var cluster = isConfirmed ? new ClusterId(RandomIdentity.Draw()) : ClusterId.None;
-            string? backup = null;
-            if (isConfirmed)
-            {
-                if (node.Survivor.Spaces.Any(space => space.Replica is { Keys: > 0 }))
-                {
-                    backup = await Progress.ShowAsync("writing a backup with the keys of its spaces", () => BackUpAsync(node));
-                }
-
-                await Progress.ShowAsync("making a cluster of one", () => node.RecoverAsync(cluster, TimeProvider.System.GetUtcNow()));
-            }
-
-            var report = new RecoveryReport(node.DirectoryPath, node.Survivor, cluster, backup);
-            output.Show(report.ToJson(), report.ToText());
+            await (into is { } id ? AdoptAsync(directory, id, isConfirmed, output) : RecoverAsync(directory, isConfirmed, output));
         }
         catch (IOException exception)
         {
@@ -75,22 +83,62 @@ internal static class ClusterRecoverCommand
 
         if (!isConfirmed)
         {
-            Terminal.Error("nothing was changed; to recover the cluster from this node, give the same command with --yes");
+            var goal = into is null ? "recover the cluster from this node" : "prepare this node";
+            Terminal.Error($"nothing was changed; to {goal}, give the same command with --yes");
             return ExitCode.Usage;
         }
 
         return ExitCode.Ok;
     }
 
-    /// <summary>
-    /// Writes the backup into the node's directory. The directory may contain replicas of spaces (key prefixes with a Raft group of their
-    /// own). After the recovery, no command can read these replicas, so the backup preserves their keys.
-    /// </summary>
+    private static async Task RecoverAsync(string directory, bool isConfirmed, CommandOutput output)
+    {
+        using var node = await OpenAsync(directory);
+        var cluster = isConfirmed ? new ClusterId(RandomIdentity.Draw()) : ClusterId.None;
+        string? backup = null;
+        if (isConfirmed)
+        {
+            backup = node.Survivor.Spaces.Any(space => space.Replica is { Keys: > 0 }) ? await BackUpAsync(node) : null;
+            await Progress.ShowAsync("making a cluster of one", () => node.RecoverAsync(cluster, TimeProvider.System.GetUtcNow()));
+        }
+
+        var report = new RecoveryReport(node.DirectoryPath, node.Survivor, cluster, backup);
+        output.Show(report.ToJson(), report.ToText());
+    }
+
+    private static async Task AdoptAsync(string directory, ClusterId cluster, bool isConfirmed, CommandOutput output)
+    {
+        var identity = SurvivorAdoption.Check(directory, cluster);
+        string? backup = null;
+
+        // A node that is not admitted has been through an adoption already, so its backup exists and must not be replaced.
+        if (isConfirmed && identity.IsAdmitted)
+        {
+            using var node = await OpenAsync(directory);
+            backup = await BackUpAsync(node);
+        }
+
+        if (isConfirmed)
+        {
+            await SurvivorAdoption.RunAsync(directory, cluster);
+        }
+
+        var text = isConfirmed
+            ? $"'{identity.Name}' can now join the cluster {cluster}. Start it as always, and add --join with the recovered node."
+                + (backup is null ? "" : $"\nIts former data is in {backup}.")
+            : $"'{identity.Name}' would keep its replicas of spaces, and take all other data from the cluster {cluster}.";
+        output.Show(new { adopted = isConfirmed, node = identity.Name, new_cluster = cluster.ToString(), backup }, text);
+    }
+
+    private static Task<StoppedNode> OpenAsync(string directory) =>
+        Progress.ShowAsync("reading the node's log and checkpoint", () => StoppedNode.OpenAsync(directory));
+
+    /// <summary>Writes a backup into the node's directory, as a way back if the operator has chosen the wrong node or cluster.</summary>
     private static async Task<string> BackUpAsync(StoppedNode node)
     {
         var path = Path.Combine(node.DirectoryPath, $"before-recovery-{node.Survivor.Cluster}.backup");
         using var file = NewFile.Create(path);
-        await DirectoryBackup.WriteAsync(node, file.Content, CancellationToken.None);
+        await Progress.ShowAsync("writing a backup", () => DirectoryBackup.WriteAsync(node, file.Content, CancellationToken.None));
         file.Complete();
         return path;
     }

@@ -58,11 +58,13 @@ internal sealed class ClusterStatusReport
         CommitIndex = pictures.Max(picture => picture.CommitIndex);
         State = new StateComparison(pictures);
         Health = SurveyedHealth.Of(basis, pictures, answers, hasLeader: Leader is not null);
-        advice = new HealthAdvice(Health)
-        {
-            SpacesSurvive = spaces.Survives,
-            NeededBySpaces = [.. Health.Members.Select(member => member.Name).Where(name => !spaces.MayStop(name))],
-        };
+
+        // A node that is not ready may have an old table of spaces.
+        var summary = pictures.Where(picture => picture.Ready == true).OrderBy(picture => picture != basis)
+            .Select(picture => picture.Health?.Spaces)
+            .FirstOrDefault(reported => reported is not null);
+        Overall = new OverallHealth(Health, summary ?? spaces.Summarize());
+        advice = new HealthAdvice(Overall);
         Members = [.. basis.Members.Select(member => LineOf(member, answers.FirstOrDefault(answer => answer.Name == member.Name)))];
         Warnings = [.. answers.SelectMany(answer =>
             answer.Warnings.Select(warning => new NodeWarning(answer.Name, warning.Code, warning.Since, warning.Text, warning.Hint)))];
@@ -88,15 +90,25 @@ internal sealed class ClusterStatusReport
     /// <summary>The health of the cluster, derived from the answers of the leader and of all members.</summary>
     public ClusterHealth Health { get; }
 
+    /// <summary>The health of the main Raft group and of all spaces.</summary>
+    public OverallHealth Overall { get; }
+
     public SpaceSurvey Spaces { get; }
+
+    public bool AreSpacesWhole => Overall.Spaces.Whole == Overall.Spaces.Count;
+
+    /// <summary>One line about all spaces, and a few about those that have a problem. Empty if there is no space.</summary>
+    public IEnumerable<string> SpaceSentences => Overall.Spaces is { Count: > 0 } all
+        ? Spaces.Problems.Prepend(string.Create(CultureInfo.InvariantCulture, $"{all.Whole} of {all.Count} have all their members"))
+        : [];
 
     /// <summary>
     /// The members that are safe to stop, one at a time. If one of these members stops, the cluster and all spaces keep working.
     /// </summary>
-    public IEnumerable<string> MayStop => Health.MayStop.Select(member => member.Name).Where(Spaces.MayStop);
+    public IEnumerable<string> MayStop => Overall.MayStop.Select(member => member.Name);
 
     /// <summary>How many more failures the cluster and all spaces tolerate.</summary>
-    private int Survives => Math.Max(0, Math.Min(Health.Spare, Spaces.Survives ?? int.MaxValue));
+    private int Survives => Math.Max(0, Overall.Spare);
 
     public StateComparison State { get; }
 
@@ -109,7 +121,7 @@ internal sealed class ClusterStatusReport
     /// <summary>
     /// Whether everything works. Warnings about missing TLS or tokens do not count, because the operator has chosen to run without them.
     /// </summary>
-    public bool IsHealthy => HasQuorum && !advice.Problems.Any() && !State.HasDiverged && Spaces.IsHealthy
+    public bool IsHealthy => HasQuorum && !advice.Problems.Any() && !State.HasDiverged
         && Warnings.All(warning => LockWarnings.Contain(warning.Code));
 
     public string QuorumSentence => advice.Sentence;

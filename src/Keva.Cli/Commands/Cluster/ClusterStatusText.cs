@@ -57,7 +57,9 @@ internal sealed class ClusterStatusText(ClusterStatusReport report)
         yield return (
             "quorum",
             report.QuorumSentence,
-            !report.HasQuorum ? TerminalTable.Bad : report.Health.Spare == 0 ? TerminalTable.Doubtful : TerminalTable.Good);
+            !report.HasQuorum || report.Overall.Spare < 0 ? TerminalTable.Bad
+                : report.Overall.Spare == 0 ? TerminalTable.Doubtful
+                : TerminalTable.Good);
         yield return ("state", report.State.Sentence, report.State.HasDiverged ? TerminalTable.Bad : Style.Plain);
         if (report.DataSentence is { } data)
         {
@@ -65,9 +67,9 @@ internal sealed class ClusterStatusText(ClusterStatusReport report)
         }
 
         var label = "spaces";
-        foreach (var sentence in report.Spaces.Sentences)
+        foreach (var sentence in report.SpaceSentences)
         {
-            yield return (label, sentence, report.Spaces.IsHealthy ? Style.Plain : TerminalTable.Doubtful);
+            yield return (label, sentence, report.AreSpacesWhole ? Style.Plain : TerminalTable.Doubtful);
             label = "";
         }
 
@@ -108,12 +110,14 @@ internal sealed class ClusterStatusText(ClusterStatusReport report)
             }
         }
 
-        foreach (var warning in report.Warnings)
+        // Every node warns about all spaces, and the report already has the advice of that warning.
+        var warnings = report.Warnings.Where(warning => warning.Code != "space_at_risk" || report.AreSpacesWhole);
+        foreach (var same in warnings.GroupBy(warning => (warning.Text, warning.Hint)))
         {
-            var since = warning.Since is null ? "" : $" (since {warning.Since})";
-            yield return (
-                $"{warning.Node} warns: {warning.Text.TrimEnd('.')}{since}{(warning.Hint is null ? "" : $". {warning.Hint}")}",
-                TerminalTable.Doubtful);
+            var nodes = string.Join(", ", same.Select(warning => warning.Node)) + (same.Count() == 1 ? " warns" : " warn");
+            var since = same.First().Since is { } time ? $" (since {time})" : "";
+            var hint = same.Key.Hint is null ? "" : $". {same.Key.Hint}";
+            yield return ($"{nodes}: {same.Key.Text.TrimEnd('.')}{since}{hint}", TerminalTable.Doubtful);
         }
     }
 

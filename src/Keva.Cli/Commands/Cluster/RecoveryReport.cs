@@ -75,9 +75,7 @@ internal sealed class RecoveryReport(string directory, Survivor survivor, Cluste
         text.AppendLine(CultureInfo.InvariantCulture, $"    last term {survivor.LastEntry.Term}, last index {survivor.LastEntry.Index}");
         if (survivor.Spaces.Count > 0)
         {
-            text.AppendLine(
-                "The new cluster has no spaces. For each space, the survivor with the highest group has the latest data. "
-                + "If the groups are equal, compare the last term, then the last index.");
+            text.AppendLine("The new cluster keeps the spaces, whichever survivor you take. The others bring their replicas along.");
         }
 
         text.Append(Warning);
@@ -179,22 +177,23 @@ internal sealed class RecoveryReport(string directory, Survivor survivor, Cluste
                 + $"{self.PeerAddress} --user-address {self.HttpAddress}");
         }
 
-        text.Append(
-            "Start all other nodes with empty directories and --join: "
-            + "with their present data they belong to the old cluster, and this node refuses them.");
-        if (survivor.Spaces.Count > 0)
+        if (survivor.Spaces.Count == 0)
         {
-            text.AppendLine();
-            text.AppendLine("When they have joined, create the spaces again, and restore each one from the survivor with its latest data:");
-            foreach (var space in survivor.Spaces)
-            {
-                text.AppendLine($"    keva space create {space.Prefix}");
-                text.AppendLine(
-                    $"    keva restore {(space.Replica is not null && backup is not null ? Quoted(backup) : "FILE")} "
-                    + $"--space {space.Prefix}");
-            }
+            text.Append(
+                "Start all other nodes with empty directories and --join: "
+                + "with their present data they belong to the old cluster, and this node refuses them.");
+            return;
+        }
 
-            text.Append("To make a backup of another survivor: keva backup FILE --working-directory DIRECTORY");
+        text.AppendLine("Keep the directories of the other survivors: they have replicas of spaces. Stop each survivor, and prepare it:");
+        text.AppendLine(
+            CultureInfo.InvariantCulture, $"    keva cluster recover --working-directory DIRECTORY --into {newCluster} --yes");
+        text.AppendLine("Start these survivors with --join, and new nodes with empty directories and --join.");
+        text.AppendLine("When all survivors have joined, rebuild the spaces that have lost their majority:");
+        text.Append("    keva space rebuild");
+        if (backup is not null)
+        {
+            text.AppendLine().Append(CultureInfo.InvariantCulture, $"The former data of this node is in {Quoted(backup)}.");
         }
     }
 

@@ -1,15 +1,17 @@
 using System.Globalization;
 using Keva.Client;
 using Keva.Client.Operations;
+using Keva.Node.Health;
 
 namespace Keva.Cli.Commands.Cluster;
 
 /// <summary>
-/// The state of all spaces, which are key prefixes with a Raft group of their own. Stopping a member is safe only if every space, as well
-/// as the cluster, can do without that member.
+/// The state of the spaces that the caller may see. Spaces are key prefixes with a Raft group of their own.
 /// </summary>
 internal sealed class SpaceSurvey(IReadOnlyList<KevaSpace> spaces)
 {
+    private const int MaxLines = 5;
+
     /// <summary>Asks the node for the spaces. If the node's release does not support spaces, the result is empty.</summary>
     public static async Task<SpaceSurvey> TakeAsync(NodeConnection node, CancellationToken cancellation)
     {
@@ -25,25 +27,29 @@ internal sealed class SpaceSurvey(IReadOnlyList<KevaSpace> spaces)
 
     public IReadOnlyList<KevaSpace> Spaces => spaces;
 
-    /// <summary>How many more failures every space tolerates; null if there is no space.</summary>
-    public int? Survives => spaces.Count == 0 ? null : spaces.Min(space => space.Health.HasQuorum == true ? space.Health.Survives : 0);
+    /// <summary>One line for each space that has a problem, the worst first. If there are many, the last line counts the rest.</summary>
+    public IEnumerable<string> Problems
+    {
+        get
+        {
+            var unwell = spaces.Where(space => !IsWell(space)).OrderBy(space => space.Health.HasQuorum == true).ToArray();
+            var lines = unwell.Take(MaxLines).Select(space => $"{space.Prefix}: {space.Health.Sentence}");
+            return unwell.Length <= MaxLines
+                ? lines
+                : lines.Append(string.Create(CultureInfo.InvariantCulture, $"and {unwell.Length - MaxLines} more (keva space list)"));
+        }
+    }
 
-    /// <summary>Whether all replicas of all spaces serve requests.</summary>
-    public bool IsHealthy => spaces.All(space => space.Health is { HasQuorum: true, Problems.Count: 0 });
-
-    /// <summary>One line about all spaces, and one for each space that has a problem. Empty if there is no space.</summary>
-    public IEnumerable<string> Sentences =>
-    [
-        .. spaces.Count == 0
-            ? []
-            : new[] { string.Create(CultureInfo.InvariantCulture, $"{spaces.Count(IsWell)} of {spaces.Count} have all their members") },
-        .. spaces.Where(space => !IsWell(space)).Select(space => $"{space.Prefix}: {space.Health.Sentence}"),
-    ];
-
-    /// <summary>Whether every space still accepts writes if this member stops.</summary>
-    public bool MayStop(string member) =>
-        spaces.All(space =>
-            !space.Members.Contains(member, StringComparer.Ordinal) || space.Health.MayStop.Contains(member, StringComparer.Ordinal));
+    /// <summary>Sums up the spaces for a cluster whose nodes do not do that themselves, because they have an older release.</summary>
+    public SpaceSummary Summarize() => spaces.Count == 0 ? SpaceSummary.None : new SpaceSummary
+    {
+        Count = spaces.Count,
+        Whole = spaces.Count(IsWell),
+        WithoutQuorum = spaces.Count(space => space.Health.HasQuorum == false),
+        Unknown = spaces.Count(space => space.Health.HasQuorum is null),
+        Spare = spaces.Min(space => space.Health.HasQuorum switch { true => space.Health.Survives, false => -1, null => 0 }),
+        Needed = [.. spaces.SelectMany(space => space.Members.Except(space.Health.MayStop, StringComparer.Ordinal)).Distinct()],
+    };
 
     private static bool IsWell(KevaSpace space) => space.Health is { HasQuorum: true, Problems.Count: 0 };
 }

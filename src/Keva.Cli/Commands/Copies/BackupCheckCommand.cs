@@ -39,6 +39,7 @@ internal static class BackupCheckCommand
 
             progress.Dispose();
             var facts = new BackupFacts(description, reader.Keys, reader.Length);
+            facts.WarnOfMissingSpaces($"{description.Node} could not read them");
             output.Show(
                 facts.ToJson(path),
                 string.Create(

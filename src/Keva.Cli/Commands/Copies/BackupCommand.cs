@@ -17,7 +17,7 @@ internal static class BackupCommand
         acknowledged before the backup began. Without spaces, it shows the data at one revision. Each space is read at a different moment.
         The backup contains the access tokens, and the keys with their revisions and times to live. It contains no sessions, and no keys
         that are bound to a session. An existing file is replaced only when the new backup is complete. 'keva restore' makes a new cluster
-        from a backup.
+        from a backup. If a space does not serve, the backup fails, unless you add --skip-unavailable.
 
         With --working-directory, the command reads the data of a stopped node, instead of asking a running node. The cluster need not be
         running. Such a backup contains a space (see 'keva space') only if that node has a replica of the space.
@@ -37,8 +37,9 @@ internal static class BackupCommand
             HelpName = "directory",
             Description = "the working directory of a stopped node, to read instead of asking a running node",
         };
+        var skip = new Option<bool>("--skip-unavailable") { Description = "leave out the spaces that do not serve, and name them" };
         var node = new NodeOptions();
-        var backup = new Command("backup", Description) { file, directory };
+        var backup = new Command("backup", Description) { file, directory, skip };
         node.AddTo(backup);
         backup.SetAction((parsed, cancellation) =>
         {
@@ -52,7 +53,8 @@ internal static class BackupCommand
                         // Learn the other members first, because this node may be unable to send a backup.
                         await connection.CheckAsync(cancellation);
                         var nodes = connection.ForCluster(KevaOperations.BackupPatience, asksOnce: true);
-                        return await RunAsync(path, output, (target, stop) => CopyAsync(nodes, target, stop), cancellation);
+                        var route = parsed.GetValue(skip) ? "/v1/backup?skip-unavailable=true" : "/v1/backup";
+                        return await RunAsync(path, output, (target, stop) => CopyAsync(nodes, route, target, stop), cancellation);
                     },
                     KevaOperations.BackupPatience);
         });
@@ -101,26 +103,25 @@ internal static class BackupCommand
     {
         using var node = await Progress.ShowAsync("reading the node's log and checkpoint", () => StoppedNode.OpenAsync(directory));
         var copy = await DirectoryBackup.WriteAsync(node, file.Content, cancellation);
-        foreach (var space in node.Survivor.Spaces.Where(space => space.Replica is null))
-        {
-            Terminal.Error($"the backup has no keys of the space '{space.Prefix}', because {node.Survivor.Name} has no replica of it");
-        }
-
+        copy.WarnOfMissingSpaces($"{node.Survivor.Name} has no replica of it");
         return copy;
     }
 
     /// <summary>Takes the backup from one node. If the connection breaks, starts over with the next node.</summary>
-    private static async Task<BackupFacts> CopyAsync(Requester nodes, NewFile file, CancellationToken cancellation)
+    private static async Task<BackupFacts> CopyAsync(Requester nodes, string route, NewFile file, CancellationToken cancellation)
     {
         for (var left = Attempts; ; left--)
         {
             try
             {
-                using var response = await nodes.OpenAsync(new NodeRequest("backup", HttpMethod.Get, "/v1/backup"), cancellation);
+                using var response = await nodes.OpenAsync(new NodeRequest("backup", HttpMethod.Get, route), cancellation);
                 await using var content = await response.Content.ReadAsStreamAsync(cancellation);
-                return await CopyAsync(content, file.Content, cancellation);
+                var copy = await CopyAsync(content, file.Content, cancellation);
+                copy.WarnOfMissingSpaces("the space does not serve");
+                return copy;
             }
-            catch (Exception exception) when (exception is HttpIOException or HttpRequestException or IOException { InnerException: SocketException })
+            catch (Exception exception)
+                when (exception is HttpIOException or HttpRequestException or IOException { InnerException: SocketException })
             {
                 var isForgotten = file.TryBeginAgain();
                 if (!isForgotten || left == 1)

@@ -16,8 +16,26 @@ internal sealed record BackupFacts(BackupDescription Description, long Keys, lon
         revision = Description.Revision,
         keys = Keys,
         bytes = Length,
+        spaces = Description.Spaces?.Select(space => space.Prefix) ?? [],
+        missing_spaces = Description.MissingSpaces,
     };
 
-    public string ToText() =>
-        string.Create(CultureInfo.InvariantCulture, $"revision {Description.Revision}: {Keys} keys, {ProgressLine.SizeOf(Length)}");
+    public string ToText()
+    {
+        var (listed, missing) = (Description.Spaces?.Count ?? 0, Description.MissingSpaces.Count());
+        var spaces = missing > 0 ? FormattableString.Invariant($", ONLY {listed - missing} of {listed} spaces")
+            : listed > 0 ? FormattableString.Invariant($", {listed} {(listed == 1 ? "space" : "spaces")}")
+            : "";
+        return string.Create(
+            CultureInfo.InvariantCulture, $"revision {Description.Revision}: {Keys} keys, {ProgressLine.SizeOf(Length)}{spaces}");
+    }
+
+    /// <summary>Uses the standard error, so that the warning is also seen if the backup or the report goes into a pipe.</summary>
+    public void WarnOfMissingSpaces(string reason)
+    {
+        foreach (var prefix in Description.MissingSpaces)
+        {
+            Terminal.Error($"the backup has no keys of the space '{Terminal.OneLine(prefix)}', because {reason}");
+        }
+    }
 }

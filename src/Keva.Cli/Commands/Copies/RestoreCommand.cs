@@ -22,9 +22,11 @@ internal static class RestoreCommand
         Keys keep their revisions. New revisions are higher than all revisions of the old cluster. The working directory must be new or
         empty. If the command is interrupted, run it again.
 
-        With --space, the command makes no new cluster. Instead, it writes the keys of one space (see 'keva space') into a running cluster.
-        The space must exist and be empty, and its keys get new revisions. To get a cluster's spaces back, first restore the backup without
-        their keys: pass each space's prefix to --without. When all nodes have joined, create the spaces, and restore each with --space.
+        The new cluster has the spaces (see 'keva space') of the backup. Their replicas spread out as the other nodes join. If one node
+        cannot hold all keys, leave spaces out with --without. Such a space refuses all requests until you restore it with --space.
+
+        With --space, the command makes no new cluster. Instead, it restores one space into a running cluster. That space must be missing,
+        empty or lost for good, or must wait for its keys. It serves nothing until all its keys are there.
 
         Example:
           keva restore nightly.backup --working-directory ./restored1 --node-identity host1
@@ -58,8 +60,9 @@ internal static class RestoreCommand
             Description = "do not restore keys that have this prefix; may be repeated",
             DefaultValueFactory = _ => [],
         };
+        var yes = new Option<bool>("--yes") { Description = "with --space: give up a surviving replica that may be newer than the backup" };
         var node = new NodeOptions(printsNothing: true);
-        var restore = new Command("restore", Description) { file, directory, identity, without, space };
+        var restore = new Command("restore", Description) { file, directory, identity, without, space, yes };
         node.AddTo(restore);
         restore.SetAction((parsed, cancellation) =>
         {
@@ -68,8 +71,8 @@ internal static class RestoreCommand
             return (parsed.GetValue(directory), parsed.GetValue(space)) switch
             {
                 ({ } target, null) => RunAsync(path, target, parsed.GetRequiredValue(identity), leftOut, cancellation),
-                (null, { } prefix) when leftOut is [] =>
-                    node.RunAsync(parsed, (connection, _) => new SpaceRestore(connection, path, prefix).RunAsync(cancellation)),
+                (null, { } prefix) when leftOut is [] => node.RunAsync(
+                    parsed, (connection, _) => new SpaceRestore(connection, path, prefix, parsed.GetValue(yes)).RunAsync(cancellation)),
                 _ => Task.FromResult(RefuseTarget()),
             };
         });
@@ -114,6 +117,14 @@ internal static class RestoreCommand
             }
 
             Terminal.Line(Describe(node, description, restore.Revision, restore.Keys, ShellWords.Quote(directory)));
+            foreach (var prefix in restore.WaitingSpaces)
+            {
+                var source = description.MissingSpaces.Contains(prefix) ? "ANOTHER-BACKUP" : ShellWords.Quote(path);
+                Terminal.Error(
+                    $"the space '{Terminal.OneLine(prefix)}' has no keys yet, and will refuse all requests. When the nodes have joined, "
+                    + $"run: keva restore {source} --space {Terminal.OneLine(ShellWords.Quote(prefix))}");
+            }
+
             return ExitCode.Ok;
         }
         catch (OperationCanceledException) when (stop.Token.IsCancellationRequested)

@@ -1,134 +1,134 @@
 using System.Globalization;
+using Keva.Cli.Commands.Spaces;
 using Keva.Client;
+using Keva.Client.Operations;
+using Keva.Client.Requests;
 using Keva.Node.Copies;
 
 namespace Keva.Cli.Commands.Copies;
 
 /// <summary>
-/// Restores the keys of one space from a backup into a running cluster. The command checks the backup and the space first, and changes
-/// nothing if either check fails. The command never overwrites an existing key, so it is safe to run again.
+/// Restores one space from a backup into a running cluster. The command checks the whole backup, and then sends it to a node, which
+/// replaces the space. If the node will not replace a space that serves, the command tries a <see cref="SpaceImport"/>. That happens with a
+/// node of an older release, with a token that may only write, and with a space that has keys.
 /// </summary>
 /// <param name="connection">The cluster.</param>
 /// <param name="path">The path of the backup, or <c>-</c> for the standard input.</param>
 /// <param name="prefix">The prefix of the space.</param>
-internal sealed class SpaceRestore(NodeConnection connection, string path, string prefix)
+/// <param name="force">Whether to give up a surviving replica that may be newer than the backup.</param>
+internal sealed class SpaceRestore(NodeConnection connection, string path, string prefix, bool force)
 {
-    /// <summary>How long a restore waits for nodes that do not answer.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan LongestUpload = TimeSpan.FromHours(12);
 
-    private readonly ImportReport report = new(isDryRun: false);
     private bool hasBegun;
 
     private string Name => BackupFile.NameOf(path);
 
+    private string Route => $"/v1/restore/{KevaText.Escape(prefix)}?force={(force ? "true" : "false")}";
+
     public async Task<int> RunAsync(CancellationToken cancellation)
     {
         using var stop = new StopSignals(cancellation);
-        using var run = new ImportRun(connection.ForCluster(Patience), isCreation: true) { Refused = report.Refuse };
         try
         {
             await connection.CheckAsync(stop.Token);
-            if (await SpaceCommand.FindAsync(connection, prefix, stop.Token) is not { IsEnding: false })
-            {
-                Terminal.Error(
-                    $"there is no space '{prefix}', so nothing was restored. Create the space first: keva space create {prefix}");
-                return ExitCode.NotFound;
-            }
-
+            var space = await SpaceCommand.FindAsync(connection, prefix, stop.Token);
             await using var file = await BackupFile.OpenSeekableAsync(path, stop.Token);
-            var description = await CheckAsync(file, stop.Token);
-            file.Position = 0;
-            hasBegun = true;
-            var expired = await WriteAsync(file, run, stop.Token);
-            Terminal.Line(string.Create(
-                CultureInfo.InvariantCulture,
-                $"{prefix} has {run.Written + run.Existing} keys as they were at revision {description.Revision}, "
-                + $"on {description.Time:yyyy-MM-dd HH:mm:ss} UTC{(expired > 0 ? $"; {expired} have expired since" : "")}"));
-            return report.HasRefused ? ExitCode.Failure : ExitCode.Ok;
+            return await RestoreAsync(file, space, stop.Token);
         }
         catch (KevaException exception)
         {
-            return await EndAsync(run, RequestFailure.Explain(exception, connection.Node), RequestFailure.ExitCodeOf(exception));
+            return Fail(RequestFailure.Explain(exception, connection.Node), RequestFailure.ExitCodeOf(exception));
         }
         catch (OperationCanceledException) when (stop.Token.IsCancellationRequested)
         {
-            return await EndAsync(run, "stopped", ExitCode.Failure);
+            return Fail("stopped", ExitCode.Failure);
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
-            return await EndAsync(run, exception.Message, ExitCode.Failure);
+            return Fail(exception.Message, ExitCode.Failure);
         }
     }
 
-    /// <summary>Reads the whole backup before the first key is written, and compares the backup with the keys in the space.</summary>
-    /// <exception cref="IOException">The backup or the space cannot be used.</exception>
-    private async Task<BackupDescription> CheckAsync(Stream file, CancellationToken cancellation)
+    private async Task<int> RestoreAsync(Stream file, KevaSpace? space, CancellationToken cancellation)
     {
         using var reader = new BackupReader(file, Name);
-        using var progress = new ProgressLine();
         var description = await reader.BeginAsync(cancellation);
-        var space = await RestoredSpace.OpenAsync(connection.Keys, prefix, cancellation);
-        var latest = 0L;
-        await foreach (var (entry, revision, _) in new BackupKeys(reader, prefix, TimeProvider.System).ReadAsync(cancellation))
+        var descriptionBytes = (int)reader.Length;
+        var listed = description.Spaces?.FirstOrDefault(one => one.Prefix == prefix);
+        if (space is { IsEnding: true } || (space is null && listed is null))
         {
-            latest = Math.Max(latest, revision);
-            await space.CompareAsync(entry, cancellation);
+            return Fail(
+                $"there is no space '{prefix}', so nothing was restored. Create the space first: keva space create {prefix}",
+                ExitCode.NotFound);
+        }
+
+        var (keys, expired) = await CountAsync(reader, file, cancellation);
+        if (keys + expired == 0 && listed is not { IsMissing: false })
+        {
+            return Fail($"{Name} has no keys that begin with '{prefix}', so nothing was restored", ExitCode.Failure);
+        }
+
+        try
+        {
+            await TryOutAsync(file, descriptionBytes, cancellation);
+        }
+        catch (KevaException refusal) when (!refusal.IsTransient && space is { Health.HasQuorum: true })
+        {
+            return await new SpaceImport(connection, Name, prefix).RunAsync(file, cancellation);
+        }
+
+        hasBegun = true;
+        await UploadAsync(file, cancellation);
+        if (await new SpaceClient(connection).AwaitServiceAsync(prefix, cancellation) is null)
+        {
+            return Fail($"somebody has deleted the space '{prefix}' meanwhile", ExitCode.NotFound);
+        }
+
+        Terminal.Line(string.Create(
+            CultureInfo.InvariantCulture,
+            $"{prefix} has {keys} keys as they were at revision {description.Revision}, "
+            + $"on {description.Time:yyyy-MM-dd HH:mm:ss} UTC{(expired > 0 ? $"; {expired} have expired since" : "")}"));
+        return ExitCode.Ok;
+    }
+
+    /// <summary>Reads the rest of the backup, so that a damaged backup changes nothing.</summary>
+    private async Task<(long Keys, long Expired)> CountAsync(BackupReader reader, Stream file, CancellationToken cancellation)
+    {
+        using var progress = new ProgressLine();
+        var (all, expired) = (0L, 0L);
+        await foreach (var key in new BackupKeys(reader, prefix, TimeProvider.System).ReadAsync(cancellation))
+        {
+            (all, expired) = (all + 1, expired + (key.HasExpired ? 1 : 0));
             progress.Show(() => $"checking: {BackupFile.ProgressOf(reader, file)}");
         }
 
-        if (latest == 0)
-        {
-            throw new IOException($"{Name} has no keys that begin with '{prefix}', so nothing was restored");
-        }
-
-        space.CompareEnd();
-        progress.Dispose();
-        if (space.Revision < latest)
-        {
-            Terminal.Error(
-                "this cluster has lower revisions than the backup, so it was not made from a backup or by 'keva cluster recover'. "
-                + "Restart all clients that still hold revisions of the old cluster");
-        }
-
-        return description;
+        return (all - expired, expired);
     }
 
-    /// <summary>Returns the number of keys that have expired since the backup. They are not restored.</summary>
-    private async Task<long> WriteAsync(Stream file, ImportRun run, CancellationToken cancellation)
+    /// <summary>A node that refuses in the middle of an upload closes the connection, and its reason gets lost. So ask first.</summary>
+    private async Task TryOutAsync(Stream file, int descriptionBytes, CancellationToken cancellation)
     {
-        using var reader = new BackupReader(file, Name);
-        using var progress = new ProgressLine();
-        await reader.BeginAsync(cancellation);
-        var expired = 0L;
-        await foreach (var (entry, _, hasExpired) in new BackupKeys(reader, prefix, TimeProvider.System).ReadAsync(cancellation))
-        {
-            if (entry.Problem is { } problem)
-            {
-                report.Refuse(entry, problem);
-            }
-            else if (hasExpired)
-            {
-                expired++;
-            }
-            else
-            {
-                await run.AddAsync(entry, cancellation);
-            }
-
-            progress.Show(() => string.Create(CultureInfo.InvariantCulture, $"{run.Written} keys restored"));
-        }
-
-        await run.FlushAsync(cancellation);
-        return expired;
+        var beginning = new byte[descriptionBytes];
+        file.Position = 0;
+        await file.ReadExactlyAsync(beginning, cancellation);
+        var request = new NodeRequest("restore", HttpMethod.Put, Route + "&dry-run=true") { Body = beginning };
+        await connection.Requester.AskAsync(request, cancellation);
     }
 
-    private async Task<int> EndAsync(ImportRun run, string problem, int exitCode)
+    private async Task UploadAsync(Stream file, CancellationToken cancellation)
+    {
+        file.Position = 0;
+        var request = new NodeRequest("restore", HttpMethod.Put, Route) { Upload = () => new StreamContent(file), Wait = LongestUpload };
+        await Progress.ShowAsync("sending the backup", () => connection.Requester.AskAsync(request, cancellation).AsTask());
+    }
+
+    private int Fail(string problem, int exitCode)
     {
         Terminal.Error(problem);
         if (hasBegun)
         {
-            await run.EndAsync();
-            Terminal.Error("a part of the keys may be restored. Run the same command again: it restores the rest");
+            Terminal.Error("the space may still wait for its keys, and refuse all requests. Run the same command again");
         }
 
         return exitCode;

@@ -5,9 +5,9 @@ using Keva.Raft.Messages;
 namespace Keva.Node.Health;
 
 /// <summary>
-/// The health of a cluster: how many more failures the cluster survives, and which members an operator can safely stop. Every health
-/// report, for people or for programs, comes from this class, so that the reports agree. A voter counts only if it is known to be healthy:
-/// it answers the leader, keeps up with the log, and can write to its disk.
+/// The health of one Raft group: how many more failures the group survives, and which members it can do without. A voter counts only if
+/// it is known to be healthy: it answers the leader, keeps up with the log, and can write to its disk. <see cref="OverallHealth"/> combines
+/// the health of all groups.
 /// </summary>
 /// <param name="members">All members.</param>
 /// <param name="brokenLinks">The pairs of members that cannot reach each other.</param>
@@ -58,8 +58,15 @@ internal sealed class ClusterHealth(IReadOnlyList<MemberHealth> members, IReadOn
     public IEnumerable<MemberHealth> MayStop => HasMajority == true ? members.Where(member => GoesOnWithout(member.Id)) : [];
 
     /// <summary>Whether the cluster will certainly accept writes after this member has stopped.</summary>
-    public bool GoesOnWithout(NodeId stopped) =>
-        SpareAmong(members, brokenLinks, member => member.Id != stopped && Serves(member)) >= 0;
+    public bool GoesOnWithout(NodeId stopped) => GoesOnWithout([stopped]);
+
+    /// <summary>Whether the cluster will certainly accept writes after all these members have stopped.</summary>
+    public bool GoesOnWithout(IReadOnlyCollection<NodeId> stopped) =>
+        SpareAmong(members, brokenLinks, member => !stopped.Contains(member.Id) && Serves(member)) >= 0;
+
+    /// <summary>Whether the other voters would be a majority if all of them were healthy.</summary>
+    public bool CanHaveMajorityWithout(IReadOnlyCollection<NodeId> lost) =>
+        SpareAmong(members, [], member => !lost.Contains(member.Id)) >= 0;
 
     /// <summary>The health of the cluster after the member is removed from it.</summary>
     public ClusterHealth Without(NodeId removed) =>

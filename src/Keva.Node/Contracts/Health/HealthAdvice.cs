@@ -5,20 +5,14 @@ using Keva.Raft.Messages;
 namespace Keva.Node.Health;
 
 /// <summary>
-/// Describes a <see cref="ClusterHealth"/> for people: what is wrong, how many failures the cluster survives, and what to do.
+/// Describes an <see cref="OverallHealth"/> for people: what is wrong, how many failures the cluster survives, and what to do.
 /// </summary>
-internal sealed class HealthAdvice(ClusterHealth health)
+internal sealed class HealthAdvice(OverallHealth overall)
 {
     private const int FewestThatSurviveOne = 3;
 
-    /// <summary>
-    /// How many more failures the weakest space survives. A space is a key prefix with a Raft group of its own. Null if there are no
-    /// spaces, or if the number is not known.
-    /// </summary>
-    public int? SpacesSurvive { get; init; }
-
-    /// <summary>The members that must not stop, because some space would then accept no writes.</summary>
-    public string[] NeededBySpaces { get; init; } = [];
+    private readonly ClusterHealth health = overall.Main;
+    private readonly SpaceSummary spaces = overall.Spaces;
 
     /// <summary>How many voters are healthy, and how many more failures the cluster survives.</summary>
     public string Sentence => health switch
@@ -28,16 +22,19 @@ internal sealed class HealthAdvice(ClusterHealth health)
         { HasMajority: null } => $"{health}: not known to survive a failure",
         { HasMajority: false } =>
             $"{health}: NO QUORUM, nothing can be written until {Count(-health.Spare)} more {(health.Spare == -1 ? "serves" : "serve")}",
-        { Spare: 0 } => $"{health}: survives no more failure",
-        _ => string.Create(CultureInfo.InvariantCulture, $"{health}: survives {health.Spare} more failure{(health.Spare == 1 ? "" : "s")}"),
+        _ when spaces.WithoutQuorum + spaces.Restoring + spaces.Unknown > 0 => $"{health}, but {SpaceAdvice.ProblemsOf(spaces).First()}",
+        _ => $"{health}: {SpaceAdvice.SurvivalOf(overall.Spare)}"
+            + (overall.Spare < health.Spare ? ", because a space has fewer voters" : ""),
     };
 
-    /// <summary>What is wrong. Empty if all voters are healthy and reach each other.</summary>
+    /// <summary>What is wrong. Empty if all voters are healthy and reach each other, and all spaces are whole.</summary>
     public IEnumerable<string> Problems =>
     [
         .. health.HasLeader || health.Voters == 0 ? [] : new[] { "no leader is known" },
-        .. health.Members.Where(member => member is { IsVoter: true, Standing: not MemberStanding.Serves }).Select(ProblemOf),
+        .. health.Members.Where(member => member is { IsVoter: true, Standing: not MemberStanding.Serves })
+            .Select(member => member.Problem),
         .. health.BrokenLinks.Select(link => $"{NameOf(link.One)} and {NameOf(link.Other)} do not reach each other"),
+        .. SpaceAdvice.ProblemsOf(spaces),
     ];
 
     /// <summary>
@@ -65,30 +62,25 @@ internal sealed class HealthAdvice(ClusterHealth health)
 
     private string[] Running => Names(member => member.Answered == true);
 
-    /// <summary>The voters that must not stop, because the cluster would then accept no writes.</summary>
-    private string[] Indispensable => Names(member => member.Standing == MemberStanding.Serves && !health.GoesOnWithout(member.Id));
-
-    private static string ProblemOf(MemberHealth member) => member.Name + " " + member.Standing switch
-    {
-        MemberStanding.Silent => "does not answer",
-        MemberStanding.DiskFull => "takes no writes: its disk is full or read-only",
-        MemberStanding.DiskStalls => "takes no writes: its disk does not finish them",
-        MemberStanding.LagsBehind => "lags behind",
-        _ => member.Answered switch { true => "is not ready", false => "does not answer this command", _ => "is not known to serve" },
-    };
+    /// <summary>The nodes that must not stop, because the main Raft group or a space would then accept no writes.</summary>
+    private string[] Indispensable =>
+    [
+        .. Names(member => member.Standing == MemberStanding.Serves && !health.GoesOnWithout(member.Id))
+            .Union(spaces.Needed, StringComparer.Ordinal)
+            .Order(StringComparer.Ordinal),
+    ];
 
     private string WhatMayStop() => health switch
     {
         { HasMajority: not true } => "until then, stop no node",
-        _ when NeededBySpaces is { Length: > 0 } needed =>
-            $"do not stop {List(needed, "or")}: a space would take no writes (keva space list)",
-        { Spare: > 0 } when !Problems.Any() =>
-            $"safe: stopping any {Count(Math.Min(health.Spare, SpacesSurvive ?? int.MaxValue))} at a time",
-        _ when !Problems.Any() =>
+        _ when overall.Spare > 0 && !Problems.Any() => $"safe: stopping any {Count(overall.Spare)} at a time",
+        { Spare: 0 } when !Problems.Any() =>
             $"any failure stops writes: add nodes until there are {FewestThatSurviveOne} voters "
             + $"(keva start --join {health.Members[0].Address})",
-        { Spare: 0 } when Indispensable is { Length: > 0 } needed => $"until then, do not stop {List(needed, "or")}",
-        _ => $"of the others, no more than {Count(Math.Max(1, health.Spare))} at a time may be stopped",
+        _ when overall.Spare <= 0 && Indispensable is { Length: > 0 } needed =>
+            $"{(Problems.Any() ? "until then" : "while replicas move")}, do not stop {List(needed, "or")}"
+            + (health.Spare > 0 && overall.MayStop.Count(IsRunning) > 1 ? "; stop the others only one at a time" : ""),
+        _ => $"of the others, no more than {Count(Math.Max(1, overall.Spare))} at a time may be stopped",
     };
 
     private IEnumerable<string> Remedies()
@@ -99,17 +91,17 @@ internal sealed class HealthAdvice(ClusterHealth health)
                 + "look at the network between the nodes, on keva_port";
         }
 
-        if (Names(member => member is { Standing: MemberStanding.Silent, Answered: not true }) is { Length: > 0 } gone)
+        if (Gone() is { Length: > 0 } gone)
         {
             // This node cannot tell whether a member is silent because its process has stopped or because the network has failed. So the
             // advice covers both cases.
             yield return $"start {List(gone)} again with {Verb(gone, "its directory", "their directories")}, "
                 + "and kill a process that hangs first; "
-                + $"if {Verb(gone, "it answers on its own machine", "they answer on their own machines")}, look at the network instead; "
-                + $"if a disk is lost for good: keva cluster down {gone[0]}";
+                + $"if {Verb(gone, "it answers on its own machine", "they answer on their own machines")}, look at the network instead"
+                + (spaces.WithoutQuorum > spaces.Lost ? "" : $"; if a disk is lost for good: keva cluster down {gone[0]}");
         }
 
-        foreach (var remedy in DiskRemedies())
+        foreach (var remedy in DiskRemedies().Concat(SpaceAdvice.RepairsOf(spaces)))
         {
             yield return remedy;
         }
@@ -130,7 +122,24 @@ internal sealed class HealthAdvice(ClusterHealth health)
         {
             yield return $"look at the network between {NameOf(link.One)} and {NameOf(link.Other)}, on keva_port";
         }
+
+        if (spaces.Missing.Count == 0 && spaces.Count > spaces.Whole + spaces.Lost + spaces.Restoring)
+        {
+            yield return "wait until all spaces have their replicas (keva space list)";
+        }
     }
+
+    // A learner of the main Raft group can be a voter in a space.
+    private string[] Gone() =>
+    [
+        .. health.Members
+            .Where(member => member is { Standing: MemberStanding.Silent, Answered: not true })
+            .Where(member => member.IsVoter || spaces.Missing.Contains(member.Name, StringComparer.Ordinal))
+            .Select(member => member.Name)
+            .Order(StringComparer.Ordinal),
+    ];
+
+    private static bool IsRunning(MemberHealth member) => member.Standing != MemberStanding.Silent;
 
     private IEnumerable<string> DiskRemedies()
     {
@@ -180,8 +189,7 @@ internal sealed class HealthAdvice(ClusterHealth health)
 
     private static string Verb(string[] names, string one, string several) => names.Length == 1 ? one : several;
 
-    private static string List(string[] names, string conjunction = "and") =>
-        names is [.. { Length: > 0 } first, var last] ? $"{string.Join(", ", first)} {conjunction} {last}" : string.Concat(names);
+    private static string List(string[] names, string conjunction = "and") => NameList.Of(names, conjunction);
 
     private static string Count(int number) => number == 1 ? "one" : number.ToString(CultureInfo.InvariantCulture);
 }

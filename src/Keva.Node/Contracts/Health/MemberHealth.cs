@@ -18,4 +18,14 @@ internal sealed record MemberHealth(NodeId Id, string Name, string Address, Voti
     public bool? Answered { get; init; }
 
     public bool IsVoter => Part != VotingPart.None;
+
+    /// <summary>Why the member does not count as healthy, for people.</summary>
+    public string Problem => Name + " " + Standing switch
+    {
+        MemberStanding.Silent => "does not answer",
+        MemberStanding.DiskFull => "takes no writes: its disk is full or read-only",
+        MemberStanding.DiskStalls => "takes no writes: its disk does not finish them",
+        MemberStanding.LagsBehind => "lags behind",
+        _ => Answered switch { true => "is not ready", false => "does not answer this command", _ => "is not known to serve" },
+    };
 }

@@ -29,6 +29,7 @@ export function clusterOf(pictures, preferred) {
     members,
     health: judging.health ?? unknownHealth,
     store: (leading ?? preferred).store ?? all.find((picture) => picture.store)?.store ?? null,
+    inSpaces: judging.in_spaces ?? { keys: 0, bytes: 0, complete: true },
     seenBy: preferred.node,
     notReadyReason: preferred.ready ? null : preferred.not_ready_reason,
     differing: differingStates(members),

@@ -131,8 +131,13 @@ function showFigures(cluster) {
   setText(byId('figure-leader'), cluster.leader?.name ?? nothing);
   setText(byId('figure-term'), count(cluster.term));
   setText(byId('figure-commit'), count(cluster.commitIndex));
-  setText(byId('figure-keys'), count(cluster.store?.keys));
-  setText(byId('figure-bytes'), bytes(cluster.store?.bytes));
+  setText(byId('figure-keys'), totalOf(cluster, 'keys', count));
+  setText(byId('figure-bytes'), totalOf(cluster, 'bytes', bytes));
+}
+
+/** The sum over all Raft groups. If the size of a space is unknown, the sum is only a lower bound. */
+function totalOf({ store, inSpaces }, what, format) {
+  return store ? `${inSpaces.complete ? '' : '≥ '}${format(store[what] + inSpaces[what])}` : nothing;
 }
 
 function showView() {

@@ -31,7 +31,7 @@ const diskColumns = [
 
 const spaceColumns = [
   { label: 'Keys begin with', of: (space) => space.prefix, isHeader: true, isCode: true },
-  { label: 'Members', of: (space) => (space.moving_to ? `${space.members.join(', ')} → ${space.moving_to.join(', ')}` : space.members.join(', ')) },
+  { label: 'Members', of: (space) => [space.members.map((name) => (space.removed?.includes(name) ? `${name} (removed)` : name)), space.moving_to].filter(Boolean).map((names) => names.join(', ')).join(' → ') },
   { label: 'Leader', of: (space) => space.leader ?? nothing },
   { label: 'Keys', of: (space) => (space.keys === undefined ? nothing : count(space.keys)), isNumber: true },
   { label: 'Data', of: (space) => (space.bytes === undefined ? nothing : bytes(space.bytes)), isNumber: true },

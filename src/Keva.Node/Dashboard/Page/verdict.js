@@ -5,7 +5,7 @@ import { list, plural, span } from './format.js';
 const leaderlessPatience = 3000;
 
 // Warnings of the nodes that only repeat what the headline is about.
-const saidByHeadline = new Set(['member_down', 'quorum_at_risk', 'no_leader']);
+const saidByHeadline = new Set(['member_down', 'quorum_at_risk', 'space_at_risk', 'no_leader']);
 const seriousWarnings = new Set(['disk_full', 'store_full']);
 
 /**
@@ -35,7 +35,7 @@ function wordsFor(cluster, leaderlessMs, problems) {
   }
 
   return health.problems.length > 0
-    ? { level: health.has_quorum === false ? 'bad' : 'look', headline: health.problems.join('; '), advice }
+    ? { level: health.has_quorum === false || health.spaces?.without_quorum > 0 ? 'bad' : 'look', headline: health.problems.join('; '), advice }
     : { level: health.has_quorum ? 'good' : 'look', headline: servingHeadline(problems), advice };
 }
 

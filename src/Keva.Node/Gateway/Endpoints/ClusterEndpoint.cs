@@ -41,7 +41,7 @@ internal sealed class ClusterEndpoint(IKeyValueService service)
         }
 
         json.WriteEndArray();
-        HealthJson.Write(json, view.Health);
+        HealthJson.Write(json, view.JudgeAll());
         json.WriteEndObject();
         return exchange.SendJsonAsync();
     }

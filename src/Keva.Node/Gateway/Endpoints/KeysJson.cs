@@ -43,6 +43,11 @@ internal static class KeysJson
             json.WriteEndArray();
         }
 
+        if (outcome.Skipped.Count > 0)
+        {
+            HealthJson.WriteTexts(json, "skipped"u8, outcome.Skipped);
+        }
+
         json.WriteBoolean("more"u8, outcome.Next is not null);
         if (outcome.Next is { } next)
         {

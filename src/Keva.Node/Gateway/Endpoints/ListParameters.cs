@@ -12,6 +12,7 @@ internal sealed class ListParameters
     private byte[]? delimiter;
     private int? limit;
     private bool? values;
+    private bool? skipsUnavailable;
     private ReadConsistency? consistency;
 
     private ListParameters(int maxKeyBytes)
@@ -41,6 +42,7 @@ internal sealed class ListParameters
             Delimiter = given.delimiter,
             Limit = given.limit ?? KeyRange.MaxLimit,
             WithValues = given.values ?? false,
+            SkipsUnavailable = given.skipsUnavailable ?? false,
         };
         return failure is null;
     }
@@ -53,12 +55,13 @@ internal sealed class ListParameters
             new KevaFailure(KevaError.BadRequest, "The delimiter is empty; it is text such as '/', or not given at all."),
         "delimiter" => SetText("delimiter", value, ref delimiter),
         "limit" => SetLimit(value),
-        "values" => SetValues(value),
+        "values" => SetSwitch("values", value, ref values),
+        "skip-unavailable" => SetSwitch("skip-unavailable", value, ref skipsUnavailable),
         "consistency" => ReadParameters.SetConsistency(value, ref consistency),
         _ => new KevaFailure(
             KevaError.BadRequest,
             $"There is no query parameter '{ReadParameters.Shorten(name)}'; "
-            + "a listing takes 'prefix', 'after', 'limit', 'values', 'delimiter' and 'consistency'."),
+            + "a listing takes 'prefix', 'after', 'limit', 'values', 'delimiter', 'consistency' and 'skip-unavailable'."),
     };
 
     private KevaFailure? SetText(string name, ReadOnlySpan<char> value, ref byte[]? text)
@@ -88,17 +91,17 @@ internal sealed class ListParameters
                 KevaError.BadRequest, $"'{ReadParameters.Shorten(value)}' is not a limit; it is a number from 1 to {KeyRange.MaxLimit}.");
     }
 
-    private KevaFailure? SetValues(ReadOnlySpan<char> value)
+    private static KevaFailure? SetSwitch(string name, ReadOnlySpan<char> value, ref bool? isOn)
     {
-        if (values is not null)
+        if (isOn is not null)
         {
-            return ReadParameters.GivenTwice("values");
+            return ReadParameters.GivenTwice(name);
         }
 
-        values = value is "true";
+        isOn = value is "true";
         return value is "true" or "false"
             ? null
             : new KevaFailure(
-                KevaError.BadRequest, $"The query parameter 'values' is true or false, not '{ReadParameters.Shorten(value)}'.");
+                KevaError.BadRequest, $"The query parameter '{name}' is true or false, not '{ReadParameters.Shorten(value)}'.");
     }
 }

@@ -137,7 +137,10 @@ internal sealed class ClusterViewSource(ClusterIdentity identity, RaftCore core,
         core.Log.RetainedBytes,
         core.IgnoredMessages,
         leaderChanges,
-        driver.CanPersist);
+        driver.CanPersist)
+    {
+        LastTerm = core.Log.LastEntry.Term.Value,
+    };
 
     private string? NotReadyReason(RaftDriver driver, ClusterHealth health)
     {

@@ -80,7 +80,7 @@ public sealed class RaftActor : UntypedActor, IWithTimers
         var now = setup.Now();
         ticks = new TickCount(
             options.TickInterval, options.SharesHeartbeats ? new TimeSpan(now.Ticks - (now.Ticks % options.TickInterval.Ticks)) : now);
-        governor = new Governor(driver, setup.Membership, setup.Self, setup.DownAfter);
+        governor = new Governor(driver, setup.Membership, setup.Self, setup.DownAfter) { IsNeededBySpace = setup.IsNeededBySpace };
         standstill = new Standstill(setup.Clock, setup.Now, options.LeaseTime);
 
         // Request ids start at a random number. Otherwise, after a restart, this node could mistake a late answer to an old request for the
@@ -149,6 +149,7 @@ public sealed class RaftActor : UntypedActor, IWithTimers
             case TransferLeadership message: Sender.Tell(new TransferBegun(driver.RequestTransfer(message.Target))); break;
             case Campaign: driver.Core.Campaign(); break;
             case PrepareToStop: OnPrepareToStop(); break;
+            case CopyLog: Sender.Tell(Recovery.LogOf(driver.Core)); break;
             default: Unhandled(input); break;
         }
     }
@@ -480,6 +481,9 @@ public sealed record RaftActorSetup(
 
     /// <summary>Returns how long the journal's current disk operation has lasted.</summary>
     public Func<TimeSpan> JournalBusyFor { get; init; } = () => TimeSpan.Zero;
+
+    /// <inheritdoc cref="MembershipPicture.IsNeededBySpace"/>
+    internal Func<NodeId, bool> IsNeededBySpace { get; init; } = static _ => false;
 
     /// <summary>The group's part of the node's memory.</summary>
     internal NodeMemory.Account Memory { get; init; } = NodeMemory.Account.Alone();

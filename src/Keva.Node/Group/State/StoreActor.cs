@@ -195,7 +195,8 @@ public sealed class StoreActor : UntypedActor, IWithTimers
         }
 
         ServeWaitingReads();
-        LookAtEndingsAfter(endings.Plan(state.FirstEnd, time.NowIn(state.AppliedTerm), hasEnded || terms != (state.AppliedTerm, time.Term)));
+        var isOutdated = hasEnded || terms != (state.AppliedTerm, time.Term);
+        LookAtEndingsAfter(endings.Plan(state.FirstEnd, time.NowIn(state.AppliedTerm), isOutdated));
         if (lag.IsLong(state))
         {
             BeginCheckpointUnlessPostponed();

@@ -1,6 +1,7 @@
 using System.Diagnostics.Metrics;
 using Keva.Node.Clustering;
 using Keva.Node.Gateway;
+using Keva.Node.Health;
 using Keva.Raft.Messages;
 
 namespace Keva.Node.Telemetry.Instruments;
@@ -55,10 +56,21 @@ internal static class ServerInstruments
             "keva_server_akka_members", () => AkkaMembers(views.Current), description: "Members of Akka.Cluster by status.");
         meter.CreateObservableGauge(
             "keva_server_failures_tolerated",
-            () => views.Current.Health.Spare,
-            description: "How many more voters may fail before writes stop. Negative if writes have stopped. "
+            () => views.Current.JudgeAll().Spare,
+            description: "How many more nodes may fail before writes stop, in a space or outside. Negative if writes have stopped. "
                 + "0 also if this node does not know.");
+        meter.CreateObservableGauge(
+            "keva_server_spaces", () => Spaces(SpaceSummary.Of(views.Current.JudgeSpaces())), description: "All spaces by their health.");
     }
+
+    private static IEnumerable<Measurement<long>> Spaces(SpaceSummary spaces) =>
+    [
+        Measure.Of<long>(spaces.Whole, "health", "whole"),
+        Measure.Of<long>(spaces.Count - spaces.Whole - spaces.WithoutQuorum - spaces.Restoring - spaces.Unknown, "health", "lacks_replica"),
+        Measure.Of<long>(spaces.WithoutQuorum, "health", "no_quorum"),
+        Measure.Of<long>(spaces.Restoring, "health", "restoring"),
+        Measure.Of<long>(spaces.Unknown, "health", "unknown"),
+    ];
 
     private static IEnumerable<Measurement<long>> AkkaMembers(ClusterView view) => Enum.GetValues<ActorSystemStatus>()
         .Select(status =>

@@ -1,10 +1,12 @@
+using Keva.Journal.Directories;
+
 namespace Keva.Node.Telemetry.Measuring;
 
 /// <summary>The usage, at one moment, of the disk that holds the working directory.</summary>
 /// <param name="FreeBytes">The space that this process may still use.</param>
 /// <param name="SizeBytes">The size of the disk.</param>
 /// <param name="JournalBytes">The size of the journal's files.</param>
-/// <param name="CheckpointBytes">The size of the checkpoint's files.</param>
+/// <param name="CheckpointBytes">The size of the checkpoints of all Raft groups.</param>
 internal sealed record DiskUsage(long FreeBytes, long SizeBytes, long JournalBytes, long CheckpointBytes)
 {
     /// <summary>Asks the operating system, which may have to wait for the disk. Returns null if there is no answer.</summary>
@@ -16,7 +18,8 @@ internal sealed record DiskUsage(long FreeBytes, long SizeBytes, long JournalByt
         try
         {
             var drive = new DriveInfo(directory);
-            return new DiskUsage(drive.AvailableFreeSpace, drive.TotalSize, SizeOf(journal), SizeOf(checkpoint));
+            var spaces = Directory.EnumerateFiles(directory, WorkingDirectory.SpaceCheckpoints).Sum(SizeOf);
+            return new DiskUsage(drive.AvailableFreeSpace, drive.TotalSize, SizeOf(journal), SizeOf(checkpoint) + spaces);
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException or ArgumentException)
         {

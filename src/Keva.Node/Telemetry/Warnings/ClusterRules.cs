@@ -57,7 +57,7 @@ internal sealed class QuorumRule : IWarningRule
             return null;
         }
 
-        var advice = new HealthAdvice(health);
+        var advice = new HealthAdvice(signs.Health);
         var consequence = health switch
         {
             { HasMajority: true } => "The next failure stops all writes",

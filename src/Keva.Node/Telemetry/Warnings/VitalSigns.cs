@@ -2,6 +2,7 @@ using Keva.Journal;
 using Keva.Node.Access;
 using Keva.Node.Consensus;
 using Keva.Node.Gateway;
+using Keva.Node.Health;
 using Keva.Node.State;
 using Keva.Node.Telemetry.Measuring;
 using Keva.Raft.Messages;
@@ -44,8 +45,10 @@ internal sealed record VitalSigns(
     /// <summary>The state of the node's TLS; null before it is known.</summary>
     public SecuritySigns? Security { get; init; }
 
-    /// <summary>The spaces of which the node has a replica.</summary>
-    public IReadOnlyList<SpaceSigns> Spaces { get; init; } = [];
+    /// <summary>The health of all spaces.</summary>
+    public IReadOnlyList<SpaceHealth> Spaces { get; init; } = [];
+
+    public OverallHealth Health => new(View.Health, SpaceSummary.Of(Spaces));
 
     /// <summary>The node's use and limit; null before they are known.</summary>
     public NodeCapacity? Capacity { get; init; }

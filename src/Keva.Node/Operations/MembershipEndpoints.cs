@@ -3,13 +3,13 @@ using Keva.Node.Access;
 using Keva.Node.Gateway;
 using Keva.Node.Gateway.Http;
 
-namespace Keva.Node.Membership;
+namespace Keva.Node.Operations;
 
 /// <summary>
 /// Serves <c>POST /v1/cluster/leave|remove|down|transfer</c>, which change the members or the leader. The body is a JSON object or empty.
 /// Unknown fields are refused.
 /// </summary>
-internal sealed class MembershipEndpoints(IClusterService cluster)
+internal sealed class MembershipEndpoints(IClusterOperations cluster)
 {
     private const int MaxBodyBytes = 4_096;
 
@@ -17,16 +17,16 @@ internal sealed class MembershipEndpoints(IClusterService cluster)
 
     public IEnumerable<HttpRoute> Routes =>
     [
-        RouteOf("/v1/cluster/leave", ["force"], request => cluster.LeaveAsync(request.Force)),
+        RouteOf("/v1/cluster/leave", ["force"], async request => new RemovalEnded(await cluster.LeaveAsync(request.Force))),
         RouteOf("/v1/cluster/remove", ["member", "force"], request => RemoveAsync(request, onlyIfFailed: false)),
-        RouteOf("/v1/cluster/down", ["member", "force"], request => RemoveAsync(request, onlyIfFailed: true)),
-        RouteOf("/v1/cluster/transfer", ["member"], request => cluster.TransferAsync(request.Member)),
+        RouteOf("/v1/cluster/down", ["member", "force", "abandon_spaces"], request => RemoveAsync(request, onlyIfFailed: true)),
+        RouteOf("/v1/cluster/transfer", ["member"], async request => new RemovalEnded(await cluster.TransferAsync(request.Member))),
     ];
 
-    private static HttpRoute RouteOf(string path, string[] fields, Func<Request, Task<KevaFailure?>> execute) =>
+    private static HttpRoute RouteOf(string path, string[] fields, Func<Request, Task<RemovalEnded>> execute) =>
         new(path, RouteAccess.Operators, ("POST", exchange => HandleAsync(exchange, fields, execute)));
 
-    private static async ValueTask HandleAsync(HttpExchange exchange, string[] fields, Func<Request, Task<KevaFailure?>> execute)
+    private static async ValueTask HandleAsync(HttpExchange exchange, string[] fields, Func<Request, Task<RemovalEnded>> execute)
     {
         if (ReadParameters.RefuseAny(exchange.Target.Query) is { } refusal)
         {
@@ -37,9 +37,11 @@ internal sealed class MembershipEndpoints(IClusterService cluster)
 
         var body = await BodyReader.ReadAsync(exchange, MaxBodyBytes, TooLarge);
         var failure = body.Failure;
+        IReadOnlyList<string> spacesAtStake = [];
         if (failure is null && TryParse(body.Bytes, fields, out var request, out failure))
         {
-            failure = await execute(request);
+            var ended = await execute(request);
+            (failure, spacesAtStake) = (ended.Failure, ended.SpacesAtStake);
         }
 
         if (failure is not null)
@@ -51,6 +53,11 @@ internal sealed class MembershipEndpoints(IClusterService cluster)
         var json = exchange.StartJson();
         json.WriteStartObject();
         json.WriteBoolean("done"u8, value: true);
+        if (spacesAtStake.Count > 0)
+        {
+            HealthJson.WriteTexts(json, "spaces_at_stake"u8, spacesAtStake);
+        }
+
         json.WriteEndObject();
         await exchange.SendJsonAsync();
     }
@@ -77,9 +84,12 @@ internal sealed class MembershipEndpoints(IClusterService cluster)
                     return false;
                 }
 
-                request = property.Name == "force"
-                    ? request with { Force = property.Value.GetBoolean() }
-                    : request with { Member = property.Value.GetString() };
+                request = property.Name switch
+                {
+                    "force" => request with { Force = property.Value.GetBoolean() },
+                    "abandon_spaces" => request with { AbandonsSpaces = property.Value.GetBoolean() },
+                    _ => request with { Member = property.Value.GetString() },
+                };
             }
 
             return true;
@@ -91,9 +101,9 @@ internal sealed class MembershipEndpoints(IClusterService cluster)
         }
     }
 
-    private Task<KevaFailure?> RemoveAsync(Request request, bool onlyIfFailed) => request.Member is { } member
-        ? cluster.RemoveAsync(member, onlyIfFailed, request.Force)
-        : Task.FromResult<KevaFailure?>(new KevaFailure(KevaError.BadRequest, "The request names no 'member'."));
+    private Task<RemovalEnded> RemoveAsync(Request request, bool onlyIfFailed) => request.Member is { } member
+        ? cluster.RemoveAsync(new RemoveMember(member, onlyIfFailed, request.Force) { AbandonsSpaces = request.AbandonsSpaces })
+        : Task.FromResult(new RemovalEnded(new KevaFailure(KevaError.BadRequest, "The request names no 'member'.")));
 
-    private readonly record struct Request(string? Member, bool Force);
+    private readonly record struct Request(string? Member, bool Force, bool AbandonsSpaces = false);
 }

@@ -5,11 +5,11 @@ using Keva.Raft;
 using Keva.Raft.Membership;
 using Keva.Store;
 
-namespace Keva.Node.Offline;
+namespace Keva.Node.Copies;
 
 /// <summary>
-/// Writes a complete new checkpoint for a stopped node. The old checkpoint stays valid until <see cref="InstallAsync"/> replaces it
-/// atomically.
+/// Writes a complete new checkpoint for a Raft group that does not run. The old checkpoint stays valid until <see cref="InstallAsync"/>
+/// replaces it atomically.
 /// </summary>
 internal sealed class NewCheckpoint : IDisposable
 {

@@ -1,3 +1,4 @@
+using Keva.Node.Offline;
 using Keva.Node.State;
 using Keva.Raft;
 using Keva.Raft.Driver;
@@ -5,9 +6,9 @@ using Keva.Raft.Log;
 using Keva.Raft.Membership;
 using Keva.Store;
 
-namespace Keva.Node.Offline;
+namespace Keva.Node.Spaces;
 
-/// <summary>A Raft group as stored on the disk of a stopped node.</summary>
+/// <summary>The stored data of a Raft group that does not run on this node.</summary>
 /// <param name="Server">The log.</param>
 /// <param name="Checkpoint">The last entry in the checkpoint.</param>
 /// <param name="CheckpointKeys">The number of keys in the checkpoint.</param>

@@ -3,11 +3,11 @@ using Keva.Node.State;
 using Keva.Raft.Membership;
 using Keva.Store;
 
-namespace Keva.Node.Offline;
+namespace Keva.Node.Spaces;
 
 /// <summary>
-/// Presents a state in memory as a snapshot. This lets a backup read the state of a stopped node in the same way as the checkpoint of a
-/// running node. The chunks can only be read sequentially.
+/// Presents a state in memory as a snapshot. This lets a backup or a rebuild read the state of a stopped replica in the same way as a
+/// checkpoint. The chunks can only be read sequentially.
 /// </summary>
 internal sealed class StateSnapshot(StateMachine state) : ICheckpointSnapshot
 {

@@ -1,0 +1,60 @@
+using Keva.Cli.Commands.Copies;
+using Keva.Client;
+using Keva.Client.Operations;
+
+namespace Keva.Cli.Commands.Spaces;
+
+/// <summary>The requests about spaces that only operators send.</summary>
+internal sealed class SpaceClient(NodeConnection node)
+{
+    private static readonly TimeSpan BetweenLooks = TimeSpan.FromMilliseconds(250);
+
+    public Task<KevaSpace> CancelMoveAsync(string prefix, CancellationToken cancellation) =>
+        node.PostAsync<KevaSpace>(PathOf(prefix), new { cancel_move = true }, cancellation);
+
+    /// <summary>Finds the surviving replicas of a space. If the removed nodes are stopped, also begins to rebuild the space.</summary>
+    public Task<RebuildModel> RebuildAsync(string prefix, bool nodesAreStopped, CancellationToken cancellation) =>
+        node.PostAsync<RebuildModel>(PathOf(prefix), new { rebuild = new { nodes_are_stopped = nodesAreStopped } }, cancellation);
+
+    /// <summary>Waits until a space that is being rebuilt or restored serves. Returns null if somebody deletes the space.</summary>
+    public Task<KevaSpace?> AwaitServiceAsync(string prefix, CancellationToken cancellation) =>
+        AwaitAsync(prefix, space => space is { IsRestoring: false, Health.HasQuorum: true }, "waiting for", cancellation);
+
+    /// <summary>Waits until the space meets a condition. Returns null if somebody deletes the space.</summary>
+    public async Task<KevaSpace?> AwaitAsync(string prefix, Func<KevaSpace, bool> isDone, string activity, CancellationToken cancellation)
+    {
+        using var progress = new ProgressLine();
+        while (await node.Keys.Operations.GetSpaceAsync(prefix, cancellation) is { } space)
+        {
+            if (isDone(space))
+            {
+                return space;
+            }
+
+            progress.Show(() => $"{activity} {Terminal.OneLine(prefix)}: {space.Health.Sentence}");
+            await Task.Delay(BetweenLooks, cancellation);
+        }
+
+        return null;
+    }
+
+    private static string PathOf(string prefix) => $"/v1/spaces/{KevaText.Escape(prefix)}";
+}
+
+/// <summary>What is left of a space that has lost its majority.</summary>
+/// <param name="Prefix">The space.</param>
+/// <param name="Rebuilt">Whether the node has begun to rebuild the space.</param>
+/// <param name="From">The node with the best replica.</param>
+/// <param name="Removed">The members of the space that are no longer in the cluster.</param>
+/// <param name="Replicas">The surviving replicas, the best one first.</param>
+/// <param name="MayBeLost">The risks of the rebuild, as sentences.</param>
+internal sealed record RebuildModel(
+    string Prefix,
+    bool Rebuilt,
+    string From,
+    IReadOnlyList<string> Removed,
+    IReadOnlyList<SurvivorModel> Replicas,
+    IReadOnlyList<string> MayBeLost);
+
+/// <summary>A surviving replica, with the last entry of its log.</summary>
+internal sealed record SurvivorModel(string Node, long LastTerm, long LastIndex);

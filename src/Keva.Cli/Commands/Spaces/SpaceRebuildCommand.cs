@@ -1,0 +1,127 @@
+using System.CommandLine;
+using System.Globalization;
+using Keva.Client;
+
+namespace Keva.Cli.Commands.Spaces;
+
+/// <summary><c>keva space rebuild</c>: makes a space that has lost its majority serve again, from its best surviving replica.</summary>
+internal static class SpaceRebuildCommand
+{
+    private const string Description = """
+        Rebuilds a space that has lost its majority for good, from its best surviving replica. Without a prefix, rebuilds all such spaces.
+        First remove the lost nodes with 'keva cluster down-unreachable --force', and make sure that they are stopped. The command shows the
+        surviving replicas and what may be lost, and asks before it changes anything.
+
+        Example:
+          keva space rebuild
+          keva space rebuild cache/ --yes
+        """;
+
+    public static Command Create()
+    {
+        var prefix = new Argument<string?>("prefix")
+        {
+            Description = "the space's key prefix (default: all spaces that have lost their majority for good)",
+            Arity = ArgumentArity.ZeroOrOne,
+        };
+        var yes = new Option<bool>("--yes") { Description = "confirm that the removed nodes are stopped, and rebuild without asking" };
+        var node = new NodeOptions();
+        var command = new Command("rebuild", Description) { prefix, yes };
+        node.AddTo(command);
+        command.SetAction((parsed, cancellation) => node.RunAsync(
+            parsed, (connection, output) => RunAsync(connection, parsed.GetValue(prefix), parsed.GetValue(yes), output, cancellation)));
+        return command;
+    }
+
+    private static async Task<int> RunAsync(
+        NodeConnection connection, string? prefix, bool isConfirmed, CommandOutput output, CancellationToken cancellation)
+    {
+        var client = new SpaceClient(connection);
+        string[] stopped = prefix is not null
+            ? [prefix]
+            : [.. (await connection.Keys.Operations.GetSpacesAsync(cancellation))
+                .Where(space => !space.IsEnding && (space.IsLost || space.Health.HasQuorum != true))
+                .Select(space => space.Prefix)];
+        var (plans, exitCode) = await AskEachAsync(client, stopped, nodesAreStopped: false, cancellation);
+        if (plans.Count > 0 && !output.IsJson)
+        {
+            Terminal.Line(Describe(plans));
+        }
+
+        if (plans.Count > 0 && !isConfirmed && (output.IsJson || !Confirm(plans)))
+        {
+            ShowJson(output, plans);
+            Terminal.Error("nothing was changed. If the removed nodes are stopped, give the same command with --yes");
+            return ExitCode.Usage;
+        }
+
+        var (begun, laterCode) = await AskEachAsync(client, plans.Select(plan => plan.Prefix), nodesAreStopped: true, cancellation);
+        foreach (var plan in begun)
+        {
+            var space = await client.AwaitServiceAsync(plan.Prefix, cancellation);
+            if (!output.IsJson)
+            {
+                Terminal.Line(space is null ? $"{plan.Prefix} was deleted meanwhile" : $"{plan.Prefix} serves again, from {plan.From}");
+            }
+        }
+
+        ShowJson(output, begun);
+        if (stopped.Length == 0 && !output.IsJson)
+        {
+            Terminal.Line("no space needs a rebuild");
+        }
+
+        return exitCode == ExitCode.Ok ? laterCode : exitCode;
+    }
+
+    /// <summary>A space that cannot be rebuilt does not keep the other spaces from being rebuilt.</summary>
+    private static async Task<(List<RebuildModel> Answers, int ExitCode)> AskEachAsync(
+        SpaceClient client, IEnumerable<string> prefixes, bool nodesAreStopped, CancellationToken cancellation)
+    {
+        var (answers, exitCode) = (new List<RebuildModel>(), ExitCode.Ok);
+        foreach (var prefix in prefixes)
+        {
+            try
+            {
+                answers.Add(await client.RebuildAsync(prefix, nodesAreStopped, cancellation));
+            }
+            catch (KevaException refusal) when (refusal.Code is not (KevaException.NoAnswer or "unauthenticated" or "no_leader"))
+            {
+                Terminal.Error($"{Terminal.OneLine(prefix)}: {refusal.Message}");
+                exitCode = RequestFailure.ExitCodeOf(refusal);
+            }
+        }
+
+        return (answers, exitCode);
+    }
+
+    private static void ShowJson(CommandOutput output, List<RebuildModel> spaces)
+    {
+        if (output.IsJson)
+        {
+            output.Show(new { spaces }, "");
+        }
+    }
+
+    private static string Describe(List<RebuildModel> plans) => string.Join('\n', [
+        .. plans.SelectMany(plan => plan.Replicas
+            .Select(replica => string.Create(
+                CultureInfo.InvariantCulture,
+                $"    {replica.Node}: last term {replica.LastTerm}, last index {replica.LastIndex}"))
+            .Prepend($"{plan.Prefix} has lost {string.Join(", ", plan.Removed)}. These replicas are left, the best one first:")),
+        "If you rebuild from the best replica:",
+        .. plans.SelectMany(plan => plan.MayBeLost).Distinct().Select(risk => $"- {risk}"),
+    ]);
+
+    private static bool Confirm(List<RebuildModel> plans)
+    {
+        if (Console.IsInputRedirected || Console.IsErrorRedirected)
+        {
+            return false;
+        }
+
+        var removed = plans.SelectMany(plan => plan.Removed).Distinct().Order(StringComparer.Ordinal);
+        Console.Error.Write($"These nodes must be stopped: {Terminal.OneLine(string.Join(", ", removed))}. To rebuild now, type yes: ");
+        return Console.ReadLine()?.Trim() is "yes";
+    }
+}

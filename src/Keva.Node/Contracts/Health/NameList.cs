@@ -1,0 +1,21 @@
+namespace Keva.Node.Health;
+
+/// <summary>Puts the names of nodes or spaces into a sentence.</summary>
+internal static class NameList
+{
+    private const int MaxSpaces = 3;
+
+    public static string Of(IEnumerable<string> names, string conjunction = "and") => names.ToArray() switch
+    {
+        [.. { Length: > 0 } first, var last] => $"{string.Join(", ", first)} {conjunction} {last}",
+        var one => string.Concat(one),
+    };
+
+    /// <summary>Names the first few spaces, such as "the space 'a/'" or "the spaces 'a/', 'b/', 'c/' and 7 more".</summary>
+    public static string OfSpaces(IEnumerable<string> prefixes)
+    {
+        var all = prefixes.Select(prefix => $"'{prefix}'").ToArray();
+        var shown = all.Length > MaxSpaces ? [.. all[..MaxSpaces], FormattableString.Invariant($"{all.Length - MaxSpaces} more")] : all;
+        return $"the {(all.Length == 1 ? "space" : "spaces")} {Of(shown)}";
+    }
+}

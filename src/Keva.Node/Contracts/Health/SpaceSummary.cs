@@ -1,0 +1,52 @@
+namespace Keva.Node.Health;
+
+/// <summary>
+/// The health of all spaces together. It names nodes, but no spaces, so every client may see it, and its size does not grow with the number
+/// of spaces. The names of the properties are part of the HTTP interface.
+/// </summary>
+internal sealed record SpaceSummary
+{
+    public static readonly SpaceSummary None = new();
+
+    public int Count { get; init; }
+
+    /// <summary>How many spaces have all their replicas.</summary>
+    public int Whole { get; init; }
+
+    /// <summary>How many spaces accept no writes because too few replicas serve. The lost spaces are among them.</summary>
+    public int WithoutQuorum { get; init; }
+
+    /// <summary>How many spaces cannot return by themselves, because most of their nodes were removed.</summary>
+    public int Lost { get; init; }
+
+    /// <summary>How many spaces wait for their keys.</summary>
+    public int Restoring { get; init; }
+
+    /// <summary>For how many spaces nobody could find out whether they accept writes.</summary>
+    public int Unknown { get; init; }
+
+    /// <summary>How many more failures the weakest space survives; negative if a space accepts no writes.</summary>
+    public int Spare { get; init; }
+
+    /// <summary>The nodes that must not stop, because a space needs them.</summary>
+    public IReadOnlyList<string> Needed { get; init; } = [];
+
+    /// <summary>The members that have a replica, but do not answer.</summary>
+    public IReadOnlyList<string> Missing { get; init; } = [];
+
+    public static SpaceSummary Of(IReadOnlyList<SpaceHealth> spaces) => spaces.Count == 0 ? None : new SpaceSummary
+    {
+        Count = spaces.Count,
+        Whole = spaces.Count(space => space.IsWhole),
+        WithoutQuorum = spaces.Count(space => space is { HasMajority: false, IsRestoring: false }),
+        Lost = spaces.Count(space => space.IsLost),
+        Restoring = spaces.Count(space => space.IsRestoring),
+        Unknown = spaces.Count(space => space.HasMajority is null),
+        Spare = spaces.Min(space => space.Spare),
+        Needed = NamesOf(spaces.SelectMany(space => space.Needed)),
+        Missing = NamesOf(spaces.SelectMany(space => space.Missing)),
+    };
+
+    private static string[] NamesOf(IEnumerable<MemberHealth> members) =>
+        [.. members.Select(member => member.Name).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal)];
+}

@@ -1,0 +1,96 @@
+using Akka.Actor;
+using Keva.Node.Gateway;
+using Keva.Raft;
+using Keva.Raft.Driver;
+using Keva.Store;
+
+namespace Keva.Node.Spaces;
+
+/// <summary>This node's actors and state for one space. Only the <see cref="SpacesActor"/> uses it.</summary>
+internal sealed class HostedSpace(SpaceChanged change, IActorRef remote, ClusterViewHolder remoteViews)
+{
+    private readonly SpaceRoute toOthers = new(remote, remoteViews, Replica: null);
+    private SpaceRoute? shown;
+
+    public SpaceChanged Change { get; set; } = change;
+
+    public Space Space => Change.Space;
+
+    public IActorRef Remote => remote;
+
+    /// <summary>The replica; null if there is none.</summary>
+    public IActorRef? Replica { get; set; }
+
+    /// <summary>
+    /// Whether this node had a replica before its last restart. If the space's members are changed twice in quick succession, the table of
+    /// spaces may no longer list this node while the Raft group still needs this replica. So the replica stays until the group has removed
+    /// it.
+    /// </summary>
+    public bool HadReplica { get; init; }
+
+    /// <summary>Whether the space's Raft group has removed an earlier replica on this node.</summary>
+    public bool HasLeft { get; set; }
+
+    /// <summary>Set once the replica has loaded its data.</summary>
+    public ReplicaLoaded? Loaded { get; set; }
+
+    /// <summary>The <see cref="SeedActor"/>, while this node prepares the first replica of the space.</summary>
+    public IActorRef? Seeder { get; set; }
+
+    /// <summary>The log of the former space's replica, until the <see cref="Seeder"/> has it.</summary>
+    public RecoveredLog? OriginLog { get; set; }
+
+    /// <summary>Whether the first replica's checkpoint is complete, so that the seed can be deleted from the table.</summary>
+    public bool IsPlanted { get; set; }
+
+    /// <summary>Whether this node waits for another member to report the status of the space.</summary>
+    public bool IsAsking { get; set; }
+
+    /// <summary>Whether the status must come from another member.</summary>
+    public bool LacksStatus => shown?.OwnStatus is null;
+
+    public bool NeedsReplica(NodeId self) =>
+        SpaceMembers.Wanted(Space).IsVoter(self) || (!HasLeft && (HadReplica || SpaceMembers.Known(Space).IsVoter(self)));
+
+    /// <summary>The answer to <see cref="DescribeReplica"/>; null while the replica has not shown its log yet.</summary>
+    public SpaceStatus? Describe()
+    {
+        if (Replica is null)
+        {
+            return new SpaceStatus(null, null, 0, 0, Health.ClusterHealth.Nothing);
+        }
+
+        if (Loaded?.Route is not { Views.Statistics: { } log } route)
+        {
+            return null;
+        }
+
+        var hasData = Loaded.IsComplete || route.Replica!.Statistics.AppliedIndex > 0;
+        return SpaceStatus.Of(route.Views.Current, route.Replica!.Statistics) with
+        {
+            LastEntry = hasData ? new EntryId(new LogIndex(log.LastIndex), new Term(log.LastTerm)) : null,
+        };
+    }
+
+    /// <summary>
+    /// Publishes the route to the space. While the local replica is still receiving its data or is about to be removed, requests go to
+    /// other members.
+    /// </summary>
+    /// <param name="directory">Gets the route.</param>
+    /// <param name="self">This node.</param>
+    /// <param name="isConfirmed">
+    /// Whether the table of spaces is confirmed. Until then, a replica gets no votes, but the only voter would not need any.
+    /// </param>
+    public void ShowRoute(SpaceDirectory directory, NodeId self, bool isConfirmed)
+    {
+        var isServing = Loaded is { } loaded && (loaded.IsComplete || loaded.Route.Views.WasReady)
+            && SpaceMembers.Wanted(Space).IsVoter(self)
+            && (isConfirmed || SpaceMembers.Known(Space).Voters.Length > 1);
+        var route = isServing ? Loaded!.Route : toOthers;
+        if (!ReferenceEquals(route, shown))
+        {
+            shown = route;
+            directory.Set(Space.Group, route);
+        }
+    }
+}

@@ -1,0 +1,96 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Text;
+using Akka.Actor;
+using Keva.Journal;
+using Keva.Node.Access;
+using Keva.Node.Copies;
+using Keva.Node.Gateway;
+using Keva.Node.Gateway.Http;
+using Keva.Node.Gossip.Http;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Http;
+
+namespace Keva.Node.Spaces;
+
+/// <summary>
+/// <c>PUT /v1/restore/cache/</c>: restores one space from the backup in the body. With <c>dry-run=true</c>, the node reads only the
+/// description of the backup, and says whether it would refuse. The body is streamed to the disk, and the store's limit bounds it.
+/// </summary>
+internal sealed class RestoreEndpoint(SpaceRecovery recovery)
+{
+    private static readonly string[] Parameters = ["dry-run", "force"];
+
+    private static readonly KevaFailure AnotherUnderWay = new(KevaError.Busy, "This node is already restoring a space; try again later.");
+
+    private HttpRoute? route;
+    private int isUnderWay;
+
+    public HttpRoute Route => route ??= new HttpRoute("/v1/restore/{prefix}", RouteAccess.Operators, ("PUT", HandleAsync));
+
+    private async ValueTask HandleAsync(HttpExchange exchange)
+    {
+        if (TryRead(exchange, out var request, out var failure))
+        {
+            failure = await RestoreAloneAsync(exchange, request);
+        }
+
+        BodyReader.LeaveUnread(exchange);
+        await (failure is null ? exchange.SendStatusAsync(StatusCodes.Status204NoContent) : exchange.SendErrorAsync(failure));
+    }
+
+    private bool TryRead(HttpExchange exchange, [NotNullWhen(true)] out Request? request, out KevaFailure? failure)
+    {
+        request = null;
+        if (!UrlParameters.TryParse(exchange.Target.Query, Parameters, out var given, out failure)
+            || !KeyDecoder.TryDecode(Route.NameIn(exchange.Target.Path), SpaceOperations.MostPrefixBytes, out var prefix, out failure))
+        {
+            return false;
+        }
+
+        failure = Parameters.FirstOrDefault(name => given.Last(name) is not (null or "true" or "false")) is { } wrong
+            ? new KevaFailure(KevaError.BadRequest, $"The query parameter '{wrong}' is true or false.")
+            : exchange.Token is { } token && !token.Rights.MayWriteAllBelow(prefix)
+                ? AccessGuard.LacksRight(token, $"write:{Encoding.UTF8.GetString(prefix)}*")
+                : null;
+        request = new Request(prefix, given.Last("dry-run") == "true", given.Last("force") == "true");
+        return failure is null;
+    }
+
+    // One restore at a time bounds the memory, and keeps two restores from counting on the same room.
+    private async Task<KevaFailure?> RestoreAloneAsync(HttpExchange exchange, Request request)
+    {
+        if (Interlocked.Exchange(ref isUnderWay, 1) == 1)
+        {
+            return AnotherUnderWay;
+        }
+
+        try
+        {
+            exchange.AllowSlowBody();
+            await using var body = exchange.RequestBody.AsStream(leaveOpen: true);
+            using var backup = new BackupReader(body, "the body");
+            var description = await backup.BeginAsync(exchange.Aborted);
+            return request.IsDryRun
+                ? await recovery.WhyNotRestoreAsync(request.Prefix, description, request.Force)
+                : await recovery.RestoreAsync(request.Prefix, backup, description, request.Force, exchange.Aborted);
+        }
+        catch (StorageException exception)
+        {
+            return new KevaFailure(exception.Problem.IsTransient ? KevaError.DiskFull : KevaError.NotReady, exception.Message);
+        }
+        catch (AskTimeoutException)
+        {
+            return new KevaFailure(KevaError.NotReady, "This node could not open the space's checkpoint in time; try again.");
+        }
+        catch (IOException exception) when (exception is not ConnectionResetException)
+        {
+            return new KevaFailure(KevaError.BadRequest, exception.Message);
+        }
+        finally
+        {
+            Volatile.Write(ref isUnderWay, 0);
+        }
+    }
+
+    private sealed record Request(byte[] Prefix, bool IsDryRun, bool Force);
+}

@@ -1,0 +1,101 @@
+using System.Collections.Concurrent;
+using System.Text;
+using Keva.Node.Gateway;
+using Keva.Node.Health;
+using Keva.Raft;
+using Keva.Raft.Membership;
+using Keva.Raft.Messages;
+using Keva.Store;
+
+namespace Keva.Node.Spaces;
+
+/// <summary>
+/// Judges the health of every space, also of those without a replica on this node. A space's own report may be seconds old, and its group
+/// does not know who has left the cluster. So a replica counts only if the report and the main Raft group agree that its node is healthy.
+/// Any thread may use this class.
+/// </summary>
+/// <param name="directory">The spaces, and their replicas on this node.</param>
+/// <param name="now">Monotonic time.</param>
+internal sealed class SpaceJudge(SpaceDirectory directory, Func<TimeSpan> now)
+{
+    private readonly ConcurrentDictionary<uint, (SpaceStatus Status, TimeSpan At, bool IsLasting)> reports = new();
+
+    /// <param name="space">The space's record.</param>
+    /// <param name="seed">The space's seed; null if it has none.</param>
+    /// <param name="status">What a replica has reported; null if none has.</param>
+    /// <param name="view">The main Raft group.</param>
+    public static SpaceHealth Judge(Space space, SpaceSeed? seed, SpaceStatus? status, ClusterView view)
+    {
+        var reported = seed is null && status is { Error: null, Health.Voters: > 0 } ? status : null;
+        var heard = reported?.Health ?? new ClusterHealth(UnheardOf(HoldersOf(space, seed)), [], hasLeader: false);
+        var replicas = new ClusterHealth([.. heard.Members.Select(member => Check(member, view))], heard.BrokenLinks, heard.HasLeader)
+        {
+            Judge = heard.Judge,
+        };
+        var isUpToDate = replicas is { HasLeader: true, HasMajority: true };
+        return new SpaceHealth(Encoding.UTF8.GetString(space.Prefix.Span), space.Group, replicas)
+        {
+            Planned = seed is null ? Planned(SpaceMembers.Wanted(space), replicas, view) : null,
+            Removed = [.. replicas.Members.Where(member => member.IsVoter && IsRemoved(member.Id, view))],
+            WantedReplicas = Math.Min(SpaceMembers.Most, view.Health.Members.Count),
+            IsRestoring = seed is not null,
+            Leader = reported?.Leader,
+            Keys = isUpToDate ? reported!.Keys : null,
+            Bytes = isUpToDate ? reported!.Bytes : null,
+        };
+    }
+
+    /// <summary>Remembers what another node has answered about a space.</summary>
+    public void Note(Space space, SpaceStatus status) =>
+        reports[space.Group] = (status, now(), space.IsSettled && !status.Health.Judge.IsNone);
+
+    /// <summary>Whether the last report came from a space with a leader and without a move, so that it will not be outdated soon.</summary>
+    public bool HasReportOf(Space space) => space.IsSettled && reports.TryGetValue(space.Group, out var last) && last.IsLasting;
+
+    public void Forget(uint group) => reports.TryRemove(group, out _);
+
+    public IReadOnlyList<SpaceHealth> JudgeAll(ClusterView view)
+    {
+        var table = directory.Table;
+        return [.. table.All.Select(space => Judge(space, table.SeedOf(space), StatusOf(space), view))];
+    }
+
+    public SpaceHealth Judge(Space space, ClusterView view) => Judge(space, directory.Table.SeedOf(space), StatusOf(space), view);
+
+    // Until a node prepares the first replica, a space that waits for its keys is on no node.
+    private static ClusterConfiguration HoldersOf(Space space, SpaceSeed? seed) =>
+        seed is { Node: 0 } ? ClusterConfiguration.Empty : SpaceMembers.Known(space);
+
+    private static MemberHealth[] UnheardOf(ClusterConfiguration configuration) =>
+        [.. configuration.Members.Select(member =>
+            new MemberHealth(member.Id, member.Name, member.PeerAddress, VotingPart.Voter, MemberStanding.Unknown))];
+
+    private static bool IsRemoved(NodeId node, ClusterView view) => view.Members.Count > 0 && !view.IsMember(node);
+
+    private static MemberStanding? StandingIn(ClusterView view, NodeId node) => view.FindMember(node)?.Standing;
+
+    private static MemberHealth Check(MemberHealth member, ClusterView view) => (member.Standing, StandingIn(view, member.Id)) switch
+    {
+        _ when IsRemoved(member.Id, view) => member with { Standing = MemberStanding.Silent },
+        (MemberStanding.Unknown, MemberStanding.Silent) => member with { Standing = MemberStanding.Silent },
+        (MemberStanding.Serves, MemberStanding.Silent or MemberStanding.DiskFull or MemberStanding.DiskStalls) =>
+            member with { Standing = MemberStanding.Unknown },
+        _ => member,
+    };
+
+    // A group promotes a replica only when that replica has caught up. So a new voter is as healthy as its node.
+    private static ClusterHealth? Planned(ClusterConfiguration wanted, ClusterHealth replicas, ClusterView view)
+    {
+        var voters = replicas.Members.Where(member => member.IsVoter).ToDictionary(member => member.Id, member => member.Standing);
+        return voters.Count == wanted.Voters.Length && wanted.Voters.All(voters.ContainsKey)
+            ? null
+            : new ClusterHealth([.. UnheardOf(wanted).Select(member => member with { Standing = StandingOf(member.Id) })], [], true);
+
+        MemberStanding StandingOf(NodeId node) => voters.TryGetValue(node, out var standing) ? standing
+            : view.IsMember(node) ? view.FindMember(node)!.Standing
+            : MemberStanding.Silent;
+    }
+
+    private SpaceStatus? StatusOf(Space space) => directory.Find(space)?.OwnStatus
+        ?? (reports.TryGetValue(space.Group, out var last) && now() - last.At < HealthWatch.ReportLifetime ? last.Status : null);
+}

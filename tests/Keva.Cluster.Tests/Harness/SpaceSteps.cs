@@ -1,0 +1,50 @@
+using System.Text.Json;
+
+namespace Keva.Cluster.Tests.Harness;
+
+/// <summary>Steps that tests with spaces share.</summary>
+internal static class SpaceSteps
+{
+    /// <summary>Moving twenty spaces takes long on a busy machine.</summary>
+    public static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
+
+    /// <summary>Runs a command that must succeed, and returns what it has printed.</summary>
+    public static async Task<string> DoAsync(this NodeUnderTest node, params string[] command)
+    {
+        var result = await node.OperateAsync(command);
+        Assert.True(result.ExitCode == 0, $"{string.Join(' ', command)} through {node.Name}: {result.Output} {result.Errors}");
+        return result.Output;
+    }
+
+    public static async Task<JsonElement[]> SpacesAsync(this NodeUnderTest node) =>
+        [.. (await node.Client.SendAsync(HttpMethod.Get, "/v1/spaces")).Json.GetProperty("spaces").EnumerateArray()];
+
+    public static async Task<NodeUnderTest[]> ReplicasOfAsync(this ClusterUnderTest cluster, string prefix) =>
+    [
+        .. ToldAdvice.TextsOf(
+            (await cluster.Running.First().SpacesAsync()).Single(space => space.GetProperty("prefix").ValueEquals(prefix)), "members")
+            .Select(name => cluster[name]),
+    ];
+
+    /// <summary>Waits until all spaces have all their replicas, and no replica moves.</summary>
+    public static Task WaitForWholeSpacesAsync(this NodeUnderTest node) => Eventually.BecomesTrueAsync(
+        async () => (await node.HealthAsync()).TryGetProperty("spaces", out var spaces)
+            && spaces.GetProperty("whole").GetInt32() == spaces.GetProperty("count").GetInt32()
+            && (await node.SpacesAsync()).All(space => !space.TryGetProperty("moving_to", out _)),
+        $"{node.Name} finds all spaces whole",
+        Patience,
+        Eventually.BetweenPrograms);
+
+    /// <summary>Waits until each space has taken a write. An election in a space may fail a write, but a lost majority fails all.</summary>
+    public static Task WriteToAllAsync(this NodeUnderTest node, IEnumerable<string> prefixes) => Task.WhenAll(prefixes.Select(prefix =>
+        Eventually.BecomesTrueAsync(
+            async () => (await node.Client.SetAsync($"{prefix}probe", "x")).IsSuccess, $"{prefix} takes a write through {node.Name}")));
+
+    /// <summary>Kills the nodes, and waits until the witness knows it.</summary>
+    public static async Task SeeKilledAsync(this NodeUnderTest witness, params NodeUnderTest[] nodes)
+    {
+        await Task.WhenAll(nodes.Select(node => node.KillAsync()));
+        await Task.WhenAll(nodes.Select(node => witness.WaitForStatusAsync(node.Name, "failed")));
+        await witness.WriteToAllAsync(["outside-"]);
+    }
+}

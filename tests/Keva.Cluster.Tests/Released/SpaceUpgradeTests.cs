@@ -1,0 +1,44 @@
+using System.Net;
+using Keva.Benchmarks;
+using Keva.Cluster.Tests.Capacity;
+using Keva.Cluster.Tests.Harness;
+using Xunit.Abstractions;
+
+namespace Keva.Cluster.Tests.Released;
+
+/// <summary>The first release with spaces is upgraded node by node, as UPGRADES.md says.</summary>
+[Trait(Tier.Name, Tier.Release)]
+public sealed class SpaceUpgradeTests(ITestOutputHelper output)
+{
+    private const string Former = "332313e";
+
+    [FactIfCommit(Former)]
+    public async Task The_status_lets_a_rolling_upgrade_of_twenty_spaces_go_on_and_no_write_is_lost()
+    {
+        string[] spaces = [.. Enumerable.Range(1, 20).Select(number => $"s{number:d2}/")];
+        var older = (await ReleasedBuild.OfAsync(Former, Repository.Root, CancellationToken.None)).Program;
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 5, FaultScenario.CalmElections, program: older);
+        await cluster.CreateSpacesAsync(spaces);
+        await using var load = new WriteLoad([.. spaces.Select(space => $"{space}load")], cluster.Nodes)
+        {
+            PauseAfterWrite = TimeSpan.FromMilliseconds(250),
+        };
+
+        foreach (var node in cluster.Nodes)
+        {
+            await Eventually.BecomesTrueAsync(
+                async () => (await cluster.Nodes[0].StatusAdviceAsync()).MayGoOn,
+                $"{node.Name} may stop",
+                pause: Eventually.BetweenPrograms);
+            await node.StopAsync();
+            await cluster.AllBut(node)[0].WriteToAllAsync(spaces);
+            node.Program = null;
+            node.Start();
+            await node.WaitUntilReadyAsync();
+        }
+
+        await cluster.Nodes[0].WaitForWholeSpacesAsync();
+        await load.StopAsync();
+        await load.AssertAllThereAsync(cluster.Nodes[^1]);
+    }
+}

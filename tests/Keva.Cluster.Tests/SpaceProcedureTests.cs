@@ -1,0 +1,125 @@
+using Keva.Cluster.Tests.Harness;
+using Xunit.Abstractions;
+
+namespace Keva.Cluster.Tests;
+
+/// <summary>
+/// The procedures of the manual on five nodes with twenty spaces, while clients write to every space. Each step waits only for what the
+/// manual says to wait for.
+/// </summary>
+[Collection(nameof(WholeMachine))]
+public sealed class SpaceProcedureTests(ITestOutputHelper output)
+{
+    private static readonly string[] Spaces = [.. Enumerable.Range(1, 20).Select(number => $"s{number:d2}/")];
+
+    [Fact]
+    public async Task Restarting_and_replacing_all_nodes_and_shrinking_to_one_loses_no_space_and_no_write()
+    {
+        await using var cluster = await StartAsync();
+        await using var load = Load(cluster);
+        var nodes = cluster.Nodes;
+        foreach (var node in nodes)
+        {
+            await node.StopAsync();
+            node.Start();
+            await node.WaitUntilReadyAsync(SpaceSteps.Patience);
+        }
+
+        // Each node loses its disk. Only some of them are removed before they return.
+        foreach (var (number, node) in nodes.Index())
+        {
+            var other = cluster.AllBut(node)[0];
+            await node.KillAsync();
+            node.Wipe();
+            if (number % 2 == 1)
+            {
+                await other.WaitForStatusAsync(node.Name, "failed");
+                await other.DoAsync("cluster", "down", node.Name);
+            }
+
+            node.Seeds = [other.PeerAddress];
+            node.Start();
+            await node.WaitUntilReadyAsync(SpaceSteps.Patience);
+        }
+
+        await nodes[0].WriteToAllAsync(Spaces);
+        await nodes.WaitForMembersAsync(nodes, voters: 5);
+        await nodes[4].DoAsync("cluster", "leave");
+        await nodes[0].DoAsync("cluster", "remove", nodes[3].Name);
+        await nodes[2].DoAsync("cluster", "leave", "--yes");
+        await nodes[1].DoAsync("cluster", "leave", "--yes");
+
+        await nodes[0].WriteToAllAsync(Spaces);
+        await load.StopAsync();
+        await load.AssertAllThereAsync(nodes[0]);
+        output.WriteLine($"{load.Acknowledged.Count} writes were acknowledged");
+    }
+
+    [Fact]
+    public async Task With_one_and_with_two_nodes_down_no_advice_takes_the_majority_of_a_group()
+    {
+        await using var cluster = await StartAsync();
+        await using var load = Load(cluster);
+        var witness = cluster.Nodes[^1];
+        Assert.Equal("safe: stopping any one at a time", (await witness.AdviceAsync()).ToDo[^1]);
+
+        foreach (var victim in cluster.Nodes[..2])
+        {
+            await witness.SeeKilledAsync(victim);
+            var groups = (await witness.SpacesAsync())
+                .Select(space => ToldAdvice.TextsOf(space, "members"))
+                .Append([.. cluster.Nodes.Select(node => node.Name)])
+                .ToArray();
+            var running = cluster.Running.Select(node => node.Name).ToArray();
+            var serving = groups.Where(group => IsMajority(group, running));
+            var needed = running.Where(name => serving.Any(group => !IsMajority(group, running.Except([name])))).ToArray();
+            var (status, mayGoOn) = await witness.StatusAdviceAsync();
+            Assert.False(mayGoOn);
+            foreach (var advice in new[] { status, ToldAdvice.Of(await witness.HealthAsync()) })
+            {
+                output.WriteLine(advice.ToString());
+                Assert.InRange(advice.Survives, -2, 0);
+                Assert.Empty(advice.MayStop.Intersect(needed));
+                Assert.All(needed, name => Assert.Contains(name, advice.ToDo[^1], StringComparison.Ordinal));
+            }
+        }
+
+        // The advice is to start both nodes again. Whoever removes them instead is stopped.
+        var refused = await witness.OperateAsync("cluster", "down-unreachable", "--yes");
+        Assert.Equal((1, 2), (refused.ExitCode, refused.ErrorLines.Count()));
+        Assert.InRange((await witness.DoAsync("cluster", "status")).Length, 1, 4_000);
+        Array.ForEach(cluster.Nodes[..2], node => node.Start());
+        await witness.WaitForWholeSpacesAsync();
+
+        // With one node down for good, the advice is to remove it. Afterwards any one node may stop.
+        await witness.SeeKilledAsync(cluster.Nodes[0]);
+        await witness.DoAsync("cluster", "down", cluster.Nodes[0].Name);
+        await Eventually.BecomesTrueAsync(
+            async () => (await witness.StatusAdviceAsync()).MayGoOn, "a node may stop", SpaceSteps.Patience, Eventually.BetweenPrograms);
+        await cluster.Nodes[1].KillAsync();
+        await witness.WriteToAllAsync(Spaces);
+        await load.StopAsync();
+        await load.AssertAllThereAsync(witness);
+    }
+
+    private static bool IsMajority(string[] group, IEnumerable<string> running) => group.Intersect(running).Count() > group.Length / 2;
+
+    private static WriteLoad Load(ClusterUnderTest cluster) =>
+        new([.. Spaces.Select(space => $"{space}load"), "load"], cluster.Nodes) { PauseAfterWrite = TimeSpan.FromMilliseconds(250) };
+
+    private async Task<ClusterUnderTest> StartAsync()
+    {
+        var cluster = await ClusterUnderTest.StartAsync(output, size: 5, settings: FaultScenario.CalmElections);
+        try
+        {
+            await cluster.CreateSpacesAsync(Spaces);
+            await cluster.Nodes[^1].WaitForWholeSpacesAsync();
+            return cluster;
+        }
+        catch
+        {
+            await cluster.DisposeAsync();
+            throw;
+        }
+    }
+}

@@ -1,0 +1,102 @@
+using System.Globalization;
+using System.Text.RegularExpressions;
+using Keva.Node.Health;
+using Keva.Node.Spaces;
+using static Keva.Tests.Spaces.JudgedCluster;
+
+namespace Keva.Tests.Spaces;
+
+/// <summary>The one judgement of health over the main Raft group and all spaces.</summary>
+public sealed partial class OverallHealthTests
+{
+    /// <summary>Clusters of three to seven nodes, with up to six spaces and up to two nodes down.</summary>
+    internal static IEnumerable<(JudgedCluster Cluster, int[] Running)> RandomClusters()
+    {
+        var random = new Random(42);
+        for (var left = 300; left > 0; left--)
+        {
+            int[] nodes = [.. Enumerable.Range(1, random.Next(3, 8))];
+            var cluster = new JudgedCluster(nodes.Length);
+            for (var space = random.Next(7); space > 0; space--)
+            {
+                cluster.With($"s{space}/", [.. nodes.OrderBy(_ => random.Next()).Take(3)]);
+            }
+
+            cluster.Without([.. nodes.OrderBy(_ => random.Next()).Take(random.Next(Math.Min(3, (nodes.Length + 1) / 2)))]);
+            yield return (cluster, [.. nodes.Except(cluster.Down)]);
+        }
+    }
+
+    [Fact]
+    public void No_node_that_may_stop_takes_the_majority_of_any_group() => Assert.All(RandomClusters(), one =>
+    {
+        var (cluster, running) = one;
+        var health = cluster.View.JudgeAll();
+
+        Assert.All(health.MayStop, member => Assert.True(cluster.SurvivesLossOf((int)member.Id.Value)));
+        Assert.True(health.Spare < 1 || running.All(node => cluster.SurvivesLossOf(node)));
+        Assert.True(health.Spare < 2 || running.All(node => running.All(other => cluster.SurvivesLossOf(node, other))));
+    });
+
+    [Fact]
+    public void The_advice_names_every_node_that_any_group_needs() => Assert.All(RandomClusters(), one =>
+    {
+        var (cluster, running) = one;
+        var advice = new HealthAdvice(cluster.View.JudgeAll()).ToDo.Last();
+        var named = HostNumber().Matches(advice).Select(match => int.Parse(match.Groups[1].Value, CultureInfo.InvariantCulture)).ToArray();
+
+        Assert.All(running.Where(node => !cluster.SurvivesLossOf(node)), node => Assert.Contains(node, named));
+    });
+
+    [Fact]
+    public void Five_nodes_with_a_space_survive_only_one_failure()
+    {
+        var health = new JudgedCluster(5).With("a/", 1, 2, 3).View.JudgeAll();
+
+        Assert.Equal((2, 1), (health.Main.Spare, health.Spare));
+        Assert.Equal(["safe: stopping any one at a time"], new HealthAdvice(health).ToDo);
+    }
+
+    [Fact]
+    public void A_space_that_nobody_has_heard_of_is_not_safe_and_has_no_count_of_keys()
+    {
+        var cluster = new JudgedCluster(5).With("a/", 1, 2, 3);
+        cluster.Unheard.Add("a/");
+
+        Assert.Null(cluster.View.JudgeSpaces()[0].Keys);
+        Assert.Equal(0, cluster.View.JudgeAll().Spare);
+        Assert.Equal(["host4", "host5"], cluster.View.JudgeAll().MayStop.Select(member => member.Name));
+    }
+
+    [Fact]
+    public void A_space_without_a_majority_has_no_count_of_keys_and_nobody_is_told_to_remove_its_nodes()
+    {
+        var view = new JudgedCluster(5).With("a/", 1, 2, 3).Without(1, 2).View;
+        var advice = new HealthAdvice(view.JudgeAll());
+
+        Assert.Equal((false, false, null), (view.JudgeSpaces()[0].HasMajority, view.JudgeSpaces()[0].IsLost, view.JudgeSpaces()[0].Keys));
+        Assert.DoesNotContain("survives", advice.Sentence, StringComparison.Ordinal);
+        Assert.DoesNotContain(advice.ToDo, step => step.Contains("keva cluster down host", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void A_space_whose_majority_was_removed_is_lost_and_the_advice_is_to_rebuild_it()
+    {
+        var view = new JudgedCluster(5).With("a/", 1, 2, 3).Removing(1, 2).View;
+
+        Assert.True(view.JudgeSpaces()[0].IsLost);
+        Assert.Contains(new HealthAdvice(view.JudgeAll()).ToDo, step => step.EndsWith("keva space rebuild", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void A_node_is_needed_if_the_space_would_need_it_after_its_move()
+    {
+        var cluster = new JudgedCluster(5).With("a/", 1, 2, 3);
+        cluster.Apply(SpaceChanges.Move(cluster.Table.All[0], SpacePlacement.Move(cluster.View, cluster.Table.All[0], Id(1), Id(4))));
+
+        Assert.Equal(["host2", "host3"], cluster.Without(4).View.JudgeAll().Spaces.Needed);
+    }
+
+    [GeneratedRegex(@"host(\d)")]
+    private static partial Regex HostNumber();
+}

@@ -1,0 +1,101 @@
+using Keva.Node.Gateway;
+using Keva.Node.Operations;
+using Keva.Node.Spaces;
+using static Keva.Tests.Spaces.JudgedCluster;
+
+namespace Keva.Tests.Spaces;
+
+/// <summary>When a member may be removed from a cluster with spaces.</summary>
+public sealed class RemovalTests
+{
+    [Fact]
+    public void No_removal_takes_the_majority_of_a_group_even_with_yes() => Assert.All(OverallHealthTests.RandomClusters(), one =>
+    {
+        var (cluster, running) = one;
+        var node = running[^1];
+        var isNeeded = cluster.View.JudgeSpaces().Any(space => space.Needs(Id(node)));
+
+        var step = Run(cluster, new RemoveMember($"host{node}", OnlyIfFailed: false, Force: true));
+
+        Assert.False(step is RemovalStep.Remove && isNeeded);
+    });
+
+    [Fact]
+    public void A_failed_node_that_a_space_needs_for_its_majority_stays_and_the_refusal_names_the_space()
+    {
+        var cluster = new JudgedCluster(5).With("a/", 1, 2, 3).With("b/", 1, 4, 5).Without(1, 2);
+
+        var refusal = Assert.IsType<RemovalStep.Refuse>(Run(cluster, Down(1) with { Force = true })).Failure;
+
+        Assert.Equal(KevaError.QuorumAtRisk, refusal.Error);
+        Assert.Contains("a/", refusal.Message, StringComparison.Ordinal);
+        Assert.DoesNotContain("b/", refusal.Message, StringComparison.Ordinal);
+        Assert.Equal(["a/"], Assert.IsType<RemovalStep.Remove>(Run(cluster, Down(1) with { AbandonsSpaces = true })).SpacesAtStake);
+    }
+
+    [Fact]
+    public void A_failed_node_is_removed_if_its_spaces_serve_without_it() =>
+        Assert.IsType<RemovalStep.Remove>(Run(new JudgedCluster(5).With("a/", 1, 2, 3).Without(1, 4), Down(1)));
+
+    [Fact]
+    public void A_failed_node_stays_if_nobody_knows_how_its_space_is()
+    {
+        var cluster = new JudgedCluster(5).With("a/", 1, 2, 3).Without(1);
+        cluster.Unheard.Add("a/");
+
+        Assert.IsType<RemovalStep.Refuse>(Run(cluster, Down(1)));
+    }
+
+    [Fact]
+    public void Of_two_removals_at_the_same_time_the_later_one_waits_for_its_replica_to_move()
+    {
+        var cluster = new JudgedCluster(5).With("a/", 1, 2, 3);
+
+        Assert.IsType<RemovalStep.Remove>(Run(cluster, new RemoveMember("host2", OnlyIfFailed: false, Force: true)));
+        var later = Run(cluster, new RemoveMember("host3", OnlyIfFailed: false, Force: true));
+
+        Assert.Equal(KevaError.ChangeUnderWay, Assert.IsType<RemovalStep.Refuse>(later).Failure.Error);
+    }
+
+    [Fact]
+    public void One_of_two_nodes_leaves_only_after_the_space_has_shrunk_to_the_other_node()
+    {
+        var cluster = new JudgedCluster(2).With("a/", 1, 2);
+        var request = new RemoveMember("host2", OnlyIfFailed: false, Force: true);
+
+        Assert.Equal(KevaError.ChangeUnderWay, Assert.IsType<RemovalStep.Refuse>(Run(cluster, request)).Failure.Error);
+        Assert.Equal([Id(1)], SpaceMembers.Wanted(cluster.Table.All[0]).Voters.ToArray());
+        cluster.Apply(SpaceChanges.Settle(cluster.Table.All[0]));
+
+        Assert.IsType<RemovalStep.Remove>(Run(cluster, request));
+    }
+
+    [Fact]
+    public void A_node_that_may_not_know_all_spaces_removes_nobody()
+    {
+        var removal = new Removal(Down(1), TimeSpan.Zero);
+
+        Assert.IsType<RemovalStep.Refuse>(removal.Next(new JudgedCluster(3).Without(1).View, table: null, TimeSpan.FromMinutes(1)));
+    }
+
+    private static RemoveMember Down(int number) => new($"host{number}", OnlyIfFailed: true, Force: false);
+
+    /// <summary>Carries out the writes of a removal, and lets time pass, until the removal has decided.</summary>
+    private static RemovalStep Run(JudgedCluster cluster, RemoveMember request)
+    {
+        var removal = new Removal(request, TimeSpan.Zero);
+        for (var second = 0; second < 60; second++)
+        {
+            switch (removal.Next(cluster.View, cluster.Table, TimeSpan.FromSeconds(second)))
+            {
+                case RemovalStep.Write write:
+                    cluster.Apply(write.Change);
+                    break;
+                case not RemovalStep.Wait and var decision:
+                    return decision;
+            }
+        }
+
+        throw new InvalidOperationException("the removal never decides");
+    }
+}

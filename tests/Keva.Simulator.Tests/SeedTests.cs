@@ -17,6 +17,7 @@ public sealed class SeedTests(ITestOutputHelper output)
         }
 
         Assert.True(totals.Failures.Count == 0, string.Join('\n', totals.Failures.Values.SelectMany(Report.Failure)));
+        Assert.False(totals.SkipsTooMuch, "few seeds skip a check");
         Assert.True(totals.Served > 100 * Seeds, "the clients of the runs are served");
         Assert.True(totals.Counts.Elections > Seeds && totals.Counts.Crashes > Seeds, "things go wrong in the runs");
     }

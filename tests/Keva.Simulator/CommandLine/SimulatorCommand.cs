@@ -110,6 +110,6 @@ internal static class SimulatorCommand
             Console.WriteLine(line);
         }
 
-        return totals.Failures.Count > 0 || missing.Count > 0 ? 1 : 0;
+        return totals.Failures.Count > 0 || missing.Count > 0 || totals.SkipsTooMuch ? 1 : 0;
     }
 }

@@ -76,24 +76,34 @@ internal sealed class Healing(SimulatedCluster cluster, Dice dice)
             }
         }
 
-        if (cluster.Spaces is { HasMajority: true } spaces)
-        {
-            Await("the space has its members", MembershipPatience, () => spaces.IsInOrder, spaces.Describe);
-
-            // An operator may have begun to delete it before.
-            foreach (var machine in spaces.Space is null ? [] : Machines)
-            {
-                Demand(machine, $"a write to the space through {machine.Name}", done => spaces.Write(machine, done));
-            }
-        }
-
+        DemandSpaces();
         AwaitEqualCopies();
         AwaitMembership();
         ChangeLeader();
         AwaitMembership();
         new PlannedRestarts(cluster, dice).Run();
         AwaitMembership();
+        new PlannedRepairs(cluster, dice, AwaitMembership).Run();
         DemandPeace();
+    }
+
+    private void DemandSpaces()
+    {
+        if (cluster.Spaces.Any(space => !space.HasMajority))
+        {
+            cluster.Counts.SkippedChecks = 1;
+        }
+
+        foreach (var space in cluster.Spaces.Where(space => space.HasMajority))
+        {
+            Await("the space has its members", MembershipPatience, () => space.IsInOrder, space.Describe);
+
+            // An operator may have begun to delete it before.
+            foreach (var machine in space.Space is null ? [] : Machines)
+            {
+                Demand(machine, $"a write to the space through {machine.Name}", done => space.Write(machine, done));
+            }
+        }
     }
 
     private bool IsEveryNodeReady() => Machines.All(machine => machine.Process is { Views.Current.IsReady: true });

@@ -1,7 +1,7 @@
 using Keva.Node.Consensus;
-using Keva.Node.Membership;
+using Keva.Node.Gateway;
+using Keva.Node.Operations;
 using Keva.Raft;
-using Keva.Raft.Membership;
 using Keva.Simulator.Plans;
 using Keva.Simulator.Situations;
 using Keva.Simulator.World;
@@ -10,12 +10,15 @@ namespace Keva.Simulator.Faults;
 
 /// <summary>
 /// Operators who change the cluster while it works: they remove nodes or let them leave, move nodes, and transfer the leadership. They
-/// never remove so many nodes that this alone would end the cluster.
+/// never remove so many nodes that this alone would end the main Raft group. They leave it to the nodes to protect the spaces.
 /// </summary>
 internal sealed class Operators(SimulatedCluster cluster, Dice dice)
 {
     // After the operator has given up, a request may still wait in the queue of a paused node for this long.
     private static readonly TimeSpan RequestsLast = TimeSpan.FromSeconds(25);
+
+    // How often an operator adds --yes.
+    private const double ForceRate = 0.85;
 
     private int open;
 
@@ -35,19 +38,10 @@ internal sealed class Operators(SimulatedCluster cluster, Dice dice)
         });
 
     /// <summary>A node was removed, and has stopped or must stop. Its machine comes back later and joins again.</summary>
-    /// <param name="machine">The machine of the node.</param>
-    /// <param name="wasTold">
-    /// Whether the node heard of its removal from the leader and not from its own log. It then cannot join with its present data.
-    /// </param>
-    public void OnRemoved(SimulatedMachine machine, bool wasTold = false)
+    public void OnRemoved(SimulatedMachine machine)
     {
         machine.MustJoin = true;
         cluster.Crash(machine);
-        if (wasTold)
-        {
-            machine.Wipe();
-        }
-
         cluster.After(cluster.IsHealed ? TimeSpan.Zero : dice.Between(TimeSpan.Zero, Plan.LongestAbsence), () => BringBack(machine));
     }
 
@@ -145,12 +139,13 @@ internal sealed class Operators(SimulatedCluster cluster, Dice dice)
         var hasLed = process.IsLeader;
         process.IsLeaving = true;
         BeginRemoval(process.Id, process, out var end);
-        process.Ask<MembershipActor>(LeaveCluster.Instance, reply =>
+        process.Remove(new RemoveMember(Name: null, OnlyIfFailed: false, Force: dice.Chance(ForceRate)), ended =>
         {
-            if (reply is LeaveEnded { Problem: { } problem })
+            if (ended.Failure is { } failure)
             {
                 process.IsLeaving = false;
-                cluster.Note($"{process} has not left: {problem.Refusal} {problem.Problem}");
+                cluster.Note($"{process} has not left: {failure.Message}");
+                CountRefusal(failure);
                 end();
                 return;
             }
@@ -169,11 +164,11 @@ internal sealed class Operators(SimulatedCluster cluster, Dice dice)
         cluster.Note($"{process} is asked to have {victim.Name} removed");
         var node = victim.Node;
         BeginRemoval(node, process, out var end);
-        process.Ask<RaftActor>(new ChangeConfiguration(ConfigurationChange.ToRemove(node)), reply =>
+        process.Remove(new RemoveMember(victim.Name, OnlyIfFailed: !victim.IsRunning, Force: dice.Chance(ForceRate)), ended =>
         {
-            var ended = (ConfigurationChangeEnded)reply;
-            cluster.Note($"{victim.Name} is removed: {ended.Refusal} {ended.Problem}");
-            if (ended.Refusal == ConfigurationRefusal.None && victim.Node == node)
+            cluster.Note($"{victim.Name} is removed: {ended.Failure?.Message}");
+            CountRefusal(ended.Failure);
+            if (ended.Failure is null && victim.Node == node)
             {
                 cluster.After(dice.Between(TimeSpan.Zero, TimeSpan.FromSeconds(2)), () =>
                 {
@@ -187,6 +182,14 @@ internal sealed class Operators(SimulatedCluster cluster, Dice dice)
 
             end();
         });
+    }
+
+    private void CountRefusal(KevaFailure? failure)
+    {
+        if (failure is { Error: KevaError.QuorumAtRisk } && failure.Message.Contains("space", StringComparison.Ordinal))
+        {
+            cluster.Situations.Count(Situation.RemovalRefusedForSpace);
+        }
     }
 
     private void BeginRemoval(NodeId node, SimulatedProcess process, out Action end)

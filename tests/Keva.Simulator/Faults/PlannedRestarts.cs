@@ -64,7 +64,7 @@ internal sealed class PlannedRestarts(SimulatedCluster cluster, Dice dice)
         var (began, pieces) = (cluster.World.Now, process.SnapshotPieces);
 
         // If a space has lost its majority, the space's leader finds no successor. The leader's node then stops only after a timeout.
-        var mayWait = cluster.Spaces is { Space: not null, HasMajority: false };
+        var mayWait = cluster.Spaces.Any(space => !space.HasMajority);
         cluster.Stop(machine);
         Await($"{process} ends", () => process.IsEnded);
 

@@ -35,7 +35,7 @@ internal sealed record SimulationPlan
 
     public required ActorsPlan Actors { get; init; }
 
-    /// <summary>Whether some of the keys have a Raft group of their own.</summary>
+    /// <summary>Whether the cluster gets three spaces: key prefixes with a Raft group of their own.</summary>
     public required bool HasSpace { get; init; }
 
     public CapacityPlan Capacity { get; private init; } = new(MemoryBudgets.Unlimited, 0);

@@ -1,6 +1,7 @@
 using Keva.Node.Spaces;
 using Keva.Raft;
 using Keva.Raft.Log;
+using Keva.Raft.Membership;
 using Keva.Simulator.Plans;
 using Keva.Store;
 using Keva.Store.Commands;
@@ -47,6 +48,9 @@ internal sealed class SpaceRules
 
     /// <summary>The revision after the last committed entry.</summary>
     public long Revision => model.Revision;
+
+    /// <summary>The latest committed configuration.</summary>
+    public ClusterConfiguration Voters => Raft.Configurations.Committed ?? SpaceMembers.Known(space);
 
     public bool IsDropped => revisionOfDrop is not null;
 

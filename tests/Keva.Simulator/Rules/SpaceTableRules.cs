@@ -1,4 +1,6 @@
+using Keva.Node.Spaces;
 using Keva.Raft;
+using Keva.Raft.Membership;
 using Keva.Simulator.Plans;
 using Keva.Simulator.Workload;
 using Keva.Store;
@@ -12,9 +14,33 @@ internal sealed class SpaceTableRules(Action<SpaceMoment> onMoment)
 {
     private readonly Dictionary<GroupId, SpaceRules> groups = [];
     private SpaceTable table = SpaceTable.Empty;
+    private ClusterConfiguration lastMembers = ClusterConfiguration.Empty;
 
     /// <summary>The rules of a space that group 0 has created.</summary>
     public SpaceRules this[GroupId group] => groups[group];
+
+    /// <summary>The spaces after the last committed entry.</summary>
+    public SpaceTable Table => table;
+
+    /// <summary>Call this when group 0 commits a configuration.</summary>
+    /// <param name="members">The configuration.</param>
+    /// <param name="hasData">Whether a node still has its data.</param>
+    public void OnMembers(ClusterConfiguration members, Func<NodeId, bool> hasData)
+    {
+        foreach (var space in table.All.Where(space => !space.IsEnding))
+        {
+            var voters = groups[new GroupId(space.Group)].Voters.Voters;
+            bool HasMajorityIn(ClusterConfiguration cluster) =>
+                voters.Count(voter => cluster.Find(voter) is not null && hasData(voter)) > voters.Length / 2;
+            Require(
+                HasMajorityIn(members) || !HasMajorityIn(lastMembers),
+                "no removal takes a space's majority",
+                $"group {space.Group} is {ConfigurationRules.Words(groups[new GroupId(space.Group)].Voters)}, and should be "
+                + $"{ConfigurationRules.Words(SpaceMembers.Wanted(space))}, but the cluster is {ConfigurationRules.Words(members)}");
+        }
+
+        lastMembers = members;
+    }
 
     /// <summary>Call this once for each committed entry of group 0, in order.</summary>
     /// <param name="entry">The entry.</param>

@@ -40,6 +40,10 @@ internal static class Report
             $"{counts.Crashes:N0} crashes, {counts.Stops:N0} orderly stops, {counts.Partitions:N0} partitions, "
             + $"{counts.Pauses:N0} pauses, {counts.DiskFaults:N0} disk faults, {counts.Losses:N0} nodes that lost their data, "
             + $"{counts.Snapshots:N0} snapshots installed");
+        yield return string.Create(
+            CultureInfo.InvariantCulture,
+            $"{counts.SkippedChecks} seeds skipped the checks of a space"
+            + $"{(totals.SkipsTooMuch ? ": more than a tenth, so the run fails" : "")}");
     }
 
     public static IEnumerable<string> Situations(RunTotals totals)

@@ -18,6 +18,9 @@ internal sealed class RunTotals
 
     public SortedDictionary<int, SeedResult> Failures { get; } = [];
 
+    /// <summary>Whether so many seeds have skipped a check that the run says too little. A few seeds are too small a sample.</summary>
+    public bool SkipsTooMuch => Seeds >= 40 && 10 * Counts.SkippedChecks > Seeds;
+
     public void Add(SeedResult result)
     {
         Seeds++;

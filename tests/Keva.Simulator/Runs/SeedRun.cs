@@ -91,7 +91,7 @@ internal static class SeedRun
 
         if (cluster.Plan.HasSpace)
         {
-            StartSpace(cluster);
+            StartSpaces(cluster);
         }
 
         var faults = new FaultInjector(cluster, dice.Fork());
@@ -106,24 +106,31 @@ internal static class SeedRun
             client.Stop();
         }
 
-        cluster.Spaces?.Stop();
+        cluster.Spaces.ForEach(space => space.Stop());
         new Healing(cluster, dice.Fork()).Run();
         // Changes to the table of spaces also use revisions of group 0, so some revisions are missing in the history.
-        CheckHistory(cluster.History.Operations, hasAllKeys: cluster.Spaces is null);
-        foreach (var (space, operations) in cluster.Spaces?.Histories ?? [])
+        CheckHistory(cluster.History.Operations, hasAllKeys: cluster.Spaces.Count == 0);
+        foreach (var ofSpace in cluster.Spaces)
         {
-            CheckHistory(operations, space.Start.Revision, hasAllKeys: !cluster.Spaces!.HadBurst(space));
+            foreach (var (space, operations) in ofSpace.Histories)
+            {
+                CheckHistory(operations, space.Start.Revision, hasAllKeys: !ofSpace.HadBurst(space));
+            }
         }
     }
 
-    private static void StartSpace(SimulatedCluster cluster)
+    private static void StartSpaces(SimulatedCluster cluster)
     {
         var dice = new Dice(cluster.Seed ^ 0x5bace);
         var plan = SpacePlan.Draw(dice);
         cluster.Note(plan.ToString());
         cluster.SpaceAmbush = new SpaceAmbush(cluster, plan, dice.Fork());
-        cluster.Spaces = new SpaceClients(cluster, plan, cluster.VocabularyDice.Fork());
-        cluster.Spaces.Start();
+        foreach (var (prefix, clients) in new[] { ("space/", 4), ("second/", 1), ("third/", 1) })
+        {
+            cluster.Spaces.Add(new SpaceClients(cluster, plan, cluster.VocabularyDice.Fork(), prefix, clients));
+        }
+
+        cluster.Spaces.ForEach(space => space.Start());
     }
 
     private static void CheckHistory(IReadOnlyList<Operation> operations, long startRevision = 0, bool hasAllKeys = true)

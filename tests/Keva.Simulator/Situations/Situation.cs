@@ -46,6 +46,8 @@ internal enum Situation
     NodeMoved,
     RemovedNodeStopped,
     RemovedNodeTold,
+    RemovalRefusedForSpace,
+    NodeWithSpacesReplaced,
     JointConfigurationInterrupted,
     FailureRefuted,
     CrashWhileForming,

@@ -17,17 +17,20 @@ namespace Keva.Simulator.Workload;
 /// Creates a space while faults happen. Clients then read, set and delete its keys through any node. Operators move the space, delete it,
 /// and create it again. Each of these spaces has a history of its own.
 /// </summary>
-internal sealed class SpaceClients(SimulatedCluster cluster, SpacePlan plan, Dice dice)
+/// <param name="cluster">The cluster.</param>
+/// <param name="plan">What happens to the space.</param>
+/// <param name="dice">The dice.</param>
+/// <param name="name">The prefix of the space.</param>
+/// <param name="clients">How many clients use the space.</param>
+internal sealed class SpaceClients(SimulatedCluster cluster, SpacePlan plan, Dice dice, string name, int clients)
 {
-    private const int Clients = 4;
     private const int Keys = 3;
     private const int ExpiringKeys = 100;
     private const int MostLagToMakeUp = 1_000;
 
-    /// <summary>The only key with the space's prefix that clients send to group 0.</summary>
+    /// <summary>The only key with a space's prefix that clients send to group 0.</summary>
     public static readonly byte[] StrayKey = Encoding.UTF8.GetBytes("space/stray");
 
-    private static readonly byte[] Prefix = Encoding.UTF8.GetBytes("space/");
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(8);
     private static readonly TimeSpan LongestThinkTime = TimeSpan.FromMilliseconds(400);
 
@@ -39,20 +42,18 @@ internal sealed class SpaceClients(SimulatedCluster cluster, SpacePlan plan, Dic
     /// <summary>The operations of the clients in each space.</summary>
     public IEnumerable<(Space Space, List<Operation> Operations)> Histories => histories.Values;
 
+    public byte[] Prefix { get; } = Encoding.UTF8.GetBytes(name);
+
     /// <summary>The space; null until a node knows it.</summary>
     public Space? Space => cluster.Running.Select(process => process.Spaces.Table.Find(Prefix)).FirstOrDefault(space => space is not null);
 
     /// <summary>
-    /// Whether a majority of the space's members still have their data. If so, the space must answer its clients after the healing. The
-    /// simulator's operators may remove nodes with replicas, which the interface for operators would have emptied before. In a joint
-    /// configuration, both the incoming and the outgoing voters need a majority.
+    /// Whether a majority of the space's voters still have their data. If so, the space must answer its clients after the healing. The
+    /// <see cref="Electorate"/> spares these voters, but a space may be founded on nodes whose loss nobody has noticed yet.
     /// </summary>
-    public bool HasMajority => Space is { } space
-        && cluster.Running.Select(process => process.Spaces.Find(space)).OfType<SpaceRoute>().Where(route => route.Replica is not null)
-            .Select(route => route.Views.Current).MaxBy(view => view.AppliedIndex) is { } latest
-        && HaveMajority([.. latest.Members.Where(member => member.Role != MemberRole.Learner).Select(member => member.Id)])
-        && (LatestConfigurationOf(space) is not { IsJoint: true } joint
-            || (HaveMajority([.. joint.Voters]) && HaveMajority([.. joint.OutgoingVoters])));
+    public bool HasMajority => Space is not { } space
+        || new[] { cluster.Rules.Spaces[new GroupId(space.Group)].Voters, LatestConfigurationOf(space) }.All(configuration =>
+            new[] { configuration?.Voters ?? [], configuration?.OutgoingVoters ?? [] }.All(set => set.IsEmpty || HaveMajority([.. set])));
 
     /// <summary>Whether the space has the wanted members or was deleted, and no other node keeps a replica.</summary>
     public bool IsInOrder => cluster.Running.All(process => process.Spaces.Table.Find(Prefix) is not { } space
@@ -69,12 +70,12 @@ internal sealed class SpaceClients(SimulatedCluster cluster, SpacePlan plan, Dic
             cluster.After(plan.Pace * dice.Between(TimeSpan.FromSeconds(20), TimeSpan.FromSeconds(60)), Delete);
         }
 
-        if (plan.HasStrayKey)
+        if (plan.HasStrayKey && StrayKey.StartsWith(Prefix))
         {
             WriteStrayKey();
         }
 
-        for (var number = 1; number <= Clients; number++)
+        for (var number = 1; number <= clients; number++)
         {
             GoOn(number);
         }
@@ -83,7 +84,8 @@ internal sealed class SpaceClients(SimulatedCluster cluster, SpacePlan plan, Dic
     /// <summary>What the table of spaces wants, and the state of each replica.</summary>
     public string Describe() => Space is not { } space
         ? "no node knows the space"
-        : $"the table wants {ConfigurationRules.Words(SpaceMembers.Wanted(space))}; " + string.Join("; ", cluster.Running.Select(process =>
+        : $"for {name}, the table wants {ConfigurationRules.Words(SpaceMembers.Wanted(space))}; "
+        + string.Join("; ", cluster.Running.Select(process =>
             process.Spaces.Find(space) is not null && process.ReplicaOf(new GroupId(space.Group)) is { HasStarted: true, Core: var core }
                 ? $"{process} of {process.Id}: {core.Role} of term {core.Term}, log to {core.Log.LastEntry}, "
                     + $"commit {core.Log.CommitIndex}, uses {ConfigurationRules.Words(core.Configuration)}"
@@ -156,7 +158,7 @@ internal sealed class SpaceClients(SimulatedCluster cluster, SpacePlan plan, Dic
         var lag = cluster.Rules.Store.Revision - cluster.Rules.Spaces[new GroupId(space.Group)].Revision;
         for (var left = ExpiringKeys + (lag < MostLagToMakeUp ? Math.Max(lag, 0) : 0); left > 0; left--)
         {
-            var step = TransactionStep.Set(Encoding.UTF8.GetBytes($"space/burst/{left % ExpiringKeys}"), default);
+            var step = TransactionStep.Set(Encoding.UTF8.GetBytes($"{name}burst/{left % ExpiringKeys}"), default);
             var write = Transaction.Of(step with { TimeToLive = left <= ExpiringKeys ? dice.Between(100, 2_000) : 0 });
             route.Gateway.Tell(new ClientWrite(write, WriteRouting.Forward), new ReplyRef(static _ => { }));
         }
@@ -175,8 +177,8 @@ internal sealed class SpaceClients(SimulatedCluster cluster, SpacePlan plan, Dic
             && process.Spaces.Table.Find(Prefix) is { } space
             && SpaceMembers.Wanted(space).Voters is { IsEmpty: false } members)
         {
-            var view = process.Views.Current;
-            var others = view.Members.Where(member => !members.Contains(member.Id)).ToArray();
+            var (view, leaving) = (process.Views.Current, process.Spaces.Table.Leaving);
+            var others = view.Members.Where(member => !members.Contains(member.Id) && !leaving.Contains(member.Id.Value)).ToArray();
             if (others.Length > 0)
             {
                 var wanted = SpacePlacement.Move(view, space, members[dice.Below(members.Length)], dice.Pick(others).Id);
@@ -220,7 +222,7 @@ internal sealed class SpaceClients(SimulatedCluster cluster, SpacePlan plan, Dic
 
     private void Ask(int client, SimulatedMachine machine, OperationKind kind, int number, Action<bool> done)
     {
-        var key = $"space/{number}";
+        var key = $"{name}{number}";
         var request = new Operation
         {
             Client = client,

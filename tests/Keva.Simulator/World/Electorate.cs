@@ -1,3 +1,5 @@
+using System.Collections.Immutable;
+using Keva.Node.Spaces;
 using Keva.Raft;
 using Keva.Raft.Membership;
 
@@ -5,7 +7,8 @@ namespace Keva.Simulator.World;
 
 /// <summary>
 /// Decides which nodes may lose their data or leave without ending the cluster. In every configuration that is or may come into force, a
-/// majority of the voters must still have its data.
+/// majority of the voters must still have its data. For spaces, the nodes themselves must refuse a dangerous removal, so this class only
+/// keeps a removal from coinciding with a loss of data that the nodes may not have noticed.
 /// </summary>
 internal sealed class Electorate(SimulatedCluster cluster)
 {
@@ -26,10 +29,14 @@ internal sealed class Electorate(SimulatedCluster cluster)
 
     /// <summary>Whether the cluster survives the loss of this machine's data.</summary>
     public bool MayLose(SimulatedMachine victim) =>
-        Configurations().All(configuration => IsSafe(configuration, victim.Node, NodeId.None)) && !IsAloneToKnowMembers(victim);
+        Configurations().All(configuration => IsSafe(configuration, victim.Node, NodeId.None)) && !IsAloneToKnowMembers(victim)
+        && VotersOfSpaces().All(voters => !voters.Contains(victim.Node) || Survives(voters, victim.Node));
 
     /// <summary>Whether the cluster survives the removal of this node.</summary>
-    public bool MayRemove(NodeId node) => Configurations().All(configuration => IsSafe(configuration, NodeId.None, node));
+    public bool MayRemove(NodeId node) => Configurations().All(configuration => IsSafe(configuration, NodeId.None, node))
+        && VotersOfSpaces().All(voters => voters.All(HasData) || Survives(voters, node));
+
+    public bool HasData(NodeId node) => cluster.Machines.Any(machine => machine.Node == node && machine.HasData);
 
     // Until the first leader has told the others, the node that formed the cluster may be the only one that knows the members.
     private bool IsAloneToKnowMembers(SimulatedMachine victim) =>
@@ -43,14 +50,27 @@ internal sealed class Electorate(SimulatedCluster cluster)
         return cluster.Machines.Select(machine => machine.Configuration).Append(committed).OfType<ClusterConfiguration>();
     }
 
+    /// <summary>Each set of voters that a space has, or may soon have.</summary>
+    private IEnumerable<ImmutableArray<NodeId>> VotersOfSpaces() => cluster.Rules.Spaces.Table.All
+        .SelectMany(space => cluster.Running
+            .Select(process => process.ReplicaOf(new GroupId(space.Group))?.CheckedConfiguration)
+            .Concat([cluster.Rules.Spaces[new GroupId(space.Group)].Voters, SpaceMembers.Wanted(space)]))
+        .OfType<ClusterConfiguration>()
+        .SelectMany(configuration => new[] { configuration.Voters, configuration.OutgoingVoters })
+        .Where(voters => !voters.IsEmpty);
+
+    private bool Survives(ImmutableArray<NodeId> voters, NodeId gone) =>
+        voters.Count(voter => voter != gone && HasData(voter) && !mayBeRemoved.ContainsKey(voter)
+            && cluster.Rules.Raft.Configurations.Committed?.Find(voter) is not null) > voters.Length / 2;
+
     private bool IsSafe(ClusterConfiguration configuration, NodeId lost, NodeId removed)
     {
-        bool HasData(NodeId node) => node != lost && cluster.Machines.Any(machine => machine.Node == node && machine.HasData);
-        bool MayGo(NodeId node) => HasData(node) && (node == removed || mayBeRemoved.ContainsKey(node));
+        bool Keeps(NodeId node) => node != lost && HasData(node);
+        bool MayGo(NodeId node) => Keeps(node) && (node == removed || mayBeRemoved.ContainsKey(node));
 
         // A learner that loses its data may become a voter at the same moment.
-        var burden = configuration.Learners.Count(learner => !HasData(learner));
-        bool IsQuorate(IReadOnlyCollection<NodeId> voters) => voters.Count(HasData) > (voters.Count + burden) / 2;
+        var burden = configuration.Learners.Count(learner => !Keeps(learner));
+        bool IsQuorate(IReadOnlyCollection<NodeId> voters) => voters.Count(Keeps) > (voters.Count + burden) / 2;
 
         return new[] { configuration.Voters, configuration.OutgoingVoters }
             .Where(voters => !voters.IsEmpty)

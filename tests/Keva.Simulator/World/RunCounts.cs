@@ -27,6 +27,9 @@ internal sealed class RunCounts
 
     public long Steps { get; set; }
 
+    /// <summary>The number of runs that could not check a space, because the faults had destroyed most of its replicas.</summary>
+    public long SkippedChecks { get; set; }
+
     public TimeSpan SimulatedTime { get; set; }
 
     public void Add(RunCounts other)
@@ -43,6 +46,7 @@ internal sealed class RunCounts
         Elections += other.Elections;
         Operations += other.Operations;
         Steps += other.Steps;
+        SkippedChecks += other.SkippedChecks;
         SimulatedTime += other.SimulatedTime;
     }
 }

@@ -7,6 +7,8 @@ using Keva.Node.Gossip;
 using Keva.Node.Membership;
 using Keva.Node.State;
 using Keva.Raft;
+using Keva.Raft.Log;
+using Keva.Raft.Membership;
 using Keva.Raft.Messages;
 using Keva.Raft.Roles;
 using Keva.Simulator.Actors;
@@ -61,6 +63,10 @@ internal sealed class SimulatedCluster
                 {
                     Rules!.Store.OnCommitted(entry);
                     Rules.Spaces.OnCommitted(entry.Id, Rules.Store.State);
+                    if (entry.Kind == EntryKind.Configuration && ClusterConfigurationCodec.TryDecode(entry.Payload.Span, out var members))
+                    {
+                        Rules.Spaces.OnMembers(members, Electorate!.HasData);
+                    }
                 },
                 OnOverwritten = (_, _) => watch.OnOverwritten(),
                 Configurations = new ConfigurationRules { OnBegun = watch.OnChangeBegun },
@@ -129,8 +135,8 @@ internal sealed class SimulatedCluster
     /// <summary>The operators who change the members; null before the run begins.</summary>
     public Operators? Operators { get; set; }
 
-    /// <summary>The clients of a space; null if the cluster has none.</summary>
-    public SpaceClients? Spaces { get; set; }
+    /// <summary>The clients of each space.</summary>
+    public List<SpaceClients> Spaces { get; } = [];
 
     /// <summary>Whether the time of faults has ended.</summary>
     public bool IsHealed { get; set; }
@@ -337,7 +343,7 @@ internal sealed class SimulatedCluster
             if (isRemoved)
             {
                 Situations.Count(wasTold ? Situation.RemovedNodeTold : Situation.RemovedNodeStopped);
-                Operators?.OnRemoved(process.Machine, wasTold);
+                Operators?.OnRemoved(process.Machine);
             }
         });
     }

@@ -1,0 +1,96 @@
+using Keva.Node.Operations;
+using Keva.Node.Spaces;
+using Keva.Raft;
+using Keva.Simulator.Situations;
+using Keva.Simulator.World;
+using static Keva.Simulator.Rules.Rule;
+
+namespace Keva.Simulator.Faults;
+
+/// <summary>
+/// In a healthy cluster with spaces, an operator does one of two things. The operator replaces two nodes, one after the other, and waits
+/// only until each new node is ready. Or two nodes of a space fail, and the operator tries to remove both.
+/// </summary>
+/// <param name="cluster">The cluster.</param>
+/// <param name="dice">The dice.</param>
+/// <param name="awaitMembership">Waits until all nodes are members again.</param>
+internal sealed class PlannedRepairs(SimulatedCluster cluster, Dice dice, Action awaitMembership)
+{
+    private const string Repairs = "planned repairs end";
+
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(5);
+
+    private IEnumerable<NodeId[]> VotersOfSpaces =>
+        cluster.Rules.Spaces.Table.All.Select(space => cluster.Rules.Spaces[new GroupId(space.Group)].Voters.Voters.ToArray());
+
+    public void Run()
+    {
+        var voters = cluster.Rules.Raft.Configurations.Committed!.Voters;
+        if (cluster.Rules.Spaces.Table.IsEmpty || cluster.Counts.SkippedChecks > 0 || voters.Length < SpaceMembers.Most)
+        {
+            return;
+        }
+
+        Await("the spaces are whole", AreSpacesWhole);
+        var pair = VotersOfSpaces.First().Take(2).Select(node => cluster.Machines.Single(machine => machine.Node == node)).ToArray();
+        if (voters.Count(voter => pair.All(machine => machine.Node != voter)) > voters.Length / 2 && dice.Chance(0.5))
+        {
+            TryToRemove(pair);
+        }
+        else
+        {
+            Array.ForEach(pair, Replace);
+        }
+
+        Await("the spaces are whole again", AreSpacesWhole);
+        awaitMembership();
+    }
+
+    private bool AreSpacesWhole() => cluster.Machines.All(machine => machine.Process is { IsReady: true })
+        && cluster.Spaces.All(space => space.IsInOrder) && VotersOfSpaces.All(IsWhole);
+
+    private bool IsWhole(NodeId[] voters) => voters.Count(cluster.Electorate.HasData) >= SpaceMembers.Most;
+
+    // The rule "no removal takes a space's majority" judges the outcome. The healing restarts a node that ends, so pause the nodes instead.
+    private void TryToRemove(SimulatedMachine[] pair)
+    {
+        var asked = cluster.Running.First(process => !pair.Contains(process.Machine));
+        var paused = pair.Select(machine => machine.Process!).ToList();
+        cluster.World.Execute(() => paused.ForEach(process => process.Host.Pause()));
+        cluster.World.AdvanceBy(dice.Between(TimeSpan.FromSeconds(5), TimeSpan.FromSeconds(15)));
+        foreach (var machine in pair)
+        {
+            RemovalEnded? answer = null;
+            cluster.World.Execute(() => asked.Remove(new RemoveMember(machine.Name, OnlyIfFailed: true, Force: true), end => answer = end));
+            Await($"an answer to the removal of {machine.Name}", () => answer is not null || asked.IsEnded);
+            cluster.Note($"{machine.Name} is removed: {answer?.Failure?.Message}");
+        }
+
+        cluster.World.Execute(() => paused.ForEach(process => process.Resume()));
+    }
+
+    private void Replace(SimulatedMachine machine)
+    {
+        // The main Raft group needs all its voters again before it can lose the next one.
+        awaitMembership();
+        cluster.World.Execute(() =>
+        {
+            cluster.Note($"{machine.Name} is replaced");
+            cluster.Crash(machine);
+            machine.Wipe();
+            machine.MustJoin = true;
+            cluster.Start(machine);
+        });
+        Await($"the new {machine.Name} is ready", () => machine.Process is { IsReady: true });
+        Require(
+            VotersOfSpaces.All(IsWhole),
+            "a new node is ready only when the spaces are whole again",
+            $"{machine.Name} is ready: {Describe()}");
+        cluster.Situations.Count(Situation.NodeWithSpacesReplaced);
+    }
+
+    private string Describe() => string.Join("; ", cluster.Spaces.Select(space => space.Describe()));
+
+    private void Await(string what, Func<bool> condition) =>
+        Require(cluster.World.RunUntil(condition, Patience), Repairs, $"{what} within {Patience.TotalSeconds} s: {Describe()}");
+}

@@ -36,8 +36,26 @@ groups:
         for: 5m
         labels: { severity: critical }
         annotations:
-          summary: "The next failure stops all writes"
+          summary: "The next failure stops all writes, or those of a space"
           action: "Restart no node that runs. Start the node that is down, or add a new one."
+
+      # An election in a space takes a second or two. Every node judges all spaces, so one node with a wrong view raises no alert.
+      - alert: KevaSpaceDoesNotServe
+        expr: min(sum by (instance) (keva_server_spaces{health=~"no_quorum|restoring|unknown"})) > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $value }} spaces accept no writes"
+          action: "Run keva cluster status. Start the missing nodes with their directories, and keep the data of every node."
+
+      # After ten minutes, the cluster replaces the replicas of a failed node. A space that still lacks one has found no other node.
+      - alert: KevaSpaceLacksReplica
+        expr: min(keva_server_spaces{health="lacks_replica"}) > 0
+        for: 20m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $value }} spaces lack a replica"
+          action: "Start the node that is down, or add a node that has room. keva space list names the spaces."
 
       # During each election, clients wait. One change an hour may be maintenance. More than three mean that leaders keep failing.
       - alert: KevaLeaderChangesOften

@@ -220,6 +220,9 @@ public sealed class RaftCore : IRoleChanges
     /// <summary>Tells the core whether the disk accepts writes. If the disk does not, a leader tries to hand over its leadership.</summary>
     public void SetCanPersist(bool canPersist) => state.CanPersist = canPersist;
 
+    /// <summary>The index of the log entry that has set <see cref="Configuration"/>.</summary>
+    internal LogIndex ConfigurationIndex => state.Configurations.LatestIndex;
+
     /// <inheritdoc cref="RaftState.IsLastChoice"/>
     internal Func<NodeId, bool> IsLastChoice { get => state.IsLastChoice; init => state.IsLastChoice = value; }
 

@@ -54,6 +54,9 @@ public sealed record MemberView(
     /// <summary>Whether the member is healthy, and if not, why. The same value as in <see cref="ClusterView.Health"/>.</summary>
     internal MemberStanding Standing { get; init; }
 
+    /// <summary>Whether the member has stored the present configuration. Only the leader knows this, and only of others.</summary>
+    internal bool HasConfiguration { get; init; }
+
     /// <summary>Whether the member's clock differs by seconds from the leader's time. Only the leader knows this.</summary>
     internal bool IsClockOff { get; init; }
 

@@ -22,6 +22,12 @@ internal sealed record SpacePicture(
     /// </summary>
     public required IReadOnlySet<NodeId> Removed { get; init; }
 
+    /// <summary>
+    /// Whether a member has stored <see cref="Configuration"/>. A learner that has only a snapshot from before it was added believes that
+    /// it is no member. It may delete its replica at any time, so it must not become a voter.
+    /// </summary>
+    public Func<NodeId, bool> HasConfiguration { get; init; } = static _ => true;
+
     /// <summary>Whether a member's clock is wrong. If such a member led, keys would expire too early or too late.</summary>
     public Func<NodeId, bool> IsClockOff { get; init; } = static _ => false;
 }
@@ -100,7 +106,7 @@ internal static class SpaceDuties
         }
 
         // The change needs a majority of the wanted voters, too. Without one, the group would stop in the middle of the change.
-        if (!wanted.Voters.All(voter => current.IsVoter(voter) || picture.Serves(voter))
+        if (!wanted.Voters.All(voter => current.IsVoter(voter) || (picture.Serves(voter) && picture.HasConfiguration(voter)))
             || wanted.Voters.Count(picture.Serves) <= wanted.Voters.Length / 2)
         {
             return null;

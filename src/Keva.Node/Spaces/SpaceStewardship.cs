@@ -127,6 +127,7 @@ internal sealed class SpaceStewardship(SpaceReplicaSetup setup, SpaceChanged fir
         var picture = new SpacePicture(self, Space, inForce.Configuration, inForce.IsCommitted, Serves, seen.PreferredLeader)
         {
             Removed = removed,
+            HasConfiguration = member => views.Current.FindMember(member)?.HasConfiguration == true,
             IsClockOff = member => views.Current.FindMember(member)?.IsClockOff == true,
         };
         var duty = isWriting ? null : SpaceDuties.Next(picture);

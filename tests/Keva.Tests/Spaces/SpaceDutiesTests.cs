@@ -48,6 +48,18 @@ public sealed class SpaceDutiesTests
     }
 
     [Fact]
+    public void A_learner_that_does_not_know_of_its_membership_gets_no_vote()
+    {
+        serving.UnionWith([Id(1), Id(2), Id(3), Id(4)]);
+        Want(1, 2, 4);
+        Do(Next());
+        var picture = new SpacePicture(leader, space, configuration, IsCommitted: true, serving.Contains, preferred) { Removed = removed };
+
+        Assert.Null(SpaceDuties.Next(picture with { HasConfiguration = member => member != Id(4) }));
+        Assert.IsType<SpaceDuty.Change>(SpaceDuties.Next(picture));
+    }
+
+    [Fact]
     public void A_new_member_gets_all_data_before_it_votes_and_the_old_one_votes_until_then()
     {
         serving.UnionWith([Id(1), Id(2), Id(3)]);

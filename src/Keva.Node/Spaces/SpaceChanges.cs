@@ -12,7 +12,8 @@ namespace Keva.Node.Spaces;
 /// </summary>
 internal static class SpaceChanges
 {
-    private const long MarkMilliseconds = 10 * 60 * 1000;
+    // Each request to remove a member renews its mark. If the operator gives up, the member must soon count for its spaces again.
+    private const long MarkMilliseconds = 2 * 60 * 1000;
 
     /// <summary>Sets the members that the space should have. The space's leader then changes the group's members to match.</summary>
     public static Transaction Move(Space space, ClusterConfiguration wanted) =>

@@ -1,3 +1,4 @@
+using Keva.Node.Gateway;
 using Keva.Node.Operations;
 using Keva.Node.Spaces;
 using Keva.Raft;
@@ -26,9 +27,17 @@ internal sealed class PlannedRepairs(SimulatedCluster cluster, Dice dice, Action
     public void Run()
     {
         var voters = cluster.Rules.Raft.Configurations.Committed!.Voters;
-        if (cluster.Rules.Spaces.Table.IsEmpty || cluster.Counts.SkippedChecks > 0 || voters.Length < SpaceMembers.Most)
+        var survivesLoss = Math.Min(voters.Length, cluster.Plan.Settings.Membership.Voters) >= SpaceMembers.Most;
+        if (cluster.Rules.Spaces.Table.IsEmpty || cluster.Counts.SkippedChecks > 0 || !survivesLoss)
         {
             return;
+        }
+
+        // The mark of a node that was not removed after all ends by the leader's clock. A wrong clock can make it last for hours.
+        foreach (var marked in cluster.Rules.Spaces.Table.Leaving.Select(id => new NodeId(id)))
+        {
+            var unmark = new ClientWrite(SpaceChanges.Unmark(marked), WriteRouting.Forward);
+            cluster.World.Execute(() => cluster.Running.First().TryServe(unmark, static _ => { }));
         }
 
         Await("the spaces are whole", AreSpacesWhole);

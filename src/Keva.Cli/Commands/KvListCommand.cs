@@ -62,7 +62,7 @@ internal static class KvListCommand
     private static async IAsyncEnumerable<IReadOnlyList<KevaKey>> ReadAsync(
         KevaClient client, KevaRange range, int most, [EnumeratorCancellation] CancellationToken cancellation)
     {
-        var skipped = new HashSet<string>();
+        var skipped = new HashSet<string>(StringComparer.Ordinal);
         do
         {
             var page = await client.ListPageAsync(range with { Limit = Math.Min(most, range.Limit) }, cancellation);

@@ -123,7 +123,7 @@ internal static class SpaceCommand
                 return Fail($"somebody has deleted the space '{prefix}' meanwhile", ExitCode.NotFound);
             }
 
-            if (target is not null && !space.Members.Contains(target))
+            if (target is not null && !space.Members.Contains(target, StringComparer.Ordinal))
             {
                 return Fail($"the move was undone, perhaps because {target} has failed; {prefix} is on {string.Join(", ", space.Members)}");
             }
@@ -220,7 +220,7 @@ internal static class SpaceCommand
         connection.Keys.Operations.GetSpaceAsync(prefix, cancellation);
 
     private static IEnumerable<string> MembersOf(KevaSpace space) =>
-        space.Members.Select(member => space.Removed.Contains(member) ? $"{member}(removed)" : member);
+        space.Members.Select(member => space.Removed.Contains(member, StringComparer.Ordinal) ? $"{member}(removed)" : member);
 
     private static IEnumerable<(string Name, string Value)> LinesOf(KevaSpace space)
     {

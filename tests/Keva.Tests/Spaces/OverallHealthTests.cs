@@ -97,6 +97,6 @@ public sealed partial class OverallHealthTests
         Assert.Equal(["host2", "host3"], cluster.Without(4).View.JudgeAll().Spaces.Needed);
     }
 
-    [GeneratedRegex(@"host(\d)")]
+    [GeneratedRegex(@"host(?<number>\d)", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 10_000)]
     private static partial Regex HostNumber();
 }

@@ -48,7 +48,11 @@ internal sealed class SpaceSurvey(IReadOnlyList<KevaSpace> spaces)
         WithoutQuorum = spaces.Count(space => space.Health.HasQuorum == false),
         Unknown = spaces.Count(space => space.Health.HasQuorum is null),
         Spare = spaces.Min(space => space.Health.HasQuorum switch { true => space.Health.Survives, false => -1, null => 0 }),
-        Needed = [.. spaces.SelectMany(space => space.Members.Except(space.Health.MayStop, StringComparer.Ordinal)).Distinct()],
+        Needed =
+        [
+            .. spaces.SelectMany(space => space.Members.Except(space.Health.MayStop, StringComparer.Ordinal))
+                .Distinct(StringComparer.Ordinal),
+        ],
     };
 
     private static bool IsWell(KevaSpace space) => space.Health is { HasQuorum: true, Problems.Count: 0 };

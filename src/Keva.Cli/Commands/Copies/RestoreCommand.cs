@@ -119,7 +119,8 @@ internal static class RestoreCommand
             Terminal.Line(Describe(node, description, restore.Revision, restore.Keys, ShellWords.Quote(directory)));
             foreach (var prefix in restore.WaitingSpaces)
             {
-                var source = description.MissingSpaces.Contains(prefix) ? "ANOTHER-BACKUP" : ShellWords.Quote(path);
+                var isMissing = description.MissingSpaces.Contains(prefix, StringComparer.Ordinal);
+                var source = isMissing ? "ANOTHER-BACKUP" : ShellWords.Quote(path);
                 Terminal.Error(
                     $"the space '{Terminal.OneLine(prefix)}' has no keys yet, and will refuse all requests. When the nodes have joined, "
                     + $"run: keva restore {source} --space {Terminal.OneLine(ShellWords.Quote(prefix))}");

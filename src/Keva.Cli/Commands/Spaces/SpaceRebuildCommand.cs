@@ -110,7 +110,7 @@ internal static class SpaceRebuildCommand
                 $"    {replica.Node}: last term {replica.LastTerm}, last index {replica.LastIndex}"))
             .Prepend($"{plan.Prefix} has lost {string.Join(", ", plan.Removed)}. These replicas are left, the best one first:")),
         "If you rebuild from the best replica:",
-        .. plans.SelectMany(plan => plan.MayBeLost).Distinct().Select(risk => $"- {risk}"),
+        .. plans.SelectMany(plan => plan.MayBeLost).Distinct(StringComparer.Ordinal).Select(risk => $"- {risk}"),
     ]);
 
     private static bool Confirm(List<RebuildModel> plans)
@@ -120,7 +120,7 @@ internal static class SpaceRebuildCommand
             return false;
         }
 
-        var removed = plans.SelectMany(plan => plan.Removed).Distinct().Order(StringComparer.Ordinal);
+        var removed = plans.SelectMany(plan => plan.Removed).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal);
         Console.Error.Write($"These nodes must be stopped: {Terminal.OneLine(string.Join(", ", removed))}. To rebuild now, type yes: ");
         return Console.ReadLine()?.Trim() is "yes";
     }

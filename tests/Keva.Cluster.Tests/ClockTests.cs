@@ -59,6 +59,30 @@ public sealed class ClockTests(ITestOutputHelper output)
         }
     }
 
+    [FactIfProgram(ProcessClock.Program)]
+    public async Task Keys_still_expire_under_a_new_leader_whose_clock_is_ahead_and_no_handover_chooses_that_node()
+    {
+        using var clock = await ProcessClock.CreateAsync();
+        await using var cluster = new ClusterUnderTest(output, settings: FaultScenario.CalmElections);
+        var (wrong, right) = (cluster.Nodes[0], cluster.Nodes[1]);
+        wrong.Environment = clock.Environment;
+        cluster.StartAll();
+        await cluster.WaitUntilReadyAsync();
+        await cluster.LetLeadAsync(right);
+        await SetClockAsync(wrong, clock, TimeSpan.FromHours(1));
+        await Eventually.BecomesTrueAsync(async () => (await wrong.WarningsAsync()).ContainsKey("clock_off"), "the node warns");
+
+        Assert.Equal($"{cluster.Nodes[2].Name} leads", (await right.DoAsync("cluster", "transfer")).Trim());
+
+        // This key makes the node plan its next look at the keys for much later.
+        await SetKeyAsync(right, "planned");
+        await cluster.LetLeadAsync(wrong);
+        Assert.True((await wrong.Client.SendAsync(HttpMethod.Put, $"{NodeClient.PathOf("short")}?ttl=1s", "x"u8.ToArray())).IsSuccess);
+        await Eventually.BecomesTrueAsync(
+            async () => (await wrong.Client.SendAsync(HttpMethod.Get, "/v1/storage/keys")).Json.GetProperty("keys").GetArrayLength() == 0,
+            "the keys expire");
+    }
+
     private static async Task SetKeyAsync(NodeUnderTest node, string key) =>
         Assert.True(
             (await node.Client.SendAsync(HttpMethod.Put, $"{NodeClient.PathOf(key)}?ttl={TimeToLive}s", "x"u8.ToArray())).IsSuccess);

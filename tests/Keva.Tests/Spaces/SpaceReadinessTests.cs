@@ -96,6 +96,20 @@ public sealed class SpaceReadinessTests
         Assert.True(IsReady);
     }
 
+    [Fact]
+    public void A_new_node_waits_until_the_spaces_have_made_up_for_a_removed_member()
+    {
+        var view = new JudgedCluster(4).Removing(4).View;
+        var space = Create("a/", 2, 3, 4);
+        Assert.False(readiness.AddTo(view).IsReady);
+
+        Apply(SpaceChanges.Move(space, Members(1, 2, 3)));
+        Apply(SpaceChanges.Settle(directory.Table.All[0]));
+        Show(space, Ready);
+
+        Assert.True(readiness.AddTo(view).IsReady);
+    }
+
     private static ClusterConfiguration Members(params ulong[] ids) => ClusterConfiguration.OfVoters(
         ids.Select(id => new RaftMember(new NodeId(id), $"host{id}", $"h{id}:1", $"h{id}:2")), CommandVersions.First);
 

@@ -28,6 +28,9 @@ internal sealed class NetworkLink : IAsyncDisposable
 
     public int Port { get; }
 
+    /// <summary>The speed of the line; null for no limit.</summary>
+    public int? BytesPerSecond { get; set; }
+
     public void Cut()
     {
         if (healed.Task.IsCompleted)
@@ -102,6 +105,11 @@ internal sealed class NetworkLink : IAsyncDisposable
         while ((count = await from.ReceiveAsync(buffer, cancellation)) > 0)
         {
             await healed.Task.WaitAsync(cancellation);
+            if (BytesPerSecond is { } speed)
+            {
+                await Task.Delay(TimeSpan.FromSeconds((double)count / speed), cancellation);
+            }
+
             for (var rest = buffer.AsMemory(0, count); !rest.IsEmpty;)
             {
                 rest = rest[await to.SendAsync(rest, cancellation)..];

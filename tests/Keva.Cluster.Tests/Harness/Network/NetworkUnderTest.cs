@@ -38,6 +38,15 @@ internal sealed class NetworkUnderTest : IAsyncDisposable
         }
     }
 
+    /// <summary>Limits the speed at which each other node reaches this node.</summary>
+    public void SlowDown(NodeUnderTest node, int bytesPerSecond)
+    {
+        foreach (var (_, link) in links.Where(link => link.Key.To == node.Name))
+        {
+            link.BytesPerSecond = bytesPerSecond;
+        }
+    }
+
     public void Heal()
     {
         foreach (var link in links.Values)

@@ -1,0 +1,48 @@
+using System.Net;
+using Keva.Cluster.Tests.Harness;
+using Xunit.Abstractions;
+
+namespace Keva.Cluster.Tests;
+
+/// <summary>A node that has missed what the others did.</summary>
+public sealed class ReturningNodeTests(ITestOutputHelper output)
+{
+    [Fact]
+    public async Task A_node_that_was_removed_while_it_was_down_joins_again_with_its_directory()
+    {
+        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: FaultScenario.CalmElections);
+        var (stays, away) = (cluster.Nodes[0], cluster.Nodes[2]);
+        await stays.SeeKilledAsync(away);
+        await stays.DoAsync("cluster", "down", away.Name);
+
+        away.Seeds = [stays.PeerAddress];
+        away.Start();
+
+        await away.WaitUntilReadyAsync();
+        await cluster.Nodes.WaitForMembersAsync(cluster.Nodes, voters: 3);
+    }
+
+    [Fact]
+    public async Task A_node_that_is_cut_off_never_says_that_a_changed_key_is_unchanged()
+    {
+        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: FaultScenario.CalmElections, canBeCut: true);
+        var (leader, cut) = (cluster.Nodes[0], cluster.Nodes[2]);
+        await cluster.LetLeadAsync(leader);
+        var known = (await leader.Client.SetAsync("k", "old")).Revision;
+        using var http = new HttpClient();
+        using var request = new HttpRequestMessage(HttpMethod.Get, $"{cut.Url}/v1/storage/key/k?wait=8s");
+        request.Headers.TryAddWithoutValidation("If-None-Match", $"\"{known}\"");
+        var waiting = http.SendAsync(request);
+        await Eventually.BecomesTrueAsync(
+            async () => waiting.IsCompleted || (await cut.Client.SendAsync(HttpMethod.Get, "/metrics")).Text.Split('\n')
+                .Any(line => line.StartsWith("keva_store_watchers", StringComparison.Ordinal) && line.Split(' ')[1] == "1"),
+            "the read waits");
+
+        cluster.Network.Isolate(cut);
+        var wasWaiting = !waiting.IsCompleted;
+        Assert.True((await leader.Client.SetAsync("k", "new")).IsSuccess);
+
+        using var answer = await waiting;
+        Assert.True(!wasWaiting || answer.StatusCode == HttpStatusCode.ServiceUnavailable, $"the node has answered {answer.StatusCode}");
+    }
+}

@@ -120,9 +120,12 @@ internal sealed class Removal(RemoveMember request, TimeSpan began)
     }
 
     // A replica reports new voters as soon as they are in its log. Until the table confirms them, a crash may bring the old voters back.
-    private static bool MayTakeBackChange(SpaceHealth judged, SpaceTable table, NodeId member) =>
-        judged is { Planned: null, HasMajority: true }
-        && table.All.Any(space => space.Group == judged.Group && !space.IsSettled && SpaceMembers.Known(space).IsVoter(member));
+    // And a running learner may get a vote from a leader that still follows an earlier order, even if the table has undone that order.
+    private static bool MayComeToNeed(SpaceHealth judged, SpaceTable table, MemberView member) => judged.HasMajority == true
+        && ((member.Status != MemberStatus.Failed
+                && (judged.IsOutdated || judged.Replicas.Members.Any(one => one.Id == member.Id && !one.IsVoter)))
+            || (judged.Planned is null && table.All.Any(space =>
+                space.Group == judged.Group && !space.IsSettled && SpaceMembers.Known(space).IsVoter(member.Id))));
 
     private KevaFailure? WhyUp(MemberView member) => request.OnlyIfFailed && (member.Status == MemberStatus.Up || member.IsSuspected)
         ? new KevaFailure(
@@ -140,9 +143,10 @@ internal sealed class Removal(RemoveMember request, TimeSpan began)
             return MarkOr(member, new RemovalStep.Remove(member.Id, [.. needing.Select(space => space.Prefix)]));
         }
 
-        if (needing.Length == 0 && view.JudgeSpaces().Any(space => MayTakeBackChange(space, table, member.Id)))
+        if (needing.Length == 0 && view.JudgeSpaces().Any(space => MayComeToNeed(space, table, member)))
         {
-            return WaitOr(mayWait, new KevaFailure(KevaError.ChangeUnderWay, "A space is changing its members. Repeat the request."));
+            var busy = new KevaFailure(KevaError.ChangeUnderWay, "A space is changing its members. Repeat the request.");
+            return MarkOr(member, WaitOr(mayWait, busy));
         }
 
         if (needing.Length == 0 && (held.Length == 0 || request.Force || member.Status == MemberStatus.Failed))

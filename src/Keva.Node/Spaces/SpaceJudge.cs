@@ -18,7 +18,7 @@ namespace Keva.Node.Spaces;
 /// <param name="now">Monotonic time.</param>
 internal sealed class SpaceJudge(SpaceDirectory directory, Func<TimeSpan> now)
 {
-    private readonly ConcurrentDictionary<uint, (SpaceStatus Status, TimeSpan At, bool IsLasting)> reports = new();
+    private readonly ConcurrentDictionary<uint, (SpaceStatus Status, TimeSpan At, long RecordRevision)> reports = new();
 
     /// <param name="space">The space's record.</param>
     /// <param name="seed">The space's seed; null if it has none.</param>
@@ -47,17 +47,22 @@ internal sealed class SpaceJudge(SpaceDirectory directory, Func<TimeSpan> now)
 
     /// <summary>Remembers what another node has answered about a space.</summary>
     public void Note(Space space, SpaceStatus status) =>
-        reports[space.Group] = (status, now(), space.IsSettled && !status.Health.Judge.IsNone);
+        reports[space.Group] = (status, now(), space.RecordRevision);
 
     /// <summary>Whether the last report came from a space with a leader and without a move, so that it will not be outdated soon.</summary>
-    public bool HasReportOf(Space space) => space.IsSettled && reports.TryGetValue(space.Group, out var last) && last.IsLasting;
+    public bool HasReportOf(Space space) =>
+        space.IsSettled && reports.TryGetValue(space.Group, out var last) && last.RecordRevision == space.RecordRevision
+        && !last.Status.Health.Judge.IsNone;
 
     public void Forget(uint group) => reports.TryRemove(group, out _);
 
     public IReadOnlyList<SpaceHealth> JudgeAll(ClusterView view)
     {
         var table = directory.Table;
-        return [.. table.All.Select(space => Judge(space, table.SeedOf(space), StatusOf(space), view))];
+        return [.. table.All.Select(space => Judge(space, table.SeedOf(space), StatusOf(space), view) with
+        {
+            IsOutdated = IsOutdated(space),
+        })];
     }
 
     public SpaceHealth Judge(Space space, ClusterView view) => Judge(space, directory.Table.SeedOf(space), StatusOf(space), view);
@@ -95,6 +100,9 @@ internal sealed class SpaceJudge(SpaceDirectory directory, Func<TimeSpan> now)
             : view.IsMember(node) ? view.FindMember(node)!.Standing
             : MemberStanding.Silent;
     }
+
+    private bool IsOutdated(Space space) => directory.Find(space)?.OwnStatus is null
+        && reports.TryGetValue(space.Group, out var last) && last.RecordRevision != space.RecordRevision;
 
     private SpaceStatus? StatusOf(Space space) => directory.Find(space)?.OwnStatus
         ?? (reports.TryGetValue(space.Group, out var last) && now() - last.At < HealthWatch.ReportLifetime ? last.Status : null);

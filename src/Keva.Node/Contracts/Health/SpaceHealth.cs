@@ -24,6 +24,11 @@ internal sealed record SpaceHealth(string Prefix, uint Group, ClusterHealth Repl
     /// <summary>Whether the space waits for its keys from a backup or from a surviving replica, and serves nothing until then.</summary>
     public bool IsRestoring { get; init; }
 
+    /// <summary>
+    /// Whether <see cref="Replicas"/> was reported before the space's latest order, so that its members may have changed.
+    /// </summary>
+    public bool IsOutdated { get; init; }
+
     public string? Leader { get; init; }
 
     /// <summary>The number of keys; null unless a replica is known to be up to date.</summary>

@@ -8,19 +8,23 @@ internal static class PlantedCommand
     {
         try
         {
-            var catches = PlantedRuns.Run(
-                only, quick, PlantedRuns.ManySeeds, threads, caught => Console.WriteLine(PlantedReport.Line(caught)));
+            var catches = PlantedRuns.Run(only, quick, PlantedRuns.ManySeeds, threads, caught =>
+            {
+                Console.WriteLine(PlantedReport.Line(caught));
+
+                // A search can take an hour. If it is interrupted, the next one continues with the bugs that are left.
+                if (note)
+                {
+                    PlantedRuns.Note([caught]);
+                }
+            });
             Console.WriteLine();
             foreach (var line in PlantedReport.Table(catches))
             {
                 Console.WriteLine(line);
             }
 
-            if (note)
-            {
-                PlantedRuns.Note(catches);
-            }
-            else if (quick)
+            if (quick && !note)
             {
                 PlantedReport.StaleSeeds(catches).ToList().ForEach(Console.WriteLine);
             }

@@ -41,6 +41,24 @@ public sealed class TokenCommandTests(ITestOutputHelper output)
     }
 
     [Fact]
+    public async Task A_client_sees_only_the_spaces_that_it_may_read_and_cannot_restore_or_rebuild_them()
+    {
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
+        var node = cluster.Nodes[0];
+        await cluster.CreateSpacesAsync("app/", "secret/");
+        var admin = await node.DoAsync(
+            "token", "create", "admin", "--allow", "admin", "--bootstrap", "--working-directory", node.DataDirectory,
+            "--anonymous", "write:app/*");
+
+        Assert.Equal("app/", Assert.Single(await node.SpacesAsync()).GetProperty("prefix").GetString());
+        Assert.DoesNotContain("secret/", (await node.Client.SendAsync(HttpMethod.Get, "/v1/cluster")).Text, StringComparison.Ordinal);
+        Assert.Equal(401, (int)(await node.Client.SendAsync(HttpMethod.Put, "/v1/restore/app/", [])).Status);
+        Assert.Equal(401, (int)(await node.Client.SendAsync(HttpMethod.Post, "/v1/spaces/app/", [])).Status);
+        node.Client.Token = admin.Trim();
+        Assert.Equal(2, (await node.SpacesAsync()).Length);
+    }
+
+    [Fact]
     public async Task What_requests_without_a_token_may_do_is_set_shown_and_ended()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);

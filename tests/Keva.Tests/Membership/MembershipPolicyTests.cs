@@ -124,6 +124,32 @@ public sealed class MembershipPolicyTests
     }
 
     [Fact]
+    public void Neither_the_cleanup_nor_a_namesake_removes_a_member_that_a_space_needs()
+    {
+        policy = new MembershipPolicy(Settings with { DeadServerCleanup = TimeSpan.FromMinutes(1) }, Id(1));
+        connected.UnionWith([Id(2), Id(3), Id(5)]);
+        GossipPeer[] namesake = [Peer(5, isJoining: true) with { Name = "n4" }];
+        var picture = new MembershipPicture(Voters(1, 2, 3, 4), new LogIndex(1000), namesake, followers, connected.Contains, TimeSpan.Zero)
+        {
+            IsNeededBySpace = member => member == Id(4),
+        };
+
+        Assert.Null(policy.Next(picture));
+        Assert.Null(policy.Next(picture with { Now = TimeSpan.FromHours(1) }));
+        Assert.Equal(Id(4), Assert.Single(policy.Next(picture with { IsNeededBySpace = _ => false })!.Remove));
+    }
+
+    [Fact]
+    public void A_learner_from_a_zone_without_voters_is_promoted_first()
+    {
+        Follow(3, match: 1000);
+        Follow(4, match: 1000);
+        GossipPeer[] peers = [.. "abac".Select((zone, i) => Peer(i + 1) with { Zone = $"{zone}" })];
+
+        Assert.Equal(Id(4), Assert.Single(Next(Configuration(voters: [1, 2], learners: [3, 4]), peers)!.Promote));
+    }
+
+    [Fact]
     public void Three_voters_are_never_made_two()
     {
         policy = new MembershipPolicy(Settings with { DeadServerCleanup = TimeSpan.FromMinutes(1) }, Id(1));

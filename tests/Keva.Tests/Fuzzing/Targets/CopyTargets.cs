@@ -14,7 +14,13 @@ internal static class CopyTargets
         new FuzzTarget(
             "backup",
             ReadBackup,
-            () => [SampleBackup.Of(SampleBackup.State()), SampleBackup.Of(SampleBackup.State(), recordsInPart: 100), SampleBackup.Of([])])
+            () =>
+            [
+                SampleBackup.Of(SampleBackup.State()),
+                SampleBackup.Of(SampleBackup.State(), recordsInPart: 100),
+                SampleBackup.Of([]),
+                SampleBackup.Of([], SampleBackup.Description with { Spaces = [new("a/", 1, 2, 3, false), new("b/", 2, 0, 0, true)] }),
+            ])
         {
             Covers = ["BackupRecord.TryRead", "BackupDescription.Decode"],
             Repair = RepairHash,

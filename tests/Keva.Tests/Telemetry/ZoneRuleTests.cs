@@ -1,0 +1,23 @@
+using Keva.Node.Telemetry.Warnings;
+using Keva.Tests.Spaces;
+
+namespace Keva.Tests.Telemetry;
+
+public sealed class ZoneRuleTests
+{
+    [Theory]
+    [InlineData("aaabc", true)]
+    [InlineData("aabc", true)]
+    [InlineData("aabbc", false)]
+    [InlineData("abc", false)]
+    [InlineData("aab", false)]
+    public void One_of_three_or_more_zones_must_have_less_than_half_of_the_voters(string zones, bool warns)
+    {
+        var (rule, view) = (new ZoneRule(), new JudgedCluster(zones.Length).View);
+        view = view with { Members = [.. view.Members.Zip(zones, (member, zone) => member with { Zone = $"{zone}" })] };
+        var signs = WarningRuleTests.Well with { View = view };
+
+        Assert.Null(rule.Judge(signs));
+        Assert.Equal(warns, rule.Judge(signs with { Now = signs.Now + TimeSpan.FromMinutes(1) }) is not null);
+    }
+}

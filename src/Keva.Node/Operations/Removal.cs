@@ -119,13 +119,18 @@ internal sealed class Removal(RemoveMember request, TimeSpan began)
                 + "To remove the member anyway, add --yes (in HTTP: \"force\":true).");
     }
 
-    // A replica reports new voters as soon as they are in its log. Until the table confirms them, a crash may bring the old voters back.
-    // And a running learner may get a vote from a leader that still follows an earlier order, even if the table has undone that order.
-    private static bool MayComeToNeed(SpaceHealth judged, SpaceTable table, MemberView member) => judged.HasMajority == true
-        && ((member.Status != MemberStatus.Failed
-                && (judged.IsOutdated || judged.Replicas.Members.Any(one => one.Id == member.Id && !one.IsVoter)))
-            || (judged.Planned is null && table.All.Any(space =>
-                space.Group == judged.Group && !space.IsSettled && SpaceMembers.Known(space).IsVoter(member.Id))));
+    /// <summary>Whether a space that does not seem to need the member may need it after all.</summary>
+    private static bool MayComeToNeed(SpaceHealth judged, SpaceTable table, MemberView member)
+    {
+        // A replica reports new voters as soon as they are in its log. Until the table confirms them, a crash may bring the old ones back.
+        var mayReturn = judged is { HasMajority: true, Planned: null }
+            && table.All.Any(space => space.Group == judged.Group && !space.IsSettled && SpaceMembers.Known(space).IsVoter(member.Id));
+
+        // A leader may still follow an order that the table has undone. So only a current report shows that a running node gets no vote.
+        var mayGetVote = member.Status != MemberStatus.Failed && judged.HasMajority != false
+            && (judged.HasMajority is null || judged.IsOutdated || judged.Replicas.Members.Any(one => one.Id == member.Id && !one.IsVoter));
+        return mayReturn || mayGetVote;
+    }
 
     private KevaFailure? WhyUp(MemberView member) => request.OnlyIfFailed && (member.Status == MemberStatus.Up || member.IsSuspected)
         ? new KevaFailure(
@@ -136,17 +141,18 @@ internal sealed class Removal(RemoveMember request, TimeSpan began)
 
     private RemovalStep NextWithSpaces(ClusterView view, SpaceTable table, MemberView member, bool mayWait)
     {
-        var held = view.JudgeSpaces().Where(space => space.IsOn(member.Id)).ToArray();
+        var spaces = view.JudgeSpaces();
+        var held = spaces.Where(space => space.IsOn(member.Id)).ToArray();
         var needing = held.Where(space => space.Needs(member.Id, table.Leaving.Select(id => new NodeId(id)))).ToArray();
         if (request.AbandonsSpaces)
         {
             return MarkOr(member, new RemovalStep.Remove(member.Id, [.. needing.Select(space => space.Prefix)]));
         }
 
-        if (needing.Length == 0 && view.JudgeSpaces().Any(space => MayComeToNeed(space, table, member)))
+        if (needing.Length == 0 && spaces.Where(space => MayComeToNeed(space, table, member)).ToArray() is { Length: > 0 } changing)
         {
-            var busy = new KevaFailure(KevaError.ChangeUnderWay, "A space is changing its members. Repeat the request.");
-            return MarkOr(member, WaitOr(mayWait, busy));
+            return MarkOr(member, WaitOr(mayWait, new KevaFailure(
+                KevaError.ChangeUnderWay, $"The members of {NamesOf(changing)} are changing, or are not known. Repeat the request.")));
         }
 
         if (needing.Length == 0 && (held.Length == 0 || request.Force || member.Status == MemberStatus.Failed))

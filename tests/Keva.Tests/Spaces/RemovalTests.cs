@@ -47,6 +47,17 @@ public sealed class RemovalTests
     }
 
     [Fact]
+    public void A_running_node_stays_while_nobody_knows_the_members_of_a_space()
+    {
+        var cluster = new JudgedCluster(5).With("a/", 1, 2, 3);
+        cluster.Unheard.Add("a/");
+
+        var step = Run(cluster, new RemoveMember("host5", OnlyIfFailed: false, Force: true));
+
+        Assert.Equal(KevaError.ChangeUnderWay, Assert.IsType<RemovalStep.Refuse>(step).Failure.Error);
+    }
+
+    [Fact]
     public void Of_two_removals_at_the_same_time_the_later_one_waits_for_its_replica_to_move()
     {
         var cluster = new JudgedCluster(5).With("a/", 1, 2, 3);

@@ -10,6 +10,7 @@ namespace Keva.Cluster.Tests.CommandLine;
 /// </summary>
 public sealed partial class OperatorPageTests(ITestOutputHelper output)
 {
+    private const string ShownClusterId = "5f0c1e8a9b7d2c43";
     private const string UnderLoad = "SecuringProcedureTests runs these commands while applications use the cluster";
 
     /// <summary>Sections whose commands do not run here, and why.</summary>
@@ -21,6 +22,9 @@ public sealed partial class OperatorPageTests(ITestOutputHelper output)
 
     /// <summary>The setup to run before a block of commands, keyed by the start of the block's first command.</summary>
     private readonly Dictionary<string, Func<Task>> situations = new(StringComparer.Ordinal);
+
+    // The id of the recovered cluster. An operator copies it from the output of an earlier command.
+    private string? clusterId;
 
     [FactOnLinux]
     public async Task Those_about_operations_work()
@@ -64,22 +68,16 @@ public sealed partial class OperatorPageTests(ITestOutputHelper output)
         };
         situations["keva cluster recover --working-directory ./workdir2"] = async () =>
         {
-            await LoseAsync(cluster["host1"], cluster["host3"]);
-            await StopAsync(cluster["host2"]);
+            await LoseAsync(cluster["host1"]);
+            await StopAsync(cluster["host2"], cluster["host3"]);
         };
-        situations["keva backup host3.backup"] = async () =>
+        situations["keva cluster recover --working-directory ./workdir3 --into"] = async () =>
+            clusterId = (await client.SendAsync(HttpMethod.Get, "/v1/cluster")).Json.GetProperty("cluster_id").GetString();
+        situations["keva restore nightly.backup --space"] = async () =>
         {
-            cluster["host3"].Seeds = [cluster["host2"].PeerAddress];
-            cluster["host3"].Start();
-            await WaitUntilVotesAsync(cluster["host3"]);
-            Assert.True((await client.SendAsync(HttpMethod.Put, "/v1/spaces/cache/")).IsSuccess);
-            Assert.True((await cluster["host3"].Client.SetAsync("cache/a", "1")).IsSuccess);
-            await StopAsync(cluster["host3"]);
-        };
-        situations["keva space create"] = async () =>
-        {
-            cluster["host3"].Start();
-            await WaitUntilVotesAsync(cluster["host3"]);
+            await cluster.CreateSpacesAsync("cache/");
+            Assert.True((await client.SetAsync("cache/a", "1")).IsSuccess);
+            await cluster.Nodes[0].DoAsync("backup", Path.Combine(cluster.Place, "nightly.backup"));
             Assert.True((await client.SendAsync(HttpMethod.Delete, "/v1/spaces/cache/")).IsSuccess);
         };
         situations["keva kv get greeting"] = async () => Assert.True((await client.SetAsync("greeting", "hello")).IsSuccess);
@@ -202,7 +200,7 @@ public sealed partial class OperatorPageTests(ITestOutputHelper output)
                 }
                 else
                 {
-                    await AssertWorksAsync(line, printed, place);
+                    await AssertWorksAsync(line.Replace(ShownClusterId, clusterId, StringComparison.Ordinal), printed, place);
                 }
             }
 

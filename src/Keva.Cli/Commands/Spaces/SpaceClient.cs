@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Keva.Cli.Commands.Copies;
 using Keva.Client;
 using Keva.Client.Operations;
@@ -9,6 +10,9 @@ internal sealed class SpaceClient(NodeConnection node)
 {
     private static readonly TimeSpan BetweenLooks = TimeSpan.FromMilliseconds(250);
 
+    // If the cluster has ordered no move for this long, it has no node for a missing replica.
+    private static readonly TimeSpan BetweenMoves = TimeSpan.FromSeconds(5);
+
     public Task<KevaSpace> CancelMoveAsync(string prefix, CancellationToken cancellation) =>
         node.PostAsync<KevaSpace>(PathOf(prefix), new { cancel_move = true }, cancellation);
 
@@ -16,9 +20,26 @@ internal sealed class SpaceClient(NodeConnection node)
     public Task<RebuildModel> RebuildAsync(string prefix, bool nodesAreStopped, CancellationToken cancellation) =>
         node.PostAsync<RebuildModel>(PathOf(prefix), new { rebuild = new { nodes_are_stopped = nodesAreStopped } }, cancellation);
 
-    /// <summary>Waits until a space that is being rebuilt or restored serves. Returns null if somebody deletes the space.</summary>
-    public Task<KevaSpace?> AwaitServiceAsync(string prefix, CancellationToken cancellation) =>
-        AwaitAsync(prefix, space => space is { IsRestoring: false, Health.HasQuorum: true }, "waiting for", cancellation);
+    /// <summary>
+    /// Waits until a space that is being rebuilt or restored serves, and has all replicas that it can get. Returns null if somebody deletes
+    /// the space.
+    /// </summary>
+    public Task<KevaSpace?> AwaitServiceAsync(string prefix, CancellationToken cancellation)
+    {
+        var calm = Stopwatch.StartNew();
+        return AwaitAsync(prefix, IsDone, "waiting for", cancellation);
+
+        bool IsDone(KevaSpace space)
+        {
+            if (space is not { IsRestoring: false, Health.HasQuorum: true, MovingTo: null })
+            {
+                calm.Restart();
+                return false;
+            }
+
+            return space.Health.Problems.Count == 0 || calm.Elapsed > BetweenMoves;
+        }
+    }
 
     /// <summary>Waits until the space meets a condition. Returns null if somebody deletes the space.</summary>
     public async Task<KevaSpace?> AwaitAsync(string prefix, Func<KevaSpace, bool> isDone, string activity, CancellationToken cancellation)

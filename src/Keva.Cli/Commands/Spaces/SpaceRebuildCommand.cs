@@ -14,7 +14,7 @@ internal static class SpaceRebuildCommand
 
         Example:
           keva space rebuild
-          keva space rebuild cache/ --yes
+          keva space rebuild --yes
         """;
 
     public static Command Create()

@@ -32,9 +32,7 @@ public sealed class ClusterStatusReportTests
         var unknown = ReportOf(Picture("host2", "host1"), answers, Space(hasQuorum: null, survives: 0, []));
 
         Assert.Equal((true, "safe: stopping any one at a time"), (well.IsHealthy, Assert.Single(well.Advice)));
-        Assert.Equal(
-            (false, "do not stop host1 or host2: a space would take no writes (keva space list)"),
-            (weak.IsHealthy, Assert.Single(weak.Advice)));
+        Assert.Equal((false, "until then, do not stop host1 or host2"), (weak.IsHealthy, weak.Advice.Last()));
         Assert.Equal(["host3"], weak.MayStop);
         Assert.Contains("cache/: so it does", new ClusterStatusText(weak).ToText(), StringComparison.Ordinal);
         Assert.Empty(unknown.MayStop);

@@ -95,9 +95,13 @@ public sealed class KevaOperations
     public Task<bool> TransferLeadershipAsync(string? member = null, CancellationToken cancellationToken = default) =>
         ChangeAsync(requester, "transfer", member, force: false, cancellationToken);
 
-    /// <summary>Returns all spaces: the parts of the key tree that have a Raft group of their own.</summary>
+    /// <summary>Returns the spaces that the token may see. A space is a key prefix with a Raft group of its own.</summary>
     public async Task<IReadOnlyList<KevaSpace>> GetSpacesAsync(CancellationToken cancellationToken = default) =>
-        (await GetAsync("spaces", SpacesPath, OperationsJson.Default.SpacesMessage, cancellationToken).ConfigureAwait(false)).Spaces;
+        (await ListSpacesAsync(cancellationToken).ConfigureAwait(false)).Spaces;
+
+    /// <summary>Returns the spaces that the token may see, and the number of the other spaces.</summary>
+    internal Task<SpacesMessage> ListSpacesAsync(CancellationToken cancellation) =>
+        GetAsync("spaces", SpacesPath, OperationsJson.Default.SpacesMessage, cancellation);
 
     /// <summary>Returns the space with exactly this prefix; null if there is none.</summary>
     public async Task<KevaSpace?> GetSpaceAsync(string prefix, CancellationToken cancellationToken = default) =>

@@ -34,7 +34,7 @@ internal sealed record SpaceMoveMessage(SpaceMove Move);
 
 internal sealed record SpaceMove(string From, string To);
 
-internal sealed record SpacesMessage(IReadOnlyList<KevaSpace> Spaces);
+internal sealed record SpacesMessage(IReadOnlyList<KevaSpace> Spaces, int Hidden = 0);
 
 internal sealed record TokensMessage(IReadOnlyList<TokenMessage> Tokens, IReadOnlyList<string>? Anonymous);
 

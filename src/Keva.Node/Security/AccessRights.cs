@@ -97,6 +97,8 @@ internal sealed class AccessRights
 
     public bool MayReadAllBelow(ReadOnlySpan<byte> prefix) => HasAllBelow(readable, prefix);
 
+    public bool MayReadAnyBelow(ReadOnlyMemory<byte> prefix) => readable.Exists(pattern => pattern.HasAnyBelow(prefix.Span));
+
     public bool MayWriteAllBelow(ReadOnlySpan<byte> prefix) => HasAllBelow(writable, prefix);
 
     private static KeyPattern? PatternOf(string right, string kind) =>

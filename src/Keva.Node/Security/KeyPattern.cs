@@ -32,4 +32,7 @@ internal readonly struct KeyPattern
 
     /// <summary>Whether the pattern includes all keys that begin with <paramref name="prefix"/>.</summary>
     public bool HasAllBelow(ReadOnlySpan<byte> prefix) => isPrefix && prefix.StartsWith(beginning);
+
+    /// <summary>Whether the pattern includes any key that begins with <paramref name="prefix"/>.</summary>
+    public bool HasAnyBelow(ReadOnlySpan<byte> prefix) => HasAllBelow(prefix) || beginning.AsSpan().StartsWith(prefix);
 }

@@ -49,23 +49,31 @@ internal sealed class SpacesEndpoint(SpaceDirectory directory, ClusterViewHolder
             return;
         }
 
-        var spaces = directory.Table.All.Where(space => MaySee(exchange.Token, space)).ToArray();
+        var all = directory.Table.All;
+        var spaces = all.Where(space => MaySee(exchange.Token, space)).ToArray();
         var states = await Task.WhenAll(spaces.Select(StatusOfAsync));
         var json = exchange.StartJson();
         json.WriteStartObject();
         json.WriteStartArray("spaces"u8);
         for (var i = 0; i < states.Length; i++)
         {
-            Write(json, spaces[i], states[i]);
+            Write(json, spaces[i], states[i], showsSize: MaySeeSize(exchange.Token, spaces[i]));
         }
 
         json.WriteEndArray();
+        if (spaces.Length < all.Length)
+        {
+            json.WriteNumber("hidden"u8, all.Length - spaces.Length);
+        }
+
         json.WriteEndObject();
         await exchange.SendJsonAsync();
     }
 
     // The name and the size of a space say something about its keys.
-    private static bool MaySee(AccessToken? token, Space space) =>
+    private static bool MaySee(AccessToken? token, Space space) => MaySeeSize(token, space) || token!.Rights.MayReadAnyBelow(space.Prefix);
+
+    private static bool MaySeeSize(AccessToken? token, Space space) =>
         token is null || token.Rights.MayOperate || token.Rights.MayReadAllBelow(space.Prefix.Span);
 
     private async ValueTask CreateAsync(HttpExchange exchange)
@@ -186,8 +194,11 @@ internal sealed class SpacesEndpoint(SpaceDirectory directory, ClusterViewHolder
         }
     }
 
-    private void Write(Utf8JsonWriter json, Space space, SpaceStatus status) =>
-        SpaceJson.Write(json, space, SpaceJudge.Judge(space, directory.Table.SeedOf(space), status, views.Current), status.Error is null);
+    private void Write(Utf8JsonWriter json, Space space, SpaceStatus status, bool showsSize = true)
+    {
+        var health = SpaceJudge.Judge(space, directory.Table.SeedOf(space), status, views.Current);
+        SpaceJson.Write(json, space, showsSize ? health : health with { Keys = null, Bytes = null }, status.Error is null);
+    }
 }
 
 /// <summary>The body of a POST request to a space.</summary>

@@ -202,7 +202,14 @@ public sealed class VerifyCommandTests(ITestOutputHelper output)
         // The token has no right in the space.
         end = await RunUntilEnoughAsync(node, "--token-file", own, "--all-spaces");
         Assert.Equal((Undecided, ""), (end.ExitCode, end.Errors));
-        Assert.Contains("not checked: cache/", end.Output, StringComparison.Ordinal);
+        Assert.Contains("not checked: spaces (the node hides some", end.Output, StringComparison.Ordinal);
+
+        await CreateAsync(
+            "both", "--allow", "write:keva-verify/*", "--allow", "write:cache/keva-verify/*",
+            "--token-file", admin, "--output", files.Sub("both"));
+        end = await RunUntilEnoughAsync(node, "--token-file", files.Sub("both"), "--all-spaces");
+        Assert.Equal((0, ""), (end.ExitCode, end.Errors));
+        Assert.DoesNotContain("not checked", end.Output, StringComparison.Ordinal);
 
         async Task CreateAsync(params string[] options) =>
             Assert.Equal(0, (await node.OperateAsync(["token", "create", .. options])).ExitCode);

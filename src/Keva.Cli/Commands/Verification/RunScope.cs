@@ -1,4 +1,5 @@
 using Keva.Client;
+using Keva.Client.Operations;
 
 namespace Keva.Cli.Commands.Verification;
 
@@ -37,10 +38,10 @@ internal sealed record RunScope(IReadOnlyList<VerifiedGroup> Groups, IReadOnlyLi
         // After the trial's linearizable read, this client's node knows all spaces.
         var (keva, first) = (connect(), new VerifiedGroup(Space: null, prefix));
         await TryAsync(keva, first, cancellation);
-        string[] spaces;
+        SpacesMessage listed;
         try
         {
-            spaces = [.. (await keva.Operations.GetSpacesAsync(cancellation)).Where(each => !each.IsEnding).Select(each => each.Prefix)];
+            listed = await keva.Operations.ListSpacesAsync(cancellation);
         }
         catch (KevaException exception) when (exception.Code is "not_found")
         {
@@ -52,6 +53,10 @@ internal sealed record RunScope(IReadOnlyList<VerifiedGroup> Groups, IReadOnlyLi
             return new RunScope([first], [new SkippedSpace(null, RequestFailure.ReasonOf(exception), choice.IsAny)]);
         }
 
+        // A space that the node hides from this token may be among the named ones. Its trial then says which right is missing.
+        var known = listed.Spaces.Where(each => !each.IsEnding).Select(each => each.Prefix);
+        string[] spaces = [.. listed.Hidden > 0 ? known.Union(choice.Named, StringComparer.Ordinal) : known];
+        SkippedSpace[] hidden = listed.Hidden > 0 ? [new(null, "the node hides some from this token", choice.IsAll)] : [];
         if (choice.Named.Except(spaces, StringComparer.Ordinal).FirstOrDefault() is { } missing)
         {
             throw new KevaException("not_found", $"there is no space '{missing}'; 'keva space list' lists the spaces");
@@ -61,7 +66,8 @@ internal sealed record RunScope(IReadOnlyList<VerifiedGroup> Groups, IReadOnlyLi
         first = first with { Space = spaces.FirstOrDefault(space => prefix.StartsWith(space, StringComparison.Ordinal)) };
         VerifiedGroup[] others = [.. spaces.Where(space => space != first.Space).Select(space => new VerifiedGroup(space, space + prefix))];
         var skipped = await Task.WhenAll(others.Select(SkipAsync));
-        return new RunScope([first, .. others.Where((_, number) => skipped[number] is null)], [.. skipped.OfType<SkippedSpace>()]);
+        return new RunScope(
+            [first, .. others.Where((_, number) => skipped[number] is null)], [.. skipped.OfType<SkippedSpace>(), .. hidden]);
 
         async Task<SkippedSpace?> SkipAsync(VerifiedGroup group)
         {
@@ -85,7 +91,7 @@ internal sealed record RunScope(IReadOnlyList<VerifiedGroup> Groups, IReadOnlyLi
     /// <summary>One line for each reason why spaces are left out.</summary>
     public static IEnumerable<string> LinesOf(IEnumerable<SkippedSpace> skipped) =>
         skipped
-            .GroupBy(space => space.Reason, space => space.Prefix ?? "all spaces", StringComparer.Ordinal)
+            .GroupBy(space => space.Reason, space => space.Prefix ?? "spaces", StringComparer.Ordinal)
             .Select(same => $"not checked: {RunEvidence.Some(same)} ({same.Key})");
 
     /// <summary>Sets, reads and deletes one key before the run, so that the user learns at once if the token lacks a right.</summary>

@@ -70,7 +70,7 @@ internal sealed record StateDropped
 
 /// <summary>
 /// Tells the store to use this state and its Raft configuration from now on. After switching to the new state, the store informs the
-/// gateway. Both arguments are null if the replacement was cancelled.
+/// gateway, and answers with <see cref="SnapshotInstalled"/>. Both arguments are null if the replacement was cancelled.
 /// </summary>
 public sealed record ReplaceState(StateMachine? State, ClusterConfiguration? Configuration);
 

@@ -65,6 +65,18 @@ public sealed class StoreActorTests
     }
 
     [Fact]
+    public void A_snapshot_counts_as_installed_only_when_the_store_shows_its_state()
+    {
+        Tell(PrepareReplacement.Instance);
+        Tell(new ReplaceState(State: null, Configuration: null));
+        Assert.DoesNotContain(SnapshotInstalled.Instance, told);
+
+        Tell(PrepareReplacement.Instance);
+        Tell(new ReplaceState(new StateMachine(), ClusterConfiguration.Empty));
+        Assert.Same(SnapshotInstalled.Instance, told[^1]);
+    }
+
+    [Fact]
     public void A_snapshot_waits_for_the_checkpoint_that_is_under_way()
     {
         Apply(1);

@@ -290,10 +290,9 @@ public sealed class SnapshotActor : ReceiveActor
     {
         NodeLog.SnapshotInstalled(logger, message.State.AppliedIndex, message.State.Count);
 
-        // The store gets its new state before any entry that follows the snapshot, because the store's mailbox keeps the order of messages.
-        store.Tell(new ReplaceState(message.State, incoming!.Description.Configuration));
+        // The store reports to the consensus actor. So the node cannot become ready while it still shows its old spaces and size.
+        store.Tell(new ReplaceState(message.State, incoming!.Description.Configuration), consensus);
         ForgetIncoming();
-        consensus.Tell(SnapshotInstalled.Instance);
     }
 
     // If the checkpoint can never be written again, every later attempt to receive a snapshot would fail, too. This node would lag behind

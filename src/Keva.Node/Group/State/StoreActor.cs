@@ -472,6 +472,7 @@ public sealed class StoreActor : UntypedActor, IWithTimers
         ServeWaitingReads();
         AnswerWaits();
         ShowStatistics();
+        Sender.Tell(SnapshotInstalled.Instance);
     }
 
     private void ShowStatistics()

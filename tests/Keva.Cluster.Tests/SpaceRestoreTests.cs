@@ -92,9 +92,11 @@ public sealed class SpaceRestoreTests(ITestOutputHelper output) : IDisposable
         var listed = await node.Client.SendAsync(HttpMethod.Get, "/v1/storage/keys?limit=1000");
         Assert.True(!listed.IsSuccess || listed.Json.GetProperty("keys").GetArrayLength() == 1000, listed.Text);
         Assert.StartsWith($"bulk/ has {count} keys", (await RestoreAsync(node, file, "bulk/")).Output, StringComparison.Ordinal);
-        Assert.Equal(
-            count,
-            (await node.Client.SendAsync(HttpMethod.Get, "/v1/spaces")).Json.GetProperty("spaces")[0].GetProperty("keys").GetInt32());
+
+        // While a disk stalls, the space does not report its size.
+        await Eventually.BecomesTrueAsync(
+            async () => (await node.SpacesAsync())[0].TryGetProperty("keys", out var keys) && keys.GetInt32() == count,
+            "the space has all keys");
     }
 
     private static async Task<ProgramResult> RestoreAsync(NodeUnderTest node, string file, string space)

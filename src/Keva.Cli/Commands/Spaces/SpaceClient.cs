@@ -31,7 +31,8 @@ internal sealed class SpaceClient(NodeConnection node)
 
         bool IsDone(KevaSpace space)
         {
-            if (space is not { IsRestoring: false, Health.HasQuorum: true, MovingTo: null })
+            // A space has a quorum before it has a leader. It reports its size only when it has both.
+            if (space is not { IsRestoring: false, Keys: not null, MovingTo: null })
             {
                 calm.Restart();
                 return false;

@@ -195,6 +195,15 @@ internal sealed class Operators(SimulatedCluster cluster, Dice dice)
     private void BeginRemoval(NodeId node, SimulatedProcess process, out Action end)
     {
         open++;
+        if (process.Spaces.Table.IsEmpty)
+        {
+            cluster.Rules.Spaces.OnRemovalWithoutSpaces(node);
+        }
+        else if (!cluster.Electorate.MayBeRemoved(node))
+        {
+            cluster.Rules.Spaces.OnRemovalWithSpaces(node);
+        }
+
         cluster.Electorate.OnRemovalAsked(node);
         var isEnded = false;
         end = () =>

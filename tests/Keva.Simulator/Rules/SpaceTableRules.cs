@@ -13,6 +13,7 @@ namespace Keva.Simulator.Rules;
 internal sealed class SpaceTableRules(Action<SpaceMoment> onMoment)
 {
     private readonly Dictionary<GroupId, SpaceRules> groups = [];
+    private readonly HashSet<NodeId> removedWithoutSpaces = [];
     private SpaceTable table = SpaceTable.Empty;
     private ClusterConfiguration lastMembers = ClusterConfiguration.Empty;
 
@@ -22,12 +23,22 @@ internal sealed class SpaceTableRules(Action<SpaceMoment> onMoment)
     /// <summary>The spaces after the last committed entry.</summary>
     public SpaceTable Table => table;
 
+    /// <summary>
+    /// Call this when a node that knows no space begins to remove a member. The manual forbids creating the first space during such a
+    /// removal, and the nodes do not guard against that.
+    /// </summary>
+    public void OnRemovalWithoutSpaces(NodeId member) => removedWithoutSpaces.Add(member);
+
+    /// <summary>Call this when a node that knows a space begins to remove a member, and no other request to remove it is open.</summary>
+    public void OnRemovalWithSpaces(NodeId member) => removedWithoutSpaces.Remove(member);
+
     /// <summary>Call this when group 0 commits a configuration.</summary>
     /// <param name="members">The configuration.</param>
     /// <param name="hasData">Whether a node still has its data.</param>
     public void OnMembers(ClusterConfiguration members, Func<NodeId, bool> hasData)
     {
-        foreach (var space in table.All.Where(space => !space.IsEnding))
+        var isGuarded = lastMembers.Members.All(old => members.Find(old.Id) is not null || !removedWithoutSpaces.Remove(old.Id));
+        foreach (var space in table.All.Where(space => isGuarded && !space.IsEnding))
         {
             var voters = groups[new GroupId(space.Group)].Voters.Voters;
             bool HasMajorityIn(ClusterConfiguration cluster) =>

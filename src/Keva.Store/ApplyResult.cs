@@ -78,4 +78,10 @@ public enum TransactionRefusal
 
     /// <summary>Keys with the prefix of the new space already exist.</summary>
     SpaceHasKeys,
+
+    /// <summary>An increment has met a value that is not a 64-bit integer in decimal digits.</summary>
+    NotAnInteger,
+
+    /// <summary>The result of an increment would not fit in a 64-bit integer.</summary>
+    Overflow,
 }

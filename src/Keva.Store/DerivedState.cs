@@ -1,3 +1,5 @@
+using System.Buffers.Binary;
+
 namespace Keva.Store;
 
 /// <summary>
@@ -28,6 +30,9 @@ internal sealed class DerivedState
 
     /// <summary>Whether a client has ever asked to create a space (<see cref="SystemKeys.Spaces"/>).</summary>
     public bool AreSpacesWanted { get; private set; }
+
+    /// <summary>The command version that a user has just asked for; 0 for none (<see cref="SystemKeys.WantedVersion"/>).</summary>
+    public int WantedVersion { get; private set; }
 
     public UInt128 HashAt(long revision) => hash.At(revision);
 
@@ -77,6 +82,10 @@ internal sealed class DerivedState
         else if (key.SequenceEqual(SystemKeys.Spaces.Span))
         {
             AreSpacesWanted = change > 0;
+        }
+        else if (key.SequenceEqual(SystemKeys.WantedVersion.Span))
+        {
+            WantedVersion = change > 0 && BinaryPrimitives.TryReadUInt16LittleEndian(record.Value.Span, out var version) ? version : 0;
         }
         else if (SystemKeys.IsSpace(key))
         {

@@ -41,7 +41,7 @@ internal readonly record struct Growth(long Data, long Bookkeeping)
         && (envelope.Kind == CommandKind.Set
             || (CommandCodec.TryReadTransaction(envelope, out var transaction)
                 && transaction.Then.Concat(transaction.Else)
-                    .Any(step => step.Kind is StepKind.Set or StepKind.Join or StepKind.CreateSpace)));
+                    .Any(step => step.Kind is StepKind.Set or StepKind.Increment or StepKind.Join or StepKind.CreateSpace)));
 
     /// <summary>
     /// Returns the growth if the command were applied to this state. Other commands may come first, so the result is the larger of a
@@ -100,6 +100,11 @@ internal readonly record struct Growth(long Data, long Bookkeeping)
     private static Growth OfStep(in TransactionStep step, KeyValueRecord record, StateMachine state) => step.Kind switch
     {
         StepKind.Set => OfSet(step, state),
+
+        // An existing counter grows by a few digits at most, so it goes on counting in a full store.
+        StepKind.Increment => record.IsNone
+            ? new Growth(RecordCharge.Of(step.Key.Length, Counters.MaxBytes, step.TimeToLive != 0, step.Session != UInt128.Zero), 0)
+            : new Growth(0, Counters.MaxBytes),
         StepKind.Delete or StepKind.DeletePrefix => new Growth(0, -RecordCharge.Of(record)),
         StepKind.Touch when record is { IsNone: false, Lifetime: { EndsAt: 0, Session: var session } } =>
             new Growth(0, RecordCharge.Of(step.Key.Length, record.Value.Length, true, session != UInt128.Zero) - RecordCharge.Of(record)),

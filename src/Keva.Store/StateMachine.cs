@@ -82,12 +82,12 @@ public sealed class StateMachine
     public SpaceTable Spaces => table.Derived.Spaces;
 
     /// <summary>
-    /// The command version to which the cluster should move. It is higher once a client has asked to create a space. That request is stored
-    /// in the replicated state, so that it survives a change of leader.
+    /// The command version to which the cluster should move. It is higher once a user has asked for an opt-in feature. That request is
+    /// stored in the replicated state, so that it survives a change of leader.
     /// </summary>
-    public int WantedCommands => table.Derived.AreSpacesWanted
-        ? Math.Max(CommandVersions.Of(CommandKind.SpaceTransaction), CommandVersions.Automatic)
-        : CommandVersions.Automatic;
+    public int WantedCommands => Math.Max(
+        Math.Max(CommandVersions.Automatic, table.Derived.WantedVersion),
+        table.Derived.AreSpacesWanted ? CommandVersions.Of(CommandKind.SpaceTransaction) : 0);
 
     /// <summary>A hash of all records and of the revision. It is equal on all replicas that have the same applied index.</summary>
     public UInt128 StateHash => table.Derived.HashAt(Revision);

@@ -18,6 +18,7 @@ namespace Keva.Store;
 /// ff 'o' | prefix                                            a <see cref="SpaceSeed"/>: where the data of a space comes from
 /// ff 'p' | prefix                                            a <see cref="Space"/>; with no prefix: the last group number used, uint32
 /// ff 't'                                                     the last term, int64, in which the store renewed all sessions
+/// ff 'v'                                                     the command version that a user has just asked for, uint16
 /// </code>
 /// Numbers in keys are big endian, so that the order of the keys is the order of the numbers.
 /// </remarks>
@@ -41,6 +42,7 @@ public static class SystemKeys
     /// </summary>
     public static readonly ReadOnlyMemory<byte> Spaces = new byte[] { Mark, (byte)'p' };
 
+    internal static readonly ReadOnlyMemory<byte> WantedVersion = new byte[] { Mark, (byte)'v' };
     internal static readonly ReadOnlyMemory<byte> Changes = new byte[] { Mark, (byte)'h' };
     internal static readonly ReadOnlyMemory<byte> Sessions = new byte[] { Mark, (byte)'s' };
 

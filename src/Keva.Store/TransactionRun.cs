@@ -36,6 +36,11 @@ internal readonly struct TransactionRun(RecordTable table, Transaction transacti
             }
         }
 
+        if (Counters.RefusalOf(steps, table.Records) is var ofCounter and not TransactionRefusal.None)
+        {
+            return new TransactionResult(false, [], 0) { Refusal = ofCounter };
+        }
+
         var results = new KeyValueRecord[steps.Length];
         var deleted = 0;
         var hasChanged = false;
@@ -125,6 +130,9 @@ internal readonly struct TransactionRun(RecordTable table, Transaction transacti
             case StepKind.Touch:
                 result = Touch(step);
                 return false;
+            case StepKind.Increment:
+                result = Increment(step);
+                return true;
             case StepKind.CreateSpace:
                 CreateSpace(step, out result);
                 return true;
@@ -164,6 +172,14 @@ internal readonly struct TransactionRun(RecordTable table, Transaction transacti
         table.Set(counter, number, default, revision, out _);
         var space = new Space(step.Key, group, new SpaceStart(index, term, revision), step.Value, step.Value);
         table.Set(SystemKeys.Space(step.Key.Span), space.Encode(), default, revision, out result);
+    }
+
+    private KeyValueRecord Increment(in TransactionStep step)
+    {
+        var exists = table.Records.TryGet(step.Key.Span, out var before);
+        var lifetime = exists ? before.Lifetime : new Lifetime(EndOf(step.TimeToLive), step.Session);
+        table.Set(step.Key.Span, Counters.After(step, exists ? before : default), lifetime, revision, out var after);
+        return after;
     }
 
     private long EndOf(long timeToLive) => timeToLive == 0 ? 0 : transaction.Time + timeToLive;

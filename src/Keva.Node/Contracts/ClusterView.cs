@@ -108,6 +108,9 @@ public sealed record ClusterView(
     /// </summary>
     public IReadOnlyList<string> CommandsHeldBackBy { get; init; } = [];
 
+    /// <summary>The members that would prevent the cluster from using the latest command version, if a user asked for it now.</summary>
+    internal IReadOnlyList<string> LatestHeldBackBy { get; init; } = [];
+
     /// <summary>The health of this view's own Raft group. For the whole cluster, use <see cref="JudgeAll"/>.</summary>
     internal ClusterHealth Health { get; init; } = ClusterHealth.Nothing;
 

@@ -119,4 +119,10 @@ public enum KevaError
 
     /// <summary>Returned when a write would add data, and a node that holds the key has reached its limit. Nothing was done.</summary>
     StoreFull,
+
+    /// <summary>Returned when an increment meets a value that is not a 64-bit integer. Nothing was done.</summary>
+    NotAnInteger,
+
+    /// <summary>Returned when the result of an increment would not fit in a 64-bit integer. Nothing was done.</summary>
+    Overflow,
 }

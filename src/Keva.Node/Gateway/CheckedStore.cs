@@ -6,6 +6,9 @@ namespace Keva.Node.Gateway;
 /// <summary>The store as clients get it, over HTTP or in the same process. It refuses the requests that break a rule.</summary>
 internal sealed class CheckedStore(IKeyValueStore store, RequestRules rules) : IKeyValueStore
 {
+    /// <summary>Raises the command version for opt-in commands; null if the store below has no command version.</summary>
+    public ClusterUpgrade? Upgrade { get; init; }
+
     public ClusterView View => store.View;
 
     public Task<WriteOutcome> SetAsync(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value, WriteRouting routing = WriteRouting.Forward) =>
@@ -15,7 +18,9 @@ internal sealed class CheckedStore(IKeyValueStore store, RequestRules rules) : I
         rules.CheckDelete(key.Span) is { } failure ? RefuseAsync(failure) : store.DeleteAsync(key, routing);
 
     public Task<WriteOutcome> TransactAsync(Transaction transaction, WriteRouting routing = WriteRouting.Forward) =>
-        rules.CheckTransaction(transaction) is { } failure ? RefuseAsync(failure) : store.TransactAsync(transaction, routing);
+        rules.CheckTransaction(transaction) is { } failure ? RefuseAsync(failure)
+        : Upgrade?.NeededFor(transaction) is { } version ? UpgradeAndTransactAsync(version, transaction, routing)
+        : store.TransactAsync(transaction, routing);
 
     public Task<ReadOutcome> GetAsync(ReadOnlyMemory<byte> key, ReadConsistency consistency = ReadConsistency.Linearizable) =>
         rules.CheckRead(key.Span, consistency) is { } failure
@@ -33,4 +38,7 @@ internal sealed class CheckedStore(IKeyValueStore store, RequestRules rules) : I
             : store.WatchAsync(prefix, since, cancellation);
 
     private static Task<WriteOutcome> RefuseAsync(KevaFailure failure) => Task.FromResult(new WriteOutcome(failure, 0, false, default));
+
+    private async Task<WriteOutcome> UpgradeAndTransactAsync(int version, Transaction transaction, WriteRouting routing) =>
+        await (await Upgrade!.RaiseAsync(version) is { } failure ? RefuseAsync(failure) : store.TransactAsync(transaction, routing));
 }

@@ -110,15 +110,22 @@ internal sealed class RequestRules(int maxKeyBytes, int maxValueBytes)
 
     private KevaFailure? Check(ImmutableArray<TransactionStep> steps)
     {
+        var (increments, deletesUnnamedKeys) = (false, false);
         foreach (var step in steps)
         {
             if (Check(step) is { } failure)
             {
                 return failure;
             }
+
+            increments |= step.Kind == StepKind.Increment;
+            deletesUnnamedKeys |= step.Kind == StepKind.DeletePrefix
+                || (step.Kind == StepKind.Delete && SystemKeys.IsSession(step.Key.Span, out _));
         }
 
-        return null;
+        return increments && deletesUnnamedKeys
+            ? Invalid("A transaction with an increment cannot delete a prefix or end a session.")
+            : null;
     }
 
     private KevaFailure? Check(in TransactionStep step)
@@ -140,6 +147,8 @@ internal sealed class RequestRules(int maxKeyBytes, int maxValueBytes)
             _ when step.Form.OnlyReads => CheckExistingKey(key),
             _ when SystemKeys.Contains(key) => IsValidOnSystemKey(step) ? null : NoText,
             StepKind.Set => CheckSet(key, step.Value.Span),
+            StepKind.Increment => CheckSet(key, default)
+                ?? (step.Value.Length == sizeof(long) ? null : Invalid("Create an increment with TransactionStep.Increment.")),
             StepKind.Join or StepKind.Leave => Invalid("The key of this step must name a lock queue."),
             _ => CheckExistingKey(key),
         };

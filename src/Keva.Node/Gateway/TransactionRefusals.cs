@@ -44,6 +44,11 @@ internal static class TransactionRefusals
             KevaError.PreconditionFailed,
             "Keys with this prefix exist already, and a new space must be empty; nothing was done. "
             + "Export these keys, delete them, create the space, and import them."),
+        TransactionRefusal.NotAnInteger => new KevaFailure(
+            KevaError.NotAnInteger,
+            "The value to increment is not a 64-bit integer such as 42 or -7, without spaces or a line break; nothing was done."),
+        TransactionRefusal.Overflow => new KevaFailure(
+            KevaError.Overflow, "The result of the increment would not fit in a 64-bit integer; nothing was done."),
         var refusal => throw new InvalidOperationException($"a refusal without a sentence: {refusal}"),
     };
 }

@@ -52,6 +52,8 @@ public static class ErrorMap
         KevaError.ChangeUnderWay => new(StatusCodes.Status409Conflict, "change_under_way", RetryAfterSeconds: 1),
         KevaError.NoSession => new(StatusCodes.Status409Conflict, "no_session"),
         KevaError.Locked => new(StatusCodes.Status409Conflict, "locked"),
+        KevaError.NotAnInteger => new(StatusCodes.Status409Conflict, "not_an_integer"),
+        KevaError.Overflow => new(StatusCodes.Status409Conflict, "overflow"),
         KevaError.Compacted => new(StatusCodes.Status410Gone, "compacted"),
         KevaError.IdempotencyKeyReused => new(StatusCodes.Status422UnprocessableEntity, "idempotency_key_reused"),
         KevaError.PreconditionFailed => new(StatusCodes.Status412PreconditionFailed, "precondition_failed"),

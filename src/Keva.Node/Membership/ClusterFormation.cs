@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using System.Text;
 using Keva.Node.Remoting;
 using Keva.Raft.Membership;
+using Keva.Store.Commands;
 
 namespace Keva.Node.Membership;
 
@@ -157,7 +158,7 @@ public sealed class ClusterFormation
             Obstacle = null;
             var configuration = ClusterConfiguration.OfVoters(
                 met.Values.Select(hello => new RaftMember(hello.Node, hello.Name, hello.PeerAddress, hello.HttpAddress)),
-                met.Values.Min(hello => hello.CommandVersion));
+                Math.Min(CommandVersions.OfNewCluster, met.Values.Min(hello => hello.CommandVersion)));
             Formed = new FormedCluster(IdOf(self.ClusterName, configuration), configuration);
         }
     }

@@ -10,6 +10,9 @@ public static class CommandVersions
     /// <summary>The version that every release can read.</summary>
     public const int First = 1;
 
+    /// <summary>The highest version with which a cluster is formed, so that a new cluster can go back to the previous release.</summary>
+    internal const int OfNewCluster = 6;
+
     // From version 4 on, each version adds exactly one kind of command: a transaction whose CommandKind is the version plus this offset.
     private const int KindOffset = 2;
 

@@ -37,6 +37,12 @@ public enum StepKind : byte
     /// one of the key's old revisions cannot match by accident.
     /// </summary>
     DropSpace = 10,
+
+    /// <summary>
+    /// Adds a number to the key's value, which is a 64-bit integer in decimal digits. A missing key counts as 0. The step's value is the
+    /// number, as an int64.
+    /// </summary>
+    Increment = 11,
 }
 
 /// <summary>
@@ -63,6 +69,7 @@ public sealed record StepForm(StepKind Kind, int Version)
         new(StepKind.First, Version: 3) { OnlyReads = true },
         new(StepKind.CreateSpace, Version: 6) { Target = StepTarget.Space, IsOptIn = true },
         new(StepKind.DropSpace, Version: 6) { Target = StepTarget.Space, IsOptIn = true },
+        new(StepKind.Increment, Version: 7) { Answer = StepAnswer.Value, IsOptIn = true },
     ];
 
     public StepTarget Target { get; private init; } = StepTarget.Key;

@@ -35,6 +35,17 @@ public readonly record struct TransactionStep(StepKind Kind, ReadOnlyMemory<byte
     public static TransactionStep Touch(ReadOnlyMemory<byte> key, long timeToLive) =>
         new(StepKind.Touch, key, default) { TimeToLive = timeToLive };
 
+    /// <summary>
+    /// Adds <paramref name="amount"/> to a counter. An existing key keeps its deadline and its session. So <see cref="TimeToLive"/> and
+    /// <see cref="Session"/> apply only if the step creates the key.
+    /// </summary>
+    public static TransactionStep Increment(ReadOnlyMemory<byte> key, long amount)
+    {
+        var value = new byte[sizeof(long)];
+        BinaryPrimitives.WriteInt64LittleEndian(value, amount);
+        return new TransactionStep(StepKind.Increment, key, value);
+    }
+
     public static TransactionStep Join(ReadOnlyMemory<byte> queue, UInt128 session) =>
         new(StepKind.Join, queue, default) { Session = session };
 

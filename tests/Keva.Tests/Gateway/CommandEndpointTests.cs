@@ -23,6 +23,24 @@ public sealed class CommandEndpointTests
         Assert.Equal(control, await gateway.Client.GetByteArrayAsync("/v1/storage/key/k"));
     }
 
+    [Theory]
+    [InlineData("null")]
+    [InlineData("\"\"")]
+    public async Task A_client_with_one_record_for_all_commands_may_leave_the_unused_properties_empty(string empty)
+    {
+        await using var gateway = await TestGateway.StartAsync();
+        await using var connection = await gateway.ConnectAsync();
+
+        Assert.Equal(200, (await SendAsync(connection, $$"""{"cmd":"set","key":"k","val":"1","val64":{{empty}},"ttl":null}""")).Status);
+        foreach (var (command, answer) in new[] { ("get", "1"), ("incr", "2"), ("list", "2"), ("delete", "2") })
+        {
+            var response = await SendAsync(
+                connection, $$"""{"cmd":"{{command}}","key":"k","val":{{empty}},"val64":{{empty}},"ttl":null}""");
+            Assert.Equal(200, response.Status);
+            Assert.Contains(command == "list" ? "\"key\":\"k\"" : $"\"val\":\"{answer}\"", response.Text, StringComparison.Ordinal);
+        }
+    }
+
     [Fact]
     public async Task A_value_is_set_read_and_removed()
     {
@@ -102,13 +120,16 @@ public sealed class CommandEndpointTests
     [InlineData("""{"key":"k"}""", "'cmd' is missing")]
     [InlineData("""{"cmd":"get"}""", "'key' is missing")]
     [InlineData("""{"cmd":"get","key":""}""", "key is empty")]
-    [InlineData("""{"cmd":"incr","key":"k"}""", "'incr'")]
+    [InlineData("""{"cmd":"append","key":"k"}""", "'append'")]
     [InlineData("""{"cmd":"GET","key":"k"}""", "'GET'")]
     [InlineData("""{"cmd":"get","key":1}""", "'key' must be a string")]
     [InlineData("""{"cmd":null,"key":"k"}""", "'cmd' must be a string")]
     [InlineData("""{"cmd":"set","key":"k","val":1}""", "'val' must be a string")]
     [InlineData("""{"cmd":"set","key":"k","val":{"a":1}}""", "'val' must be a string")]
-    [InlineData("""{"cmd":"set","key":"k","val":null}""", "'val' must be a string")]
+    [InlineData("""{"cmd":"set","key":"k","val":null}""", "needs 'val'")]
+    [InlineData("""{"cmd":"incr","key":"k","val":"1.5"}""", "is the amount")]
+    [InlineData("""{"cmd":"incr","key":"k","val":"9223372036854775808"}""", "is the amount")]
+    [InlineData("""{"cmd":"incr","key":"k","val64":"MQ=="}""", "is the amount")]
     [InlineData("""{"cmd":"set","key":"k"}""", "'val'")]
     [InlineData("""{"cmd":"set","key":"k","val":"a","val64":"YQ=="}""", "not both")]
     [InlineData("""{"cmd":"get","key":"k","val":"a"}""", "takes no value")]

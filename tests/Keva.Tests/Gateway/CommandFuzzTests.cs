@@ -12,6 +12,7 @@ public sealed class CommandFuzzTests
         """{"cmd":"set","key":"ключ/🗝","val64":"/wD+"}""",
         """{"cmd":"delete","key":"\ud83d\udd11\u0000"}""",
         """{"cmd":"get","key":"k"}""",
+        """{"cmd":"incr","key":"n","val":"-5"}""",
     ];
 
     private static readonly string[] Pieces =
@@ -55,7 +56,7 @@ public sealed class CommandFuzzTests
 
             var response = await connection.ReadResponseAsync();
 
-            Assert.True(response.Status is 200 or 400 or 404, $"seed {seed}: {response.Status} {response.Text}");
+            Assert.True(response.Status is 200 or 400 or 404 or 409, $"seed {seed}: {response.Status} {response.Text}");
         }
 
         Assert.Empty(gateway.Log.Lines);

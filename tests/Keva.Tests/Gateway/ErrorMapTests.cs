@@ -21,6 +21,8 @@ public sealed class ErrorMapTests
         { KevaError.ChangeUnderWay, 409, "change_under_way", true },
         { KevaError.NoSession, 409, "no_session", false },
         { KevaError.Locked, 409, "locked", false },
+        { KevaError.NotAnInteger, 409, "not_an_integer", false },
+        { KevaError.Overflow, 409, "overflow", false },
         { KevaError.Compacted, 410, "compacted", false },
         { KevaError.IdempotencyKeyReused, 422, "idempotency_key_reused", false },
         { KevaError.PreconditionFailed, 412, "precondition_failed", false },

@@ -10,11 +10,12 @@ public enum CommandVerb
     Delete,
     Touch,
     List,
+    Increment,
 }
 
 /// <summary>A validated command of the JSON interface.</summary>
 /// <param name="Key">The key. For the command <c>list</c>, the prefix of the keys.</param>
-/// <param name="Value">The value; null if the command takes none.</param>
+/// <param name="Value">The value; null if the command takes none. For an increment, the amount as the step has it.</param>
 public sealed record JsonCommand(CommandVerb Verb, byte[] Key, byte[]? Value)
 {
     /// <summary>The key expires after this many milliseconds; 0 for never.</summary>
@@ -37,13 +38,14 @@ internal sealed record CommandForm(CommandVerb Verb, StepKind? Step)
         new(CommandVerb.Get, StepKind.Get),
         new(CommandVerb.Delete, StepKind.Delete),
         new(CommandVerb.Touch, StepKind.Touch) { TakesTimeToLive = true, NeedsTimeToLive = true },
+        new(CommandVerb.Increment, StepKind.Increment) { Name = "incr", TakesTimeToLive = true },
         new(CommandVerb.List, Step: null),
     ];
 
     /// <summary>The names of all commands.</summary>
     public static IEnumerable<string> Names => All.Select(form => form.Name);
 
-    public string Name { get; } = Verb.ToString().ToLowerInvariant();
+    public string Name { get; private init; } = Verb.ToString().ToLowerInvariant();
 
     /// <summary>Whether the command needs a value. If false, the command accepts no value.</summary>
     public bool TakesValue { get; private init; }

@@ -4,6 +4,8 @@ using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using System.Text.Unicode;
+using Keva.Store;
+using Keva.Store.Commands;
 
 namespace Keva.Node.Gateway.Http;
 
@@ -95,6 +97,12 @@ public ref struct JsonCommandParser
         var content = default(byte[]);
         if (name is "cmd" or "key" or "val" or "val64" or "ttl")
         {
+            // A client with one record for all commands sends null for the properties that it does not use.
+            if (reader.TokenType == JsonTokenType.Null && name is not ("cmd" or "key"))
+            {
+                return null;
+            }
+
             if (reader.TokenType != JsonTokenType.String)
             {
                 return Refuse($"'{name}' must be a string.");
@@ -142,7 +150,7 @@ public ref struct JsonCommandParser
             return badKey;
         }
 
-        if (CheckValue(form) is { } badValue)
+        if (CheckValue(form, out var value) is { } badValue)
         {
             return badValue;
         }
@@ -152,24 +160,31 @@ public ref struct JsonCommandParser
             return badTime;
         }
 
-        command = new JsonCommand(form.Verb, key, text ?? bytes) { TimeToLive = (long)timeToLive.TotalMilliseconds };
+        command = new JsonCommand(form.Verb, key, value) { TimeToLive = (long)timeToLive.TotalMilliseconds };
         return null;
     }
 
-    private readonly KevaFailure? CheckValue(CommandForm form)
+    // A client with one record for all commands may also send an empty string for the properties that it does not use.
+    private readonly KevaFailure? CheckValue(CommandForm form, out byte[]? value)
     {
-        if (!form.TakesValue)
+        value = null;
+        if (form.Verb == CommandVerb.Increment)
         {
-            return text is null && bytes is null ? null : Refuse($"A {verb} takes no value.");
+            var amount = bytes is [_, ..] ? null : text is null or [] ? 1 : Counters.Parse(text);
+            value = amount is { } valid ? TransactionStep.Increment(key, valid).Value.ToArray() : null;
+            return value is null ? Refuse("""The 'val' of an incr is the amount: a 64-bit integer such as "5" or "-1".""") : null;
         }
 
-        return (text, bytes) switch
+        if (!form.TakesValue)
         {
-            (null, null) => Refuse($"A {form.Name} needs 'val', or 'val64' with base64."),
-            (not null, not null) => Refuse($"A {form.Name} takes 'val' or 'val64', not both."),
-            var (text, bytes) when (text ?? bytes)!.Length > maxValueBytes => KeyRules.ValueTooLarge(maxValueBytes),
-            _ => null,
-        };
+            return text is null or [] && bytes is null or [] ? null : Refuse($"A {verb} takes no value.");
+        }
+
+        value = text is [_, ..] ? text : bytes ?? text;
+        return value is null ? Refuse($"A {form.Name} needs 'val', or 'val64' with base64.")
+            : text is [_, ..] && bytes is [_, ..] ? Refuse($"A {form.Name} takes 'val' or 'val64', not both.")
+            : value.Length > maxValueBytes ? KeyRules.ValueTooLarge(maxValueBytes)
+            : null;
     }
 
     private readonly KevaFailure? CheckTimeToLive(CommandForm form, out TimeSpan timeToLive)

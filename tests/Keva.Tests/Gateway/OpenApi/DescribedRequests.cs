@@ -105,6 +105,10 @@ internal static class DescribedRequests
         new("POST", "/?consistency=stale", 404, """{"cmd":"get","key":"a"}"""),
         new("POST", "/", 404, """{"cmd":"delete","key":"a"}"""),
         new("POST", "/", 400, """{"cmd":"get"}"""),
+        new("POST", "/", 200, """{"cmd":"incr","key":"count","val":"9223372036854775807"}"""),
+        new("POST", "/", 409, """{"cmd":"incr","key":"count"}"""),
+        new("POST", TransactionEndpoint.Path, 200, """{"then":[{"cmd":"incr","key":"count","val":"-1"},{"cmd":"delete","key":"count"}]}"""),
+        new("POST", TransactionEndpoint.Path, 409, """{"then":[{"cmd":"set","key":"count","val":"x"},{"cmd":"incr","key":"count"}]}"""),
         new(
             "POST",
             TransactionEndpoint.Path,
@@ -149,6 +153,8 @@ internal static class DescribedRequests
         new("POST", "/v1/cluster/down", 409, $$"""{"member":"{{NodeAlone.Name}}"}"""),
         new("POST", "/v1/cluster/transfer", 404, """{"member":"none"}"""),
         new("POST", "/v1/cluster/transfer", 503),
+        new("POST", "/v1/cluster/upgrade", 200),
+        new("GET", "/v1/actors", 200),
     ];
 
     private static IEnumerable<DescribedRequest> OfTheGossip =>

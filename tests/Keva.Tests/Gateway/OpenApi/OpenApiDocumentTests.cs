@@ -103,7 +103,7 @@ public sealed partial class OpenApiDocumentTests : IAsyncLifetime
             bool Takes(string name) => schema.GetProperty("properties").TryGetProperty(name, out _);
             var needsTimeToLive = schema.GetProperty("required").EnumerateArray().Any(name => name.ValueEquals("ttl"));
 
-            Assert.Equal((form.TakesValue, form.TakesValue), (Takes("val"), Takes("val64")));
+            Assert.Equal((form.TakesValue || form.Verb == CommandVerb.Increment, form.TakesValue), (Takes("val"), Takes("val64")));
             Assert.Equal((form.TakesTimeToLive, form.NeedsTimeToLive), (Takes("ttl"), needsTimeToLive));
         });
     }

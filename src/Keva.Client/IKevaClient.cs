@@ -1,4 +1,5 @@
 using System.Text;
+using Keva.Client.Requests;
 
 namespace Keva.Client;
 
@@ -37,6 +38,10 @@ public interface IKevaClient
     /// <inheritdoc cref="KevaClient.TrySetAsync(string, ReadOnlyMemory{byte}, long, TimeSpan?, CancellationToken)"/>
     Task<long?> TrySetAsync(
         string key, ReadOnlyMemory<byte> value, long ifRevision, TimeSpan? ttl = null, CancellationToken cancellationToken = default);
+
+    /// <inheritdoc cref="KevaClient.IncrementAsync"/>
+    Task<long> IncrementAsync(string key, long amount = 1, TimeSpan? ttl = null, CancellationToken cancellationToken = default) =>
+        Counting.IncrementAsync(this, key, amount, ttl, cancellationToken);
 
     /// <inheritdoc cref="KevaClient.TouchAsync"/>
     Task<bool> TouchAsync(string key, TimeSpan ttl, CancellationToken cancellationToken = default);

@@ -151,6 +151,18 @@ public sealed class KevaClient : IKevaClient, IAsyncDisposable, IDisposable
         string key, ReadOnlyMemory<byte> value, long ifRevision, TimeSpan? ttl = null, CancellationToken cancellationToken = default) =>
         keys.TrySetAsync(key, value, ifRevision, ttl, cancellationToken);
 
+    /// <summary>
+    /// Adds to a counter atomically, and returns the new value. A counter is a key whose value is a 64-bit integer in decimal digits. A
+    /// missing key counts as 0. The first increment in a cluster raises its command version, so the nodes can no longer be downgraded.
+    /// </summary>
+    /// <param name="key">The key.</param>
+    /// <param name="amount">What to add; may be negative.</param>
+    /// <param name="ttl">If this call creates the key, the key expires after this time. An existing key keeps its deadline.</param>
+    /// <param name="cancellationToken">Cancels the call. The write may still happen.</param>
+    /// <exception cref="KevaException"><c>not_an_integer</c> or <c>overflow</c>: the value is unchanged.</exception>
+    public Task<long> IncrementAsync(string key, long amount = 1, TimeSpan? ttl = null, CancellationToken cancellationToken = default) =>
+        Counting.IncrementAsync(this, key, amount, ttl, cancellationToken);
+
     /// <summary>Gives a key a new time to live, which begins now. The value and the revision do not change.</summary>
     /// <returns>Whether the key exists.</returns>
     public Task<bool> TouchAsync(string key, TimeSpan ttl, CancellationToken cancellationToken = default) =>

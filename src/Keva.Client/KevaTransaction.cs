@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text.Unicode;
 using Keva.Client.Json;
 
@@ -76,6 +77,13 @@ public sealed class KevaCommand
     /// <summary>Gives the key a new time to live. The value and the revision do not change.</summary>
     public static KevaCommand Touch(string key, TimeSpan ttl) => new(new CommandMessage("touch", key) { Ttl = KevaText.Of(ttl) });
 
+    /// <summary>Adds to a counter, as <see cref="KevaClient.IncrementAsync"/> does. The command's result has the new value.</summary>
+    public static KevaCommand Increment(string key, long amount = 1, TimeSpan? ttl = null) => new(new CommandMessage("incr", key)
+    {
+        Val = KevaText.BytesOf(amount.ToString(CultureInfo.InvariantCulture)),
+        Ttl = ttl is { } time ? KevaText.Of(time) : null,
+    });
+
     public static KevaCommand Delete(string key) => new(new CommandMessage("delete", key));
 }
 
@@ -84,7 +92,7 @@ public sealed class KevaCommand
 /// <param name="Revision">The revision of the store after the transaction.</param>
 /// <param name="Results">
 /// One entry for each command that ran. An entry contains the key and its revision. For a delete, that is the revision at which the key was
-/// deleted. An entry contains the value only if the command has read the value. An entry is null if its key did not exist.
+/// deleted. An entry contains the value only if the command has read or incremented the value. An entry is null if its key did not exist.
 /// </param>
 public sealed record KevaTransactionResult(bool Succeeded, long Revision, IReadOnlyList<KevaEntry?> Results);
 

@@ -17,18 +17,29 @@ internal sealed class ClientOptionsSetup(IServiceProvider services)
 {
     private const string Section = "Keva";
 
+    private static readonly string[] Settings = ["Addresses", "Token", "AuthorityFile", "Timeout"];
+
+    /// <summary>The settings in the client's section that the client does not know. Subsections may belong to other clients.</summary>
+    public static IEnumerable<string> UnknownIn(IConfiguration configuration, string? name) => configuration.GetSection(SectionOf(name))
+        .GetChildren()
+        .Where(setting => !string.IsNullOrEmpty(setting.Value) && !Settings.Contains(setting.Key, StringComparer.OrdinalIgnoreCase))
+        .Select(setting => setting.Path);
+
     public void Configure(KevaClientOptions options) => Configure(Options.DefaultName, options);
 
     public void Configure(string? name, KevaClientOptions options)
     {
+        options.Name = string.IsNullOrEmpty(name) ? null : name;
         options.LoggerFactory ??= services.GetService<ILoggerFactory>();
         if (services.GetService<IConfiguration>() is not { } configuration)
         {
             return;
         }
 
-        var section = string.IsNullOrEmpty(name) ? Section : $"{Section}:{name}";
-        options.Addresses ??= configuration[$"ConnectionStrings:{(string.IsNullOrEmpty(name) ? "keva" : name)}"];
+        var section = SectionOf(name);
+        options.Addresses ??= Given(configuration[$"ConnectionStrings:{options.Name ?? "keva"}"])
+            ?? Given(configuration[section + ":Addresses"])
+            ?? Given(string.Join(',', configuration.GetSection(section + ":Addresses").GetChildren().Select(element => element.Value)));
         options.Token ??= configuration[section + ":Token"];
         options.AuthorityFile ??= configuration[section + ":AuthorityFile"];
         if (configuration[section + ":Timeout"] is { Length: > 0 } timeout)
@@ -50,6 +61,10 @@ internal sealed class ClientOptionsSetup(IServiceProvider services)
                 $"The Keva client{(string.IsNullOrEmpty(name) ? "" : $" '{name}'")} cannot be used: {exception.Message}");
         }
     }
+
+    private static string SectionOf(string? name) => string.IsNullOrEmpty(name) ? Section : $"{Section}:{name}";
+
+    private static string? Given(string? text) => string.IsNullOrEmpty(text) ? null : text;
 
     /// <summary>
     /// Reads a duration in the format of <see cref="TimeSpan"/>, but refuses a bare number. .NET would read that number as days, which

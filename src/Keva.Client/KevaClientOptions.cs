@@ -27,7 +27,7 @@ public sealed class KevaClientOptions
     /// </summary>
     public string? Addresses { get; set; }
 
-    /// <summary>The token, if the cluster requires one. Null means the value of <c>KEVA_TOKEN</c>.</summary>
+    /// <summary>The token, if the cluster requires one. Null or empty means <c>KEVA_TOKEN</c>, except in a keyed client.</summary>
     public string? Token { get; set; }
 
     /// <summary>
@@ -54,6 +54,12 @@ public sealed class KevaClientOptions
     /// to simulate nodes. The client does not dispose of the handler.
     /// </summary>
     public HttpMessageHandler? Handler { get; set; }
+
+    /// <summary>
+    /// The name from <c>AddKeyedKevaClient</c>; null for any other client. <c>KEVA_ADDRESS</c> and <c>KEVA_TOKEN</c> describe one cluster,
+    /// and a client with a name may belong to another. So that client uses neither variable.
+    /// </summary>
+    internal string? Name { get; set; }
 
     internal void Reset() =>
         (Addresses, Token, AuthorityFile, Timeout, LoggerFactory, Handler) = (null, null, null, DefaultTimeout, null, null);

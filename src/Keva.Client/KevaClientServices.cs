@@ -1,4 +1,5 @@
 using Keva.Client;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
@@ -10,9 +11,9 @@ public static partial class KevaClientServices
 {
     /// <summary>
     /// Registers a singleton <see cref="KevaClient"/>, which can also be resolved as <see cref="IKevaClient"/>. The client reads the
-    /// addresses of the nodes from the connection string <c>keva</c>, and the other options from <c>Keva:Token</c>,
-    /// <c>Keva:AuthorityFile</c> and <c>Keva:Timeout</c>. For missing values it uses the environment (see <see cref="KevaClientOptions"/>).
-    /// If an option is invalid, the application does not start.
+    /// addresses of the nodes from the connection string <c>keva</c> or <c>Keva:Addresses</c>, and the other options from
+    /// <c>Keva:Token</c>, <c>Keva:AuthorityFile</c> and <c>Keva:Timeout</c>. For missing values it uses the environment (see <see
+    /// cref="KevaClientOptions"/>). If an option is invalid, the application does not start.
     /// </summary>
     public static IServiceCollection AddKevaClient(this IServiceCollection services) => services.AddKevaClient(static _ => { });
 
@@ -42,7 +43,7 @@ public static partial class KevaClientServices
                 LogSeveralClusters(loggers.CreateLogger<KevaClient>(), options.Addresses);
             }
 
-            return new KevaClient(options);
+            return Create(provider, options);
         });
         services.TryAddSingleton<IKevaClient>(static provider => provider.GetRequiredService<KevaClient>());
         return services;
@@ -51,7 +52,8 @@ public static partial class KevaClientServices
     /// <summary>
     /// Adds a <see cref="KevaClient"/> for one of several clusters. Services get it with <c>[FromKeyedServices("orders")]</c>. The client
     /// reads the addresses of the nodes from the connection string that has the client's name, here <c>orders</c>. It reads the other
-    /// options from <c>Keva:orders:Token</c> and so on.
+    /// options from <c>Keva:orders:Token</c> and so on. It uses neither <c>KEVA_ADDRESS</c> nor <c>KEVA_TOKEN</c>. Without addresses, the
+    /// application does not start.
     /// </summary>
     /// <param name="services">The services of the application.</param>
     /// <param name="name">The name of the client, such as <c>orders</c>.</param>
@@ -63,9 +65,24 @@ public static partial class KevaClientServices
         AddOptions(services, name, configure ?? (static _ => { }));
         services.TryAddKeyedSingleton(
             name,
-            static (provider, key) => new KevaClient(provider.GetRequiredService<IOptionsMonitor<KevaClientOptions>>().Get((string)key!)));
+            static (provider, key) =>
+                Create(provider, provider.GetRequiredService<IOptionsMonitor<KevaClientOptions>>().Get((string)key!)));
         services.TryAddKeyedSingleton<IKevaClient>(name, static (provider, key) => provider.GetRequiredKeyedService<KevaClient>(key));
         return services;
+    }
+
+    private static KevaClient Create(IServiceProvider provider, KevaClientOptions options)
+    {
+        // An application may keep settings of its own in the section, so an unknown setting is no error.
+        if (provider.GetService<IConfiguration>() is { } configuration && options.LoggerFactory is { } loggers)
+        {
+            foreach (var setting in ClientOptionsSetup.UnknownIn(configuration, options.Name))
+            {
+                LogUnknownSetting(loggers.CreateLogger<KevaClient>(), setting);
+            }
+        }
+
+        return new KevaClient(options);
     }
 
     private static void AddOptions(IServiceCollection services, string name, Action<KevaClientOptions> configure)
@@ -105,6 +122,10 @@ public static partial class KevaClientServices
         "AddKevaClient was called with the addresses of different nodes. The last call counts: {Addresses}. "
         + "For several clusters, use AddKeyedKevaClient.")]
     private static partial void LogSeveralClusters(ILogger logger, string? addresses);
+
+    [LoggerMessage(
+        21, LogLevel.Warning, "The Keva client ignores {Setting}. Its settings are Addresses, Token, AuthorityFile and Timeout.")]
+    private static partial void LogUnknownSetting(ILogger logger, string setting);
 
     /// <summary>The addresses that were passed to <see cref="AddKevaClient(IServiceCollection, string)"/>.</summary>
     private sealed record GivenAddresses(string Text);

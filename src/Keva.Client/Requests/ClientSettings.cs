@@ -1,3 +1,4 @@
+using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
@@ -8,7 +9,7 @@ namespace Keva.Client.Requests;
 internal sealed record ClientSettings(
     Uri[] Nodes, string? Token, X509Certificate2Collection? Authorities, TimeSpan Timeout, HttpMessageHandler? Handler)
 {
-    /// <summary>How long a TCP connection may take. Even a busy machine accepts one at once.</summary>
+    /// <summary>How long a TCP connection to one address may take. Even a busy machine accepts one at once.</summary>
     public static readonly TimeSpan TcpTimeout = TimeSpan.FromSeconds(2);
 
     // A TLS handshake needs processor time on both sides, so it takes longer on a busy machine.
@@ -33,16 +34,20 @@ internal sealed record ClientSettings(
         $"known to this machine; {KevaClientOptions.AuthorityVariable} names the authority of your nodes (ca.pem)";
 
     /// <exception cref="ArgumentException">The options contain no address of a node, or an invalid value.</exception>
-    public static ClientSettings Of(KevaClientOptions options)
+    public static ClientSettings Of(KevaClientOptions options) => Of(options, name => Given(Environment.GetEnvironmentVariable(name)));
+
+    /// <param name="options">The options.</param>
+    /// <param name="variable">Returns the value of an environment variable; null if it is missing or empty.</param>
+    public static ClientSettings Of(KevaClientOptions options, Func<string, string?> variable)
     {
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(options.Timeout, TimeSpan.Zero);
         var settings = new ClientSettings(
-            NodeAddresses.Read(options.Addresses ?? Variable(KevaClientOptions.AddressVariable) ?? KevaClientOptions.DefaultAddress),
-            ReadToken(options.Token ?? Variable(KevaClientOptions.TokenVariable)),
+            NodeAddresses.Read(options.Addresses ?? DefaultAddressesOf(options, variable)),
+            ReadToken(Given(options.Token) ?? (options.Name is null ? variable(KevaClientOptions.TokenVariable) : null)),
             Authorities: null,
             options.Timeout,
             options.Handler);
-        return options.Handler is null && (options.AuthorityFile ?? Variable(KevaClientOptions.AuthorityVariable)) is { } file
+        return options.Handler is null && (Given(options.AuthorityFile) ?? variable(KevaClientOptions.AuthorityVariable)) is { } file
             ? settings with { Authorities = ReadAuthorities(file), AuthorityPlace = "in " + file }
             : settings;
     }
@@ -71,27 +76,17 @@ internal sealed record ClientSettings(
 
     private static async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken cancellation)
     {
-        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        limit.CancelAfter(TcpTimeout);
-        try
-        {
-            await socket.ConnectAsync(context.DnsEndPoint, limit.Token).ConfigureAwait(false);
-            return new NetworkStream(socket, ownsSocket: true);
-        }
-        catch (Exception exception)
-        {
-            socket.Dispose();
-            if (exception is OperationCanceledException && !cancellation.IsCancellationRequested)
-            {
-                throw new SocketException((int)SocketError.TimedOut);
-            }
-
-            throw;
-        }
+        var addresses = await Dns.GetHostAddressesAsync(context.DnsEndPoint.Host.Trim('[', ']'), cancellation).ConfigureAwait(false);
+        var socket = await Dialer.ConnectAsync(addresses, context.DnsEndPoint.Port, TcpTimeout, cancellation).ConfigureAwait(false);
+        return new NetworkStream(socket, ownsSocket: true);
     }
 
-    private static string? Variable(string name) => Environment.GetEnvironmentVariable(name) is { Length: > 0 } value ? value : null;
+    private static string DefaultAddressesOf(KevaClientOptions options, Func<string, string?> variable) => options.Name is { } name
+        ? throw new ArgumentException($"It has no addresses. Add the connection string '{name}', or the setting Keva:{name}:Addresses.")
+        : variable(KevaClientOptions.AddressVariable) ?? KevaClientOptions.DefaultAddress;
+
+    // Files of settings often contain an empty string as a placeholder.
+    private static string? Given(string? text) => string.IsNullOrEmpty(text) ? null : text;
 
     private static string? ReadToken(string? text)
     {

@@ -14,6 +14,14 @@ internal static class NodeAddresses
 
     private static Uri ReadOne(string text)
     {
+        // Other stores' connection strings look like "Endpoint=…;Token=…". The value may be a secret, so the error leaves it out.
+        if (text.Split('=') is [var name, _, ..] && name.All(char.IsAsciiLetter))
+        {
+            throw new ArgumentException(
+                $"The addresses cannot contain '{name}='. Example: http://a:3800,http://b:3800. Pass a token as a separate option.",
+                nameof(text));
+        }
+
         if (!Uri.TryCreate(text, UriKind.Absolute, out var url) || url.Scheme is not ("http" or "https"))
         {
             throw new ArgumentException(

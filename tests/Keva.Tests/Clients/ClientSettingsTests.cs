@@ -18,6 +18,7 @@ public sealed class ClientSettingsTests
     [InlineData(" , ", "There is no address")]
     [InlineData("a:3800", "'a:3800' is not the address of a node")]
     [InlineData("127.0.0.1:3800", "is not the address of a node")]
+    [InlineData("http://a:3800;Token=secret", "cannot contain 'Token='")]
     [InlineData("ftp://a", "is not the address of a node")]
     [InlineData("http://a:3800/?v1", "at a:3800 may only have a scheme")]
     [InlineData("http://user:secret@a:3800", "at a:3800 may only have a scheme")]
@@ -27,6 +28,18 @@ public sealed class ClientSettingsTests
 
         Assert.Contains(sentence, message, StringComparison.Ordinal);
         Assert.DoesNotContain("secret", message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_client_with_a_name_takes_neither_token_nor_addresses_from_the_environment()
+    {
+        static string? Variable(string name) => name switch { "KEVA_TOKEN" => "main", "KEVA_ADDRESS" => "http://main:3800", _ => null };
+
+        var unnamed = ClientSettings.Of(new KevaClientOptions { Token = "" }, Variable);
+        var named = ClientSettings.Of(new KevaClientOptions { Name = "orders", Addresses = "http://orders:3800" }, Variable);
+
+        Assert.Equal(("main", "main", null), (unnamed.Nodes[0].Host, unnamed.Token, named.Token));
+        Assert.Throws<ArgumentException>(() => ClientSettings.Of(new KevaClientOptions { Name = "orders" }, Variable));
     }
 
     [Fact]

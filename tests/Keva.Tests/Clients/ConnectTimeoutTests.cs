@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using Keva.Client;
 using Keva.Client.Requests;
+using Keva.Client.Requests.Blocking;
 
 namespace Keva.Tests.Clients;
 
@@ -37,6 +38,29 @@ public sealed class ConnectTimeoutTests : IDisposable
 
         var failure = await Assert.ThrowsAsync<HttpRequestException>(() => request);
         Assert.Equal(HttpRequestError.SecureConnectionError, failure.HttpRequestError);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_name_whose_first_address_is_dead_is_reached_at_its_second_address(bool isBlocking)
+    {
+        var port = ((IPEndPoint)listener.LocalEndPoint!).Port;
+        var second = OperatingSystem.IsMacOS() ? IPAddress.IPv6Loopback : IPAddress.Parse("127.0.0.2");
+        using var alive = new TcpListener(second, port);
+        alive.Start();
+        var others = Enumerable.Range(0, 4).Select(_ => new TcpClient()).ToList();
+        others.ForEach(other => _ = other.ConnectAsync(IPAddress.Loopback, port));
+        IPAddress[] addresses = [IPAddress.Loopback, second];
+
+        // The first attempt alone would outlast the test's deadline.
+        using var deadline = new CancellationTokenSource(TimeSpan.FromMinutes(1));
+        using var socket = isBlocking
+            ? TimedConnection.Open(addresses, port, long.MaxValue, deadline.Token).Socket
+            : await Dialer.ConnectAsync(addresses, port, TimeSpan.FromHours(1), deadline.Token);
+
+        others.ForEach(other => other.Dispose());
+        Assert.Equal(alive.LocalEndpoint, socket.RemoteEndPoint);
     }
 
     [Fact]

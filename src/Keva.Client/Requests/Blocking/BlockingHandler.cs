@@ -1,3 +1,4 @@
+using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
@@ -96,7 +97,7 @@ internal sealed class BlockingHandler(ClientSettings settings) : HttpMessageHand
         try
         {
             connection = TimedConnection.Open(
-                node.IdnHost,
+                Dns.GetHostAddresses(node.IdnHost),
                 node.Port,
                 Math.Min(end, Environment.TickCount64 + (long)ClientSettings.TcpTimeout.TotalMilliseconds),
                 cancellation);

@@ -18,32 +18,48 @@ internal sealed class TimedConnection : NetworkStream
     /// <summary>The deadline after which reads and writes fail, as a value of <see cref="Environment.TickCount64"/>.</summary>
     public long End { get; set; }
 
-    /// <summary>Connects to the first address that accepts the connection.</summary>
+    /// <summary>Connects to the first address that accepts the connection. Attempts overlap, as in <see cref="Dialer"/>.</summary>
     /// <exception cref="SocketException">No address accepts the connection, or the time limit is reached.</exception>
-    public static TimedConnection Open(string host, int port, long end, CancellationToken cancellation)
+    public static TimedConnection Open(IPAddress[] addresses, int port, long end, CancellationToken cancellation)
     {
-        SocketException? problem = null;
-        foreach (var address in Dns.GetHostAddresses(host))
+        var (attempts, next, nextDue) = (new List<Socket>(), 0, 0L);
+        var error = SocketError.HostNotFound;
+        try
         {
-            var socket = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-            try
+            while (next < addresses.Length || attempts.Count > 0)
             {
-                Connect(socket, new IPEndPoint(address, port), end, cancellation);
-                return new TimedConnection(socket, end);
-            }
-            catch (SocketException exception)
-            {
-                socket.Dispose();
-                problem = exception;
-            }
-            catch
-            {
-                socket.Dispose();
-                throw;
-            }
-        }
+                if (next < addresses.Length && (attempts.Count == 0 || Environment.TickCount64 >= nextDue))
+                {
+                    error = Begin(new IPEndPoint(addresses[next++], port), attempts) ?? error;
+                    nextDue = Environment.TickCount64 + (long)Dialer.HeadStart.TotalMilliseconds;
+                }
+                else if (TakeEnded(attempts) is { } socket)
+                {
+                    error = (SocketError)(int)socket.GetSocketOption(SocketOptionLevel.Socket, SocketOptionName.Error)!;
+                    if (error == SocketError.Success)
+                    {
+                        socket.Blocking = true;
+                        return new TimedConnection(socket, end);
+                    }
 
-        throw problem ?? new SocketException((int)SocketError.HostNotFound);
+                    socket.Dispose();
+                }
+                else
+                {
+                    cancellation.ThrowIfCancellationRequested();
+                    if (Environment.TickCount64 >= end)
+                    {
+                        throw new SocketException((int)SocketError.TimedOut);
+                    }
+                }
+            }
+
+            throw new SocketException((int)error);
+        }
+        finally
+        {
+            attempts.ForEach(attempt => attempt.Dispose());
+        }
     }
 
     /// <summary>Whether a connection has timed out.</summary>
@@ -65,31 +81,37 @@ internal sealed class TimedConnection : NetworkStream
     /// <summary>Never returns zero, because sockets treat a timeout of zero as "no limit".</summary>
     private static int TimeLeft(long end) => (int)Math.Clamp(end - Environment.TickCount64, 1, int.MaxValue);
 
-    /// <summary>Connects in non-blocking mode, because a blocking connect has no time limit.</summary>
-    private static void Connect(Socket socket, IPEndPoint address, long end, CancellationToken cancellation)
+    /// <summary>
+    /// Starts an attempt in non-blocking mode, because a blocking connect has no time limit. Returns the error if the attempt fails at
+    /// once.
+    /// </summary>
+    private static SocketError? Begin(IPEndPoint address, List<Socket> attempts)
     {
-        socket.Blocking = false;
+        Socket? socket = null;
         try
         {
+            socket = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true, Blocking = false };
             socket.Connect(address);
         }
-        catch (SocketException exception) when (exception.SocketErrorCode is SocketError.WouldBlock or SocketError.InProgress)
+        catch (SocketException exception)
         {
-            while (!socket.Poll(Slice, SelectMode.SelectWrite))
+            if (socket is null || exception.SocketErrorCode is not (SocketError.WouldBlock or SocketError.InProgress))
             {
-                cancellation.ThrowIfCancellationRequested();
-                if (Environment.TickCount64 >= end)
-                {
-                    throw new SocketException((int)SocketError.TimedOut);
-                }
-            }
-
-            if (socket.GetSocketOption(SocketOptionLevel.Socket, SocketOptionName.Error) is int error and not 0)
-            {
-                throw new SocketException(error);
+                socket?.Dispose();
+                return exception.SocketErrorCode;
             }
         }
 
-        socket.Blocking = true;
+        attempts.Add(socket);
+        return null;
+    }
+
+    /// <summary>Waits for a moment, and takes an attempt that has succeeded or failed out of the list.</summary>
+    private static Socket? TakeEnded(List<Socket> attempts)
+    {
+        List<Socket> writable = [.. attempts], failed = [.. attempts];
+        Socket.Select(checkRead: null, writable, failed, Slice);
+        var ended = writable.Concat(failed).FirstOrDefault();
+        return ended is not null && attempts.Remove(ended) ? ended : null;
     }
 }

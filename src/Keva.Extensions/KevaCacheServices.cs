@@ -13,7 +13,8 @@ namespace Microsoft.Extensions.DependencyInjection;
 public static class KevaCacheServices
 {
     /// <summary>
-    /// Adds an <see cref="IDistributedCache"/> that stores its entries in Keva. It uses the <see cref="KevaClient"/> of the application.
+    /// Adds an <see cref="IDistributedCache"/> that stores its entries in Keva. It uses the <see cref="KevaClient"/> of the application,
+    /// and adds that client if the application has none.
     /// HybridCache and ASP.NET's session state use this cache without further configuration.
     /// </summary>
     public static IServiceCollection AddKevaCache(this IServiceCollection services) => services.AddKevaCache(static _ => { });
@@ -31,7 +32,12 @@ public static class KevaCacheServices
             .Validate(
                 static options => Encoding.UTF8.GetByteCount(options.InstanceName) <= CacheKeys.LongestPrefix,
                 $"{nameof(KevaCacheOptions)}.{nameof(KevaCacheOptions.InstanceName)} is too long: keys have up to 4096 bytes.")
+            .Validate<IServiceProvider>(
+                static (options, provider) =>
+                    options.ClientName is null || provider.GetKeyedService<KevaClient>(options.ClientName) is not null,
+                $"{nameof(KevaCacheOptions)}.{nameof(KevaCacheOptions.ClientName)} names no client. Add it with AddKeyedKevaClient.")
             .ValidateOnStart();
+        services.AddKevaClient();
         services.TryAddSingleton(static provider =>
         {
             var options = provider.GetRequiredService<IOptions<KevaCacheOptions>>().Value;

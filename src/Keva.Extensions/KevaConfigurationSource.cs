@@ -13,11 +13,14 @@ namespace Keva.Extensions;
 /// </param>
 public sealed class KevaConfigurationSource(string prefix) : IConfigurationSource
 {
+    // The setting is a text, or an array. The client finds further members by itself, so the first elements are enough.
+    private static readonly string[] AddressSettings = ["Keva:Addresses", .. "012345678".Select(index => $"Keva:Addresses:{index}")];
+
     /// <summary>The key prefix.</summary>
     public string Prefix { get; } = prefix;
 
     /// <summary>
-    /// The URLs of nodes, separated by commas. Null means the value of <c>ConnectionStrings:keva</c> in an earlier
+    /// The URLs of nodes, separated by commas. Null means the value of <c>ConnectionStrings:keva</c> or <c>Keva:Addresses</c> in an earlier
     /// configuration source, or else the default of <see cref="KevaClientOptions.Addresses"/>.
     /// </summary>
     public string? Addresses { get; set; }
@@ -60,10 +63,12 @@ public sealed class KevaConfigurationSource(string prefix) : IConfigurationSourc
     /// <inheritdoc/>
     public IConfigurationProvider Build(IConfigurationBuilder builder)
     {
-        var earlier = EarlierSources.Read(builder, this, "ConnectionStrings:keva", "Keva:Token", "Keva:AuthorityFile");
+        var earlier = EarlierSources.Read(
+            builder, this, ["ConnectionStrings:keva", "Keva:Token", "Keva:AuthorityFile", .. AddressSettings]);
+        var listed = string.Join(',', earlier[3..].Where(address => !string.IsNullOrEmpty(address)));
         var nodes = new KevaClientOptions
         {
-            Addresses = Addresses ?? earlier[0],
+            Addresses = Addresses ?? (earlier[0] is { Length: > 0 } connection ? connection : listed.Length > 0 ? listed : null),
             Token = Token ?? earlier[1],
             AuthorityFile = AuthorityFile ?? earlier[2],
         };

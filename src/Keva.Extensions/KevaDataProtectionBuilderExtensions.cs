@@ -17,7 +17,7 @@ public static class KevaDataProtectionBuilderExtensions
     /// <param name="prefix">The prefix of the Keva keys under which the data is stored.</param>
     public static IDataProtectionBuilder PersistKeysToKeva(this IDataProtectionBuilder builder, string prefix = "data-protection/")
     {
-        builder.Services.AddOptions<KeyManagementOptions>()
+        builder.Services.AddKevaClient().AddOptions<KeyManagementOptions>()
             .Configure<KevaClient>((options, client) => options.XmlRepository = new KevaXmlRepository(client, prefix));
         return builder;
     }

@@ -28,12 +28,19 @@ public static class KevaHealthCheckExtensions
         HealthStatus? failureStatus = null,
         IEnumerable<string>? tags = null,
         TimeSpan? timeout = null,
-        string? clientName = null) =>
-        builder.Add(new HealthCheckRegistration(
+        string? clientName = null)
+    {
+        if (clientName is null)
+        {
+            builder.Services.AddKevaClient();
+        }
+
+        return builder.Add(new HealthCheckRegistration(
             name,
             provider => new KevaHealthCheck(ClientIn(provider, clientName).WithTimeout(timeout ?? DefaultTimeout)),
             failureStatus,
             tags));
+    }
 
     private static KevaClient ClientIn(IServiceProvider services, string? name) =>
         name is null ? services.GetRequiredService<KevaClient>() : services.GetRequiredKeyedService<KevaClient>(name);

@@ -15,4 +15,7 @@ internal sealed class CacheKeys(string prefix)
     private readonly int longestName = LongestKey - Encoding.UTF8.GetByteCount(prefix);
 
     public string KeyOf(string name) => prefix + SafeName.Of(name, longestName);
+
+    /// <summary>The second key of a <see cref="SplitEntry"/>. It begins like a hashed name, so no entry can have it.</summary>
+    public string TailOf(string key) => prefix + SafeName.Of(key, mostBytes: 0) + "+";
 }

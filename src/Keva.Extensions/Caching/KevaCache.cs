@@ -84,7 +84,7 @@ internal sealed class KevaCache : IBufferDistributedCache
         var lifetime = CacheLifetime.Of(options, now);
         var entry = CacheEntry.Write(lifetime, value);
         await writes
-            .CallAsync(() => client.SetAsync(keys.KeyOf(key), entry, lifetime.LeftAt(now), token), isLong: entry.Length > LongEntry)
+            .CallAsync(() => StoreAsync(keys.KeyOf(key), entry, lifetime.LeftAt(now), token), isLong: entry.Length > LongEntry)
             .ConfigureAwait(false);
     }
 
@@ -93,10 +93,10 @@ internal sealed class KevaCache : IBufferDistributedCache
     public async Task RefreshAsync(string key, CancellationToken token = default)
     {
         ArgumentNullException.ThrowIfNull(key);
-        var stored = await reads.CallAsync(() => client.GetAsync(keys.KeyOf(key), token)).ConfigureAwait(false);
+        var stored = await reads.CallAsync(() => LoadAsync(keys.KeyOf(key), token)).ConfigureAwait(false);
         if (stored is not null && CacheEntry.Read(stored.Value) is { } entry && TakeRenewal(stored, entry.Lifetime) is { } left)
         {
-            await writes.CallAsync(() => client.TryTouchAsync(stored.Key, left, stored.Revision, token)).ConfigureAwait(false);
+            await writes.CallAsync(() => RenewAsync(stored, left, token)).ConfigureAwait(false);
         }
     }
 
@@ -111,7 +111,7 @@ internal sealed class KevaCache : IBufferDistributedCache
     private async Task<ReadOnlyMemory<byte>?> ReadAsync(string key, CancellationToken token)
     {
         ArgumentNullException.ThrowIfNull(key);
-        var stored = await reads.CallAsync(() => client.GetAsync(keys.KeyOf(key), token)).ConfigureAwait(false);
+        var stored = await reads.CallAsync(() => LoadAsync(keys.KeyOf(key), token)).ConfigureAwait(false);
         if (stored is null || CacheEntry.Read(stored.Value) is not { } entry)
         {
             return null;
@@ -125,11 +125,46 @@ internal sealed class KevaCache : IBufferDistributedCache
         return entry.Value;
     }
 
+    private async Task<long> StoreAsync(string key, byte[] entry, TimeSpan? ttl, CancellationToken token)
+    {
+        if (!SplitEntry.IsNeededFor(entry))
+        {
+            return await client.SetAsync(key, entry, ttl, token).ConfigureAwait(false);
+        }
+
+        var (head, tail) = SplitEntry.Split(entry);
+        var both = new KevaTransaction { Then = [KevaCommand.Set(key, head, ttl), KevaCommand.Set(keys.TailOf(key), tail, ttl)] };
+        return (await client.TransactAsync(both, token).ConfigureAwait(false)).Revision;
+    }
+
+    private async Task<KevaEntry?> LoadAsync(string key, CancellationToken token)
+    {
+        var stored = await client.GetAsync(key, token).ConfigureAwait(false);
+        if (stored is null || !SplitEntry.IsHead(stored.Value))
+        {
+            return stored;
+        }
+
+        // If the tail has another revision, the entry was replaced meanwhile. If there is no tail, it was evicted. Both count as a miss.
+        var tail = await client.GetAsync(keys.TailOf(key), token).ConfigureAwait(false);
+        return tail?.Revision == stored.Revision ? stored with { Value = SplitEntry.Join(stored.Value, tail.Value) } : null;
+    }
+
+    private async Task<bool> RenewAsync(KevaEntry stored, TimeSpan left, CancellationToken token)
+    {
+        if (SplitEntry.IsNeededFor(stored.Value))
+        {
+            await client.TryTouchAsync(keys.TailOf(stored.Key), left, stored.Revision, token).ConfigureAwait(false);
+        }
+
+        return await client.TryTouchAsync(stored.Key, left, stored.Revision, token).ConfigureAwait(false);
+    }
+
     private async Task RenewForReaderAsync(KevaEntry stored, TimeSpan left, CancellationToken token)
     {
         try
         {
-            await writes.CallAsync(() => client.TryTouchAsync(stored.Key, left, stored.Revision, token)).ConfigureAwait(false);
+            await writes.CallAsync(() => RenewAsync(stored, left, token)).ConfigureAwait(false);
         }
         catch (KevaException)
         {

@@ -1,4 +1,5 @@
 using Keva.Client;
+using Keva.Client.Requests;
 using Keva.Extensions;
 using Keva.Tests.Gateway;
 using Microsoft.Extensions.Configuration;
@@ -55,6 +56,57 @@ public sealed class ClientServicesTests
 
         Assert.Contains(
             sentence, (await Assert.ThrowsAsync<OptionsValidationException>(() => host.StartAsync())).Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(null, "ConnectionStrings:keva")]
+    [InlineData(null, "Keva:Addresses")]
+    [InlineData(null, "Keva:Addresses:0")]
+    [InlineData("orders", "ConnectionStrings:orders")]
+    [InlineData("orders", "Keva:orders:Addresses")]
+    [InlineData("orders", "Keva:orders:Addresses:0")]
+    public void Each_setting_reaches_its_client_and_an_unknown_one_is_logged(string? name, string addresses)
+    {
+        var (log, section) = (new RecordingLogger(), name is null ? "Keva" : $"Keva:{name}");
+        var builder = CreateBuilder(
+            (addresses, "http://a:3800"), ($"{section}:Token", "t"), ($"{section}:AuthorityFile", ""), ($"{section}:Tokn", "secret"));
+        builder.Logging.AddProvider(log);
+        _ = name is null ? builder.Services.AddKevaClient() : builder.Services.AddKeyedKevaClient(name);
+        using var host = builder.Build();
+
+        _ = host.Services.GetRequiredKeyedService<KevaClient>(name);
+
+        var settings = ClientSettings.Of(host.Services.GetRequiredService<IOptionsMonitor<KevaClientOptions>>().Get(name));
+        Assert.Equal((new Uri("http://a:3800"), "t"), (Assert.Single(settings.Nodes), settings.Token));
+        Assert.Contains($"ignores {section}:Tokn.", Assert.Single(log.Lines).Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_keyed_client_without_addresses_stops_the_application()
+    {
+        var builder = CreateBuilder(("ConnectionStrings:keva", "http://a:3800"), ("ConnectionStrings:ordres", "http://b:3800"));
+        builder.Services.AddKeyedKevaClient("orders");
+        using var host = builder.Build();
+
+        var refusal = await Assert.ThrowsAsync<OptionsValidationException>(() => host.StartAsync());
+
+        Assert.Contains("connection string 'orders'", refusal.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_cache_alone_brings_its_client_and_refuses_the_name_of_a_client_that_does_not_exist()
+    {
+        await using var gateway = await TestGateway.StartAsync();
+        var builder = CreateBuilder(("ConnectionStrings:keva", gateway.Server.Addresses[0].ToString()), ("Keva:Token", ""));
+        builder.Services.AddKevaCache(options => options.Timeout = TimeSpan.FromSeconds(30));
+        using var host = builder.Build();
+        await host.Services.GetRequiredService<Microsoft.Extensions.Caching.Distributed.IDistributedCache>().SetAsync("c", [3], new());
+        Assert.NotNull(gateway.Service["cache/c"]);
+
+        builder = CreateBuilder();
+        builder.Services.AddKevaCache(options => options.ClientName = "none");
+        using var other = builder.Build();
+        await Assert.ThrowsAsync<OptionsValidationException>(() => other.StartAsync());
     }
 
     [Fact]

@@ -38,6 +38,30 @@ public sealed class KevaCacheTests : IAsyncLifetime
         Assert.Null(await cache.GetAsync("a"));
     }
 
+    [Theory]
+    [InlineData(-26)]
+    [InlineData(-25)]
+    [InlineData(-24)]
+    [InlineData(0)]
+    [InlineData(1024)]
+    public async Task A_value_of_about_one_MiB_is_stored_renewed_and_expired_as_a_whole(int more)
+    {
+        var value = new byte[(1 << 20) + more];
+        new Random(more).NextBytes(value);
+        var (cache, sliding) = (place.Cache, TimeSpan.FromMinutes(8));
+
+        await cache.SetAsync("long", value, new() { SlidingExpiration = sliding });
+        for (var reads = 0; reads < 3; reads++)
+        {
+            place.Pass(sliding * 0.75);
+            var read = await cache.GetAsync("long");
+            Assert.True(value.AsSpan().SequenceEqual(read));
+        }
+
+        place.Pass(sliding * 2);
+        Assert.Empty(place.Store.Keys);
+    }
+
     [Fact]
     public async Task What_is_missing_from_a_call_is_said()
     {

@@ -192,4 +192,10 @@ internal static partial class NodeLog
 
     [LoggerMessage(700, LogLevel.Debug, "{Text}")]
     public static partial void AkkaRemote(ILogger logger, Exception? exception, string? text);
+
+    [LoggerMessage(
+        701,
+        LogLevel.Warning,
+        "The node ignores {Key} in the application's configuration. To set {Path}, use StartOptions.Set or the variable {Variable}")]
+    public static partial void SettingIgnored(ILogger logger, string key, string path, string variable);
 }

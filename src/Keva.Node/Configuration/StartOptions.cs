@@ -5,6 +5,8 @@ namespace Keva.Node.Configuration;
 /// <summary>The options of the command line. <see cref="SettingsLoader"/> reads these, and the files that they name.</summary>
 public sealed record StartOptions
 {
+    private readonly IReadOnlyDictionary<string, string>? environment;
+
     /// <summary><c>--config-file</c>: the path of a keva.toml, or null.</summary>
     public string? ConfigFile { get; init; }
 
@@ -35,6 +37,13 @@ public sealed record StartOptions
 
     /// <summary>
     /// The environment variables. Variables that begin with <c>KEVA__</c> are settings. Substitutions in HOCON can use all variables.
+    /// If you do not set this property, <c>AddKeva</c> and <c>WithKeva</c> use the variables of the process.
     /// </summary>
-    public IReadOnlyDictionary<string, string> Environment { get; init; } = ImmutableDictionary<string, string>.Empty;
+    public IReadOnlyDictionary<string, string> Environment
+    {
+        get => environment ?? ImmutableDictionary<string, string>.Empty;
+        init => environment = value;
+    }
+
+    internal bool HasEnvironment => environment is not null;
 }

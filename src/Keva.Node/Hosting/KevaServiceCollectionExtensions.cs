@@ -1,6 +1,8 @@
+using Keva.Node;
 using Keva.Node.Configuration;
 using Keva.Node.Gateway;
 using Keva.Node.Hosting;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -26,10 +28,19 @@ public static class KevaServiceCollectionExtensions
         }
 
         services.TryAddSingleton(_ => LoadedSettings.Of(options));
-        services.AddSingleton(provider => new KevaNode(
-            provider.GetRequiredService<NodeSettings>(),
-            provider.GetRequiredService<ILoggerFactory>(),
-            ApplicationActorSystem.Find(provider)));
+        services.AddSingleton(provider =>
+        {
+            var (settings, loggers) = (provider.GetRequiredService<NodeSettings>(), provider.GetRequiredService<ILoggerFactory>());
+            if (provider.GetService<IConfiguration>() is { } configuration && configuration.GetSection("Keva").Exists())
+            {
+                foreach (var (key, path) in LoadedSettings.IgnoredIn(configuration, options))
+                {
+                    NodeLog.SettingIgnored(loggers.CreateLogger<KevaNode>(), key, path, EnvironmentLayer.NameOf(path));
+                }
+            }
+
+            return new KevaNode(settings, loggers, ApplicationActorSystem.Find(provider));
+        });
         services.TryAddSingleton<IKeyValueStore>(provider => provider.GetRequiredService<KevaNode>().Store);
         services.TryAddSingleton<IKeyValueService>(provider => provider.GetRequiredService<KevaNode>().Store);
         services.TryAddSingleton(provider => provider.GetRequiredService<KevaNode>().Gossip);

@@ -1,7 +1,8 @@
 namespace Aspire.Hosting.ApplicationModel;
 
 /// <summary>
-/// A Keva cluster on this machine. This resource also represents the cluster's first node. Each of the other nodes is a child resource.
+/// A Keva cluster on this machine. Environment variables and arguments of this resource apply to all nodes, and <c>WaitFor</c> waits until
+/// any node serves. In the dashboard, this resource is the first node, and the other nodes are its children.
 /// </summary>
 /// <param name="name">The name of the cluster in the app host.</param>
 /// <param name="command">The <c>keva</c> program.</param>
@@ -28,6 +29,8 @@ public sealed class KevaResource(string name, string command, string directory)
             return addresses.Build();
         }
     }
+
+    internal IReadOnlyList<IResource> Nodes => nodes;
 
     internal void Add(ExecutableResource node) => nodes.Add(node);
 }

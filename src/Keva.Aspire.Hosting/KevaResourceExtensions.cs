@@ -1,15 +1,13 @@
 using System.Globalization;
 using System.Text;
 using Aspire.Hosting.ApplicationModel;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace Aspire.Hosting;
 
 /// <summary>Adds Keva to an app host.</summary>
 public static class KevaResourceExtensions
 {
-    /// <summary>A node listens for other nodes on its client port minus this number. <c>keva dev</c> uses the same rule.</summary>
-    private const int PortDistance = 100;
-
     private const string OtlpSetting = "ASPIRE_DASHBOARD_OTLP_HTTP_ENDPOINT_URL";
 
     /// <summary>
@@ -19,7 +17,10 @@ public static class KevaResourceExtensions
     /// <param name="builder">The app host.</param>
     /// <param name="name">The name of the resource, and of the connection string in the applications.</param>
     /// <param name="nodes">How many nodes the cluster has. With three nodes, the cluster keeps working if you stop one.</param>
-    /// <param name="port">The first node's port for clients. The other nodes use the port numbers that follow it.</param>
+    /// <param name="port">
+    /// The first node's port for clients. The other nodes use the port numbers that follow it. If the default ports are
+    /// in use, the cluster takes free ones.
+    /// </param>
     /// <param name="command">The <c>keva</c> program, which <c>dotnet tool install --global keva</c> installs.</param>
     public static IResourceBuilder<KevaResource> AddKeva(
         this IDistributedApplicationBuilder builder, [ResourceName] string name, int nodes = 3, int port = 3800, string command = "keva")
@@ -28,6 +29,10 @@ public static class KevaResourceExtensions
         var directory = Path.Combine(builder.AppHostDirectory, "obj", "keva", name);
         if (builder.ExecutionContext.IsRunMode)
         {
+            // The container disposes of the reservation when the app host ends, provided that somebody has resolved it.
+            var place = new ClusterPlace(directory, port, nodes);
+            builder.Services.AddKeyedSingleton(name, (_, _) => place);
+            (directory, port) = (place.Directory, place.Port);
             Directory.CreateDirectory(directory);
             File.WriteAllText(Path.Combine(directory, "keva.toml"), ConfigurationOf(nodes, port));
         }
@@ -42,6 +47,13 @@ public static class KevaResourceExtensions
             node.WithParentRelationship(cluster.Resource);
         }
 
+        var whole = new WholeCluster(cluster.Resource);
+        builder.Eventing.Subscribe<BeforeStartEvent>((starting, _) =>
+        {
+            starting.Services.GetKeyedService<ClusterPlace>(name);
+            whole.Apply(starting.Model, builder.Eventing);
+            return Task.CompletedTask;
+        });
         return cluster;
     }
 
@@ -51,6 +63,7 @@ public static class KevaResourceExtensions
         cluster.Add(node.Resource);
         node.WithArgs("start", "--config-file", "keva.toml", "--node-identity", NameOf(number), "--working-directory", NameOf(number))
             .WithHttpEndpoint(port: port, targetPort: port, name: KevaResource.EndpointName, isProxied: false)
+            .WithEndpoint(KevaResource.EndpointName, endpoint => endpoint.TargetHost = "127.0.0.1")
             .WithHttpHealthCheck("/health/ready", endpointName: KevaResource.EndpointName)
             .ExcludeFromManifest();
 
@@ -70,7 +83,7 @@ public static class KevaResourceExtensions
             configuration.Append(
                 CultureInfo.InvariantCulture,
                 $"\n[[node]]\nidentity = '{NameOf(number)}'\naddress = '127.0.0.1'\n"
-                + $"keva_port = {userPort - PortDistance}\nuser_port = {userPort}\n");
+                + $"keva_port = {userPort - ClusterPlace.PortDistance}\nuser_port = {userPort}\n");
         }
 
         return configuration.ToString();

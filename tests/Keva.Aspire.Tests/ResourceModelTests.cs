@@ -1,5 +1,6 @@
 using Aspire.Hosting;
 using Aspire.Hosting.ApplicationModel;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace Keva.Aspire.Tests;
 
@@ -34,7 +35,7 @@ public sealed class ResourceModelTests : IDisposable
     public async Task The_connection_string_has_the_addresses_of_all_nodes()
     {
         var builder = CreateBuilder();
-        var cluster = builder.AddKeva("keva", nodes: 2).Resource;
+        var cluster = builder.AddKeva("keva", nodes: 2, port: 4800).Resource;
 
         // Aspire does this when it starts the nodes.
         foreach (var endpoint in builder.Resources.SelectMany(node => node.Annotations.OfType<EndpointAnnotation>()))
@@ -44,7 +45,7 @@ public sealed class ResourceModelTests : IDisposable
         }
 
         using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(30));
-        Assert.Equal("http://localhost:3800,http://localhost:3801", await cluster.ConnectionStringExpression.GetValueAsync(deadline.Token));
+        Assert.Equal("http://localhost:4800,http://localhost:4801", await cluster.ConnectionStringExpression.GetValueAsync(deadline.Token));
     }
 
     [Fact]
@@ -58,6 +59,66 @@ public sealed class ResourceModelTests : IDisposable
     }
 
     [Fact]
+    public async Task Variables_and_arguments_of_the_cluster_reach_every_node_once()
+    {
+        var builder = CreateBuilder();
+        builder.AddKeva("keva", port: 4800).WithEnvironment("KEVA__SECURITY__TOKENS", "on").WithArgs("--hocon", "local");
+
+        await using var app = await BeginAsync(builder);
+
+        foreach (var node in builder.Resources.OfType<ExecutableResource>())
+        {
+            var variables = new EnvironmentCallbackContext(builder.ExecutionContext, node);
+            foreach (var annotation in node.Annotations.OfType<EnvironmentCallbackAnnotation>())
+            {
+                await annotation.Callback(variables);
+            }
+
+            Assert.Equal("on", variables.EnvironmentVariables["KEVA__SECURITY__TOKENS"]);
+            Assert.Matches(
+                @"^start --config-file \S+ --node-identity \w+ --working-directory \w+ --hocon local$", await ArgumentsOfAsync(node));
+        }
+    }
+
+    [Theory]
+    [InlineData("keva")]
+    [InlineData("keva-2")]
+    [InlineData("keva-3")]
+    public async Task An_application_starts_as_soon_as_any_node_serves(string serving)
+    {
+        var builder = CreateBuilder();
+        var shop = builder.AddExecutable("shop", "shop", ".").WaitFor(builder.AddKeva("keva", port: 4800)).Resource;
+        await using var app = await BeginAsync(builder);
+        var node = builder.Resources.Single(resource => resource.Name == serving);
+        using var deadline = new CancellationTokenSource(TimeSpan.FromMinutes(1));
+
+        var start = builder.Eventing.PublishAsync(new BeforeResourceStartedEvent(shop, app.Services), deadline.Token);
+        await app.ResourceNotifications.WaitForResourceAsync("shop", KnownResourceStates.Waiting, deadline.Token);
+        Assert.False(start.IsCompleted);
+
+        // A running resource without health checks counts as healthy.
+        node.Annotations.Remove(node.Annotations.OfType<HealthCheckAnnotation>().Single());
+        await app.ResourceNotifications.PublishUpdateAsync(node, state => state with { State = KnownResourceStates.Running });
+        await start;
+    }
+
+    [Fact]
+    public async Task Two_app_hosts_get_different_ports_and_directories_and_a_later_one_gets_the_first_directory_again()
+    {
+        var (first, second, third) = (CreateBuilder(), CreateBuilder(), CreateBuilder());
+        var (one, other) = (first.AddKeva("keva").Resource, second.AddKeva("keva").Resource);
+
+        Assert.NotEqual(one.WorkingDirectory, other.WorkingDirectory);
+        Assert.Empty(PortsOf(first).Intersect(PortsOf(second)));
+
+        await (await BeginAsync(first)).DisposeAsync();
+        Assert.Equal(one.WorkingDirectory, third.AddKeva("keva").Resource.WorkingDirectory);
+
+        static IEnumerable<int?> PortsOf(IDistributedApplicationBuilder host) =>
+            host.Resources.SelectMany(node => node.Annotations.OfType<EndpointAnnotation>()).Select(endpoint => endpoint.Port);
+    }
+
+    [Fact]
     public void Publishing_the_app_host_writes_no_configuration_file()
     {
         CreateBuilder("--operation", "publish", "--publisher", "manifest").AddKeva("keva");
@@ -68,6 +129,17 @@ public sealed class ResourceModelTests : IDisposable
     [Fact]
     public void A_cluster_has_at_least_one_node() =>
         Assert.Throws<ArgumentOutOfRangeException>(() => CreateBuilder().AddKeva("keva", nodes: 0));
+
+    /// <summary>Does what Aspire does before it starts the first process.</summary>
+    private static async Task<DistributedApplication> BeginAsync(IDistributedApplicationBuilder builder)
+    {
+        // Aspire checks that these paths are set. No test runs the programs.
+        builder.Configuration["DcpPublisher:CliPath"] = builder.Configuration["DcpPublisher:DashboardPath"] = "none";
+        var app = builder.Build();
+        var model = app.Services.GetRequiredService<DistributedApplicationModel>();
+        await builder.Eventing.PublishAsync(new BeforeStartEvent(app.Services, model));
+        return app;
+    }
 
     private static async Task<string> ArgumentsOfAsync(IResource node)
     {

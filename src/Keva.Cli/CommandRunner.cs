@@ -11,11 +11,18 @@ internal static class CommandRunner
     /// </summary>
     public static ParserConfiguration Parsing { get; } = new() { ResponseFileTokenReplacer = null, EnablePosixBundling = false };
 
+    public static ParseResult Parse(RootCommand root, IReadOnlyList<string> arguments) =>
+        root.Parse(Habits.Translate(root, arguments), Parsing);
+
+    /// <summary>What is wrong with the command line; null if the command can run.</summary>
+    public static string? FindProblem(ParseResult parsed) =>
+        parsed.Action is HelpTextAction ? null : StrayOption.FindProblem(parsed) ?? UsageError.FindProblem(parsed);
+
     /// <summary>Runs the command and returns its exit code. Errors are printed.</summary>
     public static async Task<int> RunAsync(RootCommand root, IReadOnlyList<string> arguments, CancellationToken cancellation = default)
     {
-        var parsed = root.Parse(LeadingOptions.PutBehindCommand(root, arguments), Parsing);
-        if (parsed.Action is not HelpTextAction && (StrayOption.FindProblem(parsed) ?? UsageError.FindProblem(parsed)) is { } problem)
+        var parsed = Parse(root, arguments);
+        if (FindProblem(parsed) is { } problem)
         {
             Terminal.Error(UsageError.Describe(parsed, problem));
             return ExitCode.Usage;

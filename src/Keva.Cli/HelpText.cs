@@ -40,7 +40,12 @@ internal static class HelpText
         }
 
         text.Append('\n').Append(UsageOf(command)).Append('\n');
-        AppendRows(text, "Commands", [.. command.Subcommands.Where(sub => !sub.Hidden).Select(sub => (sub.Name, SummaryOf(sub)))], width);
+        var longestName = command.Subcommands.Select(sub => sub.Name.Length).DefaultIfEmpty().Max();
+        foreach (var (heading, commands) in CommandGroups.Of(command))
+        {
+            AppendRows(text, heading, [.. commands.Select(sub => (sub.Name.PadRight(longestName), SummaryOf(sub)))], width);
+        }
+
         AppendRows(text, "Arguments", [.. command.Arguments.Select(argument => ($"<{argument.Name}>", argument.Description ?? ""))], width);
         AppendRows(text, "Options", [.. OptionsOf(command).Select(option => (LabelOf(option), TextOf(option)))], width);
         if (ExamplesOf(command) is { Count: > 0 } examples)

@@ -15,12 +15,7 @@ internal static class LeadingOptions
     /// <returns>The command line with these options placed after the command.</returns>
     public static IReadOnlyList<string> PutBehindCommand(Command root, IReadOnlyList<string> words)
     {
-        var first = 0;
-        while (first < words.Count && Names.Contains(words[first].Split('=')[0]))
-        {
-            first += words[first].Contains('=', StringComparison.Ordinal) ? 1 : 2;
-        }
-
+        var first = CountIn(words);
         var end = first;
         for (var command = root; end < words.Count && command.Subcommands.FirstOrDefault(sub => sub.Name == words[end]) is { } next; end++)
         {
@@ -28,6 +23,18 @@ internal static class LeadingOptions
         }
 
         return first == 0 || end <= first ? words : [.. words.Skip(first).Take(end - first), .. words.Take(first), .. words.Skip(end)];
+    }
+
+    /// <summary>How many words these options take up. If the last option lacks its value, the result exceeds the number of words.</summary>
+    public static int CountIn(IReadOnlyList<string> words)
+    {
+        var count = 0;
+        while (count < words.Count && Names.Contains(words[count].Split('=')[0]))
+        {
+            count += words[count].Contains('=', StringComparison.Ordinal) ? 1 : 2;
+        }
+
+        return count;
     }
 
     private static HashSet<string> NamesOf(NodeOptions options)

@@ -13,4 +13,10 @@ internal static class MemberNames
     public static IEnumerable<string> Known(CompletionContext context) => latest;
 
     public static void Keep(IReadOnlyList<string> names) => latest = names;
+
+    /// <summary>The host and port in an address such as <c>akka.tcp://keva@host:3700</c> or <c>http://host:3800/</c>.</summary>
+    public static string HostAndPortOf(string address) =>
+        address.Contains("://", StringComparison.Ordinal) && Uri.TryCreate(address, UriKind.Absolute, out var url)
+            ? url.Authority
+            : address;
 }

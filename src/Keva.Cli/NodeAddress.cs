@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Diagnostics.CodeAnalysis;
 using Keva.Client.Requests;
+using Keva.Node.Configuration;
 
 namespace Keva.Cli;
 
@@ -106,7 +107,7 @@ internal sealed record NodeAddress(Uri Url, string Source)
 
         try
         {
-            var urls = NodeAddresses.Read(text);
+            var urls = NodeAddresses.Read(string.Join(',', text.Split(',').Select(one => WithScheme(one.Trim(), trusted is not null))));
             address = new NodeAddress(urls[0], source) { Others = urls[1..], Trusted = trusted, Token = token };
             return true;
         }
@@ -117,4 +118,7 @@ internal sealed record NodeAddress(Uri Url, string Source)
             return false;
         }
     }
+
+    private static string WithScheme(string address, bool isSecured) =>
+        HostAndPort.TryParse(address, out _, out _) ? $"{(isSecured ? Uri.UriSchemeHttps : Uri.UriSchemeHttp)}://{address}" : address;
 }

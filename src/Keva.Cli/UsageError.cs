@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
+using Keva.Node.Configuration;
 
 namespace Keva.Cli;
 
@@ -19,7 +20,8 @@ internal static class UsageError
             argument.Arity.MinimumNumberOfValues > 0 && parsed.GetResult(argument) is null or { Tokens.Count: 0 });
         if (parsed.UnmatchedTokens is [{ } unknown, ..])
         {
-            return $"there is no command or option '{unknown}'";
+            var names = HelpText.OptionsOf(command).Select(option => option.Name).Concat(command.Subcommands.Select(sub => sub.Name));
+            return $"there is no command or option '{unknown}'{NearMiss.Suggest(unknown.Split('=')[0], names)}";
         }
 
         if (missing is not null)
@@ -29,7 +31,23 @@ internal static class UsageError
 
         return command.Subcommands.Count > 0 && command.Action is null
             ? $"'{PathOf(parsed.CommandResult)}' needs a command: {string.Join(", ", command.Subcommands.Select(sub => sub.Name))}"
-            : parsed.Errors[0].Message.TrimEnd('.');
+            : ProblemOfValue(parsed.Errors[0]) ?? parsed.Errors[0].Message.TrimEnd('.');
+    }
+
+    // The parser's own sentence for such a value names a .NET type.
+    private static string? ProblemOfValue(ParseError error)
+    {
+        var (name, type) = error.SymbolResult switch
+        {
+            OptionResult result => (result.Option.Name, result.Option.ValueType),
+            ArgumentResult { Parent: OptionResult result } => (result.Option.Name, result.Option.ValueType),
+            ArgumentResult result => ($"the {result.Argument.Name}", result.Argument.ValueType),
+            _ => ("", typeof(void)),
+        };
+        var isNumber = Type.GetTypeCode(Nullable.GetUnderlyingType(type) ?? type) is TypeCode.Int32 or TypeCode.Int64;
+        return isNumber && error.SymbolResult is { Tokens: [var token] } && error.Message.Contains("System.", StringComparison.Ordinal)
+            ? $"{name} must be a whole number, not '{token.Value}'"
+            : null;
     }
 
     private static string PathOf(SymbolResult result)

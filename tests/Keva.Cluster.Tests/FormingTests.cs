@@ -37,6 +37,32 @@ public sealed class FormingTests(ITestOutputHelper output)
     }
 
     [Fact]
+    public async Task Nodes_with_the_same_seed_list_say_what_they_wait_for_form_one_cluster_and_take_in_a_fourth()
+    {
+        using var directory = new TemporaryDirectory();
+        var first = FreePorts.NextRange(4);
+        var seeds = string.Join(',', Enumerable.Range(first, 3).Select(AddressAt));
+
+        // On one machine, each node also needs its own address.
+        KevaProcess Start(int number) =>
+            KevaProcess.Start(["start", "--join", seeds, "--expect", "3", "--keva-address", AddressAt(first + number)], directory.Path);
+        static string AddressAt(int port) => string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{port}");
+        static Task PrintsAsync(KevaProcess node, string text) => Eventually.BecomesTrueAsync(
+            () => Task.FromResult((node.Output + node.Errors).Contains(text, StringComparison.Ordinal)), $"a node prints '{text}'");
+
+        await using var third = Start(2);
+        await PrintsAsync(third, "1 of the 3 nodes");
+        await using var one = Start(0);
+        await using var second = Start(1);
+        await PrintsAsync(third, "Ready after");
+        await using var fourth = Start(3);
+        await PrintsAsync(fourth, "Ready after");
+
+        var shown = await KevaProcess.RunAsync(AddressAt(first + 103), "cluster", "show");
+        Assert.All(Enumerable.Range(first, 4), port => Assert.Contains($"127.0.0.1-{port}", shown.Output, StringComparison.Ordinal));
+    }
+
+    [Fact]
     public async Task Nodes_of_two_clusters_that_know_each_others_addresses_stay_two_clusters()
     {
         await using var clusters = new ClusterUnderTest(output, size: 0);

@@ -54,6 +54,7 @@ internal static class KevaCommands
         root.Subcommands.Add(ImportCommand.Create(input));
         root.Subcommands.Add(ClusterCommand.Create());
         root.Subcommands.Add(HealthCommand.Create());
+        root.Subcommands.Add(ActorCommand.Create());
         root.Subcommands.Add(VerifyCommand.Create());
         root.Subcommands.Add(MembersCommand.Create());
         root.Subcommands.Add(EventCommand.Create());

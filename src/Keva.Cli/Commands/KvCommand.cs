@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.CommandLine.Parsing;
 using System.Globalization;
 using System.Text;
 using System.Text.Unicode;
@@ -7,7 +8,7 @@ using Keva.Client.Requests;
 
 namespace Keva.Cli.Commands;
 
-/// <summary><c>keva kv get|set|delete|list|touch|watch</c>: reads and changes keys of a running cluster.</summary>
+/// <summary><c>keva kv get|set|incr|delete|list|touch|watch</c>: reads and changes keys of a running cluster.</summary>
 internal static class KvCommand
 {
     private const string GetDescription = """
@@ -28,6 +29,16 @@ internal static class KvCommand
           date | keva kv set time -
           keva kv set leader me --create
           keva kv set session/42 ann --ttl 30m
+        """;
+
+    private const string IncrementDescription = """
+        Adds to a counter atomically, and prints the new value. A counter is a 64-bit integer in decimal digits, and a missing key counts
+        as 0. The first increment in a cluster also runs 'keva cluster upgrade'.
+
+        Example:
+          keva kv incr visits
+          keva kv incr stock -5
+          keva kv incr calls/ann --ttl 1m
         """;
 
     private const string TouchDescription = """
@@ -55,6 +66,7 @@ internal static class KvCommand
         node.AddTo(command);
         command.Subcommands.Add(CreateGet(node, input));
         command.Subcommands.Add(CreateSet(node, input));
+        command.Subcommands.Add(CreateIncrement(node));
         command.Subcommands.Add(CreateDelete(node));
         command.Subcommands.Add(KvListCommand.Create(node));
         command.Subcommands.Add(CreateTouch(node));
@@ -113,9 +125,12 @@ internal static class KvCommand
             Description = "the key expires this long after its last write, such as 30s (default: never)",
         };
         var set = new Command("set", SetDescription) { key, value, ifRevision, create, ttl };
+
+        // Validators must not read values: GetValue throws if a value is missing or malformed.
         set.Validators.Add(result =>
         {
-            if (result.GetValue(create) && result.GetValue(ifRevision) is not null)
+            var creates = result.GetResult(create) is { Implicit: false } given && !given.Tokens.Any(IsFalse);
+            if (creates && result.GetResult(ifRevision) is not null)
             {
                 result.AddError("--create and --if-revision exclude each other");
             }
@@ -130,6 +145,41 @@ internal static class KvCommand
             return await WriteAsync(connection, request, parsed.GetValue(key)!, output, cancellation);
         }));
         return set;
+    }
+
+    private static Command CreateIncrement(NodeOptions node)
+    {
+        var key = KeyArgument();
+        var amount = new Argument<long>("amount")
+        {
+            Description = "what to add; may be negative (default: 1)",
+            DefaultValueFactory = _ => 1,
+        };
+        var ttl = new Option<string?>("--ttl")
+        {
+            HelpName = "time",
+            Description = "if this command creates the key, the key expires after this time, such as 30s",
+        };
+        var increment = new Command("incr", IncrementDescription) { key, amount, ttl };
+        increment.SetAction((parsed, cancellation) => node.RunAsync(parsed, async (connection, output) =>
+        {
+            var step = new CommandMessage("incr", parsed.GetValue(key)!)
+            {
+                Val = Encoding.ASCII.GetBytes(parsed.GetValue(amount).ToString(CultureInfo.InvariantCulture)),
+                Ttl = parsed.GetValue(ttl),
+            };
+            var request = new NodeRequest("write", HttpMethod.Post, "/v1/storage/txn")
+            {
+                Body = KevaJson.Write(new TransactionMessage([], [step], []), KevaJson.Default.TransactionMessage),
+                IsJson = true,
+            };
+            var answer = await connection.Requester.AskAsync(request, cancellation);
+            var result = KevaJson.Read(answer.Body.Span, KevaJson.Default.TransactedMessage);
+            var value = result.Results is [{ Val: { } digits }] ? Encoding.ASCII.GetString(digits) : throw KevaJson.NotReadable(null);
+            output.Show(new { key = step.Key, value, revision = result.Revision }, value);
+            return ExitCode.Ok;
+        }));
+        return increment;
     }
 
     private static Command CreateTouch(NodeOptions node)
@@ -155,10 +205,10 @@ internal static class KvCommand
         var delete = new Command("delete", DeleteDescription) { key, ifRevision, prefix };
         delete.Validators.Add(result =>
         {
-            if (result.GetValue(key) is null == result.GetValue(prefix) is null
-                || (result.GetValue(prefix) is not null && result.GetValue(ifRevision) is not null))
+            var hasPrefix = result.GetResult(prefix) is not null;
+            if (result.GetResult(key) is { Tokens.Count: > 0 } == hasPrefix || (hasPrefix && result.GetResult(ifRevision) is not null))
             {
-                result.AddError("name a key, or give --prefix alone");
+                result.AddError("name a key, as in 'kv delete tmp/a', or give --prefix alone, as in 'kv delete --prefix tmp/'");
             }
         });
         delete.SetAction((parsed, cancellation) => node.RunAsync(parsed, async (connection, output) =>
@@ -178,6 +228,8 @@ internal static class KvCommand
         }));
         return delete;
     }
+
+    private static bool IsFalse(Token token) => bool.TryParse(token.Value, out var value) && !value;
 
     private static Argument<string> KeyArgument() => new("key") { Description = "the key, without any escaping" };
 

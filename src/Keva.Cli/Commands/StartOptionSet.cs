@@ -1,5 +1,6 @@
 using System.Collections;
 using System.CommandLine;
+using Keva.Cli.Hosting;
 using Keva.Node.Configuration;
 
 namespace Keva.Cli.Commands;
@@ -36,8 +37,13 @@ internal sealed class StartOptionSet
     {
         HelpName = "host:port",
         Description =
-            "join a cluster through one of its nodes, given by that node's --keva-address; "
-            + "for several addresses, use commas or repeat the option",
+            "the --keva-address of nodes through which to find the cluster, separated by commas; the default port is 3700. "
+            + "With this option, the node can derive its own addresses and its name",
+    };
+    private readonly Option<int?> expect = new("--expect")
+    {
+        HelpName = "n",
+        Description = "with --join: if no cluster exists yet, form one as soon as this many nodes have found each other",
     };
     private readonly Option<string[]> hocon = new("--hocon")
     {
@@ -52,13 +58,28 @@ internal sealed class StartOptionSet
 
     public void AddTo(Command command)
     {
-        foreach (var option in new Option[] { configFile, identity, directory, kevaAddress, userAddress, join, hocon, set })
+        foreach (var option in new Option[] { configFile, identity, directory, kevaAddress, userAddress, join, expect, hocon, set })
         {
             command.Options.Add(option);
         }
     }
 
-    public StartOptions Read(ParseResult parsed) => new()
+    /// <exception cref="InputException">The options contradict each other, or the node's address is not clear.</exception>
+    public StartOptions Read(ParseResult parsed) => SeedList.Complete(ReadGiven(parsed), parsed.GetValue(expect), new LocalNetwork());
+
+    /// <summary>Loads the settings. If there are problems, prints all of them and returns null.</summary>
+    public NodeSettings? Load(ParseResult parsed)
+    {
+        var result = SettingsLoader.Load(Read(parsed));
+        foreach (var problem in result.Problems)
+        {
+            Terminal.Error(problem.ToString());
+        }
+
+        return result.Settings;
+    }
+
+    private StartOptions ReadGiven(ParseResult parsed) => new()
     {
         ConfigFile = parsed.GetValue(configFile),
         NodeIdentity = parsed.GetValue(identity),
@@ -72,16 +93,4 @@ internal sealed class StartOptionSet
             .Cast<DictionaryEntry>()
             .ToDictionary(entry => (string)entry.Key, entry => (string?)entry.Value ?? "", StringComparer.Ordinal),
     };
-
-    /// <summary>Loads the settings. If there are problems, prints all of them and returns null.</summary>
-    public NodeSettings? Load(ParseResult parsed)
-    {
-        var result = SettingsLoader.Load(Read(parsed));
-        foreach (var problem in result.Problems)
-        {
-            Terminal.Error(problem.ToString());
-        }
-
-        return result.Settings;
-    }
 }

@@ -121,7 +121,7 @@ public sealed class ClusterSearch(string clusterName, string self, int expected,
             Obstacle = others == 0
                 ? NobodyFound
                 : $"no node that was found is in a cluster ({others} others); start a member of the cluster, or, to begin a new cluster, "
-                    + "set membership.bootstrap-expect on all nodes";
+                    + "start all nodes with --expect and their number (the setting membership.bootstrap-expect)";
         }
     }
 }

@@ -16,6 +16,7 @@ public sealed partial class OperatorPageTests(ITestOutputHelper output)
     /// <summary>Sections whose commands do not run here, and why.</summary>
     private static readonly Dictionary<string, string> RunElsewhere = new(StringComparer.Ordinal)
     {
+        ["From a seed list"] = "the command needs three machines; SeedListTests and FormingTests cover it",
         ["TLS for a running cluster"] = UnderLoad,
         ["Tokens for a running cluster"] = UnderLoad,
     };

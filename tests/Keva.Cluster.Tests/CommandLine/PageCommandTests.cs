@@ -35,7 +35,7 @@ public sealed class PageCommandTests
     {
         var program = KevaCommands.Create();
         var words = ShellWords.Part(line).Words.Skip(1).ToArray();
-        return program.Parse(LeadingOptions.PutBehindCommand(program, words), CommandRunner.Parsing).Errors
+        return CommandRunner.Parse(program, words).Errors
             .Where(error => !error.Message.Contains("equired", StringComparison.Ordinal))
             .Select(error => $"{line}: {error.Message}");
     }

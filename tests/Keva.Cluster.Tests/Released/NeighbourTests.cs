@@ -15,8 +15,7 @@ public sealed class NeighbourTests(ITestOutputHelper output)
     private static readonly string[] FrequentCheckpoints = ["journal.checkpoint-interval=1s"];
 
     /// <summary>
-    /// Both releases have the same command version. If a release raises that version, rollback is impossible after the last node is
-    /// upgraded (docs/UPGRADES.md). This test then has to roll back one node earlier.
+    /// Nobody uses a new command, so the command version stays. An increment that the cluster refuses must not raise the version later.
     /// </summary>
     [FactIfCommit(Neighbour)]
     public async Task A_cluster_is_upgraded_node_by_node_under_load_and_brought_back_in_the_same_way()
@@ -31,6 +30,11 @@ public sealed class NeighbourTests(ITestOutputHelper output)
             {
                 await ChangeProgramAsync(node, program);
                 await nodes.WaitForActorClusterAsync();
+                if (program is null && node == nodes[1])
+                {
+                    Assert.Contains(nodes[2].Name, (await node.OperateAsync("kv", "incr", "n")).Errors, StringComparison.Ordinal);
+                }
+
                 Assert.Equal(
                     0,
                     (await node.OperateAsync("kv", "set", $"by-{node.Name}-{program is null}", "1", "--create", "--ttl", "1h")).ExitCode);

@@ -50,6 +50,18 @@ internal sealed class ClusterClient(NodeConnection node)
         return cluster.Members is null || cluster.Members.Any(member => member.Name is null) ? throw KevaJson.NotReadable(null) : cluster;
     }
 
+    /// <summary>Turns a member's address into its name. Returns any other text unchanged, so that the node can refuse it.</summary>
+    public async Task<string> NameOfAsync(string member, CancellationToken cancellation)
+    {
+        // A name never contains a colon.
+        var address = MemberNames.HostAndPortOf(member);
+        return !address.Contains(':', StringComparison.Ordinal)
+            ? member
+            : (await GetAsync(cancellation)).Members.FirstOrDefault(one => Is(one.KevaAddress) || Is(one.HttpAddress))?.Name ?? member;
+
+        bool Is(string other) => string.Equals(other, address, StringComparison.OrdinalIgnoreCase);
+    }
+
     /// <summary>Returns the problems that the node has noticed.</summary>
     public async Task<IReadOnlyList<WarningModel>> GetWarningsAsync(CancellationToken cancellation) =>
         (await node.GetAsync<WarningsModel>("/v1/warnings", cancellation)).Warnings ?? [];

@@ -17,6 +17,7 @@ internal static class ClusterCommand
             command.Subcommands.Add(change);
         }
 
+        command.Subcommands.Add(ClusterUpgradeCommand.Create());
         command.Subcommands.Add(ClusterRecoverCommand.Create());
         return command;
     }

@@ -27,7 +27,7 @@ internal static class ClusterJoinCommand
             parsed,
             async (connection, output) =>
             {
-                var where = parsed.GetValue(address)!;
+                var where = MemberNames.HostAndPortOf(parsed.GetValue(address)!);
                 var joined = await connection.PostAsync<JoinModel>("/v1/cluster/join", new { address = where }, cancellation);
                 output.Show(
                     new { address = where, contacted = joined.Contacted },

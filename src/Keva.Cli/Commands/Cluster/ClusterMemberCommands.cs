@@ -88,7 +88,7 @@ internal static class ClusterMemberCommands
         var (member, yes) = (Member(), Yes());
         return Change("remove", RemoveDescription, [member, yes], async (parsed, client, output, cancellation) =>
         {
-            var who = parsed.GetValue(member)!;
+            var who = await client.NameOfAsync(parsed.GetValue(member)!, cancellation);
             await client.RemoveAsync("remove", new { member = who, force = parsed.GetValue(yes) }, cancellation);
             output.Done("removed", $"{who} is no longer a member", who);
             return ExitCode.Ok;
@@ -100,7 +100,7 @@ internal static class ClusterMemberCommands
         var (member, yes, force) = (Member(), Yes(), Force());
         return Change("down", DownDescription, [member, yes, force], async (parsed, client, output, cancellation) =>
         {
-            var who = parsed.GetValue(member)!;
+            var who = await client.NameOfAsync(parsed.GetValue(member)!, cancellation);
             var atStake = await client.DownAsync(who, parsed.GetValue(yes), parsed.GetValue(force), cancellation);
             ShowRemoved(output, $"{who} is no longer a member", [who], atStake);
             return ExitCode.Ok;
@@ -167,7 +167,8 @@ internal static class ClusterMemberCommands
             var after = await AwaitLeaderAsync(client, before, parsed.GetValue(member), cancellation);
             if (after is null)
             {
-                Terminal.Error($"leadership did not move within {TransferPatience.TotalSeconds} s; {before ?? "nobody"} leads");
+                var leader = (await client.GetAsync(cancellation)).Leader ?? "nobody";
+                Terminal.Error($"the transfer did not succeed within {TransferPatience.TotalSeconds} s; {leader} leads");
                 return ExitCode.Failure;
             }
 
@@ -229,7 +230,7 @@ internal static class ClusterMemberCommands
 
     private static Argument<string> Member()
     {
-        var member = new Argument<string>("member") { Description = "the member's name" };
+        var member = new Argument<string>("member") { Description = "the member's name, or one of its addresses as host:port" };
         member.CompletionSources.Add(MemberNames.Known);
         return member;
     }

@@ -57,7 +57,7 @@ internal sealed class ShellHistory
         }
 
         var words = parsed.Words is ["keva", ..] ? parsed.Words.Skip(1).ToList() : parsed.Words;
-        var result = root.Parse(words, CommandRunner.Parsing);
+        var result = CommandRunner.Parse(root, words);
         var path = HelpText.PathOf(result.CommandResult.Command);
         return path switch
         {
@@ -66,7 +66,7 @@ internal sealed class ShellHistory
                 ? $"kv set {ShellWords.Quote(token.Value)} "
                 : null,
             "keva keys" => "keys ",
-            "keva" => null,
+            "keva" or "keva kv" => null,
             _ => line,
         };
     }

@@ -96,7 +96,6 @@ internal sealed class ShellSession(RootCommand root)
         {
             [] => (ExitCode.Ok, IsOver: false),
             ["exit" or "quit"] => (ExitCode.Ok, IsOver: true),
-            ["help", .. string[] topic] => (await CommandRunner.RunAsync(root, [.. topic, "--help"], cancellation), IsOver: false),
             _ => (await CommandRunner.RunAsync(root, words, cancellation), IsOver: false),
         };
     }

@@ -1,0 +1,34 @@
+using System.CommandLine;
+using System.Globalization;
+
+namespace Keva.Cli.Commands.Cluster;
+
+/// <summary><c>keva cluster upgrade</c>: raises the command version in advance.</summary>
+internal static class ClusterUpgradeCommand
+{
+    private const string Description = """
+        Enables all features of this release, such as counters. The command raises the command version, which is the format of the Raft
+        log. Afterwards, no node can go back to an older release. All members must be running.
+
+        Without this command, the first use of such a feature raises the version, and fails if a member is down at that moment.
+
+        Example:
+          keva cluster upgrade
+        """;
+
+    public static Command Create()
+    {
+        var node = new NodeOptions();
+        var command = new Command("upgrade", Description);
+        node.AddTo(command);
+        command.SetAction((parsed, cancellation) => node.RunAsync(parsed, async (connection, output) =>
+        {
+            var upgraded = await connection.AskAsync<UpgradeModel>(HttpMethod.Post, "/v1/cluster/upgrade", cancellation);
+            output.Show(upgraded, string.Create(CultureInfo.InvariantCulture, $"the command version is {upgraded.CommandVersion}"));
+            return ExitCode.Ok;
+        }));
+        return command;
+    }
+
+    private sealed record UpgradeModel(int CommandVersion);
+}

@@ -1,0 +1,45 @@
+using System.Net;
+using System.Net.NetworkInformation;
+using System.Net.Sockets;
+
+namespace Keva.Cli.Hosting;
+
+/// <summary>Asks the operating system about this machine's addresses and routes.</summary>
+internal sealed class LocalNetwork : ILocalNetwork
+{
+    private const int AnyPort = 9;
+
+    public bool IsThisMachine(string host) => AddressesOf(host).Any(address => IPAddress.IsLoopback(address)
+        || NetworkInterface.GetAllNetworkInterfaces()
+            .Any(adapter => adapter.GetIPProperties().UnicastAddresses.Any(own => own.Address.Equals(address))));
+
+    public IPAddress? AddressTowards(string host) => AddressesOf(host).Select(AddressTowards).FirstOrDefault(own => own is not null);
+
+    private static IPAddress? AddressTowards(IPAddress remote)
+    {
+        try
+        {
+            // Connecting a UDP socket chooses the route, and sends nothing.
+            using var socket = new Socket(remote.AddressFamily, SocketType.Dgram, ProtocolType.Udp);
+            socket.Connect(remote, AnyPort);
+            return ((IPEndPoint)socket.LocalEndPoint!).Address;
+        }
+        catch (SocketException)
+        {
+            return null;
+        }
+    }
+
+    private static IPAddress[] AddressesOf(string host)
+    {
+        try
+        {
+            return Dns.GetHostAddresses(host);
+        }
+        catch (Exception exception) when (exception is SocketException or ArgumentException)
+        {
+            // The name of a machine that has not started yet may not resolve.
+            return [];
+        }
+    }
+}

@@ -1,0 +1,91 @@
+using System.Globalization;
+using System.Net;
+using Keva.Node.Configuration;
+
+namespace Keva.Cli.Hosting;
+
+/// <summary>What <see cref="SeedList"/> must know about this machine's network.</summary>
+internal interface ILocalNetwork
+{
+    /// <summary>Whether the host is a name or an address of this machine.</summary>
+    bool IsThisMachine(string host);
+
+    /// <summary>The address from which this machine would connect to the host; null if there is no route.</summary>
+    IPAddress? AddressTowards(string host);
+}
+
+/// <summary>
+/// Derives a node's addresses and name from <c>--join</c>, so that all machines can start their node with the same command line.
+/// </summary>
+internal static class SeedList
+{
+    private const int PeerPort = 3700;
+    private const int UserPortOffset = 100;
+    private const int MaxNameLength = 64;
+
+    /// <summary>Fills in what the options leave out. Invalid values stay as they are, because the settings loader reports them.</summary>
+    /// <param name="options">The options as the user gave them.</param>
+    /// <param name="expected">The value of <c>--expect</c>; null if it was not given.</param>
+    /// <param name="network">This machine's network.</param>
+    /// <exception cref="InputException">The options contradict each other, or this node's address is not clear.</exception>
+    public static StartOptions Complete(StartOptions options, int? expected, ILocalNetwork network)
+    {
+        string[] seeds = [.. options.Join.SelectMany(list => list.Split(',')).Select(WithPort)];
+        options = options with { Join = seeds, Set = [.. SettingOf(expected, seeds), .. options.Set] };
+        HostAndPort[] valid = [.. seeds.Select(Parse).OfType<HostAndPort>().Distinct()];
+        if (seeds.Length == 0 || options.ConfigFile is not null || seeds.Any(seed => Parse(seed) is null))
+        {
+            return options;
+        }
+
+        var own = options.KevaAddress is { } given ? Parse(WithPort(given)) : FindOwn(valid, network);
+        return own is null ? options : options with
+        {
+            KevaAddress = own.ToString(),
+            UserAddress = options.UserAddress ?? (own with { Port = own.Port + UserPortOffset }).ToString(),
+            NodeIdentity = options.NodeIdentity ?? NameOf(own),
+        };
+    }
+
+    private static HostAndPort? Parse(string address) => HostAndPort.TryParse(address, out var parsed, out _) ? parsed : null;
+
+    private static string WithPort(string address) =>
+        Parse(address) is null && Parse(string.Create(CultureInfo.InvariantCulture, $"{address}:{PeerPort}")) is { } whole
+            ? whole.ToString()
+            : address;
+
+    private static string[] SettingOf(int? expected, string[] seeds)
+    {
+        var listed = seeds.Distinct(StringComparer.OrdinalIgnoreCase).Count();
+        return expected switch
+        {
+            null => [],
+            _ when listed == 0 => throw new InputException("--expect needs --join with the addresses of the nodes, as in --join a,b,c"),
+            < 1 or > 9 => throw new InputException("--expect is a number from 1 to 9"),
+            _ when expected <= listed / 2 => throw new InputException(
+                "--expect must be more than half of the nodes in --join; otherwise these nodes could form two clusters"),
+            _ => [string.Create(CultureInfo.InvariantCulture, $"membership.bootstrap-expect={expected}")],
+        };
+    }
+
+    private static HostAndPort FindOwn(HostAndPort[] seeds, ILocalNetwork network) =>
+        seeds.Where(seed => network.IsThisMachine(seed.Host)).ToArray() switch
+        {
+            [var own] when seeds.Length > 1 => own,
+            [] when seeds.Select(seed => network.AddressTowards(seed.Host)).FirstOrDefault(own => own is not null) is { } own =>
+                new HostAndPort(own.ToString(), PeerPort),
+            [] => throw new InputException(
+                "no host in --join can be reached from here, so this node's address is not known; give it with --keva-address HOST:PORT"),
+            var local => throw new InputException(
+                $"--join names this machine ({string.Join(", ", local.AsEnumerable())}), so this node's address is not clear; "
+                + "give it with --keva-address HOST:PORT"),
+        };
+
+    // Addresses are unique in a cluster, but the names of machines often are not.
+    private static string NameOf(HostAndPort address)
+    {
+        var port = address.Port == PeerPort ? "" : string.Create(CultureInfo.InvariantCulture, $"-{address.Port}");
+        var host = address.Host.Contains(':', StringComparison.Ordinal) ? "ip-" + address.Host.Replace(':', '-') : address.Host;
+        return host[..Math.Min(host.Length, MaxNameLength - port.Length)] + port;
+    }
+}

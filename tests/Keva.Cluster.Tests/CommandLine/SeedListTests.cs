@@ -1,0 +1,56 @@
+using System.Net;
+using Keva.Cli;
+using Keva.Cli.Hosting;
+using Keva.Node.Configuration;
+
+namespace Keva.Cluster.Tests.CommandLine;
+
+[Trait(Tier.Name, Tier.Quick)]
+public sealed class SeedListTests
+{
+    [Theory]
+    [InlineData("a,b,c", "b", "b b:3700 b:3800")]
+    [InlineData("a:4000,b:4000,c:4000", "c", "c-4000 c:4000 c:4100")]
+    [InlineData("[fd00::1],[fd00::2],[fd00::3]", "fd00::2", "ip-fd00--2 [fd00::2]:3700 [fd00::2]:3800")]
+    [InlineData("a,b,c", "d", "10.0.0.4 10.0.0.4:3700 10.0.0.4:3800")]
+    public void The_same_options_give_each_machine_a_node_of_its_own(string join, string machine, string node)
+    {
+        var settings = SettingsLoader.Load(SeedList.Complete(new StartOptions { Join = [join] }, 3, new Machine(machine))).Settings!;
+
+        Assert.Equal(node, $"{settings.Identity} {settings.PeerEndpoint} {settings.HttpEndpoint}");
+        Assert.Equal((3, 3), (settings.JoinAddresses.Length, settings.Membership.BootstrapExpect));
+    }
+
+    [Fact]
+    public void Options_that_the_user_gives_stay_as_they_are()
+    {
+        var given = new StartOptions { Join = ["a:1"], NodeIdentity = "x", KevaAddress = "b:2", UserAddress = "b:3" };
+
+        var options = SeedList.Complete(given, expected: null, new Machine("a"));
+
+        Assert.Equal(("x", "b:2", "b:3"), (options.NodeIdentity, options.KevaAddress, options.UserAddress));
+    }
+
+    [Theory]
+    [InlineData("", 3, "--expect needs --join")]
+    [InlineData("a,b,c", 0, "from 1 to 9")]
+    [InlineData("a,b,c,d", 2, "two clusters")]
+    [InlineData("a:1,a:2,b:1", 3, "--keva-address")]
+    [InlineData("a", null, "--keva-address")]
+    [InlineData("unknown", null, "--keva-address")]
+    public void What_is_unclear_or_unsafe_is_refused(string join, int? expected, string problem)
+    {
+        var options = new StartOptions { Join = join.Length == 0 ? [] : [join] };
+
+        var refusal = Assert.Throws<InputException>(() => SeedList.Complete(options, expected, new Machine("a")));
+
+        Assert.Contains(problem, refusal.Message, StringComparison.Ordinal);
+    }
+
+    private sealed class Machine(string name) : ILocalNetwork
+    {
+        public bool IsThisMachine(string host) => host == name;
+
+        public IPAddress? AddressTowards(string host) => host == "unknown" ? null : IPAddress.Parse("10.0.0.4");
+    }
+}

@@ -90,6 +90,29 @@ public sealed class DashboardTests(ITestOutputHelper output)
     }
 
     [FactIfProgram(BrowserPage.Program)]
+    public async Task The_tables_fit_on_every_screen_and_a_browser_that_reaches_only_one_node_is_told_so()
+    {
+        const string Overflowing = "[...document.querySelectorAll('#overview .panel, html')]"
+            + ".filter(part => part.scrollWidth > part.clientWidth + 1).map(part => part.className || 'page').join()";
+        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: FaultScenario.CalmElections);
+        await cluster.CreateSpacesAsync("cache/", "orders/");
+        await cluster["host3"].KillAsync();
+        await using var page = await BrowserPage.StartAsync(width: 1280, height: 860, isPhone: false);
+        await page.BlockAsync(cluster["host2"].Url);
+        await page.GoToAsync(cluster["host1"].Url);
+
+        await page.WaitForTextAsync("#headline", "host3 does not answer");
+        await page.WaitForTextAsync("#problems", "This browser cannot reach host2");
+        await page.WaitForTextAsync("#spaces", "orders/");
+        foreach (var width in new[] { 1280, 1366, 1100, 390 })
+        {
+            await page.ResizeAsync(width, 860);
+            await page.SaveScreenshotAsync(Path.Combine(Screenshots, FormattableString.Invariant($"troubled-{width}.png")));
+            Assert.Equal((width, ""), (width, (await page.EvaluateAsync(Overflowing)).GetString()));
+        }
+    }
+
+    [FactIfProgram(BrowserPage.Program)]
     public async Task A_chosen_value_comes_into_view_on_every_screen_and_so_does_the_list_again()
     {
         const int Keys = 40;

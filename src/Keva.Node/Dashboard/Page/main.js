@@ -17,6 +17,7 @@ import { verdictOf } from './verdict.js';
 const allowed = document.querySelector('meta[name=keva-members]').content.split(' ').filter((origin) => origin !== '');
 const connections = new Connections(location.origin, allowed, onPicture);
 const ring = new Ring(byId('ring'));
+const unreachedSince = new Map();
 const history = new History();
 const events = new Events(byId('events'));
 const traffic = new Chart(byId('traffic'), [
@@ -57,7 +58,7 @@ function draw() {
   const cluster = clusterOf(pictures, primary.picture);
   setAttribute(byId('overview'), 'data-stale', null);
   noteLeader(cluster);
-  const verdict = verdictOf(cluster, leaderlessSince === null ? 0 : performance.now() - leaderlessSince);
+  const verdict = verdictOf(cluster, leaderlessSince === null ? 0 : performance.now() - leaderlessSince, unreachedOf(cluster));
   showVerdict(verdict);
   showFigures(cluster);
   setText(byId('cluster-name'), `cluster ${cluster.name}`);
@@ -87,6 +88,17 @@ function noteOnFailures({ failureRate }) {
 
 function noteOnMedian(median) {
   return median === null ? null : { text: `median ${milliseconds(median)}`, level: null };
+}
+
+// Connecting to a member takes a moment, and the leader needs a moment to notice that a member has failed.
+function unreachedOf(cluster) {
+  const patience = 5000;
+  const now = performance.now();
+  return cluster.members.filter((member) => {
+    const isUnreached = member.isUp && member.own === null;
+    unreachedSince.set(member.id, isUnreached ? unreachedSince.get(member.id) ?? now : null);
+    return isUnreached && now - unreachedSince.get(member.id) > patience;
+  }).map((member) => member.name);
 }
 
 function noteLeader(cluster) {

@@ -11,10 +11,19 @@ const seriousWarnings = new Set(['disk_full', 'store_full']);
 /**
  * @param cluster the result of clusterOf
  * @param leaderlessMs for how long there has been no leader
+ * @param unreached the names of the running members that have not answered this page for a while
  * @returns level (good, look or bad), headline, advice, and problems: each with level, text and hint
  */
-export function verdictOf(cluster, leaderlessMs) {
+export function verdictOf(cluster, leaderlessMs, unreached) {
   const problems = [...problemsOfCluster(cluster), ...cluster.members.flatMap((member) => problemsOfMember(member, cluster))];
+  if (unreached.length > 0) {
+    problems.push({
+      level: 'look',
+      text: `This browser cannot reach ${list(unreached)}`,
+      hint: 'The page lacks the requests, disks and warnings of such a member. That is normal behind a proxy or a forwarded port.',
+    });
+  }
+
   const words = wordsFor(cluster, leaderlessMs, problems);
   return { ...words, level: worst([words.level, ...problems.map((problem) => problem.level)]), problems };
 }

@@ -75,6 +75,9 @@ internal sealed class BrowserPage : IAsyncDisposable
             await route.ContinueAsync();
         });
 
+    /// <summary>Makes all requests to this origin fail.</summary>
+    public Task BlockAsync(string origin) => page.RouteAsync(origin + "/**", route => route.AbortAsync());
+
     public Task ResizeAsync(int width, int height) => page.SetViewportSizeAsync(width, height);
 
     /// <summary>Emulates the system's preferred colour scheme.</summary>

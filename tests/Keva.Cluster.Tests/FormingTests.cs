@@ -59,7 +59,7 @@ public sealed class FormingTests(ITestOutputHelper output)
         await PrintsAsync(fourth, "Ready after");
 
         var shown = await KevaProcess.RunAsync(AddressAt(first + 103), "cluster", "show");
-        Assert.All(Enumerable.Range(first, 4), port => Assert.Contains($"127.0.0.1-{port}", shown.Output, StringComparison.Ordinal));
+        Assert.All(Enumerable.Range(first, 4), port => Assert.Contains(AddressAt(port), shown.Output, StringComparison.Ordinal));
     }
 
     [Fact]

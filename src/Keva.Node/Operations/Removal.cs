@@ -123,13 +123,13 @@ internal sealed class Removal(RemoveMember request, TimeSpan began)
     private static bool MayComeToNeed(SpaceHealth judged, SpaceTable table, MemberView member)
     {
         // A replica reports new voters as soon as they are in its log. Until the table confirms them, a crash may bring the old ones back.
-        var mayReturn = judged is { HasMajority: true, Planned: null }
-            && table.All.Any(space => space.Group == judged.Group && !space.IsSettled && SpaceMembers.Known(space).IsVoter(member.Id));
+        var known = table.All.FirstOrDefault(space => space.Group == judged.Group && SpaceMembers.Known(space).IsVoter(member.Id));
+        var mayReturn = known is not null && (judged.IsOutdated || (!known.IsSettled && judged is { HasMajority: true, Planned: null }));
 
         // A leader may still follow an order that the table has undone. So only a current report shows that a running node gets no vote.
-        var mayGetVote = member.Status != MemberStatus.Failed && judged.HasMajority != false
-            && (judged.HasMajority is null || judged.IsOutdated || judged.Replicas.Members.Any(one => one.Id == member.Id && !one.IsVoter));
-        return mayReturn || mayGetVote;
+        var mayGetVote = judged.IsOutdated || judged.HasMajority is null
+            || (judged.HasMajority == true && judged.Replicas.Members.Any(one => one.Id == member.Id && !one.IsVoter));
+        return mayReturn || (mayGetVote && member.Status != MemberStatus.Failed);
     }
 
     private KevaFailure? WhyUp(MemberView member) => request.OnlyIfFailed && (member.Status == MemberStatus.Up || member.IsSuspected)

@@ -23,13 +23,16 @@ internal sealed class JudgedCluster(int nodes)
     /// <summary>The spaces about which no replica has reported.</summary>
     public HashSet<string> Unheard { get; } = [];
 
+    /// <summary>The spaces whose last report is older than their record in the table, each with that report.</summary>
+    public Dictionary<string, SpaceStatus> Outdated { get; } = [];
+
     public SpaceTable Table => main.Machine.Spaces;
 
     public ClusterView View => new(
         "keva", null, Id(Up), $"host{Up}", Id(Up), new Term(1), 0, 0, true, null, false, [.. members.Select(ViewOf)])
     {
         Health = new ClusterHealth([.. members.Select(number => HealthOf(number))], [], hasLeader: true),
-        SpaceJudge = view => [.. Table.All.Select(space => SpaceJudge.Judge(space, Table.SeedOf(space), ReportOf(space), view))],
+        SpaceJudge = view => [.. Table.All.Select(space => Judge(space, view))],
     };
 
     private int Up => members.First(number => !Down.Contains(number));
@@ -78,6 +81,11 @@ internal sealed class JudgedCluster(int nodes)
     private static int[] VotersOf(Space space) => [.. SpaceMembers.Known(space).Voters.Select(id => (int)id.Value)];
 
     private static bool IsMajority(int[] voters, HashSet<int> down) => voters.Except(down).Count() > voters.Length / 2;
+
+    private SpaceHealth Judge(Space space, ClusterView view) =>
+        Outdated.TryGetValue(Encoding.UTF8.GetString(space.Prefix.Span), out var old)
+            ? SpaceJudge.Judge(space, Table.SeedOf(space), old, view) with { IsOutdated = true }
+            : SpaceJudge.Judge(space, Table.SeedOf(space), ReportOf(space), view);
 
     private MemberHealth HealthOf(int number, bool isKnown = true) =>
         new(Id(number), $"host{number}", "", VotingPart.Voter, isKnown ? StandingOf(number) : MemberStanding.Unknown);

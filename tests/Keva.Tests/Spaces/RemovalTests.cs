@@ -81,6 +81,21 @@ public sealed class RemovalTests
         Assert.IsType<RemovalStep.Remove>(Run(cluster, request));
     }
 
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(false, true)]
+    [InlineData(true, false)]
+    [InlineData(true, true)]
+    public void An_outdated_report_never_shows_that_a_space_can_spare_one_of_its_voters(bool hadMajority, bool hasFailed)
+    {
+        var earlier = new JudgedCluster(5).With("a/", hadMajority ? 3 : 5, 2).Without(5);
+        var cluster = new JudgedCluster(4).With("a/", 1, 2).Without(hasFailed ? [1] : []);
+        cluster.Apply(SpaceChanges.Move(cluster.Table.All[0], SpacePlacement.Configure(cluster.View, [Id(2), Id(3)])));
+        cluster.Outdated["a/"] = earlier.ReportOf(earlier.Table.All[0])!;
+
+        Assert.IsType<RemovalStep.Refuse>(Run(cluster, new RemoveMember("host1", OnlyIfFailed: hasFailed, Force: true)));
+    }
+
     [Fact]
     public void A_node_that_may_not_know_all_spaces_removes_nobody()
     {

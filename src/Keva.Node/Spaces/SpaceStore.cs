@@ -124,11 +124,15 @@ internal sealed class SpaceStore(
         var groups = Groups;
         if (groups.WhyNot(transaction) is { } refusal)
         {
-            return transaction.OnlyReads ? await ReadEachAsync(groups, transaction) : Refused(refusal);
+            // The keys may have been in one group when the client first sent this transaction.
+            return transaction.OnlyReads
+                ? await ReadEachAsync(groups, transaction)
+                : await FindDoneInGroupZeroAsync(transaction, routing) ?? Refused(refusal);
         }
 
         var space = groups.SpaceOf(transaction);
-        return await FindDoneBeforeAsync(space, transaction, routing)
+        var mayBeDone = space is not null && !transaction.IdempotencyKey.IsEmpty && numbered.Note(space);
+        return (mayBeDone ? await FindDoneInGroupZeroAsync(transaction, routing) : null)
             ?? (await StoreOfAsync(space) is { } store ? await store.TransactAsync(transaction, routing) : Refused(StillLoading));
     }
 
@@ -137,9 +141,9 @@ internal sealed class SpaceStore(
     /// returns null. Reading this node's own copy of group 0 is enough: this node has applied the log entry that created the space, so it
     /// also has all answers that group 0 stored earlier.
     /// </summary>
-    private async Task<WriteOutcome?> FindDoneBeforeAsync(Space? space, Transaction transaction, WriteRouting routing)
+    private async Task<WriteOutcome?> FindDoneInGroupZeroAsync(Transaction transaction, WriteRouting routing)
     {
-        if (space is null || transaction.IdempotencyKey.IsEmpty || !numbered.Note(space)
+        if (transaction.IdempotencyKey.IsEmpty
             || !(await cluster.GetAsync(SystemKeys.Answer(transaction.IdempotencyKey.Span), ReadConsistency.Stale)).Found)
         {
             return null;

@@ -121,6 +121,20 @@ public sealed class SpaceStoreTests
     }
 
     [Fact]
+    public async Task A_transaction_that_was_done_before_a_space_separated_its_keys_gets_its_first_answer()
+    {
+        var move = new Transaction([], [Set("done/1"), TransactionStep.Delete(Bytes("jobs/1"))], []) { IdempotencyKey = Bytes("client.1") };
+        var first = await store.TransactAsync(move);
+        await CreateAsync("jobs/");
+
+        var again = await store.TransactAsync(move);
+        var other = await store.TransactAsync(move with { IdempotencyKey = Bytes("client.2") });
+
+        Assert.Equal((null, first.Revision), (again.Error, again.Revision));
+        Assert.Equal(KevaError.BadRequest, other.Error?.Error);
+    }
+
+    [Fact]
     public async Task Answers_that_a_client_no_longer_needs_are_forgotten_in_the_spaces_that_keep_them()
     {
         var (cache, unused) = (await CreateAsync("cache/"), await CreateAsync("unused/"));

@@ -63,6 +63,28 @@ internal sealed class SpaceStore(
             + "To list the other keys, add --skip-unavailable (in HTTP: skip-unavailable=true).",
     };
 
+    /// <summary>
+    /// A watch from a revision that its group has not reached would stay silent until then. Such a revision comes from another group, or
+    /// from an earlier cluster at the same address. Usually this node's own copy has the revision, and the leader need not be asked.
+    /// </summary>
+    private static async Task<KevaFailure?> WhyNotReachedAsync(IKeyValueStore store, Space? space, long revision)
+    {
+        var key = space?.Prefix ?? SystemKeys.Spaces;
+        if (await store.GetAsync(key, ReadConsistency.Stale) is { Error: null } own && own.StoreRevision >= revision)
+        {
+            return null;
+        }
+
+        var latest = await store.GetAsync(key);
+        return latest.Error ?? (latest.StoreRevision >= revision ? null : new KevaFailure(
+            KevaError.Compacted,
+            $"These keys are at revision {latest.StoreRevision}, so revision {revision} is of another space or cluster; "
+            + "list the keys again, and watch from the revision of that list.")
+        {
+            Revision = latest.StoreRevision,
+        });
+    }
+
     private async Task<KeyWatch> WatchGroupAsync(ReadOnlyMemory<byte> prefix, long? since, CancellationToken cancellation)
     {
         // A revision marks a client's position in one Raft group only. Existing client releases resume a watch from a single revision. If a
@@ -79,6 +101,11 @@ internal sealed class SpaceStore(
         if (await StoreOfAsync(space) is not { } store)
         {
             return KeyWatch.Refused(StillLoading);
+        }
+
+        if (since > 0 && await WhyNotReachedAsync(store, space, since.Value) is { } future)
+        {
+            return KeyWatch.Refused(future);
         }
 
         var watch = await store.WatchAsync(prefix, since, cancellation);

@@ -209,6 +209,20 @@ public sealed class SpaceStoreTests
         Assert.NotNull(cluster["c"]);
     }
 
+    [Theory]
+    [InlineData("cache/")]
+    [InlineData("other/")]
+    public async Task A_watch_from_a_revision_that_its_group_has_not_reached_is_told_to_list_again(string prefix)
+    {
+        await CreateAsync("cache/");
+        var revision = (await store.SetAsync(Bytes(prefix + "a"), default)).Revision;
+
+        using var present = await store.WatchAsync(Bytes(prefix), revision);
+        using var future = await store.WatchAsync(Bytes(prefix), revision + 1);
+
+        Assert.Equal((null, KevaError.Compacted, revision), (present.Error, future.Error?.Error, future.Error?.Revision));
+    }
+
     [Fact]
     public async Task A_watch_follows_one_group()
     {

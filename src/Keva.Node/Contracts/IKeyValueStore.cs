@@ -26,4 +26,8 @@ public interface IKeyValueStore : IKeyValueService
     /// <param name="since">The last revision whose changes the caller knows; null to get only new changes.</param>
     /// <param name="cancellation">Cancels the wait for the subscription to begin.</param>
     Task<KeyWatch> WatchAsync(ReadOnlyMemory<byte> prefix, long? since = null, CancellationToken cancellation = default);
+
+    /// <summary>Watches one key. The watch may also report longer keys that begin with this key, but only within its Raft group.</summary>
+    internal Task<KeyWatch> WatchKeyAsync(ReadOnlyMemory<byte> key, long since, CancellationToken cancellation) =>
+        WatchAsync(key, since, cancellation);
 }

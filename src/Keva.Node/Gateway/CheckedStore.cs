@@ -37,6 +37,11 @@ internal sealed class CheckedStore(IKeyValueStore store, RequestRules rules) : I
             ? Task.FromResult(KeyWatch.Refused(failure))
             : store.WatchAsync(prefix, since, cancellation);
 
+    Task<KeyWatch> IKeyValueStore.WatchKeyAsync(ReadOnlyMemory<byte> key, long since, CancellationToken cancellation) =>
+        rules.CheckPrefix(key.Span) is { } failure
+            ? Task.FromResult(KeyWatch.Refused(failure))
+            : store.WatchKeyAsync(key, since, cancellation);
+
     private static Task<WriteOutcome> RefuseAsync(KevaFailure failure) => Task.FromResult(new WriteOutcome(failure, 0, false, default));
 
     private async Task<WriteOutcome> UpgradeAndTransactAsync(int version, Transaction transaction, WriteRouting routing) =>

@@ -55,6 +55,12 @@ internal sealed class SpaceStore(
             ? cluster.WatchAsync(prefix, since, cancellation)
             : RepeatAsync(() => WatchGroupAsync(prefix, since, cancellation), watch => watch.Error);
 
+    Task<KeyWatch> IKeyValueStore.WatchKeyAsync(ReadOnlyMemory<byte> key, long since, CancellationToken cancellation) => RepeatAsync(
+        async () => await StoreOfAsync(Groups.Find(key)) is { } store
+            ? await store.WatchAsync(key, since, cancellation)
+            : KeyWatch.Refused(StillLoading),
+        watch => watch.Error);
+
     private static WriteOutcome Refused(KevaFailure failure) => new(failure, 0, false, default);
 
     private static KevaFailure Needing(string space, KevaFailure failure) => failure with

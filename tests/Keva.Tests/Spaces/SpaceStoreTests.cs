@@ -223,6 +223,21 @@ public sealed class SpaceStoreTests
         Assert.Equal((null, KevaError.Compacted, revision), (present.Error, future.Error?.Error, future.Error?.Revision));
     }
 
+    [Theory]
+    [InlineData("leader")]
+    [InlineData("leaderboard/ann")]
+    public async Task A_key_can_be_waited_for_although_a_space_begins_with_its_name(string key)
+    {
+        await CreateAsync("leaderboard/");
+        IKeyValueStore served = new CheckedStore(store, new RequestRules(maxKeyBytes: 100, maxValueBytes: 100));
+
+        using var watch = await served.WatchKeyAsync(Bytes(key), (await served.GetAsync(Bytes(key))).StoreRevision, CancellationToken.None);
+        await served.SetAsync(Bytes(key), default);
+
+        Assert.True(watch.Changes.TryRead(out var next));
+        Assert.Equal(key, Text(Assert.Single(next.Changes).Record.Key));
+    }
+
     [Fact]
     public async Task A_watch_follows_one_group()
     {

@@ -26,7 +26,7 @@ internal sealed class KeyWaiter(IKeyValueStore store)
         patience.CancelAfter(wait);
         try
         {
-            using var watch = await store.WatchAsync(key, outcome.StoreRevision, patience.Token);
+            using var watch = await store.WatchKeyAsync(key, outcome.StoreRevision, patience.Token);
             if (watch.Error is { Error: not KevaError.Compacted } error)
             {
                 return outcome with { Error = error };

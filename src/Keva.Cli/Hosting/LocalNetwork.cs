@@ -13,6 +13,8 @@ internal sealed class LocalNetwork : ILocalNetwork
         || NetworkInterface.GetAllNetworkInterfaces()
             .Any(adapter => adapter.GetIPProperties().UnicastAddresses.Any(own => own.Address.Equals(address))));
 
+    public bool IsLoopback(string host) => AddressesOf(host) is [_, ..] addresses && addresses.All(IPAddress.IsLoopback);
+
     public IPAddress? AddressTowards(string host) => AddressesOf(host).Select(AddressTowards).FirstOrDefault(own => own is not null);
 
     private static IPAddress? AddressTowards(IPAddress remote)

@@ -10,6 +10,9 @@ internal interface ILocalNetwork
     /// <summary>Whether the host is a name or an address of this machine.</summary>
     bool IsThisMachine(string host);
 
+    /// <summary>Whether this machine resolves the host to loopback addresses only.</summary>
+    bool IsLoopback(string host);
+
     /// <summary>The address from which this machine would connect to the host; null if there is no route.</summary>
     IPAddress? AddressTowards(string host);
 }
@@ -39,10 +42,20 @@ internal static class SeedList
         }
 
         var own = options.KevaAddress is { } given ? Parse(WithPort(given)) : FindOwn(valid, network);
-        return own is null ? options : options with
+        if (own is null)
         {
-            KevaAddress = own.ToString(),
-            UserAddress = options.UserAddress ?? (own with { Port = own.Port + UserPortOffset }).ToString(),
+            return options;
+        }
+
+        // Debian maps the machine's own name to 127.0.1.1. If the node listened there, no other machine could reach it.
+        var reachable = options.KevaAddress is null && network.IsLoopback(own.Host)
+            && AddressTowards(valid.Where(seed => seed != own), network) is { } outer
+                ? own with { Host = outer }
+                : own;
+        return options with
+        {
+            KevaAddress = reachable.ToString(),
+            UserAddress = options.UserAddress ?? (reachable with { Port = own.Port + UserPortOffset }).ToString(),
             NodeIdentity = options.NodeIdentity ?? NameOf(own),
         };
     }
@@ -72,14 +85,16 @@ internal static class SeedList
         seeds.Where(seed => network.IsThisMachine(seed.Host)).ToArray() switch
         {
             [var own] when seeds.Length > 1 => own,
-            [] when seeds.Select(seed => network.AddressTowards(seed.Host)).FirstOrDefault(own => own is not null) is { } own =>
-                new HostAndPort(own.ToString(), PeerPort),
+            [] when AddressTowards(seeds, network) is { } own => new HostAndPort(own, PeerPort),
             [] => throw new InputException(
                 "no host in --join can be reached from here, so this node's address is not known; give it with --keva-address HOST:PORT"),
             var local => throw new InputException(
                 $"--join names this machine ({string.Join(", ", local.AsEnumerable())}), so this node's address is not clear; "
                 + "give it with --keva-address HOST:PORT"),
         };
+
+    private static string? AddressTowards(IEnumerable<HostAndPort> seeds, ILocalNetwork network) =>
+        seeds.Select(seed => network.AddressTowards(seed.Host)).FirstOrDefault(own => own is not null)?.ToString();
 
     // Addresses are unique in a cluster, but the names of machines often are not.
     private static string NameOf(HostAndPort address)

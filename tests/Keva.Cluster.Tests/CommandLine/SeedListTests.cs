@@ -12,6 +12,7 @@ public sealed class SeedListTests
     [InlineData("a,b,c", "b", "b b:3700 b:3800")]
     [InlineData("a:4000,b:4000,c:4000", "c", "c-4000 c:4000 c:4100")]
     [InlineData("[fd00::1],[fd00::2],[fd00::3]", "fd00::2", "ip-fd00--2 [fd00::2]:3700 [fd00::2]:3800")]
+    [InlineData("debian,b,c", "debian", "debian 10.0.0.4:3700 10.0.0.4:3800")]
     [InlineData("a,b,c", "d", "10.0.0.4 10.0.0.4:3700 10.0.0.4:3800")]
     public void The_same_options_give_each_machine_a_node_of_its_own(string join, string machine, string node)
     {
@@ -50,6 +51,8 @@ public sealed class SeedListTests
     private sealed class Machine(string name) : ILocalNetwork
     {
         public bool IsThisMachine(string host) => host == name;
+
+        public bool IsLoopback(string host) => host == "debian";
 
         public IPAddress? AddressTowards(string host) => host == "unknown" ? null : IPAddress.Parse("10.0.0.4");
     }

@@ -202,6 +202,20 @@ public sealed class KevaConfigurationTests : IAsyncLifetime
         Assert.Empty(warnings);
     }
 
+    [Theory]
+    [InlineData("Keva:Addresses")]
+    [InlineData("Keva:Addresses:0")]
+    public async Task The_settings_of_the_client_also_lead_to_the_nodes(string addresses)
+    {
+        await SetAsync("app/a", "1");
+        using var configuration = new ConfigurationManager();
+        configuration.AddInMemoryCollection([new("ConnectionStrings:keva", ""), new(addresses, Url), new("Keva:Token", "")]);
+
+        configuration.AddKeva("app/");
+
+        Assert.Equal("1", configuration["a"]);
+    }
+
     [Fact]
     public async Task Nodes_are_found_in_the_sources_before_and_those_are_left_as_they_are()
     {

@@ -39,6 +39,12 @@ internal static class CommandRunner
             Terminal.Error(exception.Message);
             return exception.ExitCode;
         }
+        catch (ArgumentException exception) when (parsed.Tokens.Any(token => token.Value.Length == 0))
+        {
+            // Many libraries refuse an empty text, and each command may pass one on.
+            Terminal.Error($"an argument is empty: {exception.Message}");
+            return ExitCode.Usage;
+        }
         catch (OutputException exception)
         {
             Terminal.Error(exception.Message);

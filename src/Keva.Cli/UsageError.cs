@@ -11,14 +11,33 @@ internal static class UsageError
         $"{problem} ('{PathOf(parsed.CommandResult)} --help' lists the commands and options)";
 
     /// <summary>What is wrong with the command line; null if it can be parsed.</summary>
-    public static string? FindProblem(ParseResult parsed) => parsed.Errors.Count > 0 ? Problem(parsed) : null;
+    public static string? FindProblem(ParseResult parsed) => parsed.Errors.Count > 0 ? Problem(parsed) : FindEmptyPath(parsed);
+
+    // An unset variable in a script becomes an empty word.
+    private static string? FindEmptyPath(ParseResult parsed)
+    {
+        var command = parsed.CommandResult.Command;
+        var options = HelpText.OptionsOf(command)
+            .Where(option => option.HelpName is "file" or "directory" && option.ValueType == typeof(string))
+            .Select(option => (option.Name, parsed.GetResult(option)?.Tokens));
+        var arguments = command.Arguments
+            .Where(argument => argument.Name is "file" or "directory" or "command")
+            .Select(argument => (Name: $"<{argument.Name}>", parsed.GetResult(argument)?.Tokens));
+        return options.Concat(arguments).FirstOrDefault(given => given.Tokens is [{ Value: "" }, ..]).Name is { } name
+            ? $"{name}: the path is empty"
+            : null;
+    }
 
     private static string Problem(ParseResult parsed)
     {
         var command = parsed.CommandResult.Command;
         var missing = command.Arguments.FirstOrDefault(argument =>
             argument.Arity.MinimumNumberOfValues > 0 && parsed.GetResult(argument) is null or { Tokens.Count: 0 });
-        if (parsed.UnmatchedTokens is [{ } unknown, ..])
+
+        // Options may come before the command. If that command is misspelt, the parser does not recognise the options either.
+        var unmatched = parsed.UnmatchedTokens;
+        var leading = command is RootCommand ? LeadingOptions.CountIn(unmatched) : 0;
+        if (unmatched.Skip(leading).Concat(unmatched).FirstOrDefault() is { } unknown)
         {
             var names = HelpText.OptionsOf(command).Select(option => option.Name).Concat(command.Subcommands.Select(sub => sub.Name));
             return $"there is no command or option '{unknown}'{NearMiss.Suggest(unknown.Split('=')[0], names)}";

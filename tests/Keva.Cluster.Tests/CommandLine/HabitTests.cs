@@ -1,6 +1,7 @@
 using Keva.Cli;
 using Keva.Cli.Commands;
 using Keva.Cli.Commands.Shell;
+using Keva.Cluster.Tests.Harness;
 
 namespace Keva.Cluster.Tests.CommandLine;
 
@@ -44,6 +45,10 @@ public sealed class HabitTests
 
     [Theory]
     [InlineData("clsuter show", "did you mean 'cluster'?")]
+    [InlineData("a:3800 clsuter show", "did you mean 'cluster'?")]
+    [InlineData("import ", "<file>: the path is empty")]
+    [InlineData("dev --directory ", "--directory: the path is empty")]
+    [InlineData("lock a -- ", "<command>: the path is empty")]
     [InlineData("cluster stauts", "did you mean 'status'?")]
     [InlineData("cluster show --fromat json", "did you mean '--format'?")]
     [InlineData("kv delete foo --prefix", "as in 'kv delete --prefix tmp/'")]
@@ -60,6 +65,15 @@ public sealed class HabitTests
     [InlineData("kv ste a secret")]
     public void No_form_of_set_leaves_its_value_in_the_history_of_the_shell(string line) => Assert.DoesNotContain(
         "secret", new ShellHistory(file: null, KevaCommands.CreateForShell()).Presentable(line) ?? "", StringComparison.Ordinal);
+
+    [Fact]
+    public async Task An_empty_word_that_only_the_command_itself_notices_is_an_error_of_one_line()
+    {
+        var result = await KevaProcess.RunAsync("space", "create", "", "--address", $"127.0.0.1:{FreePorts.Next()}");
+
+        Assert.Equal(ExitCode.Usage, result.ExitCode);
+        Assert.StartsWith("keva: an argument is empty", Assert.Single(result.ErrorLines), StringComparison.Ordinal);
+    }
 
     [Fact]
     public void The_help_begins_with_the_keys_and_leaves_no_command_out()

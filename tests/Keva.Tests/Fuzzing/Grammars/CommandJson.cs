@@ -1,3 +1,5 @@
+using System.Buffers.Binary;
+using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using System.Text.Unicode;
@@ -32,6 +34,7 @@ internal static class CommandJson
         """{"cmd":"delete","key":"\ud83d\udd11\u0000"}""",
         """ { "key" : "k" , "cmd" : "del" } """,
         """{"cmd":"get","key":"k"}""",
+        """{"cmd":"incr","key":"k","val":"-9223372036854775808","val64":null}""",
         """{"cmd":"touch","key":"k","ttl":"30s"}""",
     }.Select(Encoding.UTF8.GetBytes);
 
@@ -107,9 +110,13 @@ internal static class CommandJson
         using (var json = new Utf8JsonWriter(stream))
         {
             json.WriteStartObject();
-            json.WriteString("cmd", command.Verb.ToString().ToLowerInvariant());
+            json.WriteString("cmd", CommandForm.Of(command.Verb).Name);
             json.WriteString("key", command.Key);
-            if (command.Value is not null)
+            if (command.Verb == CommandVerb.Increment)
+            {
+                json.WriteString("val", BinaryPrimitives.ReadInt64LittleEndian(command.Value).ToString(CultureInfo.InvariantCulture));
+            }
+            else if (command.Value is not null)
             {
                 json.WriteBase64String("val64", command.Value);
             }
@@ -130,6 +137,11 @@ internal static class CommandJson
         var texts = new Dictionary<string, JsonElement>(StringComparer.Ordinal);
         foreach (var property in root.EnumerateObject())
         {
+            if (property is { Name: "val" or "val64" or "ttl", Value.ValueKind: JsonValueKind.Null })
+            {
+                continue;
+            }
+
             if (!Names.Contains(property.Name, StringComparer.Ordinal) || !texts.TryAdd(property.Name, property.Value))
             {
                 return null;
@@ -147,9 +159,8 @@ internal static class CommandJson
         var verb = texts.TryGetValue("cmd", out var cmd) ? cmd.GetString() : null;
         var key = Bytes("key");
         var form = Verbs.Contains(verb, StringComparer.Ordinal) ? CommandForm.Find(verb!) : null;
-        var values = (value is null ? 0 : 1) + (binary is null ? 0 : 1);
         if (form is null || key is null || (key.Length == 0 && verb != "list") || key.Length > maxKeyBytes
-            || values != (form.TakesValue ? 1 : 0) || (value ?? binary)?.Length > maxValueBytes)
+            || !TryChooseValue(form, value, binary, out value) || (form.TakesValue && value?.Length > maxValueBytes))
         {
             return null;
         }
@@ -162,8 +173,23 @@ internal static class CommandJson
             return null;
         }
 
-        var command = Enum.Parse<CommandVerb>(verb == "del" ? "delete" : verb!, ignoreCase: true);
-        return new JsonCommand(command, key, value ?? binary) { TimeToLive = timeToLive };
+        return new JsonCommand(form.Verb, key, value) { TimeToLive = timeToLive };
+    }
+
+    private static bool TryChooseValue(CommandForm form, byte[]? text, byte[]? binary, out byte[]? value)
+    {
+        var filled = new[] { text, binary }.Where(given => given is { Length: > 0 }).ToArray();
+        if (form.Verb != CommandVerb.Increment)
+        {
+            value = form.TakesValue ? filled.FirstOrDefault() ?? text ?? binary : null;
+            return form.TakesValue ? value is not null && filled.Length < 2 : filled.Length == 0;
+        }
+
+        var amount = text is [_, ..] ? Encoding.UTF8.GetString(text) : "1";
+        var digits = amount.StartsWith('-') ? amount[1..] : amount;
+        var isInteger = long.TryParse(amount, CultureInfo.InvariantCulture, out var number) && digits.All(char.IsAsciiDigit);
+        BinaryPrimitives.WriteInt64LittleEndian(value = new byte[sizeof(long)], number);
+        return isInteger && amount.Length <= 20 && binary is not [_, ..];
     }
 
     private static bool TryReadTime(string text, out long milliseconds)

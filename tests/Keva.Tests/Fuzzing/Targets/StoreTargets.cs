@@ -100,6 +100,8 @@ internal static class StoreTargets
         })
             .Encode(new ProposalOrigin(5, 4)),
         Transaction.Of(TransactionStep.CreateSpace("a/"u8.ToArray(), "c"u8.ToArray())).Encode(new ProposalOrigin(5, 5)),
+        new Transaction([], [TransactionStep.Set("n"u8.ToArray(), "-7"u8.ToArray()), TransactionStep.Increment("n"u8.ToArray(), 1)], [])
+            .Encode(new ProposalOrigin(5, 6)),
         new EndDueCommand(5).Encode(default),
     ];
 

@@ -146,15 +146,11 @@ internal sealed class ClusterUnderTest : IAsyncDisposable
     /// <summary>
     /// Transfers leadership to this node unless it already leads. The first leader depends on how fast each node started.
     /// </summary>
-    public async Task LetLeadAsync(NodeUnderTest node)
-    {
-        if (await LeaderAsync() != node)
-        {
-            var handed = await node.OperateAsync("cluster", "transfer", node.Name);
-            Assert.True(handed.ExitCode == 0, handed.Errors);
-            await Eventually.BecomesTrueAsync(async () => await LeaderAsync() == node, $"{node.Name} leads");
-        }
-    }
+    /// <remarks>On a machine that stalls, another node may win the election that the transfer begins. Then ask again.</remarks>
+    public Task LetLeadAsync(NodeUnderTest node) => Eventually.BecomesTrueAsync(
+        async () => await LeaderAsync() == node
+            || ((await node.OperateAsync("cluster", "transfer", node.Name)).ExitCode == 0 && await LeaderAsync() == node),
+        $"{node.Name} leads");
 
     /// <summary>Creates a space for each prefix, as soon as the first node knows that enough members serve.</summary>
     public async Task CreateSpacesAsync(params string[] prefixes)

@@ -1,3 +1,5 @@
+using System.Diagnostics;
+using System.Globalization;
 using System.Net;
 using Keva.Cluster.Tests.Harness;
 using Xunit.Abstractions;
@@ -32,17 +34,22 @@ public sealed class ReturningNodeTests(ITestOutputHelper output)
         using var http = new HttpClient();
         using var request = new HttpRequestMessage(HttpMethod.Get, $"{cut.Url}/v1/storage/key/k?wait=8s");
         request.Headers.TryAddWithoutValidation("If-None-Match", $"\"{known}\"");
+
+        // The node has a watch of its own, for the tokens.
+        var before = await WatchersAsync();
+        var clock = Stopwatch.StartNew();
         var waiting = http.SendAsync(request);
-        await Eventually.BecomesTrueAsync(
-            async () => waiting.IsCompleted || (await cut.Client.SendAsync(HttpMethod.Get, "/metrics")).Text.Split('\n')
-                .Any(line => line.StartsWith("keva_store_watchers", StringComparison.Ordinal) && line.Split(' ')[1] == "1"),
-            "the read waits");
+        await Eventually.BecomesTrueAsync(async () => waiting.IsCompleted || await WatchersAsync() > before, "the read waits");
 
         cluster.Network.Isolate(cut);
-        var wasWaiting = !waiting.IsCompleted;
+        var wasWaiting = clock.Elapsed < TimeSpan.FromSeconds(8);
         Assert.True((await leader.Client.SetAsync("k", "new")).IsSuccess);
 
         using var answer = await waiting;
         Assert.True(!wasWaiting || answer.StatusCode == HttpStatusCode.ServiceUnavailable, $"the node has answered {answer.StatusCode}");
+
+        async Task<int> WatchersAsync() => (await cut.Client.SendAsync(HttpMethod.Get, "/metrics")).Text.Split('\n')
+            .Where(line => line.StartsWith("keva_store_watchers", StringComparison.Ordinal))
+            .Sum(line => int.Parse(line.Split(' ')[1], CultureInfo.InvariantCulture));
     }
 }

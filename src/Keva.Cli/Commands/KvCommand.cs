@@ -8,7 +8,7 @@ using Keva.Client.Requests;
 
 namespace Keva.Cli.Commands;
 
-/// <summary><c>keva kv get|set|incr|delete|list|touch|watch</c>: reads and changes keys of a running cluster.</summary>
+/// <summary><c>keva kv get|set|delete|list|touch|incr|watch</c>: reads and changes keys of a running cluster.</summary>
 internal static class KvCommand
 {
     private const string GetDescription = """
@@ -66,10 +66,10 @@ internal static class KvCommand
         node.AddTo(command);
         command.Subcommands.Add(CreateGet(node, input));
         command.Subcommands.Add(CreateSet(node, input));
-        command.Subcommands.Add(CreateIncrement(node));
         command.Subcommands.Add(CreateDelete(node));
         command.Subcommands.Add(KvListCommand.Create(node));
         command.Subcommands.Add(CreateTouch(node));
+        command.Subcommands.Add(CreateIncrement(node));
         command.Subcommands.Add(KvWatchCommand.Create(node));
         return command;
     }

@@ -90,7 +90,7 @@ public sealed class StrangerTests
     [InlineData("http://127.0.0.1:9/#a")]
     [InlineData("http://user:secret@127.0.0.1:9")]
     [InlineData("ftp://127.0.0.1:9")]
-    [InlineData("127.0.0.1:9")]
+    [InlineData("127.0.0.1:9/path")]
     public async Task An_address_with_more_than_a_request_would_carry_is_refused(string address)
     {
         var result = await KevaProcess.RunAsync("kv", "get", "a", "--address", address);

@@ -32,7 +32,8 @@ internal static class Habits
         return LeadingOptions.PutBehindCommand(root, [.. words[..first], .. TranslateCommand(root, words[first..])]);
     }
 
-    private static bool IsNode(string word) => !word.StartsWith('-') && word.Contains(':', StringComparison.Ordinal);
+    // A directive of the parser, such as [suggest:5], is in brackets and may also contain a colon.
+    private static bool IsNode(string word) => word is not (['-', ..] or ['[', .., ']']) && word.Contains(':', StringComparison.Ordinal);
 
     private static Command? Find(Command parent, string name) => parent.Subcommands.FirstOrDefault(sub => sub.Name == name);
 

@@ -37,14 +37,10 @@ internal sealed class SpaceReplicaActor : ReceiveActor
     private readonly GroupId group;
     private readonly ClusterViewHolder views;
     private readonly NodeStatistics statistics = new();
-    private readonly IActorRef gateway;
     private readonly ICheckpointStore checkpoints;
     private readonly SpaceStewardship stewardship;
-    private readonly NodeMemory.Account memory;
+    private readonly GroupHost host;
     private SpaceTable moved = SpaceTable.Empty;
-    private RecoveredLog? log;
-    private CheckpointLoaded? checkpoint;
-    private GroupActors? actors;
     private IActorRef? snapshots;
     private IActorRef? watches;
     private RecoveredLog? retiredLog;
@@ -64,17 +60,11 @@ internal sealed class SpaceReplicaActor : ReceiveActor
     {
         (this.setup, this.checkpoints, this.remote) = (setup, checkpoints, remote);
         group = new GroupId(first.Space.Group);
-        memory = setup.Memory.Open(group);
         views = new ClusterViewHolder(setup.InitialView);
         var options = setup.Gateway with { Spaces = () => Volatile.Read(ref moved), IsOfSpace = true };
-        gateway = Context.ActorOf(
-            ActorProps.Of(() =>
-                new HttpGatewayActor(options, views, setup.Now, setup.Clock.GetUtcNow, statistics.Gateway, statistics.TracedWrites)),
-            "gateway");
-        stewardship = new SpaceStewardship(setup, first, views, gateway);
-        Receive<JournalRecovered>(message => OnLoaded(() => log = message.Log));
-        Receive<CheckpointLoaded>(message => OnLoaded(() => checkpoint = message));
-        Receive<CheckpointRefused>(message => throw new NodeStartException(message.Problem));
+        host = new GroupHost(Context, setup.Groups, group, options, checkpoints, views, statistics);
+        stewardship = new SpaceStewardship(setup, first, views, host.Gateway);
+        Receive<object>(OnLoaded, GroupHost.IsLoadResult);
         Receive<ConsensusStarted>(_ => OnMayTakePart(() => hasConsensusStarted = true));
         Receive<TableConfirmed>(_ => OnMayTakePart(() => isConfirmed = true));
         Receive<PrepareToStop>(OnPrepareToStop);
@@ -101,72 +91,37 @@ internal sealed class SpaceReplicaActor : ReceiveActor
     // If a child actor fails, the whole node fails.
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(_ => Directive.Escalate, loggingEnabled: false);
 
-    protected override void PreStart()
-    {
-        setup.JournalActor.Tell(new RecoverJournal(group));
-        var self = Self;
-        checkpoints.Load(new CheckpointLoading(message => self.Tell(message, ActorRefs.NoSender)));
-    }
+    protected override void PreStart() => host.Load(setup.JournalActor);
 
-    protected override void PostStop() => memory.Dispose();
+    protected override void PostStop() => host.Dispose();
 
-    private void OnLoaded(Action remember)
+    private void OnLoaded(object result)
     {
-        remember();
-        if (log is null || checkpoint is null)
+        if (!host.Take(result))
         {
             return;
         }
 
         var space = stewardship.Space;
-        var stored = StoredReplica.Of(setup.Identity.Self, space, log, checkpoint);
-        var (server, configuration) = GroupActors.Recover(log, stored.Checkpoint, () => stored.First, setup.Logger);
-        isComplete = stored.IsComplete;
-        log = null; // The list would keep its entries in memory after the log is trimmed.
-        var observer = setup.Observer?.OnReplica(group);
-        var raft = new RaftActorSetup(
-            setup.Identity,
-            setup.Raft with { SharesHeartbeats = true },
-            setup.Membership,
-            server,
-            new Random(setup.Random.Next()),
-            setup.Now,
-            setup.Clock,
-            setup.Logger,
-            TimeSpan.Zero)
-        {
-            Group = group,
-            Observer = observer,
-            JournalBusyFor = setup.JournalBusyFor,
-            Memory = memory,
-        };
-        var state = new StoreActorSetup(
-            stored.Checkpoint.State,
-            setup.Gateway.Session,
-            configuration,
-            checkpoints,
-            setup.Journal,
-            setup.Store.HistoryBytes,
-            setup.Clock,
-            setup.Logger,
-            statistics.Store)
-        {
-            Observer = observer,
-            Memory = memory,
-
-            // In the space's own Raft group, this table is empty until the space is deleted (see SpaceChanges.End). From then on, the table
-            // makes the replica answer that the keys are in another group.
-            ShowSpaces = table => Volatile.Write(ref moved, table),
-        };
+        var stored = StoredReplica.Of(setup.Identity.Self, space, host.Log!, host.Checkpoint!);
+        (host.Checkpoint, isComplete) = (stored.Checkpoint, stored.IsComplete);
         if (stored.IsFounder)
         {
-            gateway.Tell(GroupBegins.Instance);
+            host.Gateway.Tell(GroupBegins.Instance);
         }
 
-        actors = GroupActors.Start(Context, raft, state, setup.SnapshotChunkBytes, setup.JournalActor, gateway, Self);
+        // In the space's own Raft group, the table of spaces is empty until the space is deleted (see SpaceChanges.End). From then on, the
+        // table makes the replica answer that the keys are in another group.
+        var actors = host.Start(
+            setup.Identity,
+            setup.Raft with { SharesHeartbeats = true },
+            new MemberPolicy(setup.Membership, Self, () => stored.First),
+            new Random(setup.Random.Next()),
+            setup.Observer?.OnReplica(group),
+            table => Volatile.Write(ref moved, table));
         stewardship.Consensus = actors.Consensus;
         var replica = new SpaceReplica(statistics.Store, actors.Store, checkpoints);
-        Context.Parent.Tell(new ReplicaLoaded(new SpaceRoute(gateway, views, replica) { Others = remote }, stored.IsComplete));
+        Context.Parent.Tell(new ReplicaLoaded(new SpaceRoute(host.Gateway, views, replica) { Others = remote }, stored.IsComplete));
 
         // All initial members of the space begin with the same empty log. If one of them starts an election at once, the space need not
         // wait for an election timeout.
@@ -190,7 +145,7 @@ internal sealed class SpaceReplicaActor : ReceiveActor
         remember();
         if (hasConsensusStarted && isConfirmed)
         {
-            setup.MembershipActor.Tell(new ConsensusStarted(group), actors!.Consensus);
+            setup.MembershipActor.Tell(new ConsensusStarted(group), host.Actors!.Consensus);
         }
     }
 
@@ -205,7 +160,7 @@ internal sealed class SpaceReplicaActor : ReceiveActor
         isDropped = true;
         if (isRetiring && !isLeaving)
         {
-            actors?.Consensus.Tell(CopyLog.Instance);
+            host.Actors?.Consensus.Tell(CopyLog.Instance);
         }
         else
         {
@@ -219,7 +174,7 @@ internal sealed class SpaceReplicaActor : ReceiveActor
         Leave();
     }
 
-    private void Send(NodeId to, RaftMessage message) => actors?.Consensus.Tell(new SendToPeer(to, group, message));
+    private void Send(NodeId to, RaftMessage message) => host.Actors?.Consensus.Tell(new SendToPeer(to, group, message));
 
     private void OnRemoteAnswer(RemoteAnswer message)
     {
@@ -264,7 +219,7 @@ internal sealed class SpaceReplicaActor : ReceiveActor
             {
                 OpenSpaceSnapshot or KeepSpaceSnapshot or ReadSpaceSnapshot or CloseSpaceSnapshot => Snapshots(),
                 ReadWatch or EndWatch => watches ??= StartWatches(),
-                _ => gateway,
+                _ => host.Gateway,
             };
             receiver.Tell(decoded, new ReplyRef(
                 ((IInternalActorRef)self).Provider,
@@ -290,8 +245,8 @@ internal sealed class SpaceReplicaActor : ReceiveActor
     {
         if (snapshots is null)
         {
-            var (serving, node) = (new KeyValueService(gateway, views, setup.Gateway.RequestTimeout), setup.Identity.Self);
-            var replica = new GroupReplica(serving, stewardship.Space.Prefix, actors!.Store, checkpoints);
+            var (serving, node) = (new KeyValueService(host.Gateway, views, setup.Gateway.RequestTimeout), setup.Identity.Self);
+            var replica = new GroupReplica(serving, stewardship.Space.Prefix, host.Actors!.Store, checkpoints);
             var firstNumber = setup.Random.NextInt64(long.MaxValue / 2);
             var props = ActorProps.Of(() => new SpaceSnapshotsActor(node, replica.OpenAsync, setup.Now, firstNumber));
             snapshots = Context.ActorOf(props, "backups");
@@ -301,11 +256,11 @@ internal sealed class SpaceReplicaActor : ReceiveActor
     }
 
     private IActorRef StartWatches() =>
-        Context.ActorOf(ActorProps.Of(() => new WatchPagesActor(gateway, MostBytesOfPage, setup.Now)), "watches");
+        Context.ActorOf(ActorProps.Of(() => new WatchPagesActor(host.Gateway, MostBytesOfPage, setup.Now)), "watches");
 
     private void OnPrepareToStop(PrepareToStop message)
     {
-        if (actors is { } running && !isLeaving)
+        if (host.Actors is { } running && !isLeaving)
         {
             running.Consensus.Forward(message);
         }
@@ -323,7 +278,7 @@ internal sealed class SpaceReplicaActor : ReceiveActor
         }
         else
         {
-            (watches ?? gateway).Forward(message);
+            (watches ?? host.Gateway).Forward(message);
         }
     }
 
@@ -333,7 +288,7 @@ internal sealed class SpaceReplicaActor : ReceiveActor
         {
             Leave();
         }
-        else if (!isLeaving && actors is not null)
+        else if (!isLeaving && host.Actors is not null)
         {
             stewardship.Look();
         }
@@ -342,10 +297,10 @@ internal sealed class SpaceReplicaActor : ReceiveActor
     /// <summary>Answers the pending requests, stops the actors, and deletes the data.</summary>
     private void Leave()
     {
-        if (!isLeaving && actors is not null)
+        if (!isLeaving && host.Actors is not null)
         {
             isLeaving = true;
-            (watches ?? gateway).Tell(GatewayClosing.Instance);
+            (watches ?? host.Gateway).Tell(GatewayClosing.Instance);
         }
     }
 

@@ -3,6 +3,7 @@ using Keva.Journal.Checkpoints;
 using Keva.Node.Consensus;
 using Keva.Node.Contracts.Memory;
 using Keva.Node.Gateway;
+using Keva.Node.Group;
 using Keva.Node.Hosting;
 using Keva.Node.Journaling;
 using Keva.Node.Membership;
@@ -17,10 +18,7 @@ namespace Keva.Node.Spaces;
 /// <param name="Identity">This node and its cluster.</param>
 /// <param name="Raft">The settings of consensus.</param>
 /// <param name="Membership">The settings for the members of the cluster.</param>
-/// <param name="Store">The settings of the store.</param>
-/// <param name="Journal">The settings of journal and checkpoint.</param>
 /// <param name="Gateway">The settings of the gateway.</param>
-/// <param name="SnapshotChunkBytes">The size of a snapshot's chunks.</param>
 /// <param name="OpenCheckpoints">Opens the checkpoint file of a Raft group.</param>
 /// <param name="JournalActor">The actor that keeps the logs of all groups.</param>
 /// <param name="MembershipActor">The actor that knows which nodes are connected.</param>
@@ -28,28 +26,24 @@ namespace Keva.Node.Spaces;
 /// <param name="Views">The members of the cluster, as this node sees them.</param>
 /// <param name="Directory">Stores the route that requests take to each space.</param>
 /// <param name="Random">Seeds the random numbers of each replica.</param>
-/// <param name="Now">Monotonic time since some fixed moment.</param>
-/// <param name="Clock">The time of day, for records that expire.</param>
-/// <param name="Logger">Logs each replica that is added to this node or removed from it.</param>
 internal sealed record SpaceReplicaSetup(
     ClusterIdentity Identity,
+    GroupSetup Groups,
     RaftOptions Raft,
     MembershipSettings Membership,
-    StoreSettings Store,
-    JournalSettings Journal,
     GatewayOptions Gateway,
-    int SnapshotChunkBytes,
     Func<GroupId, ICheckpointStore> OpenCheckpoints,
     IActorRef JournalActor,
     IActorRef MembershipActor,
     IActorRef Cluster,
     ClusterViewHolder Views,
     SpaceDirectory Directory,
-    Random Random,
-    Func<TimeSpan> Now,
-    TimeProvider Clock,
-    ILogger Logger)
+    Random Random)
 {
+    public TimeProvider Clock => Groups.Clock;
+
+    public ILogger Logger => Groups.Logger;
+
     /// <summary>What this node knows about the members of a space before it has heard from them.</summary>
     public ClusterView InitialView => new(
         Identity.ClusterName, Identity.Cluster.ToString(), Identity.Self, Identity.SelfName, NodeId.None, Term.Zero, 0, 0,
@@ -67,12 +61,9 @@ internal sealed record SpaceReplicaSetup(
     /// <summary>The size of the largest answer that this node sends to another node.</summary>
     public int MostAnswerBytes { get; init; } = int.MaxValue;
 
-    /// <summary>The memory that all groups of the node share.</summary>
-    public NodeMemory Memory { get; init; } = new(MemoryBudgets.Unlimited);
-
     /// <summary>Is told about each replica that starts; may be null.</summary>
     public INodeObserver? Observer { get; init; }
 
-    /// <summary>Returns how long the journal's current operation has lasted.</summary>
-    public required Func<TimeSpan> JournalBusyFor { get; init; }
+    /// <inheritdoc cref="GroupSetup.Now"/>
+    public TimeSpan Now() => Groups.Now();
 }

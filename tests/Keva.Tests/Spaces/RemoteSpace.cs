@@ -3,6 +3,7 @@ using Akka.Actor;
 using Keva.Node.Consensus;
 using Keva.Node.Dispatch;
 using Keva.Node.Gateway;
+using Keva.Node.Group;
 using Keva.Node.Remoting;
 using Keva.Node.Spaces;
 using Keva.Raft;
@@ -19,14 +20,11 @@ internal static class RemoteSpace
     {
         var configuration = ClusterConfigurationCodec.Encode(ClusterConfiguration.OfVoters(Enumerable.Range(2, 3).Select(MemberOf)));
         var changed = new SpaceChanged(new Space("s/"u8.ToArray(), 1, default, configuration, configuration), new NodeId(2));
-        var begin = Stopwatch.GetTimestamp();
         var self = new ClusterIdentity(
             "keva", new ClusterId(1), new NodeId(1), "host1", "1.0", new MemberAddresses("host1:1", "host1:2"), IsJoiner: false);
         var options = new GatewayOptions(requestTimeout, LeaderWait: TimeSpan.FromMilliseconds(300), MaxQueuedBytes: 1 << 20, session);
-        var setup = new SpaceReplicaSetup(
-            self, null!, null!, null!, null!, options, 0, null!, ActorRefs.Nobody, ActorRefs.Nobody, ActorRefs.Nobody, null!, null!, null!,
-            () => Stopwatch.GetElapsedTime(begin), TimeProvider.System, null!)
-        { JournalBusyFor = null! };
+        var groups = new GroupSetup(null!, null!, 0, null!, null!, TimeProvider.System, null!);
+        var setup = new SpaceReplicaSetup(self, groups, null!, null!, options, null!, null!, null!, null!, null!, null!, null!);
         return system.ActorOf(ActorProps.Of(() => new RemoteSpaceActor(setup, changed)));
     }
 

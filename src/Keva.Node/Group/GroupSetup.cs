@@ -1,0 +1,38 @@
+using Akka.Actor;
+using Keva.Node.Contracts.Memory;
+using Keva.Node.Journaling;
+using Keva.Node.Membership;
+using Keva.Node.State;
+using Keva.Raft;
+using Keva.Raft.Membership;
+using Microsoft.Extensions.Logging;
+
+namespace Keva.Node.Group;
+
+/// <summary>What all Raft groups of a node have in common.</summary>
+/// <param name="JournalBusyFor">Returns how long the journal's current operation has lasted.</param>
+internal sealed record GroupSetup(
+    StoreSettings Store,
+    JournalSettings Journal,
+    int SnapshotChunkBytes,
+    NodeMemory Memory,
+    Func<TimeSpan> JournalBusyFor,
+    TimeProvider Clock,
+    ILogger Logger)
+{
+    /// <summary>The monotonic time.</summary>
+    public TimeSpan Now() => Clock.GetElapsedTime(0);
+}
+
+/// <summary>How a Raft group gets its members. Group 0 and the spaces differ only in this.</summary>
+/// <param name="Rules">The rules by which the leader adds and removes members by itself.</param>
+/// <param name="Listener">The actor that is told who is a member.</param>
+/// <param name="First">Returns the first configuration, if neither the journal nor the checkpoint contains one.</param>
+internal sealed record MemberPolicy(MembershipSettings Rules, IActorRef Listener, Func<ClusterConfiguration> First)
+{
+    /// <summary>If a node is out of contact for this long, the application's actors on that node count as dead.</summary>
+    public TimeSpan DownAfter { get; init; }
+
+    /// <inheritdoc cref="MembershipPicture.IsNeededBySpace"/>
+    public Func<NodeId, bool> IsNeededBySpace { get; init; } = static _ => false;
+}

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Akka.Actor;
+using Keva.Raft;
 using Keva.Store;
 using Keva.Store.Commands;
 
@@ -8,6 +9,12 @@ namespace Keva.Node.Gateway;
 /// <summary>A client's write. The answer is a <see cref="WriteOutcome"/>.</summary>
 public sealed record ClientWrite(ICommand Command, WriteRouting Routing)
 {
+    /// <summary>
+    /// If set, only the leader of this term may take the write. So a write that has waited for a paused node cannot take effect after
+    /// later writes.
+    /// </summary>
+    internal Term? OnlyInTerm { get; init; }
+
     /// <summary>The span to which the write belongs; null if it is not traced.</summary>
     public Activity? Trace { get; init; }
 }

@@ -106,6 +106,9 @@ public sealed record KevaFailure(KevaError Error, string Message, long? Limit = 
     /// <summary>For <see cref="KevaError.StoreFull"/>: how many bytes the fullest node uses.</summary>
     internal long? Used { get; init; }
 
+    /// <summary>Whether the keys belong to another Raft group. Nothing was done, so the request may be sent to that group.</summary>
+    internal bool IsElsewhere { get; init; }
+
     /// <summary>For <see cref="KevaError.PreconditionFailed"/>: the revision of the key's last change; 0 if there is no such key.</summary>
     public long? Revision { get; init; }
 

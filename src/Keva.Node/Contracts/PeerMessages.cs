@@ -19,10 +19,11 @@ public sealed record WatchPeers
     public static readonly WatchPeers Instance = new();
 }
 
-/// <summary>
-/// Another node has sent a client's request to a Raft group that is not running on this node, or has not started here yet.
-/// </summary>
-public sealed record RequestNotServed(NodeId From, GroupId Group, long Number);
+/// <summary>Another node has sent a <see cref="ClientRequest"/>.</summary>
+internal sealed record RequestReceived(NodeId From, GroupId Group, ClientRequest Request);
+
+/// <summary>Another node has sent a <see cref="ClientAnswer"/>.</summary>
+internal sealed record AnswerReceived(NodeId From, GroupId Group, ClientAnswer Answer);
 
 /// <summary>
 /// The <see cref="PeerHello"/> with which this node introduces itself has changed. Open all connections again, with the new greeting.

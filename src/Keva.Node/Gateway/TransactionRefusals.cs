@@ -19,7 +19,7 @@ internal static class TransactionRefusals
     /// then sends the request to that space's group.
     /// </summary>
     public static KevaFailure Elsewhere { get; } =
-        new(KevaError.NotReady, "The keys have just got a Raft group of their own; nothing was done, try again.");
+        new(KevaError.NotReady, "The keys have just got a Raft group of their own; nothing was done, try again.") { IsElsewhere = true };
 
     public static KevaFailure? FailureOf(TransactionResult? result) => result?.Refusal switch
     {

@@ -63,15 +63,19 @@ internal sealed class WriteTracker<TClient>(GatewayOptions options, TracedWrites
             return Failed(KevaError.Busy, "too many bytes of writes are waiting on this node; try again in a moment");
         }
 
-        if (MustGoElsewhere(write.Routing))
+        if (MustGoElsewhere(write.Routing) || IsOver(write.OnlyInTerm))
         {
-            return Failed(KevaError.NotLeader, "this node is not the leader");
+            return NotLeader();
         }
 
         var origin = new ProposalOrigin(options.Session, ++lastSequence);
         var command = InTodaysForm(write.Command);
         var payload = command.Encode(origin);
-        var entry = new PendingWrite(bytes, write.Routing, client, now, write.Trace) { CommandVersion = CommandVersions.Of(command.Kind) };
+        var entry = new PendingWrite(bytes, write.Routing, client, now, write.Trace)
+        {
+            CommandVersion = CommandVersions.Of(command.Kind),
+            OnlyInTerm = write.OnlyInTerm,
+        };
         Enter(entry, origin, payload);
         (entry.CommandVersion > commandVersion ? early : unsent).Add(entry);
         QueuedBytes += bytes;
@@ -92,11 +96,11 @@ internal sealed class WriteTracker<TClient>(GatewayOptions options, TracedWrites
             ProposeRefusedAgain();
         }
 
-        var misplaced = unsent.Concat(early).Where(write => MustGoElsewhere(write.Routing)).ToArray();
+        var misplaced = unsent.Concat(early).Where(write => MustGoElsewhere(write.Routing) || IsOver(write.OnlyInTerm)).ToArray();
         foreach (var write in misplaced)
         {
             Withhold(write);
-            answers.Add(Finish(write, Failed(KevaError.NotLeader, "this node is not the leader")));
+            answers.Add(Finish(write, NotLeader()));
         }
 
         return answers;
@@ -330,6 +334,8 @@ internal sealed class WriteTracker<TClient>(GatewayOptions options, TracedWrites
     private bool MustGoElsewhere(WriteRouting routing) =>
         routing == WriteRouting.LeaderOnly && !leadership.Leader.IsNone && !isLeader;
 
+    private bool IsOver(Term? onlyInTerm) => onlyInTerm is { } term && !(isLeader && leadership.Term == term);
+
     private void Withhold(PendingWrite write)
     {
         unsent.Remove(write);
@@ -342,9 +348,9 @@ internal sealed class WriteTracker<TClient>(GatewayOptions options, TracedWrites
     /// </param>
     private void ProposeAgain(PendingWrite write, bool atOnce, List<(TClient Client, WriteOutcome Outcome)> answers)
     {
-        if (isClosing)
+        if (isClosing || IsOver(write.OnlyInTerm))
         {
-            answers.Add(Finish(write, Stopping()));
+            answers.Add(Finish(write, isClosing ? Stopping() : NotLeader()));
             return;
         }
 
@@ -418,6 +424,8 @@ internal sealed class WriteTracker<TClient>(GatewayOptions options, TracedWrites
         }
     }
 
+    private static WriteOutcome NotLeader() => Failed(KevaError.NotLeader, "this node is not the leader");
+
     private static WriteOutcome Stopping() => Failed(KevaError.Stopping, "this node is stopping; nothing was written");
 
     private static WriteOutcome Failed(KevaError error, string message) => new(new KevaFailure(error, message), 0, false, default);
@@ -440,6 +448,9 @@ internal sealed class WriteTracker<TClient>(GatewayOptions options, TracedWrites
 
         /// <summary>The version of log commands that all members must be able to read before the write is proposed.</summary>
         public required int CommandVersion { get; init; }
+
+        /// <inheritdoc cref="ClientWrite.OnlyInTerm"/>
+        public Term? OnlyInTerm { get; init; }
 
         /// <summary>The term for which the write is proposed; null if it is not proposed yet, or was refused.</summary>
         public Term? ProposedFor { get; set; }

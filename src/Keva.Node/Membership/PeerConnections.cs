@@ -169,7 +169,11 @@ internal sealed class PeerConnections
     }
 
     /// <summary>Removes a watcher that has stopped.</summary>
-    public void RemoveWatcher(IActorRef watcher) => watchers.Remove(watcher);
+    public void RemoveWatcher(IActorRef watcher)
+    {
+        watchers.Remove(watcher);
+        setup.Inbound.Forget(watcher);
+    }
 
     /// <summary>
     /// Tells the watchers that the given peer is connected. The watchers must already know the local actor that sends messages to this

@@ -22,7 +22,8 @@ public sealed class InboundPeers(ILogger logger, TimeProvider clock) : IInboundP
     private volatile PeerHello? greeting;
     private volatile Known known = new(Configuration: null, FrozenDictionary<NodeId, string>.Empty);
     private volatile IActorRef membership = ActorRefs.Nobody;
-    private volatile IActorRef refusing = ActorRefs.Nobody;
+    private volatile IActorRef requests = ActorRefs.Nobody;
+    private volatile IActorRef answers = ActorRefs.Nobody;
     private volatile FrozenDictionary<GroupId, IActorRef> groups = FrozenDictionary<GroupId, IActorRef>.Empty;
 
     /// <summary>The number of refused peers, and of connections that were closed because of unreadable input.</summary>
@@ -56,10 +57,15 @@ public sealed class InboundPeers(ILogger logger, TimeProvider clock) : IInboundP
     public void Serve(GroupId group, IActorRef consensus) =>
         groups = groups.Where(served => served.Key != group).Append(KeyValuePair.Create(group, consensus)).ToFrozenDictionary();
 
-    /// <summary>
-    /// From now on, if a client request is for a Raft group that does not run on this node, the given actor refuses the request.
-    /// </summary>
-    public void RefuseWith(IActorRef actor) => refusing = actor;
+    /// <summary>Drops the messages for a consensus actor that has stopped. Only the membership actor calls this.</summary>
+    internal void Forget(IActorRef consensus) => groups = groups.Where(served => !served.Value.Equals(consensus)).ToFrozenDictionary();
+
+    /// <summary>From now on, forwarded requests and their answers go to these actors. Raft never sees them.</summary>
+    internal void Route(IActorRef requestsTo, IActorRef answersTo) => (requests, answers) = (requestsTo, answersTo);
+
+    /// <summary>From now on, the given actor gets the requests that other nodes forward.</summary>
+    [Obsolete("The node routes forwarded requests by itself.")]
+    public void RefuseWith(IActorRef actor) => requests = actor;
 
     public string? Accept(PeerHello remote, out PeerHello answer)
     {
@@ -82,13 +88,17 @@ public sealed class InboundPeers(ILogger logger, TimeProvider clock) : IInboundP
 
     public void OnMessage(NodeId from, GroupId group, RaftMessage message)
     {
-        if (groups.TryGetValue(group, out var consensus))
+        if (message is ClientRequest request)
+        {
+            requests.Tell(new RequestReceived(from, group, request), ActorRefs.NoSender);
+        }
+        else if (message is ClientAnswer answer)
+        {
+            answers.Tell(new AnswerReceived(from, group, answer), ActorRefs.NoSender);
+        }
+        else if (groups.TryGetValue(group, out var consensus))
         {
             consensus.Tell(new PeerMessageReceived(from, message), ActorRefs.NoSender);
-        }
-        else if (message is ClientRequest request)
-        {
-            refusing.Tell(new RequestNotServed(from, group, request.Number), ActorRefs.NoSender);
         }
 
         // All other messages are dropped: their senders repeat them until the group has started on this node.

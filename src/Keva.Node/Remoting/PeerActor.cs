@@ -14,6 +14,8 @@ public sealed class PeerActor : UntypedActor, IWithTimers
     // longer than clients usually wait for an answer.
     private static readonly TimeSpan AnswersKeptFor = TimeSpan.FromSeconds(10);
 
+    private static readonly TimeSpan BetweenLooksForRoom = TimeSpan.FromMilliseconds(10);
+
     private readonly string address;
     private readonly IPeerNetwork network;
     private readonly TransportSettings settings;
@@ -22,7 +24,7 @@ public sealed class PeerActor : UntypedActor, IWithTimers
     private readonly IActorRef node;
     private readonly Lane control = new(PeerLane.Control);
     private readonly Lane bulk = new(PeerLane.Bulk);
-    private readonly UnsentAnswers answers;
+    private readonly Outbox outbox = new();
     private NodeId expected;
     private PeerHello greeting;
     private PeerHello? up;
@@ -56,7 +58,6 @@ public sealed class PeerActor : UntypedActor, IWithTimers
         this.settings = settings;
         this.random = random;
         this.node = node;
-        answers = new UnsentAnswers(settings.SendBufferBytes);
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -66,7 +67,16 @@ public sealed class PeerActor : UntypedActor, IWithTimers
         switch (received)
         {
             case SendToPeer message: OnSend(message); break;
-            case DropAnswers: answers.TakeAll(); break;
+            case SendWhenThereIsRoom message:
+                outbox.Add(message);
+                SendOutbox();
+                break;
+            case LookForRoom:
+                SendOutbox();
+                break;
+            case DropAnswers:
+                outbox.Drop<ClientAnswer>();
+                break;
             case Dial message: ConnectIfWaiting(LaneOf(message.Lane)); break;
             case Connected message: OnConnected(message); break;
             case Closed message: OnClosed(message); break;
@@ -102,9 +112,25 @@ public sealed class PeerActor : UntypedActor, IWithTimers
         {
             (IsBulk(message.Message) ? bulk : control).Connection?.TrySend(message.Group, message.Message);
         }
-        else if (up is null && answers.TryKeep(message))
+    }
+
+    private void SendOutbox()
+    {
+        if (up is null)
         {
-            Timers.StartSingleTimer(DropAnswers.Instance, DropAnswers.Instance, AnswersKeptFor);
+            // Answers stay: each direction has its own connections, so a restarted peer's requests can arrive before this node connects.
+            outbox.Drop<ClientRequest>();
+        }
+        else
+        {
+            Timers.Cancel(DropAnswers.Instance);
+            outbox.SendTo(up.Node, bulk.Connection!);
+        }
+
+        var (timer, delay) = up is null ? ((object)DropAnswers.Instance, AnswersKeptFor) : (LookForRoom.Instance, BetweenLooksForRoom);
+        if (!outbox.IsEmpty && !Timers.IsTimerActive(timer))
+        {
+            Timers.StartSingleTimer(timer, timer, delay);
         }
     }
 
@@ -159,7 +185,7 @@ public sealed class PeerActor : UntypedActor, IWithTimers
 
             up = first;
             node.Tell(new PeerUp(address, first), Self);
-            Array.ForEach(answers.TakeAll(), OnSend);
+            SendOutbox();
         }
     }
 
@@ -224,6 +250,7 @@ public sealed class PeerActor : UntypedActor, IWithTimers
         if (up is { } remote)
         {
             up = null;
+            SendOutbox();
             node.Tell(new PeerDown(address, remote, reason, wanted), Self);
         }
         else if (!wanted)
@@ -246,6 +273,11 @@ public sealed class PeerActor : UntypedActor, IWithTimers
     private Lane LaneOf(PeerLane name) => name == PeerLane.Control ? control : bulk;
 
     private sealed record Dial(PeerLane Lane);
+
+    private sealed record LookForRoom
+    {
+        public static readonly LookForRoom Instance = new();
+    }
 
     private sealed record DropAnswers
     {

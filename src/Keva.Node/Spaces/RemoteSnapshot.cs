@@ -44,7 +44,7 @@ internal sealed class RemoteSnapshot : ICheckpointSnapshot
 
     public long RecordCount { get; }
 
-    /// <param name="members">The actor that asks the members of the space (<see cref="RemoteSpaceActor"/>).</param>
+    /// <param name="members">The actor that asks the members of the space (<see cref="Forwarding.ForwarderActor"/>).</param>
     /// <param name="space">The name of the space.</param>
     /// <param name="patience">The longest time to wait for the actor's answer.</param>
     /// <param name="clock">Schedules the keep-alive messages to the member.</param>

@@ -29,7 +29,7 @@ internal sealed class RemoteWatchesActor : ReceiveActor, IWithTimers
     private readonly Queue<Watch> blocked = new();
     private ulong lastNumber;
 
-    /// <param name="members">The actor that asks the members of the space (<see cref="RemoteSpaceActor"/>).</param>
+    /// <param name="members">Sends requests to the members of the space.</param>
     /// <param name="firstNumber">The starting value for numbering watches. It must differ between nodes and between restarts.</param>
     public RemoteWatchesActor(IActorRef members, ulong firstNumber)
     {
@@ -44,9 +44,10 @@ internal sealed class RemoteWatchesActor : ReceiveActor, IWithTimers
 
     protected override void PostStop()
     {
-        foreach (var client in watches.Keys)
+        foreach (var watch in watches.Values)
         {
-            client.TryComplete();
+            watch.Asker?.Tell(new KeysWatched(null, TransactionRefusals.Elsewhere));
+            watch.Client.TryComplete();
         }
     }
 

@@ -58,9 +58,6 @@ internal sealed record RetireReplica
 /// <param name="Log">The replica's log, which the journal cannot read again while the node runs.</param>
 internal sealed record ReplicaRetired(RecoveredLog Log);
 
-/// <summary>Another node has sent a <see cref="DescribeReplica"/>.</summary>
-internal sealed record ReplicaAsked(NodeId From, GroupId Group, long Number);
-
 /// <summary>Asks a node, which may be this one, for its replica of a space. The answer is a <see cref="SpaceStatus"/>.</summary>
 internal sealed record FindReplica(uint Group, NodeId Node);
 

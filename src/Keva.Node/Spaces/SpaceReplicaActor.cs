@@ -10,6 +10,7 @@ using Keva.Node.Hosting;
 using Keva.Node.Journaling;
 using Keva.Node.Membership;
 using Keva.Node.Remoting;
+using Keva.Node.Spaces.Forwarding;
 using Keva.Node.State;
 using Keva.Raft;
 using Keva.Raft.Driver;
@@ -33,7 +34,7 @@ internal sealed class SpaceReplicaActor : ReceiveActor
     private const int MostBytesOfPage = 64 * 1024;
 
     private readonly SpaceReplicaSetup setup;
-    private readonly IActorRef remote;
+    private readonly IActorRef responder;
     private readonly GroupId group;
     private readonly ClusterViewHolder views;
     private readonly NodeStatistics statistics = new();
@@ -55,10 +56,10 @@ internal sealed class SpaceReplicaActor : ReceiveActor
     /// <param name="setup">What all replicas have in common.</param>
     /// <param name="first">The space's record in the table of spaces when the actor starts.</param>
     /// <param name="checkpoints">The file with the space's checkpoint.</param>
-    /// <param name="remote">The actor that asks the other members. Their answers arrive at this actor, which passes them on.</param>
-    public SpaceReplicaActor(SpaceReplicaSetup setup, SpaceChanged first, ICheckpointStore checkpoints, IActorRef remote)
+    /// <param name="responder">The actor that receives the requests of other nodes.</param>
+    public SpaceReplicaActor(SpaceReplicaSetup setup, SpaceChanged first, ICheckpointStore checkpoints, IActorRef responder)
     {
-        (this.setup, this.checkpoints, this.remote) = (setup, checkpoints, remote);
+        (this.setup, this.checkpoints, this.responder) = (setup, checkpoints, responder);
         group = new GroupId(first.Space.Group);
         views = new ClusterViewHolder(setup.InitialView);
         var options = setup.Gateway with { Spaces = () => Volatile.Read(ref moved), IsOfSpace = true };
@@ -69,9 +70,12 @@ internal sealed class SpaceReplicaActor : ReceiveActor
         Receive<TableConfirmed>(_ => OnMayTakePart(() => isConfirmed = true));
         Receive<PrepareToStop>(OnPrepareToStop);
         Receive<GatewayClosing>(OnClosing);
-        Receive<PeerMessageReceived>(OnRemoteRequest);
-        Receive<RemoteAnswer>(OnRemoteAnswer);
-        Receive<SpaceChanged>(stewardship.OnSpace);
+        Receive<object>(
+            request => Snapshots().Forward(request),
+            request => request is OpenSpaceSnapshot or KeepSpaceSnapshot or ReadSpaceSnapshot or CloseSpaceSnapshot);
+        Receive<object>(request => (watches ??= StartWatches()).Forward(request), request => request is ReadWatch or EndWatch);
+        Receive<ReplicaCloses>(_ => (watches ?? host.Gateway).Tell(GatewayClosing.Instance));
+        Receive<SpaceChanged>(OnSpace);
         Receive<SpaceDropped>(_ => OnDropped());
         Receive<RetireReplica>(_ => OnRetire());
         Receive<RecoveredLog>(OnLogCopied);
@@ -121,7 +125,7 @@ internal sealed class SpaceReplicaActor : ReceiveActor
             table => Volatile.Write(ref moved, table));
         stewardship.Consensus = actors.Consensus;
         var replica = new SpaceReplica(statistics.Store, actors.Store, checkpoints);
-        Context.Parent.Tell(new ReplicaLoaded(new SpaceRoute(host.Gateway, views, replica) { Others = remote }, stored.IsComplete));
+        Context.Parent.Tell(new ReplicaLoaded(new SpaceRoute(host.Gateway, views, replica), stored.IsComplete));
 
         // All initial members of the space begin with the same empty log. If one of them starts an election at once, the space need not
         // wait for an election timeout.
@@ -146,6 +150,7 @@ internal sealed class SpaceReplicaActor : ReceiveActor
         if (hasConsensusStarted && isConfirmed)
         {
             setup.MembershipActor.Tell(new ConsensusStarted(group), host.Actors!.Consensus);
+            ServeOtherNodes();
         }
     }
 
@@ -174,71 +179,19 @@ internal sealed class SpaceReplicaActor : ReceiveActor
         Leave();
     }
 
-    private void Send(NodeId to, RaftMessage message) => host.Actors?.Consensus.Tell(new SendToPeer(to, group, message));
-
-    private void OnRemoteAnswer(RemoteAnswer message)
+    private void OnSpace(SpaceChanged message)
     {
-        // An older release drops an answer with an error that it does not know. A full disk has the same HTTP status.
-        var answer = message.Answer is WriteOutcome { Error: { Error: KevaError.StoreFull } full } refused
-            && !OwnAbilities.KnowsStoreLimit(setup.Views.Current.FindMember(message.To)?.Abilities)
-                ? refused with { Error = full with { Error = KevaError.DiskFull, Used = null } }
-                : message.Answer;
-        var bytes = SpaceRequests.EncodeShortAnswer(answer, setup.Clock.GetUtcNow(), setup.MostAnswerBytes);
-        Send(message.To, new ClientAnswer(message.Number, bytes));
+        stewardship.OnSpace(message);
+        ServeOtherNodes();
     }
 
-    private void OnRemoteRequest(PeerMessageReceived message)
+    private void ServeOtherNodes()
     {
-        if (message.Message is ClientAnswer)
+        if (hasConsensusStarted && isConfirmed && !isLeaving)
         {
-            remote.Forward(message);
-        }
-        else if (message.Message is ClientRequest request && SpaceRequests.Decode(request.Content) is { } decoded)
-        {
-            if (decoded is DescribeReplica)
-            {
-                Context.Parent.Tell(new ReplicaAsked(message.From, group, request.Number));
-                return;
-            }
-
-            if (!MayServe(decoded))
-            {
-                Context.Parent.Tell(new RequestNotServed(message.From, group, request.Number));
-                return;
-            }
-
-            if (decoded is AskSpaceStatus)
-            {
-                Self.Tell(new RemoteAnswer(message.From, request.Number, SpaceStatus.Of(views.Current, statistics.Store)));
-                return;
-            }
-
-            // Another node asks on behalf of a client. A malformed request gets no answer.
-            var self = Self;
-            var receiver = decoded switch
-            {
-                OpenSpaceSnapshot or KeepSpaceSnapshot or ReadSpaceSnapshot or CloseSpaceSnapshot => Snapshots(),
-                ReadWatch or EndWatch => watches ??= StartWatches(),
-                _ => host.Gateway,
-            };
-            receiver.Tell(decoded, new ReplyRef(
-                ((IInternalActorRef)self).Provider,
-                answer => self.Tell(new RemoteAnswer(message.From, request.Number, answer), ActorRefs.NoSender)));
+            responder.Tell(new ServedReplica(group, Self, host.Gateway, views, statistics.Store, isComplete, stewardship.IsWanted));
         }
     }
-
-    /// <summary>
-    /// A replica without data refuses every request, because its answer would be "no keys". A replica also refuses clients if it might no
-    /// longer learn of new commits: if the table no longer assigns a replica to this node, the Raft group may have removed the node
-    /// already. The sender then asks another member.
-    /// </summary>
-    private bool MayServe(object request) => !isLeaving && (isComplete || views.WasReady) && request switch
-    {
-        ClientWrite or ClientRead or ClientReadSeveral or ClientListing => stewardship.IsWanted,
-        ReadWatch => views.Current.IsReady,
-        AskSpaceStatus => SpaceStatus.Of(views, statistics.Store) is not null,
-        _ => true,
-    };
 
     /// <summary>The actor that keeps snapshots for other nodes. Most replicas never need one.</summary>
     private IActorRef Snapshots()
@@ -300,7 +253,7 @@ internal sealed class SpaceReplicaActor : ReceiveActor
         if (!isLeaving && host.Actors is not null)
         {
             isLeaving = true;
-            (watches ?? host.Gateway).Tell(GatewayClosing.Instance);
+            responder.Tell(new ReplicaCloses(group));
         }
     }
 
@@ -369,8 +322,6 @@ internal sealed class SpaceReplicaActor : ReceiveActor
         Context.Parent.Tell(ReplicaGone.Instance);
         Context.Stop(Self);
     }
-
-    private sealed record RemoteAnswer(NodeId To, long Number, object Answer);
 
     private sealed record CheckpointCleared(Keva.Journal.StorageProblem? Problem);
 }

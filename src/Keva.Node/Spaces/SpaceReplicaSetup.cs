@@ -58,9 +58,6 @@ internal sealed record SpaceReplicaSetup(
     /// <summary>Closes and deletes the checkpoint file of a Raft group that no longer exists.</summary>
     public Action<GroupId> DeleteCheckpoints { get; init; } = static _ => { };
 
-    /// <summary>The size of the largest answer that this node sends to another node.</summary>
-    public int MostAnswerBytes { get; init; } = int.MaxValue;
-
     /// <summary>Is told about each replica that starts; may be null.</summary>
     public INodeObserver? Observer { get; init; }
 

@@ -185,7 +185,7 @@ internal sealed class SpaceStore(
         // Repeat the write in group 0, which returns the stored answer. If that answer has just expired, group 0 refuses the write, because
         // the keys now belong to the space.
         var before = await cluster.TransactAsync(transaction, routing);
-        return ReferenceEquals(before.Error, TransactionRefusals.Elsewhere) ? null : before;
+        return before.Error is { IsElsewhere: true } ? null : before;
     }
 
     /// <summary>
@@ -223,7 +223,7 @@ internal sealed class SpaceStore(
         {
             var table = directory.Table;
             var outcome = await attempt();
-            if (!ReferenceEquals(errorOf(outcome), TransactionRefusals.Elsewhere)
+            if (errorOf(outcome) is not { IsElsewhere: true }
                 || !await directory.WaitUntilAsync(() => !ReferenceEquals(table, directory.Table), patience))
             {
                 return outcome;
@@ -291,7 +291,7 @@ internal sealed class SpaceStore(
             page = more switch
             {
                 { Error: null } => SpacePages.Merge(page, more, Math.Clamp(range.Limit, 1, KeyRange.MaxLimit)),
-                { Error: var error } when ReferenceEquals(error, TransactionRefusals.Elsewhere) => more,
+                { Error.IsElsewhere: true } => more,
                 { Error: { } error } when !range.SkipsUnavailable => more with { Error = Needing(name, error) },
                 _ => page with { Skipped = [.. page.Skipped, name] },
             };

@@ -8,6 +8,7 @@ using Keva.Node.Dispatch;
 using Keva.Node.Gateway;
 using Keva.Node.Membership;
 using Keva.Node.Remoting;
+using Keva.Node.Spaces.Forwarding;
 using Keva.Raft;
 using Keva.Raft.Messages;
 using Keva.Store;
@@ -16,9 +17,8 @@ using Keva.Store.Commands;
 namespace Keva.Node.Spaces;
 
 /// <summary>
-/// Runs this node's actors for all spaces. Each space gets a <see cref="RemoteSpaceActor"/> that asks other nodes, and a
-/// <see cref="SpaceReplicaActor"/> if the table of spaces assigns a replica to this node. If this node leads the cluster's main Raft group
-/// (group 0), this actor also decides where replicas should be.
+/// Runs this node's actors for all spaces: the forwarding to and from other nodes, and a <see cref="SpaceReplicaActor"/> for each replica
+/// that the table of spaces assigns to this node. If this node leads group 0, this actor also decides where replicas should be.
 /// </summary>
 internal sealed class SpacesActor : ReceiveActor, IWithTimers
 {
@@ -45,7 +45,7 @@ internal sealed class SpacesActor : ReceiveActor, IWithTimers
     private readonly RequestToAll handovers = new(LeadershipHandedOver.Instance);
     private readonly RequestToAll drains = new(GatewayDrained.Instance);
 
-    private IReadOnlyDictionary<NodeId, IActorRef> peers = new Dictionary<NodeId, IActorRef>();
+    private readonly ForwardingActors forwarding;
     private SpaceTable table = SpaceTable.Empty;
 
     // Whether the table is at least as new as this process. Null until the table has a space.
@@ -54,9 +54,10 @@ internal sealed class SpacesActor : ReceiveActor, IWithTimers
     private uint replicasStarted;
     private int looks;
 
-    public SpacesActor(SpaceReplicaSetup setup, SpaceJudge judge)
+    public SpacesActor(SpaceReplicaSetup setup, SpaceJudge judge, ForwardingSetup forwardingSetup, InboundPeers inbound)
     {
         (this.setup, this.judge) = (setup, judge);
+        forwarding = new ForwardingActors(Context, forwardingSetup, inbound);
         placement = new SpacePlacement(setup.ReplaceAfter)
         {
             IsStuck = space => judge.Judge(space, setup.Views.Current).HasMajority == false,
@@ -65,7 +66,7 @@ internal sealed class SpacesActor : ReceiveActor, IWithTimers
         Receive<LookAtSpace>(_ => OnLook());
         Receive<ReadOutcome>(OnConfirmation);
         Receive<ConfirmTable>(_ => AskForConfirmation());
-        Receive<SpaceStatus>(OnStatus);
+        Receive<StatusReported>(OnStatus);
         Receive<ReplicaLoaded>(OnReplicaLoaded);
         Receive<ReplicaGone>(_ => OnReplicaGone());
         Receive<ReplicaRetired>(OnReplicaRetired);
@@ -77,12 +78,10 @@ internal sealed class SpacesActor : ReceiveActor, IWithTimers
         Receive<GatewayClosing>(message => drains.Begin(message, Sender, [.. Replicas]));
         Receive<LeadershipHandedOver>(_ => handovers.OnAnswer(Sender));
         Receive<GatewayDrained>(_ => drains.OnAnswer(Sender));
-        Receive<PeersChanged>(message => peers = message.Actors);
-        Receive<PeerConnected>(_ => { });
-        Receive<PeerDisconnected>(_ => { });
-        Receive<RequestNotServed>(message => Answer(message.From, message.Group, message.Number, SpaceRequests.NotServed));
-        Receive<ReplicaAsked>(message =>
-            Answer(message.From, message.Group, message.Number, SpaceRequests.EncodeAnswer(Describe(message.Group.Value), default)));
+        Receive<PeersChanged>(forwarding.OnPeers);
+        Receive<PeerConnected>(forwarding.OnConnected);
+        Receive<PeerDisconnected>(forwarding.OnDisconnected);
+        Receive<RequestReceived>(message => forwarding.Responder.Tell(message));
         Receive<FindReplica>(OnFindReplica);
         setup.MembershipActor.Tell(WatchPeers.Instance);
     }
@@ -97,9 +96,6 @@ internal sealed class SpacesActor : ReceiveActor, IWithTimers
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(_ => Directive.Escalate, loggingEnabled: false);
 
     private static string NameOf(string kind, Space space) => string.Create(CultureInfo.InvariantCulture, $"{kind}-{space.Group}");
-
-    private void Answer(NodeId to, GroupId group, long number, byte[] answer) =>
-        peers.GetValueOrDefault(to)?.Tell(new SendToPeer(to, group, new ClientAnswer(number, answer)));
 
     private SpaceStatus Describe(uint group) => (isConfirmed == true ? hosted.GetValueOrDefault(group)?.Describe() : null) ?? NotLoaded;
 
@@ -134,7 +130,7 @@ internal sealed class SpacesActor : ReceiveActor, IWithTimers
             var change = new SpaceChanged(space, leaders[space.Group]);
             var host = hosted.GetValueOrDefault(space.Group) ?? Add(change);
             host.Change = change;
-            host.Remote.Tell(change);
+            forwarding.Forwarder.Tell(change);
             host.Replica?.Tell(change);
             Host(host);
         }
@@ -151,13 +147,12 @@ internal sealed class SpacesActor : ReceiveActor, IWithTimers
 
     private HostedSpace Add(SpaceChanged change)
     {
-        var remote = Context.ActorOf(ActorProps.Of(() => new RemoteSpaceActor(setup, change)), NameOf("remote", change.Space));
+        var remote = ForwarderActor.GatewayOf(forwarding.Forwarder, new GroupId(change.Space.Group));
         var host = new HostedSpace(change, remote, new ClusterViewHolder(setup.InitialView))
         {
             HadReplica = setup.HasCheckpoint(new GroupId(change.Space.Group)),
         };
         hosted.Add(change.Space.Group, host);
-        RegisterRemote(host);
         return host;
     }
 
@@ -166,7 +161,7 @@ internal sealed class SpacesActor : ReceiveActor, IWithTimers
         hosted.Remove(group);
         judge.Forget(group);
         setup.Directory.Remove(group);
-        host.Remote.Tell(SpaceDropped.Instance);
+        forwarding.Forwarder.Tell(new GroupDropped(new GroupId(group)));
         var isOrigin = SuccessorOf(group) is not null;
         if (host.Replica is { } replica)
         {
@@ -211,14 +206,6 @@ internal sealed class SpacesActor : ReceiveActor, IWithTimers
         }
     }
 
-    /// <summary>
-    /// Registers the space's proxy, its <see cref="RemoteSpaceActor"/>, as the receiver of other nodes' messages for the space. A replica
-    /// registers itself when it has started, and the last registration counts. The proxy must not register itself: if it ran late, it would
-    /// replace the replica's registration, and the replica would never hear from its leader.
-    /// </summary>
-    private void RegisterRemote(HostedSpace host) =>
-        setup.MembershipActor.Tell(new ConsensusStarted(new GroupId(host.Space.Group)), host.Remote);
-
     /// <summary>Starts the replica if there should be one, and chooses how clients' requests reach the space.</summary>
     private void Host(HostedSpace host)
     {
@@ -249,9 +236,10 @@ internal sealed class SpacesActor : ReceiveActor, IWithTimers
 
         // Random is not thread-safe, so each actor gets its own instance.
         var own = setup with { Gateway = setup.Gateway with { Session = session }, Random = new Random(setup.Random.Next()) };
-        var (change, remote, checkpoint) = (host.Change, host.Remote, CheckpointsOf(host.Space.Group));
+        var (change, responder, checkpoint) = (host.Change, forwarding.Responder, CheckpointsOf(host.Space.Group));
         host.Replica = Context.ActorOf(
-            ActorProps.Of(() => new SpaceReplicaActor(own, change, checkpoint, remote)), NameOf($"replica{replicasStarted}", host.Space));
+            ActorProps.Of(() => new SpaceReplicaActor(own, change, checkpoint, responder)),
+            NameOf($"replica{replicasStarted}", host.Space));
         if (isConfirmed == true)
         {
             host.Replica.Tell(TableConfirmed.Instance);
@@ -289,7 +277,7 @@ internal sealed class SpacesActor : ReceiveActor, IWithTimers
     {
         if (hosted.Values.FirstOrDefault(host => Sender.Equals(host.Replica)) is { } host)
         {
-            host.Loaded = message;
+            host.Loaded = message with { Route = message.Route with { Others = host.Remote } };
             Host(host);
         }
     }
@@ -300,7 +288,6 @@ internal sealed class SpacesActor : ReceiveActor, IWithTimers
         {
             // If the space needs a replica here again, the next check starts a new one.
             (host.Replica, host.Loaded, host.HasLeft) = (null, null, true);
-            RegisterRemote(host);
             host.ShowRoute(setup.Directory, ThisNode, isConfirmed == true);
         }
         else
@@ -355,20 +342,28 @@ internal sealed class SpacesActor : ReceiveActor, IWithTimers
             host.Replica?.Tell(LookAtSpace.Instance);
             if (host is { IsAsking: false, LacksStatus: true } && (isSurveyDue || !judge.HasReportOf(host.Space)))
             {
-                host.IsAsking = true;
-                host.Remote.Tell(AskSpaceStatus.Instance);
+                AskForStatus(host);
             }
         }
 
         WriteNextChange();
     }
 
-    private void OnStatus(SpaceStatus status)
+    private void AskForStatus(HostedSpace host)
     {
-        if (hosted.Values.FirstOrDefault(host => Sender.Equals(host.Remote)) is { } host)
+        var (self, group) = ((IInternalActorRef)Self, host.Space.Group);
+        host.IsAsking = true;
+        host.Remote.Tell(
+            AskSpaceStatus.Instance,
+            new ReplyRef(self.Provider, status => self.Tell(new StatusReported(group, (SpaceStatus)status), ActorRefs.NoSender)));
+    }
+
+    private void OnStatus(StatusReported message)
+    {
+        if (hosted.TryGetValue(message.Group, out var host))
         {
             host.IsAsking = false;
-            judge.Note(host.Space, status);
+            judge.Note(host.Space, message.Status);
         }
     }
 
@@ -417,6 +412,8 @@ internal sealed class SpacesActor : ReceiveActor, IWithTimers
             ? SpaceChanges.Unmark(gone)
             : null;
     }
+
+    private sealed record StatusReported(uint Group, SpaceStatus Status);
 
     private sealed record ConfirmTable
     {

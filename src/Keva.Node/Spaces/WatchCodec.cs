@@ -7,11 +7,10 @@ namespace Keva.Node.Spaces;
 /// <summary>Encodes the pages of a watch, and the requests for them. Decoding returns null for malformed input.</summary>
 internal static class WatchCodec
 {
-    public static Wire.Request Encode(ReadWatch read, uint kind)
+    public static Wire.Request Encode(ReadWatch read)
     {
         var request = new Wire.Request
         {
-            Kind = kind,
             Watch = read.Watch,
             Keys = { Bytes(read.Prefix) },
             Known = read.From.Known,

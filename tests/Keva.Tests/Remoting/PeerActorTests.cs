@@ -16,6 +16,7 @@ public sealed class PeerActorTests
     private readonly DeterministicDispatcher world = new(seed: 1);
     private readonly NetworkUnderTest network = new();
     private readonly List<object> told = [];
+    private readonly SendBacklog backlog = new();
     private readonly ActorSystem system;
 
     public PeerActorTests() => system = world.AddHost("n1").StartSystem("keva");
@@ -48,27 +49,39 @@ public sealed class PeerActorTests
 
         Connect(
             new SendToPeer(New, GroupId.Zero, new CommitNotice(new Term(3), new LogIndex(1))),
-            new SendToPeer(New, new GroupId(1), new ClientRequest(5, new byte[10])),
-            new SendToPeer(Old, new GroupId(1), new ClientAnswer(2, new byte[10])),
-            new SendToPeer(New, new GroupId(1), answer));
+            Batch(New, new ClientRequest(5, new byte[10])),
+            Batch(Old, new ClientAnswer(2, new byte[10])),
+            Batch(New, answer));
 
         Assert.Equal([answer], network.Sent);
+        Assert.Equal(0, backlog.Bytes);
     }
 
     [Fact]
-    public void If_too_many_answers_wait_the_oldest_ones_are_dropped()
+    public void Forwarded_requests_and_answers_wait_for_room_in_the_connection_and_keep_their_order()
     {
-        var answers = new UnsentAnswers(mostBytes: 25_000);
-        var all = Enumerable.Range(0, 5).Select(n => new SendToPeer(New, new GroupId(1), new ClientAnswer(n, new byte[10_000]))).ToArray();
+        RaftMessage[] all = [new ClientAnswer(1, new byte[1000]), new ClientRequest(2, new byte[1000]), new ClientAnswer(3, default)];
+        var peer = Connect();
+        network.IsFull = true;
+        peer.Tell(Batch(New, all));
+        world.AdvanceBy(TimeSpan.FromSeconds(1));
+        Assert.InRange(backlog.Bytes, 2000, 3000);
 
-        Assert.All(all, answer => Assert.True(answers.TryKeep(answer)));
+        network.IsFull = false;
+        world.AdvanceBy(TimeSpan.FromMilliseconds(20));
 
-        Assert.Equal(all[^2..], answers.TakeAll());
-        Assert.Empty(answers.TakeAll());
+        Assert.Equal(all, network.Sent);
+        Assert.Equal(0, backlog.Bytes);
+    }
+
+    private SendWhenThereIsRoom Batch(NodeId to, params RaftMessage[] messages)
+    {
+        Array.ForEach(messages, backlog.Add);
+        return new SendWhenThereIsRoom([.. messages.Select(message => new SendToPeer(to, new GroupId(1), message))], backlog);
     }
 
     /// <param name="early">Messages that the actor gets before its connections are open.</param>
-    private IActorRef Connect(params SendToPeer[] early)
+    private IActorRef Connect(params object[] early)
     {
         var settings = SettingsLoader.Load(new StartOptions()).Settings!.Transport;
         var node = system.ActorOf(ActorProps.Of(() => new Recorder(told)), "node");
@@ -97,6 +110,8 @@ public sealed class PeerActorTests
 
         public List<RaftMessage> Sent { get; } = [];
 
+        public bool IsFull { get; set; }
+
         public void Listen(string host, int port, IInboundPeers inbound) => throw new NotSupportedException();
 
         public IPeerConnection Connect(string address, PeerLane lane, PeerHello greeting, IPeerConnectionEvents events)
@@ -107,8 +122,8 @@ public sealed class PeerActorTests
 
         public bool TrySend(GroupId group, RaftMessage message)
         {
-            Sent.Add(message);
-            return true;
+            Sent.AddRange(IsFull ? [] : [message]);
+            return !IsFull;
         }
 
         public void Close()

@@ -8,6 +8,7 @@ using Keva.Node.Dispatch;
 using Keva.Node.Gateway;
 using Keva.Node.Remoting;
 using Keva.Node.Spaces;
+using Keva.Node.Spaces.Forwarding;
 using Keva.Raft;
 using Keva.Raft.Messages;
 using Keva.Tests.Copies;
@@ -25,9 +26,10 @@ public sealed class RemoteSnapshotTests : IDisposable
     private readonly ManualTime time = new();
     private readonly ConcurrentDictionary<NodeId, IActorRef> members = [];
     private readonly SemaphoreSlim signs = new(0);
-    private readonly IActorRef space;
+    private readonly IActorRef forwarder;
 
-    public RemoteSnapshotTests() => space = RemoteSpace.Start(actors.System, requestTimeout: Deadline);
+    public RemoteSnapshotTests() =>
+        forwarder = RemoteSpace.Start(actors.System, RemoteSpace.Setup(Deadline, TimeSpan.FromMilliseconds(300), TimeProvider.System));
 
     public void Dispose()
     {
@@ -57,7 +59,7 @@ public sealed class RemoteSnapshotTests : IDisposable
         using var snapshot = await OpenAsync();
         Assert.NotNull((await ReadAsync(snapshot, 0)).Chunk);
 
-        space.Tell(new PeerDisconnected(new NodeId(2)));
+        forwarder.Tell(new PeerDisconnected(new NodeId(2)));
 
         var reading = await ReadAsync(snapshot, 1);
         Assert.Null(reading.Chunk);
@@ -167,6 +169,7 @@ public sealed class RemoteSnapshotTests : IDisposable
 
     private async Task<ICheckpointSnapshot> OpenAsync()
     {
+        var space = ForwarderActor.GatewayOf(forwarder, RemoteSpace.Group);
         var opening = await RemoteSnapshot.OpenAsync(space, "s/", Deadline, time, CancellationToken.None).WaitAsync(Deadline);
         Assert.Null(opening.Failure);
         return opening.Snapshot!;
@@ -190,7 +193,7 @@ public sealed class RemoteSnapshotTests : IDisposable
             members[new NodeId((ulong)number)] = actor;
         }
 
-        RemoteSpace.Connect(space, actors.Puppet((me, message) => _ = DeliverAsync((SendToPeer)message)), members.Keys);
+        RemoteSpace.Connect(forwarder, sent => _ = DeliverAsync(sent), members.Keys);
     }
 
     private async Task DeliverAsync(SendToPeer sent)
@@ -200,7 +203,7 @@ public sealed class RemoteSnapshotTests : IDisposable
         if (members[sent.To] is { } member && !member.IsNobody())
         {
             var answer = await member.Ask<object>(decoded, Deadline);
-            space.Tell(new PeerMessageReceived(sent.To, new ClientAnswer(request.Number, SpaceRequests.EncodeAnswer(answer, default))));
+            forwarder.Tell(new AnswerReceived(sent.To, sent.Group, new ClientAnswer(request.Number, AnswerBytes.Encode(answer, default))));
             if (decoded is KeepSpaceSnapshot)
             {
                 signs.Release();

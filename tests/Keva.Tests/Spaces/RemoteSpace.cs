@@ -1,44 +1,50 @@
-using System.Diagnostics;
 using Akka.Actor;
+using Keva.Node.Configuration;
 using Keva.Node.Consensus;
 using Keva.Node.Dispatch;
 using Keva.Node.Gateway;
-using Keva.Node.Group;
 using Keva.Node.Remoting;
 using Keva.Node.Spaces;
+using Keva.Node.Spaces.Forwarding;
 using Keva.Raft;
 using Keva.Raft.Membership;
 using Keva.Store;
 
 namespace Keva.Tests.Spaces;
 
-/// <summary>A node that has no replica of the space <c>s/</c>.</summary>
+/// <summary>The space <c>s/</c> on the nodes 2, 3 and 4, as node 1 sees it.</summary>
 internal static class RemoteSpace
 {
-    /// <summary>Starts the actor that asks the members of the space: nodes 2, 3 and 4.</summary>
-    public static IActorRef Start(ActorSystem system, TimeSpan requestTimeout, ulong session = 1)
+    public static readonly GroupId Group = new(1);
+
+    public static ForwardingSetup Setup(TimeSpan requestTimeout, TimeSpan leaderWait, TimeProvider clock, ulong session = 1) => new(
+        new NodeId(1),
+        new GatewayOptions(requestTimeout, leaderWait, MaxQueuedBytes: 1 << 20, session),
+        TimeSpan.FromMilliseconds(500),
+        SettingsLoader.Load(new StartOptions()).Settings!.Transport,
+        Inbound: null!,
+        clock);
+
+    /// <summary>Starts node 1's forwarder.</summary>
+    public static IActorRef Start(ActorSystem system, ForwardingSetup setup)
     {
         var configuration = ClusterConfigurationCodec.Encode(ClusterConfiguration.OfVoters(Enumerable.Range(2, 3).Select(MemberOf)));
-        var changed = new SpaceChanged(new Space("s/"u8.ToArray(), 1, default, configuration, configuration), new NodeId(2));
-        var self = new ClusterIdentity(
-            "keva", new ClusterId(1), new NodeId(1), "host1", "1.0", new MemberAddresses("host1:1", "host1:2"), IsJoiner: false);
-        var options = new GatewayOptions(requestTimeout, LeaderWait: TimeSpan.FromMilliseconds(300), MaxQueuedBytes: 1 << 20, session);
-        var groups = new GroupSetup(null!, null!, 0, null!, null!, TimeProvider.System, null!);
-        var setup = new SpaceReplicaSetup(self, groups, null!, null!, options, null!, null!, null!, null!, null!, null!, null!);
-        return system.ActorOf(ActorProps.Of(() => new RemoteSpaceActor(setup, changed)));
+        var forwarder = system.ActorOf(ActorProps.Of(() => new ForwarderActor(setup)));
+        forwarder.Tell(new SpaceChanged(new Space("s/"u8.ToArray(), Group.Value, default, configuration, configuration), new NodeId(2)));
+        return forwarder;
     }
 
-    /// <summary>Tells the actor that these members are connected.</summary>
-    /// <param name="space">The actor.</param>
-    /// <param name="network">Gets all messages for the members.</param>
-    /// <param name="members">The members.</param>
-    public static void Connect(IActorRef space, IActorRef network, IEnumerable<NodeId> members)
+    /// <summary>Tells the actor that these nodes are connected.</summary>
+    /// <param name="send">Gets all messages for the nodes.</param>
+    public static void Connect(IActorRef actor, Action<SendToPeer> send, IEnumerable<NodeId> nodes)
     {
-        var connected = members.Order().ToArray();
-        space.Tell(new PeersChanged(connected.ToDictionary(id => id, _ => network), new Dictionary<NodeId, MemberAddresses>()));
-        foreach (var member in connected)
+        IActorRef network = new Keva.Node.Dispatch.ReplyRef(
+            ((IInternalActorRef)actor).Provider, batch => ((SendWhenThereIsRoom)batch).Messages.ToList().ForEach(send));
+        var connected = nodes.Order().ToArray();
+        actor.Tell(new PeersChanged(connected.ToDictionary(id => id, _ => network), new Dictionary<NodeId, MemberAddresses>()));
+        foreach (var node in connected)
         {
-            space.Tell(new PeerConnected(member, "1.0", 6));
+            actor.Tell(new PeerConnected(node, "1.0", 6));
         }
     }
 

@@ -4,6 +4,7 @@ using Akka.Actor;
 using Keva.Node.Dispatch;
 using Keva.Node.Gateway;
 using Keva.Node.Spaces;
+using Keva.Node.Spaces.Forwarding;
 using Keva.Node.State;
 using Keva.Node.Watching;
 using Keva.Simulator.Actors;
@@ -237,7 +238,7 @@ public sealed class RemoteWatchTests
                 if (member == served && waiting is { } open && ReferenceEquals(open.Request, request))
                 {
                     waiting = null;
-                    asker.Tell(SpaceRequests.DecodeAnswer(request, SpaceRequests.EncodeAnswer(answer, default), default)!);
+                    asker.Tell(AnswerBytes.Decode(request, AnswerBytes.Encode(answer, default), default)!);
                 }
             }));
     }

@@ -2,6 +2,7 @@ using System.Text;
 using Keva.Journal.Checkpoints;
 using Keva.Node.Gateway;
 using Keva.Node.Spaces;
+using Keva.Node.Spaces.Forwarding;
 using Keva.Raft;
 using Keva.Store;
 using Keva.Store.Checkpoints;
@@ -114,9 +115,9 @@ public sealed class SpaceRequestsTests
         }
 
         // An empty chunk in the middle would hide that records are missing.
-        var empty = SpaceRequests.EncodeAnswer(new SpaceSnapshotChunk(null, new CheckpointChunk(0, [], IsLast: true)), Now);
-        Assert.Empty(((SpaceSnapshotChunk)SpaceRequests.DecodeAnswer(new ReadSpaceSnapshot(7, 0), empty, Now)!).Chunk!.Records);
-        Assert.Null(SpaceRequests.DecodeAnswer(new ReadSpaceSnapshot(7, 1), empty, Now));
+        var empty = AnswerBytes.Encode(new SpaceSnapshotChunk(null, new CheckpointChunk(0, [], IsLast: true)), Now);
+        Assert.Empty(((SpaceSnapshotChunk)AnswerBytes.Decode(new ReadSpaceSnapshot(7, 0), empty, Now)!).Chunk!.Records);
+        Assert.Null(AnswerBytes.Decode(new ReadSpaceSnapshot(7, 1), empty, Now));
     }
 
     [Fact]
@@ -151,8 +152,8 @@ public sealed class SpaceRequestsTests
         var large = new ReadOutcome(null, true, new byte[10_000], 7, 7, ReadConsistency.Linearizable, null);
         var request = new ClientRead("a"u8.ToArray(), ReadConsistency.Linearizable);
 
-        var whole = (ReadOutcome)SpaceRequests.DecodeAnswer(request, SpaceRequests.EncodeShortAnswer(large, Now, most: 20_000), Now)!;
-        var refused = (ReadOutcome)SpaceRequests.DecodeAnswer(request, SpaceRequests.EncodeShortAnswer(large, Now, most: 9_000), Now)!;
+        var whole = (ReadOutcome)AnswerBytes.Decode(request, AnswerBytes.Encode(large, Now, maxBytes: 20_000), Now)!;
+        var refused = (ReadOutcome)AnswerBytes.Decode(request, AnswerBytes.Encode(large, Now, maxBytes: 9_000), Now)!;
 
         Assert.Equal(10_000, whole.Value.Length);
         Assert.Equal(KevaError.AnswerTooLarge, refused.Error?.Error);
@@ -162,8 +163,8 @@ public sealed class SpaceRequestsTests
     [InlineData("58FFFFFFFFFFFFFFFF7F")]
     [InlineData("5880808080808080808001")]
     public void An_answer_whose_age_fits_no_time_span_is_refused(string bytes) =>
-        Assert.Null(SpaceRequests.DecodeAnswer(new ClientRead("a"u8.ToArray(), ReadConsistency.Stale), Convert.FromHexString(bytes), Now));
+        Assert.Null(AnswerBytes.Decode(new ClientRead("a"u8.ToArray(), ReadConsistency.Stale), Convert.FromHexString(bytes), Now));
 
     private static object Exchange(int request, object answer) =>
-        SpaceRequests.DecodeAnswer(Requests[request], SpaceRequests.EncodeAnswer(answer, Now), Now + ClockDifference)!;
+        AnswerBytes.Decode(Requests[request], AnswerBytes.Encode(answer, Now), Now + ClockDifference)!;
 }

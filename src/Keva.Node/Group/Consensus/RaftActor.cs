@@ -308,12 +308,6 @@ public sealed class RaftActor : UntypedActor, IWithTimers
             return;
         }
 
-        if (message.Message is ClientRequest or ClientAnswer)
-        {
-            collaborators.Membership.Tell(message);
-            return;
-        }
-
         if (message.Message is ForwardProposals forwarded
             && !forwarded.Proposals.All(proposal => CommandCodec.IsWellFormed(proposal.Payload)))
         {

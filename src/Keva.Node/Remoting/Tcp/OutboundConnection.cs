@@ -93,7 +93,12 @@ internal sealed class OutboundConnection : IPeerConnection
         if (waiting > options.Settings.SendBufferBytes && waiting - length > BytesOfAkka)
         {
             OnWritten(length);
-            to.Counters.Dropped();
+            if (message is not (ClientRequest or ClientAnswer))
+            {
+                // Forwarded requests and answers wait in the peer actor's outbox instead.
+                to.Counters.Dropped();
+            }
+
             return false;
         }
 

@@ -1,5 +1,6 @@
 using Keva.Node.Gateway;
 using Keva.Node.Spaces;
+using Keva.Node.Spaces.Forwarding;
 using Keva.Store.Commands;
 using Keva.Tests.Fuzzing.Engine;
 using Keva.Tests.Spaces;
@@ -20,9 +21,9 @@ internal static class SpaceTargets
             Limits = new FuzzLimits { BytesPerByte = 128 },
         },
         new FuzzTarget(
-            "space answer", ReadAnswer, () => [.. SpaceRequestsTests.Answers.Select(answer => SpaceRequests.EncodeAnswer(answer, default))])
+            "space answer", ReadAnswer, () => [.. SpaceRequestsTests.Answers.Select(answer => AnswerBytes.Encode(answer, default))])
         {
-            Covers = ["SpaceRequests.DecodeAnswer"],
+            Covers = ["SpaceRequests.ParseAnswer"],
             Tries = 20_000,
 
             // An empty record takes two bytes in the message, and an object in memory.
@@ -58,7 +59,7 @@ internal static class SpaceTargets
         object? answer;
         using (meter.Measure())
         {
-            answer = SpaceRequests.DecodeAnswer(request, input, DateTimeOffset.UnixEpoch);
+            answer = AnswerBytes.Decode(request, input, DateTimeOffset.UnixEpoch);
         }
 
         return answer is null ? FuzzOutcome.Refused("") : FuzzOutcome.AcceptedAs(answer.GetType().Name);

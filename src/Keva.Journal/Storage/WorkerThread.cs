@@ -1,18 +1,17 @@
 namespace Keva.Journal.Storage;
 
-/// <summary>A thread that runs one action after the other. An action must not throw, because that would end the process.</summary>
-internal sealed class WorkerThread
+/// <summary>
+/// Runs one action after the other on a thread that may block. The thread exists only while there is work, so an idle space has none. An
+/// action must not throw, because that would end the process.
+/// </summary>
+internal sealed class WorkerThread(string name)
 {
+    private static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(1);
+
     private readonly object gate = new();
     private readonly Queue<Action> queue = [];
-    private readonly Thread thread;
+    private volatile Thread? thread;
     private bool completed;
-
-    public WorkerThread(string name)
-    {
-        thread = new Thread(Run) { Name = name, IsBackground = true };
-        thread.Start();
-    }
 
     /// <summary>Adds an action. After <see cref="Complete"/>, returns false and does not run the action.</summary>
     public bool TryPost(Action work)
@@ -22,6 +21,13 @@ internal sealed class WorkerThread
             if (completed)
             {
                 return false;
+            }
+
+            if (thread is null)
+            {
+                var started = new Thread(Run) { Name = name, IsBackground = true };
+                started.UnsafeStart();
+                thread = started;
             }
 
             queue.Enqueue(work);
@@ -40,28 +46,28 @@ internal sealed class WorkerThread
         }
     }
 
-    /// <summary>Waits until the thread has ended. Do not call this on the thread itself.</summary>
-    public void Join() => thread.Join();
+    /// <summary>After <see cref="Complete"/>, waits until all actions have run. Do not call this from an action.</summary>
+    public void Join() => thread?.Join();
 
     private void Run()
     {
-        while (true)
+        while (Take() is { } work)
         {
-            Action? work;
-            lock (gate)
-            {
-                while (!queue.TryDequeue(out work))
-                {
-                    if (completed)
-                    {
-                        return;
-                    }
+            work();
+        }
+    }
 
-                    Monitor.Wait(gate);
-                }
+    private Action? Take()
+    {
+        lock (gate)
+        {
+            if (queue.Count == 0 && !completed)
+            {
+                Monitor.Wait(gate, IdleTimeout);
             }
 
-            work();
+            thread = queue.TryDequeue(out var work) ? thread : null;
+            return work;
         }
     }
 }

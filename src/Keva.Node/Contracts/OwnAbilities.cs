@@ -5,8 +5,8 @@ namespace Keva.Node.Remoting;
 /// </summary>
 internal static class OwnAbilities
 {
-    public const NodeAbilities All =
-        NodeAbilities.AnonymousRights | NodeAbilities.StoreLimit | NodeAbilities.ClockReport | NodeAbilities.SpaceRebuild;
+    public const NodeAbilities All = NodeAbilities.AnonymousRights | NodeAbilities.StoreLimit | NodeAbilities.ClockReport
+        | NodeAbilities.SpaceRebuild | NodeAbilities.Bundles;
 
     /// <summary>Whether a node with these abilities can read reports of capacity, and refusals by a full store.</summary>
     public static bool KnowsStoreLimit(NodeAbilities? abilities) => abilities?.HasFlag(NodeAbilities.StoreLimit) == true;

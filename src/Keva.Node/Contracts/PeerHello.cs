@@ -86,6 +86,9 @@ public enum NodeAbilities : ulong
     /// <summary>The node can describe its replica of a space, and start a new Raft group from that replica.</summary>
     SpaceRebuild = 8,
 
+    /// <summary>The node can read several messages in one bundle.</summary>
+    Bundles = 16,
+
     /// <summary>The abilities of the first release that had this enum. Later abilities are not included.</summary>
     Latest = AnonymousRights,
 }

@@ -59,7 +59,7 @@ public sealed class GoldenFramesTests
     }
 
     private static byte[] Serialize(RaftMessage message) => new PeerMessageSerializer(system: null!).ToBinary(
-        new OutgoingPeerMessage(Samples.Host1.Id, new GroupId(0x0102), PeerMessageCodec.Encode(message), Written: _ => { }));
+        BundleTests.BundleOf(message));
 
     /// <summary>
     /// Blocks that begin with <c>```hex NAME</c>: on each line bytes in hexadecimal, then, after a <c>#</c>, what they mean.

@@ -37,11 +37,18 @@ internal sealed class PeerMessageReceiver : MinimalActorRef
 
     protected override void TellInternal(object message, IActorRef sender)
     {
-        if (message is not IncomingPeerMessage incoming)
+        if (message is IncomingPeerMessage incoming)
         {
-            return;
+            Deliver(incoming);
         }
+        else if (message is List<IncomingPeerMessage> bundle)
+        {
+            bundle.ForEach(Deliver);
+        }
+    }
 
+    private void Deliver(IncomingPeerMessage incoming)
+    {
         if (incoming.Message is { } raftMessage)
         {
             inbound.OnMessage(incoming.From, incoming.Group, raftMessage);

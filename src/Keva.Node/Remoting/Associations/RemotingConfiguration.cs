@@ -10,7 +10,7 @@ internal static class RemotingConfiguration
           actor {
             serializers.keva = "{{NameOf<PeerMessageSerializer>()}}"
             serialization-bindings {
-              "{{NameOf<OutgoingPeerMessage>()}}" = keva
+              "{{NameOf<OutgoingBundle>()}}" = keva
               "{{NameOf<FirstPeerMessage>()}}" = keva
             }
           }

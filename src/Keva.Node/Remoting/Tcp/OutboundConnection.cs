@@ -102,7 +102,14 @@ internal sealed class OutboundConnection : IPeerConnection
             return false;
         }
 
-        to.Receiver.Tell(new OutgoingPeerMessage(greeting.Node, group, encoded, OnWritten), ActorRefs.NoSender);
+        if (to.Latest?.TryAdd(group, encoded, (int)length) != true)
+        {
+            var bundle = new OutgoingBundle(greeting.Node, OnWritten);
+            bundle.TryAdd(group, encoded, (int)length);
+            to.Latest = to.ReadsBundles && length < OutgoingBundle.MaxBytes ? bundle : null;
+            to.Receiver.Tell(bundle, ActorRefs.NoSender);
+        }
+
         return true;
     }
 
@@ -169,7 +176,8 @@ internal sealed class OutboundConnection : IPeerConnection
         var receiver = findReceiver(lane.AddressOf(remote));
         if (await IsTakenAsync(association, receiver))
         {
-            peer = new Peer(association, receiver, connection.Version, traffic.Of(remote.Name));
+            var readsBundles = remote.Abilities.HasFlag(NodeAbilities.Bundles);
+            peer = new Peer(association, receiver, connection.Version, traffic.Of(remote.Name), readsBundles);
             if (known is null)
             {
                 events.OnConnected(remote);
@@ -197,5 +205,9 @@ internal sealed class OutboundConnection : IPeerConnection
 
     private void OnWritten(long bytes) => Interlocked.Add(ref bytesInAkka, -bytes);
 
-    private sealed record Peer(SocketAssociation Association, IActorRef Receiver, byte Version, PeerCounters Counters);
+    private sealed record Peer(SocketAssociation Association, IActorRef Receiver, byte Version, PeerCounters Counters, bool ReadsBundles)
+    {
+        /// <summary>The bundle that Akka got last, if further messages may be able to join it.</summary>
+        public OutgoingBundle? Latest { get; set; }
+    }
 }

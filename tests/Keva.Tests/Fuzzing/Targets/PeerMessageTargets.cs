@@ -19,6 +19,11 @@ internal static class PeerMessageTargets
     [
         Greeting(),
         Refusal(),
+        new FuzzTarget("peer bundle", ReadBundle, () => [PeerMessageSerializer.WriteBundle(BundleTests.BundleOf(BundleTests.Messages))])
+        {
+            Covers = ["PeerMessageSerializer.ReadBundle"],
+            Limits = new FuzzLimits { BytesPerByte = 128 },
+        },
         .. PeerMessageCodec.Types.Select(type => Message(type.Number)),
     ];
 
@@ -115,6 +120,18 @@ internal static class PeerMessageTargets
         FuzzCheck.That(!reason.Any(char.IsControl), "a reason cannot steer a terminal");
         FuzzCheck.Same(reason, GreetingCodec.DecodeRefusal(GreetingCodec.EncodeRefusal(reason)), "a reason reads back as it was written");
         return reason.StartsWith("for an unreadable", StringComparison.Ordinal) ? FuzzOutcome.Refused(reason) : FuzzOutcome.Accepted;
+    }
+
+    private static FuzzOutcome ReadBundle(byte[] input, FuzzMeter meter)
+    {
+        List<IncomingPeerMessage> messages;
+        using (meter.Measure())
+        {
+            messages = PeerMessageSerializer.ReadBundle(input);
+        }
+
+        FuzzCheck.That(messages.SkipLast(1).All(one => one.Message is not null), "reading ends at the first malformed message");
+        return messages[^1].Message is null ? FuzzOutcome.Refused(messages[^1].Problem) : FuzzOutcome.Accepted;
     }
 
     private static FuzzOutcome ReadMessage(byte type, byte[] input, FuzzMeter meter)

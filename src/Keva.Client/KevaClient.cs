@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Runtime.CompilerServices;
 using Keva.Client.Json;
 using Keva.Client.Operations;
@@ -252,10 +253,27 @@ public sealed class KevaClient : IKevaClient, IAsyncDisposable, IDisposable
     /// <c>compacted</c>: the cluster no longer has all changes after <paramref name="since"/>. List the keys again, and watch from the
     /// revision of that list.
     /// </exception>
-    public async IAsyncEnumerable<KevaChange> WatchAsync(
-        string prefix = "", long? since = null, [EnumeratorCancellation] CancellationToken cancellationToken = default)
+    public IAsyncEnumerable<KevaChange> WatchAsync(string prefix = "", long? since = null, CancellationToken cancellationToken = default) =>
+        WatchFromAsync(prefix, since?.ToString(CultureInfo.InvariantCulture), cancellationToken);
+
+    /// <summary>
+    /// Returns a cursor for <see cref="WatchFromAsync"/> that marks the present. If a prefix contains spaces, no single revision can do
+    /// that. To miss no change, get the cursor, list the keys, and then watch from the cursor.
+    /// </summary>
+    /// <param name="prefix">The key prefix; empty for all keys.</param>
+    /// <param name="cancellationToken">Cancels the call.</param>
+    public Task<string> GetCursorAsync(string prefix, CancellationToken cancellationToken = default) =>
+        ChangeReader.GetCursorAsync(requester, prefix, cancellationToken);
+
+    /// <summary>Like <see cref="WatchAsync"/>, but begins at a cursor.</summary>
+    /// <param name="prefix">The key prefix; empty for all keys.</param>
+    /// <param name="cursor">What <see cref="GetCursorAsync"/> has returned for this prefix; null to get only new changes.</param>
+    /// <param name="cancellationToken">Ends the watch.</param>
+    /// <exception cref="KevaException"><c>compacted</c>: changes are missing. Get a new cursor, and list the keys again.</exception>
+    public async IAsyncEnumerable<KevaChange> WatchFromAsync(
+        string prefix, string? cursor, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
-        await using var reader = new ChangeReader(requester, prefix, since);
+        await using var reader = new ChangeReader(requester, prefix, cursor);
         while (true)
         {
             foreach (var change in await reader.ReadAsync(cancellationToken).ConfigureAwait(false))

@@ -64,13 +64,16 @@ internal static class SpaceCommand
         return command;
     }
 
-    private static Command CreateCreate() =>
-        OfOne("create", CreateDescription, [], async (parsed, prefix, connection, output, cancellation) =>
+    private static Command CreateCreate()
+    {
+        var force = new Option<bool>("--force") { Description = "create the space even if that ends watches of a shorter prefix" };
+        return OfOne("create", CreateDescription, [force], async (parsed, prefix, connection, output, cancellation) =>
         {
-            var space = await connection.Keys.Operations.CreateSpaceAsync(prefix, cancellation);
+            var space = await connection.Keys.Operations.CreateSpaceAsync(prefix, parsed.GetValue(force), cancellation);
             output.Show(space, $"{space.Prefix} is a space on {string.Join(", ", space.Members)}");
             return ExitCode.Ok;
         });
+    }
 
     private static Command CreateList()
     {

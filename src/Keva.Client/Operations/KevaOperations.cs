@@ -109,14 +109,21 @@ public sealed class KevaOperations
 
     /// <summary>
     /// Creates a space, which gives all keys with this prefix a Raft group of their own. Does nothing if the space exists already. A new
-    /// space must be empty: if a key with this prefix exists, the call fails with <c>precondition_failed</c>.
+    /// space must be empty: if a key with this prefix exists, the call fails with <c>precondition_failed</c>. It also fails with that code
+    /// if the space would end the watch of an older client.
     /// </summary>
     /// <param name="prefix">The key prefix. It ends with a slash.</param>
     /// <param name="cancellationToken">Cancels the call.</param>
-    public async Task<KevaSpace> CreateSpaceAsync(string prefix, CancellationToken cancellationToken = default) =>
-        KevaJson.Read(
-            (await requester.AskAsync(SpaceRequest("create", HttpMethod.Put, prefix), cancellationToken).ConfigureAwait(false)).Body.Span,
-            OperationsJson.Default.KevaSpace);
+    public Task<KevaSpace> CreateSpaceAsync(string prefix, CancellationToken cancellationToken = default) =>
+        CreateSpaceAsync(prefix, force: false, cancellationToken);
+
+    internal async Task<KevaSpace> CreateSpaceAsync(string prefix, bool force, CancellationToken cancellation)
+    {
+        var request = SpaceRequest("create", HttpMethod.Put, prefix);
+        request = force ? request with { Path = request.Path + "?force=true" } : request;
+        var answer = await requester.AskAsync(request, cancellation).ConfigureAwait(false);
+        return KevaJson.Read(answer.Body.Span, OperationsJson.Default.KevaSpace);
+    }
 
     /// <summary>
     /// Begins to move a replica of a space, and returns without waiting for the move to finish. During the move,

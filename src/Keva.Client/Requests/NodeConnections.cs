@@ -148,6 +148,11 @@ internal sealed class NodeConnections : IDisposable
             headers.TryAddWithoutValidation("If-None-Match", Quoted(known));
         }
 
+        if (request.FollowsAllGroups)
+        {
+            headers.TryAddWithoutValidation("Keva-Groups", "all");
+        }
+
         if (request.KeepsPlace)
         {
             headers.TryAddWithoutValidation("Keva-Lock-Place", "keep");

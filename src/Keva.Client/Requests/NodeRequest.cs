@@ -28,6 +28,9 @@ internal sealed record NodeRequest(string Operation, HttpMethod Method, string P
     /// <summary>For a lock request: whether the session stays in the lock's queue after the wait has timed out.</summary>
     public bool KeepsPlace { get; init; }
 
+    /// <summary>For a watch: whether the client can follow several Raft groups.</summary>
+    public bool FollowsAllGroups { get; init; }
+
     /// <summary>
     /// The timestamp at which the application called the client. It is set only if the client delayed the call to batch it with others.
     /// </summary>

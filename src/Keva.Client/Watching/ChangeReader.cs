@@ -9,11 +9,20 @@ namespace Keva.Client.Watching;
 /// Reads changes of keys from one node at a time. It returns all changes of a revision together. So if a node fails, the next node
 /// continues after the last complete revision.
 /// </summary>
-internal sealed class ChangeReader(Requester requester, string prefix, long? since) : IAsyncDisposable
+internal sealed class ChangeReader(Requester requester, string prefix, string? since) : IAsyncDisposable
 {
     private readonly NodeEvents<KeyMessage> events = new(requester, KevaJson.Default.KeyMessage);
     private readonly List<KevaChange> changes = [];
-    private long? known = since;
+    private string? cursor = since;
+
+    /// <summary>Begins a watch only to learn where it begins.</summary>
+    public static async Task<string> GetCursorAsync(Requester requester, string prefix, CancellationToken cancellation)
+    {
+        using var response = await requester.OpenAsync(RequestFor(prefix, cursor: null), cancellation).ConfigureAwait(false);
+        return response.Headers.TryGetValues("Keva-Cursor", out var values)
+            ? values.First()
+            : throw new KevaException("upgrade_needed", "The node runs a release that has no cursors. Upgrade the node.");
+    }
 
     /// <summary>Returns the next changes. All of them have the same revision.</summary>
     /// <exception cref="KevaException">
@@ -25,7 +34,7 @@ internal sealed class ChangeReader(Requester requester, string prefix, long? sin
         {
             if (!events.IsOpen)
             {
-                await events.OpenAsync(new NodeRequest("watch", HttpMethod.Get, PathFrom(known)), cancellation).ConfigureAwait(false);
+                await events.OpenAsync(RequestFor(prefix, cursor), cancellation).ConfigureAwait(false);
             }
 
             changes.Clear();
@@ -33,7 +42,7 @@ internal sealed class ChangeReader(Requester requester, string prefix, long? sin
             {
                 var change = ToChange(events.Current);
                 Learn();
-                var isLast = known >= change.Revision;
+                var isLast = RevisionIn(cursor, events.Current.Data.Group) >= change.Revision;
                 changes.Add(isLast ? change with { IsLastOfRevision = true } : change);
                 if (isLast)
                 {
@@ -61,19 +70,21 @@ internal sealed class ChangeReader(Requester requester, string prefix, long? sin
         item.Data.Value,
         item.Data.Revision);
 
-    /// <summary>
-    /// Notes the revision up to which the node has sent all changes. The node reports that revision as an event id, even if no watched key
-    /// has changed.
-    /// </summary>
-    private void Learn()
+    private static NodeRequest RequestFor(string prefix, string? cursor)
     {
-        if (long.TryParse(events.LastId, NumberStyles.None, CultureInfo.InvariantCulture, out var told))
-        {
-            known = told;
-        }
+        var since = cursor is null ? "" : "&since=" + KevaText.EscapePart(cursor);
+        return new("watch", HttpMethod.Get, $"/v1/storage/watch?prefix={KevaText.EscapePart(prefix)}{since}") { FollowsAllGroups = true };
     }
 
-    private string PathFrom(long? revision) =>
-        "/v1/storage/watch?prefix=" + KevaText.EscapePart(prefix)
-        + (revision is { } last ? string.Create(CultureInfo.InvariantCulture, $"&since={last}") : "");
+    /// <summary>Finds a group's revision in a cursor such as <c>12</c> or <c>12,3:40,5:41</c>. The first revision is of group 0.</summary>
+    private static long? RevisionIn(ReadOnlySpan<char> cursor, uint group)
+    {
+        var label = group == 0 ? "" : string.Create(CultureInfo.InvariantCulture, $",{group}:");
+        var rest = cursor.IndexOf(label, StringComparison.Ordinal) is >= 0 and var at ? cursor[(at + label.Length)..] : [];
+        var digits = rest.IndexOf(',') is >= 0 and var end ? rest[..end] : rest;
+        return long.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out var revision) ? revision : null;
+    }
+
+    /// <summary>Notes up to where the node has sent all changes. The node sends that as an event id, even if no key has changed.</summary>
+    private void Learn() => cursor = RevisionIn(events.LastId, group: 0) is null ? cursor : events.LastId;
 }

@@ -18,6 +18,7 @@ internal sealed class SettingsWatch : IDisposable
     private readonly CancellationTokenSource ended = new();
     private readonly TaskCompletionSource<Exception?> first = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private Exception? trouble;
+    private bool needsCursor;
 
     /// <param name="client">The client. The watch disposes of it.</param>
     /// <param name="prefix">The key prefix.</param>
@@ -80,8 +81,15 @@ internal sealed class SettingsWatch : IDisposable
             {
                 // The cluster no longer has all changes that were made since the keys were listed. List the keys again.
             }
+            catch (KevaException exception) when (exception.Code == "bad_request" && !needsCursor)
+            {
+                // The prefix contains spaces, so the list's revision is not enough to begin a watch.
+                needsCursor = true;
+            }
             catch (Exception exception) when (!ended.IsCancellationRequested)
             {
+                // A node of an older release has no cursors. With such a node, the next attempt at least lists the keys.
+                needsCursor = false;
                 Note(exception);
                 await Task.Delay(Pause, clock, ended.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
@@ -94,9 +102,11 @@ internal sealed class SettingsWatch : IDisposable
 
     private async Task FollowAsync(CancellationToken cancellation)
     {
+        var cursor = needsCursor ? await client.GetCursorAsync(prefix, cancellation).ConfigureAwait(false) : null;
         var since = await ListAsync(cancellation).ConfigureAwait(false);
         Tell();
-        await foreach (var change in client.WatchAsync(prefix, since, cancellation).ConfigureAwait(false))
+        var changes = cursor is null ? client.WatchAsync(prefix, since, cancellation) : client.WatchFromAsync(prefix, cursor, cancellation);
+        await foreach (var change in changes.ConfigureAwait(false))
         {
             keys.Apply(change);
             if (change.IsLastOfRevision)

@@ -1,4 +1,5 @@
 using System.Text;
+using Keva.Node.Contracts;
 using Keva.Node.Gateway;
 using Keva.Node.Watching;
 using Keva.Store;
@@ -45,6 +46,11 @@ internal sealed class GuardedStore(IKeyValueStore store, AccessToken token) : IK
         WhyNotBelow(prefix.Span) is { } refusal
             ? Task.FromResult(KeyWatch.Refused(refusal))
             : store.WatchAsync(prefix, since, cancellation);
+
+    Task<MergedWatch> IKeyValueStore.WatchGroupsAsync(ReadOnlyMemory<byte> prefix, WatchCursor? since, CancellationToken cancellation) =>
+        WhyNotBelow(prefix.Span) is { } failure
+            ? Task.FromResult(MergedWatch.Refused(failure))
+            : store.WatchGroupsAsync(prefix, since, cancellation);
 
     public Task<WriteOutcome> TransactAsync(Transaction transaction, WriteRouting routing = WriteRouting.Forward)
     {

@@ -1,3 +1,4 @@
+using Keva.Node.Contracts;
 using Keva.Node.Watching;
 using Keva.Store.Commands;
 
@@ -30,4 +31,8 @@ public interface IKeyValueStore : IKeyValueService
     /// <summary>Watches one key. The watch may also report longer keys that begin with this key, but only within its Raft group.</summary>
     internal Task<KeyWatch> WatchKeyAsync(ReadOnlyMemory<byte> key, long since, CancellationToken cancellation) =>
         WatchAsync(key, since, cancellation);
+
+    /// <summary>Watches a prefix whose keys may be in several Raft groups, now or later.</summary>
+    internal async Task<MergedWatch> WatchGroupsAsync(ReadOnlyMemory<byte> prefix, WatchCursor? since, CancellationToken cancellation) =>
+        MergedWatch.Of(await WatchAsync(prefix, since?.Revision, cancellation), since?.Revision);
 }

@@ -25,6 +25,7 @@ public sealed class KeyWatch(KevaFailure? error, KeyChanges missed, ChannelReade
     private static readonly KeyChanges Nothing = new([], 0);
 
     private KeyChanges missed = missed;
+    private Action stop = stop;
 
     public KevaFailure? Error => error;
 
@@ -44,6 +45,9 @@ public sealed class KeyWatch(KevaFailure? error, KeyChanges missed, ChannelReade
 
     /// <summary>Call this after handling <see cref="Missed"/>. A long subscription would otherwise keep these changes in memory.</summary>
     internal void ForgetMissed() => missed = new KeyChanges([], missed.Revision);
+
+    /// <summary>Adds an action for the end of the subscription.</summary>
+    internal void OnDispose(Action action) => stop += action;
 
     public void Dispose() => stop();
 }

@@ -89,6 +89,9 @@ public enum NodeAbilities : ulong
     /// <summary>The node can read several messages in one bundle.</summary>
     Bundles = 16,
 
+    /// <summary>The node can count the watches that a new space would end.</summary>
+    WatchCount = 32,
+
     /// <summary>The abilities of the first release that had this enum. Later abilities are not included.</summary>
     Latest = AnonymousRights,
 }

@@ -1,3 +1,4 @@
+using Keva.Node.Contracts;
 using Keva.Node.Watching;
 using Keva.Store.Commands;
 
@@ -41,6 +42,11 @@ internal sealed class CheckedStore(IKeyValueStore store, RequestRules rules) : I
         rules.CheckPrefix(key.Span) is { } failure
             ? Task.FromResult(KeyWatch.Refused(failure))
             : store.WatchKeyAsync(key, since, cancellation);
+
+    Task<MergedWatch> IKeyValueStore.WatchGroupsAsync(ReadOnlyMemory<byte> prefix, WatchCursor? since, CancellationToken cancellation) =>
+        rules.CheckPrefix(prefix.Span) is { } failure
+            ? Task.FromResult(MergedWatch.Refused(failure))
+            : store.WatchGroupsAsync(prefix, since, cancellation);
 
     private static Task<WriteOutcome> RefuseAsync(KevaFailure failure) => Task.FromResult(new WriteOutcome(failure, 0, false, default));
 

@@ -44,6 +44,12 @@ public static class KevaHeaders
     /// <remarks>This is a header and not a property of the body, because nodes of earlier releases refuse unknown properties.</remarks>
     public const string LockPlace = "Keva-Lock-Place";
 
+    /// <summary>In a request for a watch: the same as the parameter <c>groups</c>, which earlier releases would refuse.</summary>
+    internal const string Groups = "Keva-Groups";
+
+    /// <summary>In the answer to a watch of all groups: the cursor at which the watch begins.</summary>
+    internal const string Cursor = "Keva-Cursor";
+
     /// <summary>The value of <see cref="LockPlace"/>.</summary>
     public const string Keep = "keep";
 

@@ -31,28 +31,28 @@ internal sealed class ServerSentEvents(HttpExchange exchange)
     }
 
     /// <summary>Sends an id without an event. If the client reconnects, it continues after this id.</summary>
-    public ValueTask SendIdAsync(long id)
+    public ValueTask SendIdAsync(string id)
     {
-        Write(string.Create(CultureInfo.InvariantCulture, $"id: {id}\n\n"));
+        Write($"id: {id}\n\n");
         return FlushAsync();
     }
 
     /// <inheritdoc cref="Add"/>
     public ValueTask SendAsync(long? id, string name, Action<Utf8JsonWriter> properties)
     {
-        Add(id, name, properties);
+        Add(id?.ToString(CultureInfo.InvariantCulture), name, properties);
         return FlushAsync();
     }
 
     /// <param name="id">The event's id; null for none. A client that reconnects sends this id to resume after the event.</param>
     /// <param name="name">The kind of the event.</param>
     /// <param name="properties">Writes the properties of the event's JSON object.</param>
-    public void Add(long? id, string name, Action<Utf8JsonWriter> properties)
+    public void Add(string? id, string name, Action<Utf8JsonWriter> properties)
     {
         Unsent.IsOfStream = true;
-        if (id is { } number)
+        if (id is not null)
         {
-            Write(string.Create(CultureInfo.InvariantCulture, $"id: {number}\n"));
+            Write($"id: {id}\n");
         }
 
         Write($"event: {name}\ndata: ");

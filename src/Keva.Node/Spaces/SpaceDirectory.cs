@@ -52,6 +52,8 @@ internal sealed class SpaceDirectory
         }
     }
 
+    public OneGroupWatches Watches { get; } = new();
+
     /// <summary>The route to the space; null if the space is so new that this node has not set up a route yet.</summary>
     public SpaceRoute? Find(Space space) => routes.GetValueOrDefault(space.Group);
 

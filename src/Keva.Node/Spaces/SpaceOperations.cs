@@ -40,14 +40,16 @@ internal sealed class SpaceOperations(IKeyValueStore cluster, IKeyValueStore sto
     /// <summary>
     /// Creates the space if it does not exist, and waits until it serves requests. Returns null on success; otherwise the error.
     /// </summary>
-    public async Task<KevaFailure?> CreateAsync(byte[] prefix)
+    /// <param name="watches">Finds watches that the space would end; null to end them.</param>
+    public async Task<KevaFailure?> CreateAsync(byte[] prefix, WatchSurvey? watches)
     {
         if (FindExactly(prefix) is { IsEnding: false })
         {
             return null;
         }
 
-        if (await PrepareAsync(prefix) is { } refusal)
+        if ((WhyNot(prefix) ?? (watches is null ? null : await watches.WhyNotCreateAsync(prefix)) ?? await UseCommandsAsync())
+            is { } refusal)
         {
             return refusal;
         }

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using System.Text;
+using Keva.Node.Contracts;
 using Keva.Node.Gateway;
 using Keva.Node.Watching;
 using Keva.Store;
@@ -33,6 +34,8 @@ internal sealed class SpaceStore(
 
     private KeyGroups Groups => new(directory.Table);
 
+    private WatchRouter Watches => new(directory, StoreOfAsync, StillLoading);
+
     public ClusterView View => readiness.AddTo(cluster.View);
 
     public Task<WriteOutcome> SetAsync(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value, WriteRouting routing = WriteRouting.Forward) =>
@@ -53,7 +56,10 @@ internal sealed class SpaceStore(
     public Task<KeyWatch> WatchAsync(ReadOnlyMemory<byte> prefix, long? since = null, CancellationToken cancellation = default) =>
         SystemKeys.Contains(prefix.Span)
             ? cluster.WatchAsync(prefix, since, cancellation)
-            : RepeatAsync(() => WatchGroupAsync(prefix, since, cancellation), watch => watch.Error);
+            : RepeatAsync(() => Watches.WatchOneGroupAsync(prefix, since, cancellation), watch => watch.Error);
+
+    Task<MergedWatch> IKeyValueStore.WatchGroupsAsync(ReadOnlyMemory<byte> prefix, WatchCursor? since, CancellationToken cancellation) =>
+        RepeatAsync(() => Watches.WatchGroupsAsync(prefix, since, cancellation), watch => watch.Error);
 
     Task<KeyWatch> IKeyValueStore.WatchKeyAsync(ReadOnlyMemory<byte> key, long since, CancellationToken cancellation) => RepeatAsync(
         async () => await StoreOfAsync(Groups.Find(key)) is { } store
@@ -68,62 +74,6 @@ internal sealed class SpaceStore(
         Message = $"The list needs the space '{space}': {failure.Message.TrimEnd('.')}. "
             + "To list the other keys, add --skip-unavailable (in HTTP: skip-unavailable=true).",
     };
-
-    /// <summary>
-    /// A watch from a revision that its group has not reached would stay silent until then. Such a revision comes from another group, or
-    /// from an earlier cluster at the same address. Usually this node's own copy has the revision, and the leader need not be asked.
-    /// </summary>
-    private static async Task<KevaFailure?> WhyNotReachedAsync(IKeyValueStore store, Space? space, long revision)
-    {
-        var key = space?.Prefix ?? SystemKeys.Spaces;
-        if (await store.GetAsync(key, ReadConsistency.Stale) is { Error: null } own && own.StoreRevision >= revision)
-        {
-            return null;
-        }
-
-        var latest = await store.GetAsync(key);
-        return latest.Error ?? (latest.StoreRevision >= revision ? null : new KevaFailure(
-            KevaError.Compacted,
-            $"These keys are at revision {latest.StoreRevision}, so revision {revision} is of another space or cluster; "
-            + "list the keys again, and watch from the revision of that list.")
-        {
-            Revision = latest.StoreRevision,
-        });
-    }
-
-    private async Task<KeyWatch> WatchGroupAsync(ReadOnlyMemory<byte> prefix, long? since, CancellationToken cancellation)
-    {
-        // A revision marks a client's position in one Raft group only. Existing client releases resume a watch from a single revision. If a
-        // watch covered several groups, those clients would miss changes without noticing.
-        var groups = Groups;
-        if (!groups.IsInOneGroup(prefix, out var space))
-        {
-            return KeyWatch.Refused(new KevaFailure(
-                KevaError.BadRequest,
-                $"The keys under '{KeyGroups.Show(prefix)}' are in several Raft groups, and a watch can follow only one. Watch the "
-                + $"spaces one by one: {string.Join(", ", groups.Overlapping(prefix).Select(one => $"'{KeyGroups.Show(one.Prefix)}'"))}."));
-        }
-
-        if (await StoreOfAsync(space) is not { } store)
-        {
-            return KeyWatch.Refused(StillLoading);
-        }
-
-        if (since > 0 && await WhyNotReachedAsync(store, space, since.Value) is { } future)
-        {
-            return KeyWatch.Refused(future);
-        }
-
-        var watch = await store.WatchAsync(prefix, since, cancellation);
-        if (Groups.IsInOneGroup(prefix, out var now) && now?.Group == space?.Group)
-        {
-            return watch;
-        }
-
-        // While the watch was starting, a space was created for these keys, or their space was deleted.
-        watch.Dispose();
-        return KeyWatch.Refused(TransactionRefusals.Elsewhere);
-    }
 
     /// <summary>
     /// Returns the store of the space, or the store of group 0 if the space is null. Returns null if the wait for a route to the space

@@ -83,6 +83,8 @@ internal sealed class SpacesActor : ReceiveActor, IWithTimers
         Receive<PeerDisconnected>(forwarding.OnDisconnected);
         Receive<RequestReceived>(message => forwarding.Responder.Tell(message));
         Receive<FindReplica>(OnFindReplica);
+        Receive<AskMember>(message => ForwarderActor.GatewayOf(forwarding.Forwarder, GroupId.Zero).Forward(message));
+        Receive<CountWatches>(message => Sender.Tell(new WatchCount(setup.Directory.Watches.CountAbove(message.Prefix))));
         setup.MembershipActor.Tell(WatchPeers.Instance);
     }
 

@@ -14,7 +14,8 @@ namespace Keva.Node.Spaces;
 /// Serves <c>/v1/spaces</c>. GET lists the spaces. On a path such as <c>/v1/spaces/cache/</c>, PUT creates the space with that prefix,
 /// DELETE deletes the space and its keys, and POST moves one of its replicas, cancels a move, or rebuilds the space.
 /// </summary>
-internal sealed class SpacesEndpoint(SpaceDirectory directory, ClusterViewHolder views, SpaceOperations operations, SpaceRecovery recovery)
+internal sealed class SpacesEndpoint(
+    SpaceDirectory directory, ClusterViewHolder views, SpaceOperations operations, SpaceRecovery recovery, WatchSurvey watches)
 {
     private const string Path = "/v1/spaces";
     private const int MostBodyBytes = 4096;
@@ -79,7 +80,8 @@ internal sealed class SpacesEndpoint(SpaceDirectory directory, ClusterViewHolder
     private async ValueTask CreateAsync(HttpExchange exchange)
     {
         BodyReader.LeaveUnread(exchange);
-        await AnswerAsync(exchange, operations.CreateAsync);
+        var isForced = exchange.Target.Query is "force=true";
+        await AnswerAsync(exchange, prefix => operations.CreateAsync(prefix, isForced ? null : watches), takesParameters: isForced);
     }
 
     private async ValueTask ChangeAsync(HttpExchange exchange)

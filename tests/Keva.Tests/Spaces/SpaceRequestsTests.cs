@@ -33,6 +33,7 @@ public sealed class SpaceRequestsTests
         new ReadWatch(5, default, new WatchPosition(Since: 0, Known: 3), TimeSpan.FromSeconds(5)),
         new EndWatch(5),
         DescribeReplica.Instance,
+        new CountWatches(Bytes("a/")),
     ];
 
     internal static readonly object[] Answers =

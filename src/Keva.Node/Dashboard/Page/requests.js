@@ -58,7 +58,7 @@ export async function deleteKey(origin, key, revision) {
  * watch.
  */
 export function onNextChange(origin, prefix, since, tell) {
-  const end = openStream(`${origin}/v1/storage/watch?prefix=${encodeURIComponent(prefix)}&since=${since}`, () => {
+  const end = openStream(`${origin}/v1/storage/watch?prefix=${encodeURIComponent(prefix)}&since=${since}&groups=all`, () => {
     end();
     tell();
   }, tell);

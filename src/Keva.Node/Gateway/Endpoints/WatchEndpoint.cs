@@ -1,5 +1,8 @@
 using System.Globalization;
+using System.Text.Json;
 using Keva.Node.Access;
+using Keva.Node.Contracts;
+using Keva.Node.Http;
 using Keva.Node.Watching;
 using Keva.Store;
 using Microsoft.AspNetCore.Http;
@@ -27,7 +30,7 @@ internal sealed class WatchEndpoint(KevaHttpOptions options)
 
     private async ValueTask HandleAsync(HttpExchange exchange)
     {
-        if (Read(exchange, out var prefix, out var since) is { } failure)
+        if (Read(exchange, out var prefix, out var since, out var followsAllGroups) is { } failure)
         {
             await exchange.SendErrorAsync(failure);
             return;
@@ -39,64 +42,46 @@ internal sealed class WatchEndpoint(KevaHttpOptions options)
             return;
         }
 
-        using var watch = await exchange.Store.WatchAsync(prefix, since, exchange.Aborted);
+        using var watch = followsAllGroups
+            ? await exchange.Store.WatchGroupsAsync(prefix, since, exchange.Aborted)
+            : MergedWatch.Of(await exchange.Store.WatchAsync(prefix, since?.Revision, exchange.Aborted), since?.Revision);
         if (watch.Error is { } error)
         {
             await exchange.SendErrorAsync(error);
             return;
         }
 
-        // A client that does not read would keep the changes in memory that the node is trying to send.
-        await using var closing = watch.TooSlow.UnsafeRegister(static slow => ((HttpExchange)slow!).Abort(), exchange);
-
-        // The first event gives the client a revision. The client will get every change after that revision.
-        var stream = new ServerSentEvents(exchange);
-        var sent = Math.Max(since ?? 0, watch.Missed.Revision);
-        await SendAsync(stream, watch.Missed, since ?? 0);
-        var endsWithOldChange = watch.Missed.Changes is [.., { Revision: var last }] && last < sent;
-        watch.ForgetMissed();
-        if (endsWithOldChange)
+        if (followsAllGroups)
         {
-            // The last change may be so old that the nodes will soon drop it from their history. So give the client a newer revision with
-            // which it can reconnect.
-            await stream.SendIdAsync(sent);
+            exchange.ResponseHeaders[KevaHeaders.Cursor] = watch.Cursor;
         }
 
-        while (await watch.Changes.WaitToReadAsync(exchange.Aborted))
+        // A client that does not read would keep the changes in memory that the node is trying to send.
+        using var tooSlow = CancellationTokenSource.CreateLinkedTokenSource([.. watch.Parts.Select(part => part.Watch.TooSlow)]);
+        await using var closing = tooSlow.Token.UnsafeRegister(static slow => ((HttpExchange)slow!).Abort(), exchange);
+        var stream = new ServerSentEvents(exchange);
+        while (await TrySendAsync(stream, watch) || await watch.WaitToReadAsync(exchange.Aborted))
         {
-            while (watch.Changes.TryRead(out var next))
-            {
-                // This node may lag behind the node that served the client's previous watch. Skip the changes that the client has already
-                // received from that node.
-                await SendAsync(stream, next, sent);
-                sent = Math.Max(sent, next.Revision);
-            }
+            // Sending is a method of its own, so that no changes stay in memory during the wait.
         }
     }
 
-    private static async ValueTask SendAsync(ServerSentEvents stream, KeyChanges next, long known)
+    private static async ValueTask<bool> TrySendAsync(ServerSentEvents stream, MergedWatch watch)
     {
-        if (next.Changes.Count == 0)
+        if (watch.TryRead() is not var (part, (changes, revision), wereMissed))
         {
-            await stream.SendIdAsync(Math.Max(next.Revision, known));
+            return false;
         }
 
-        for (var i = 0; i < next.Changes.Count; i++)
+        for (var i = 0; i < changes.Count; i++)
         {
-            var change = next.Changes[i];
-            if (change.Revision > known)
+            // This node may lag behind the node that served the client's previous watch. Skip what the client has got from that node.
+            var change = changes[i];
+            if (change.Revision > part.Sent)
             {
-                var isLast = change.Revision <= next.Revision
-                    && (i + 1 == next.Changes.Count || next.Changes[i + 1].Revision > change.Revision);
-                stream.Add(isLast ? change.Revision : null, NameOf(change.Kind), json =>
-                {
-                    stream.Unsent.WriteKey("key"u8, change.Record.Key);
-                    json.WriteNumber("revision"u8, change.Revision);
-                    if (change.Kind == KeyChangeKind.Set)
-                    {
-                        stream.Unsent.WriteStoredValue(change.Record.Value);
-                    }
-                });
+                var isLast = change.Revision <= revision && (i + 1 == changes.Count || changes[i + 1].Revision > change.Revision);
+                part.Sent = isLast ? change.Revision : part.Sent;
+                stream.Add(isLast ? watch.Cursor : null, NameOf(change.Kind), json => Write(json, stream.Unsent, change, part.Group));
             }
 
             if (stream.IsFull)
@@ -105,14 +90,34 @@ internal sealed class WatchEndpoint(KevaHttpOptions options)
             }
         }
 
-        await stream.FlushAsync();
+        // The last missed change may be so old that the nodes will soon drop it from their history. So give the client a newer id.
+        var needsId = changes.Count == 0 || (wereMissed && part.Sent < revision);
+        part.Sent = Math.Max(part.Sent, revision);
+        await (needsId ? stream.SendIdAsync(watch.Cursor) : stream.FlushAsync());
+        return true;
+    }
+
+    private static void Write(Utf8JsonWriter json, JsonBody body, KeyChange change, uint group)
+    {
+        body.WriteKey("key"u8, change.Record.Key);
+        json.WriteNumber("revision"u8, change.Revision);
+        if (group != 0)
+        {
+            json.WriteNumber("group"u8, group);
+        }
+
+        if (change.Kind == KeyChangeKind.Set)
+        {
+            body.WriteStoredValue(change.Record.Value);
+        }
     }
 
     // When a browser reconnects, it sends the last revision that it knows in a header. The header takes precedence over the URL, because
     // the browser repeats the URL of its first request.
-    private KevaFailure? Read(HttpExchange exchange, out byte[] prefix, out long? since)
+    private KevaFailure? Read(HttpExchange exchange, out byte[] prefix, out WatchCursor? since, out bool followsAllGroups)
     {
         since = null;
+        string? groups = null;
         byte[]? begin = null;
         var query = exchange.Target.Query;
         KevaFailure? failure = null;
@@ -122,33 +127,35 @@ internal sealed class WatchEndpoint(KevaHttpOptions options)
             {
                 case "prefix" when begin is not null:
                 case "since" when since is not null:
+                case "groups" when groups is not null:
                     failure = ReadParameters.GivenTwice(name);
                     break;
                 case "prefix":
                     _ = KeyDecoder.TryDecodePart(value, "prefix", options.MaxKeyBytes, out begin, out failure);
                     break;
                 case "since":
-                    failure = ReadRevision(value, out since);
+                    failure = ReadCursor(Uri.UnescapeDataString(value), out since);
+                    break;
+                case "groups":
+                    groups = value.ToString();
                     break;
                 default:
                     failure = new KevaFailure(
                         KevaError.BadRequest,
-                        $"There is no query parameter '{ReadParameters.Shorten(name)}'; a watch takes 'prefix' and 'since'.");
+                        $"There is no query parameter '{ReadParameters.Shorten(name)}'; a watch takes 'prefix', 'since' and 'groups'.");
                     break;
             }
         }
 
         prefix = begin ?? [];
         var last = exchange.RequestHeaders["Last-Event-ID"];
-        return failure ?? (last.Count > 0 ? ReadRevision(last.ToString(), out since) : null);
+        failure ??= last.Count > 0 ? ReadCursor(last.ToString(), out since) : null;
+        groups ??= exchange.RequestHeaders[KevaHeaders.Groups];
+        followsAllGroups = groups is not null || since is { Spaces.Count: > 0 };
+        return failure ?? (groups is null or "all" ? null : new KevaFailure(KevaError.BadRequest, "'groups' can only be 'all'."));
     }
 
-    private static KevaFailure? ReadRevision(ReadOnlySpan<char> text, out long? revision)
-    {
-        var isNumber = long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number);
-        revision = isNumber ? number : null;
-        return isNumber
-            ? null
-            : new KevaFailure(KevaError.BadRequest, "'since' must be a revision; the watch reports all changes after this revision.");
-    }
+    private static KevaFailure? ReadCursor(ReadOnlySpan<char> text, out WatchCursor? cursor) => (cursor = WatchCursor.Parse(text)) is null
+        ? new KevaFailure(KevaError.BadRequest, "'since' must be a revision or a cursor; the watch reports all later changes.")
+        : null;
 }

@@ -81,6 +81,10 @@ internal sealed class ResponderActor(ForwardingSetup setup) : UntypedActor
         {
             Context.Parent.Tell(new FindReplica(message.Group.Value, setup.Self), ReplyTo(asker));
         }
+        else if (request is CountWatches)
+        {
+            Context.Parent.Tell(request, ReplyTo(asker));
+        }
         else if (request is AskSpaceStatus && replica is not null)
         {
             Answer(asker, SpaceStatus.Of(replica.Views, replica.Statistics) ?? (object)NotServed);

@@ -56,6 +56,13 @@ internal static class SpaceRequests
         RequestKind.Of<EndWatch, object>(
             11, Delivery.Notice, end => new() { Watch = end.Watch }, wire => new(wire.Watch), (_, _) => new(), (_, _, _) => null),
         ForStatus(12, DescribeReplica.Instance),
+        RequestKind.Of<CountWatches, WatchCount>(
+            13,
+            Delivery.Survey,
+            count => new() { Keys = { Bytes(count.Prefix) } },
+            wire => wire.Keys is [var prefix] ? new(prefix.Memory) : null,
+            (answer, _) => new() { Watches = answer.Count },
+            (_, wire, _) => new(wire.Watches)),
     ];
 
     private static readonly FrozenDictionary<uint, RequestKind> ByNumber = Kinds.ToFrozenDictionary(kind => kind.Number);

@@ -1,0 +1,132 @@
+using Keva.Node.Contracts;
+using Keva.Node.Gateway;
+using Keva.Node.Watching;
+using Keva.Store;
+
+namespace Keva.Node.Spaces;
+
+/// <summary>Begins the watch of a prefix in the Raft groups that have its keys.</summary>
+/// <param name="storeOf">Returns the store of a space, or of group 0 for null. Returns null if this node has no route to the space.</param>
+/// <param name="noRoute">The error for a space without a route.</param>
+internal sealed class WatchRouter(SpaceDirectory directory, Func<Space?, ValueTask<IKeyValueStore?>> storeOf, KevaFailure noRoute)
+{
+    private const int MaxSpacesShown = 5;
+
+    private static readonly KevaFailure SpaceIsGone = new(
+        KevaError.Compacted, "A space with some of these keys was deleted or rebuilt; begin a new watch, and list the keys again.");
+
+    /// <summary>For clients that resume a watch from a single revision. In several groups, they would miss changes unnoticed.</summary>
+    public async Task<KeyWatch> WatchOneGroupAsync(ReadOnlyMemory<byte> prefix, long? since, CancellationToken cancellation)
+    {
+        var groups = new KeyGroups(directory.Table);
+        if (!groups.IsInOneGroup(prefix, out var space))
+        {
+            return KeyWatch.Refused(SeveralGroups(groups, prefix));
+        }
+
+        var watch = await BeginAsync(groups, space, prefix, since, cancellation);
+        if (space is null && watch.Error is null)
+        {
+            directory.Watches.Add(prefix, watch);
+        }
+
+        return watch;
+    }
+
+    public async Task<MergedWatch> WatchGroupsAsync(ReadOnlyMemory<byte> prefix, WatchCursor? since, CancellationToken cancellation)
+    {
+        var groups = new KeyGroups(directory.Table);
+        var isInOne = groups.IsInOneGroup(prefix, out var only);
+        var spaces = isInOne ? [] : groups.Overlapping(prefix).ToArray();
+        if (since is not null && spaces.Any(space => !since.Spaces.ContainsKey(space.Group) && space.Start.Revision < since.Revision))
+        {
+            return MergedWatch.Refused(SeveralGroups(groups, prefix));
+        }
+
+        // The store answers a read only after it has passed on to the watches all changes that led to this table of spaces.
+        if (!isInOne && (await (await storeOf(null))!.GetAsync(SystemKeys.Spaces, ReadConsistency.Stale)).Error is { } unread)
+        {
+            return MergedWatch.Refused(unread);
+        }
+
+        var first = await BeginAsync(groups, isInOne ? only : null, prefix, since?.Revision, cancellation);
+        if (first.Error is null && since?.Spaces.Keys.Except(spaces.Select(space => space.Group)).Any() == true)
+        {
+            first.Dispose();
+            return MergedWatch.Refused(SpaceIsGone);
+        }
+
+        // These waits are short. Cancelling one would leave the other parts open.
+        var others = first.Error is null ? await Task.WhenAll(spaces.Select(space => BeginPartAsync(groups, space, since))) : [];
+        var merged = new MergedWatch([new WatchPart(0, first, since?.Revision), .. others]);
+        if (merged.Error is not { } error)
+        {
+            return merged;
+        }
+
+        merged.Dispose();
+        return MergedWatch.Refused(error);
+    }
+
+    private static KevaFailure SeveralGroups(KeyGroups groups, ReadOnlyMemory<byte> prefix) => new(
+        KevaError.BadRequest,
+        $"The keys under '{KeyGroups.Show(prefix)}' are in several Raft groups, because of spaces such as "
+        + string.Join(", ", groups.Overlapping(prefix).Take(MaxSpacesShown).Select(space => $"'{KeyGroups.Show(space.Prefix)}'"))
+        + ". One revision cannot mark a place in all of them. Watch with groups=all, from now or from a cursor.");
+
+    /// <summary>
+    /// A watch from a revision that its group has not reached would stay silent until then. Such a revision comes from another group, or
+    /// from an earlier cluster at the same address. Usually this node's own copy has the revision, and the leader need not be asked.
+    /// </summary>
+    private static async Task<KevaFailure?> WhyNotReachedAsync(IKeyValueStore store, Space? space, long revision)
+    {
+        var key = space?.Prefix ?? SystemKeys.Spaces;
+        if (await store.GetAsync(key, ReadConsistency.Stale) is { Error: null } own && own.StoreRevision >= revision)
+        {
+            return null;
+        }
+
+        var latest = await store.GetAsync(key);
+        return latest.Error ?? (latest.StoreRevision >= revision ? null : new KevaFailure(
+            KevaError.Compacted,
+            $"These keys are at revision {latest.StoreRevision}, so revision {revision} is of another space or cluster; "
+            + "list the keys again, and watch from the revision of that list.")
+        {
+            Revision = latest.StoreRevision,
+        });
+    }
+
+    private async Task<WatchPart> BeginPartAsync(KeyGroups groups, Space space, WatchCursor? cursor)
+    {
+        // A space that the cursor does not name was created later, so the client needs all its changes.
+        var since = cursor?.Spaces.GetValueOrDefault(space.Group, space.Start.Revision);
+        return new WatchPart(space.Group, await BeginAsync(groups, space, space.Prefix, since, CancellationToken.None), since);
+    }
+
+    private async Task<KeyWatch> BeginAsync(
+        KeyGroups groups, Space? space, ReadOnlyMemory<byte> prefix, long? since, CancellationToken cancellation)
+    {
+        if (await storeOf(space) is not { } store)
+        {
+            return KeyWatch.Refused(noRoute);
+        }
+
+        if (since > 0 && await WhyNotReachedAsync(store, space, since.Value) is { } future)
+        {
+            return KeyWatch.Refused(IsOutdated() ? TransactionRefusals.Elsewhere : future);
+        }
+
+        var watch = await store.WatchAsync(prefix, since, cancellation);
+        if (!IsOutdated())
+        {
+            return watch;
+        }
+
+        watch.Dispose();
+        return KeyWatch.Refused(TransactionRefusals.Elsewhere);
+
+        // Whether a space was created for these keys while the watch was starting, or one of their spaces was deleted.
+        bool IsOutdated() => !groups.Overlapping(prefix).Select(one => one.Group)
+            .SequenceEqual(directory.Table.Overlapping(prefix).Select(one => one.Group));
+    }
+}

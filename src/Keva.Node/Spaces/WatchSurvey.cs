@@ -1,0 +1,32 @@
+using Akka.Hosting;
+using Keva.Node.Dispatch;
+using Keva.Node.Gateway;
+using Keva.Node.Remoting;
+
+namespace Keva.Node.Spaces;
+
+/// <summary>Asks all nodes whether a new space would end watches for good. Leaves out silent nodes and older releases.</summary>
+internal sealed class WatchSurvey(IReadOnlyActorRegistry actors, ClusterViewHolder views)
+{
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
+
+    public async Task<KevaFailure?> WhyNotCreateAsync(byte[] prefix)
+    {
+        if (!actors.TryGet<SpacesActor>(out var spaces))
+        {
+            return null;
+        }
+
+        var members = views.Current.Members.Where(member => member.Abilities?.HasFlag(NodeAbilities.WatchCount) == true).ToArray();
+        var counts = await Task.WhenAll(members.Select(member =>
+            spaces.AskLightly(new AskMember(member.Id, new CountWatches(prefix)), Timeout, inTurn: false, _ => new WatchCount(0))));
+        var watched = members.Zip(counts).Where(one => one.Second.Count > 0).Select(one => $"{one.Second.Count} on {one.First.Name}");
+        return string.Join(", ", watched) is { Length: > 0 } places
+            ? new KevaFailure(
+                KevaError.PreconditionFailed,
+                $"The space would end watches of a shorter prefix, whose programs cannot follow several Raft groups: {places}. Nothing was "
+                + "done. Upgrade their Keva packages, or let them watch with groups=all. To end the watches, add --force (in HTTP: "
+                + "?force=true).")
+            : null;
+    }
+}

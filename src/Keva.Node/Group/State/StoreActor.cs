@@ -87,6 +87,7 @@ public sealed class StoreActor : UntypedActor, IWithTimers
     private int looksPerInterval;
     private int looksSincePass;
     private long appliedAtLastLook;
+    private long publishedRevision;
     private bool preparingReplacement;
 
     // The state was dropped, and the snapshot that replaces it is still being loaded.
@@ -189,7 +190,7 @@ public sealed class StoreActor : UntypedActor, IWithTimers
         ShowChangedSpaces();
         gateway.Tell(new CommandsApplied(LastApplied, own));
         consensus.Tell(new EntriesApplied(LastApplied.Index, LatestMark(), state.WantedCommands));
-        if (changes.Count > 0)
+        if (changes.Count > 0 || state.Revision > publishedRevision)
         {
             Publish(changes);
         }
@@ -209,8 +210,11 @@ public sealed class StoreActor : UntypedActor, IWithTimers
     private void Publish(List<KeyChange> changes)
     {
         var share = memory.ShareOfHistory(history.Bytes, setup.HistoryBytes);
-        if (changes.Count > 0 || history.Bytes > share)
+
+        // A change of a session takes a revision, but no watcher hears of it. The watches must still advance.
+        if (changes.Count > 0 || state.Revision > publishedRevision || history.Bytes > share)
         {
+            publishedRevision = state.Revision;
             history.Add(changes, state.Revision, share);
             watching.Tell(new KeysChanged(changes, state.Revision) { HistoryShare = share });
         }
@@ -244,6 +248,7 @@ public sealed class StoreActor : UntypedActor, IWithTimers
     {
         state.SummarizeRemovalsAbove(memory.Node.Budgets.MaxRevisionBytes);
         var before = state.TakeChangesBefore();
+        publishedRevision = state.Revision;
         history.Begin(state.Revision, before);
         watching.Tell(new HistoryBegins(state.Revision, before));
     }

@@ -1,4 +1,5 @@
 using Keva.Journal;
+using Keva.Raft;
 using Keva.Tests.Journal.Support;
 using static Keva.Tests.Journal.Support.Samples;
 
@@ -25,6 +26,29 @@ public sealed class SqlJournalTests : IDisposable
         Assert.Equal([(Group, 1L), (Group, 2L)], harness.Events.PersistedWrites);
         Assert.Equal(2L, harness.Ask("SELECT count(*) FROM journal"));
         Assert.Equal(4, harness.Reopen(Group).Entries.Count);
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(3)]
+    public void Waiting_writes_of_different_groups_share_commits_and_are_stored_once(int lostAnswers)
+    {
+        GroupId[] groups = [Group, new(101), new(102)];
+        harness.OpenAndRecover(Group);
+        Array.ForEach(groups[1..], group => harness.Recover(group));
+        harness.SetDiskFull(true);
+        for (var i = 1; i <= 40; i++)
+        {
+            Array.ForEach(groups, group => harness.Journal.Enqueue(Append(i, Batch(i, 1, 1)) with { Group = group }));
+        }
+
+        Assert.True(SpinWait.SpinUntil(() => harness.Journal.Statistics.QueueDepth == 120, TimeSpan.FromMinutes(1)));
+        harness.LoseAnswers(lostAnswers);
+        harness.SetDiskFull(false);
+
+        Array.ForEach(groups, group => harness.WaitForPersisted(group, 40));
+        Assert.InRange(harness.Journal.Statistics.Commits, 1, 4);
+        Assert.Equal(120L, harness.Ask("SELECT count(*) FROM journal"));
     }
 
     [Fact]

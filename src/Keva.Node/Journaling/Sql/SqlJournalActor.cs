@@ -29,6 +29,7 @@ internal sealed class SqlJournalActor : ReceiveActor, IWithTimers
     private SqlStep? underWay;
     private string? known;
     private int attempt;
+    private int unconfirmedEvents;
     private TimeSpan began;
     private bool isStalled;
 
@@ -47,7 +48,7 @@ internal sealed class SqlJournalActor : ReceiveActor, IWithTimers
             queue.Add(message);
             Continue();
         });
-        Receive<WriteMessageSuccess>(message => OnWritten(message.ActorInstanceId, message.Persistent.SequenceNr));
+        Receive<WriteMessageSuccess>(message => OnWritten(message.ActorInstanceId));
         Receive<WriteMessageFailure>(message => OnFailed(message.ActorInstanceId, message.Cause));
         Receive<WriteMessageRejected>(message =>
             throw new JournalFailedException($"{setup.Name} cannot keep the log: {message.Cause.Message}", message.Cause));
@@ -118,7 +119,8 @@ internal sealed class SqlJournalActor : ReceiveActor, IWithTimers
         {
             case SqlStep.Write write:
                 Timers.StartSingleTimer(nameof(StepTakesTooLong), new StepTakesTooLong(attempt), LongestStep);
-                journal.Tell(new WriteMessages([new AtomicWrite([.. write.Events])], Self, attempt));
+                (underWay, unconfirmedEvents) = (write with { Checked = 0 }, write.Logs.Sum(log => log.Events.Count));
+                journal.Tell(new WriteMessages([.. write.Logs.Select(log => new AtomicWrite([.. log.Events]))], Self, attempt));
                 break;
             case SqlStep.Delete part:
                 Timers.StartSingleTimer(nameof(StepTakesTooLong), new StepTakesTooLong(attempt), LongestStep);
@@ -154,20 +156,26 @@ internal sealed class SqlJournalActor : ReceiveActor, IWithTimers
         Continue();
     }
 
-    private void OnWritten(int number, long sequence)
+    private void OnWritten(int number)
     {
-        if (number == attempt && underWay is SqlStep.Write write && sequence == write.LastSequence)
+        if (number == attempt && underWay is SqlStep.Write write && --unconfirmedEvents == 0)
         {
-            Persisted(write);
+            Persisted(write.Logs);
+            End();
         }
     }
 
-    private void Persisted(SqlStep.Write write)
+    private void Persisted(IReadOnlyList<LogWrites> logs)
     {
-        setup.Tail.Acknowledge(JournalPlugin.GroupOf(write.PersistenceId), write.LastSequence);
-        setup.Counters.Committed(
-            new JournalCommit(write.Writes.Count, write.Events.Count, write.PayloadBytes, setup.Now() - began, IsLast: !queue.HasWrites));
-        foreach (var (_, events, writer, instance) in write.Writes)
+        foreach (var log in logs)
+        {
+            setup.Tail.Acknowledge(JournalPlugin.GroupOf(log.PersistenceId), log.LastSequence);
+        }
+
+        var writes = logs.SelectMany(log => log.Writes).ToArray();
+        var (rows, bytes) = (logs.Sum(log => log.Events.Count), logs.Sum(log => log.PayloadBytes));
+        setup.Counters.Committed(new JournalCommit(writes.Length, rows, bytes, setup.Now() - began, IsLast: !queue.HasWrites));
+        foreach (var (_, events, writer, instance) in writes)
         {
             writer.Tell(WriteMessagesSuccessful.Instance);
             foreach (var written in events)
@@ -175,8 +183,6 @@ internal sealed class SqlJournalActor : ReceiveActor, IWithTimers
                 writer.Tell(new WriteMessageSuccess(written, instance));
             }
         }
-
-        End();
     }
 
     private void OnFailed(int number, Exception cause)
@@ -215,12 +221,12 @@ internal sealed class SqlJournalActor : ReceiveActor, IWithTimers
     // A write that was reported as failed may still be in the database: the connection may have been lost before the answer arrived.
     private void Repeat()
     {
-        if (underWay is SqlStep.Write write)
+        if (underWay is SqlStep.Write write && write.Logs.ElementAtOrDefault(write.Checked) is { } log)
         {
             // Ask the journal to replay an empty range of events. Its answer still contains the number of the last stored event, which
             // shows whether the failed write reached the database.
             attempt++;
-            Ask(write.PersistenceId, (write.LastSequence, write.LastSequence - 1, 0));
+            Ask(log.PersistenceId, (log.LastSequence, log.LastSequence - 1, 0));
         }
         else
         {
@@ -247,14 +253,27 @@ internal sealed class SqlJournalActor : ReceiveActor, IWithTimers
         }
         else if (underWay is SqlStep.Write write)
         {
-            if (message.Highest >= write.LastSequence)
-            {
-                Persisted(write);
-            }
-            else
-            {
-                Begin(write);
-            }
+            OnChecked(write, message.Highest);
+        }
+    }
+
+    private void OnChecked(SqlStep.Write write, long highest)
+    {
+        var log = write.Logs[write.Checked];
+        var isThere = highest >= log.LastSequence;
+        if (isThere)
+        {
+            Persisted([log]);
+        }
+
+        underWay = write = isThere ? write with { Logs = [.. write.Logs.Except([log])] } : write with { Checked = write.Checked + 1 };
+        if (write.Logs.Count == 0)
+        {
+            End();
+        }
+        else
+        {
+            Repeat();
         }
     }
 

@@ -7,15 +7,9 @@ namespace Keva.Node.Journaling.Sql;
 /// <summary>One request to the database. The database gets one request at a time.</summary>
 internal abstract record SqlStep
 {
-    /// <summary>Writes of one log that become durable together.</summary>
-    public sealed record Write(string PersistenceId, IReadOnlyList<HandedWrite> Writes) : SqlStep
-    {
-        public IReadOnlyList<IPersistentRepresentation> Events { get; } = [.. Writes.SelectMany(write => write.Events)];
-
-        public long PayloadBytes { get; } = Writes.Sum(write => write.PayloadBytes);
-
-        public long LastSequence => Events[^1].SequenceNr;
-    }
+    /// <summary>The writes of several logs. The plugin promises atomicity only for each log.</summary>
+    /// <param name="Checked">After a failure: the first so many logs are known to lack their writes.</param>
+    public sealed record Write(IReadOnlyList<LogWrites> Logs, int Checked = 0) : SqlStep;
 
     public sealed record Replay(ReplayMessages Request) : SqlStep;
 
@@ -24,6 +18,16 @@ internal abstract record SqlStep
 
     /// <summary>One part of a deletion.</summary>
     public sealed record Delete(DeleteMessagesTo Request, long From, long Through) : SqlStep;
+}
+
+/// <summary>Writes of one log that become durable together.</summary>
+internal sealed record LogWrites(string PersistenceId, IReadOnlyList<HandedWrite> Writes)
+{
+    public IReadOnlyList<IPersistentRepresentation> Events { get; } = [.. Writes.SelectMany(write => write.Events)];
+
+    public long PayloadBytes { get; } = Writes.Sum(write => write.PayloadBytes);
+
+    public long LastSequence => Events[^1].SequenceNr;
 }
 
 /// <summary>A write as the journal received it, with the actor that waits for the answer.</summary>
@@ -111,13 +115,13 @@ internal sealed class SqlJournalQueue
         var taken = new List<HandedWrite> { first };
         var (events, bytes) = (first.Events.Count, first.PayloadBytes);
         while (writes.TryPeek(out var next)
-            && next.PersistenceId == first.PersistenceId
             && (events += next.Events.Count) <= MostEvents
             && (bytes += next.PayloadBytes) <= MostBytes)
         {
             taken.Add(writes.Dequeue());
         }
 
-        return new SqlStep.Write(first.PersistenceId, taken);
+        return new SqlStep.Write(
+            [.. taken.GroupBy(write => write.PersistenceId, StringComparer.Ordinal).Select(log => new LogWrites(log.Key, [.. log]))]);
     }
 }

@@ -34,7 +34,7 @@ internal sealed class GatheredReads
     {
         this.requester = requester;
         this.keys = keys;
-        gathering = new Gathering<WaitingRead>(TakeWaiting, SendAsync);
+        gathering = new Gathering<WaitingRead>(TakeWaiting, SendAsync, requester.Clock);
     }
 
     public Task<KevaEntry?> GetAsync(string key, CancellationToken cancellation)
@@ -86,7 +86,26 @@ internal sealed class GatheredReads
         return reads;
     }
 
-    private Task SendAsync(List<WaitingRead> reads) => SharedRequest.SendAsync(
+    /// <summary>
+    /// A batch waits for all its spaces. So if a batch stalls, its reads are sent once more, with one request for each folder. The keys of
+    /// a folder are always in the same space. The first answer counts.
+    /// </summary>
+    private async Task SendAsync(List<WaitingRead> reads)
+    {
+        var whole = SendOnceAsync(reads);
+        if (reads.Exists(read => !read.Folder.SequenceEqual(reads[0].Folder)))
+        {
+            await whole.WaitAsync(Gathering<WaitingRead>.StallTime, requester.Clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            foreach (var folder in reads.Where(read => !read.Task.IsCompleted).GroupBy(read => $"{read.Folder}", StringComparer.Ordinal))
+            {
+                _ = SendOnceAsync([.. folder]);
+            }
+        }
+
+        await whole.ConfigureAwait(false);
+    }
+
+    private Task SendOnceAsync(List<WaitingRead> reads) => SharedRequest.SendAsync(
         reads, SendTogetherAsync, read => keys.GetAsync(read.Key, KevaConsistency.Linearizable, read.Cancellation, read.Began));
 
     private async Task<KevaEntry?[]> SendTogetherAsync(List<WaitingRead> reads)
@@ -165,5 +184,9 @@ internal sealed class GatheredReads
     }
 
     private sealed class WaitingRead(string key, long began, CancellationToken cancellation)
-        : WaitingCall<KevaEntry?>(key, began, cancellation);
+        : WaitingCall<KevaEntry?>(key, began, cancellation)
+    {
+        /// <summary>The key up to its last slash.</summary>
+        public ReadOnlySpan<char> Folder => Key.AsSpan(0, Key.LastIndexOf('/') + 1);
+    }
 }

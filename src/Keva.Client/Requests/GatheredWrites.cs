@@ -44,7 +44,7 @@ internal sealed class GatheredWrites
     {
         this.requester = requester;
         this.keys = keys;
-        gathering = new Gathering<WaitingWrite>(TakeWaiting, SendAsync);
+        gathering = new Gathering<WaitingWrite>(TakeWaiting, SendAsync, requester.Clock);
     }
 
     private bool IsPaused => Volatile.Read(ref refused) is not 0 and var since && requester.Clock.GetElapsedTime(since) < PauseAfterRefusal;

@@ -9,12 +9,18 @@ namespace Keva.Client.Requests;
 /// </summary>
 /// <param name="take">Removes from the queue as many calls as the next request can contain.</param>
 /// <param name="send">Sends a request with these calls, and completes them. This function never throws.</param>
-internal sealed class Gathering<T>(Func<ConcurrentQueue<T>, List<T>> take, Func<List<T>, Task> send)
+/// <param name="clock">Measures how long no request has ended.</param>
+internal sealed class Gathering<T>(Func<ConcurrentQueue<T>, List<T>> take, Func<List<T>, Task> send, TimeProvider clock)
 {
+    /// <summary>A request that takes this long may be waiting for a space that has stopped. Other keys must not wait for it.</summary>
+    public static readonly TimeSpan StallTime = TimeSpan.FromMilliseconds(500);
+
     private const int MostUnderWay = 4;
 
     private readonly ConcurrentQueue<T> waiting = new();
     private int underWay;
+    private int turns;
+    private bool isWatchingForStall;
 
     /// <summary>
     /// Returns whether another request may be sent now. If so, the caller must call <see cref="End"/> when that request has ended.
@@ -49,6 +55,28 @@ internal sealed class Gathering<T>(Func<ConcurrentQueue<T>, List<T>> take, Func<
         {
             End();
         }
+        else if (!Interlocked.Exchange(ref isWatchingForStall, true))
+        {
+            _ = WatchForStallAsync();
+        }
+    }
+
+    /// <summary>If all running requests stall, sends the waiting calls beside them.</summary>
+    private async Task WatchForStallAsync()
+    {
+        Activity.Current = null;
+        do
+        {
+            var before = Volatile.Read(ref turns);
+            await Task.Delay(StallTime, clock).ConfigureAwait(false);
+            for (var left = MostUnderWay; left > 0 && before == Volatile.Read(ref turns) && take(waiting) is [_, ..] calls; left--)
+            {
+                _ = send(calls);
+            }
+
+            Interlocked.Exchange(ref isWatchingForStall, false);
+        }
+        while (!waiting.IsEmpty && !Interlocked.Exchange(ref isWatchingForStall, true));
     }
 
     private async Task SendWaitingAsync()
@@ -57,6 +85,7 @@ internal sealed class Gathering<T>(Func<ConcurrentQueue<T>, List<T>> take, Func<
         Activity.Current = null;
         while (true)
         {
+            Interlocked.Increment(ref turns);
             var calls = take(waiting);
             if (calls.Count > 0)
             {
@@ -106,11 +135,11 @@ internal class WaitingCall<TResult>(string key, long began, CancellationToken ca
     {
         try
         {
-            SetResult(await send().ConfigureAwait(false));
+            TrySetResult(await send().ConfigureAwait(false));
         }
         catch (Exception exception)
         {
-            SetException(exception);
+            TrySetException(exception);
         }
     }
 }

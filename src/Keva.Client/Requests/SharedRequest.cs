@@ -22,7 +22,7 @@ internal static class SharedRequest
                 var results = await together(calls).ConfigureAwait(false);
                 for (var i = 0; i < results.Length; i++)
                 {
-                    calls[i].SetResult(results[i]);
+                    calls[i].TrySetResult(results[i]);
                 }
 
                 return;
@@ -36,7 +36,7 @@ internal static class SharedRequest
         catch (Exception exception)
         {
             exception = exception is JsonException ? KevaJson.NotReadable(exception) : exception;
-            calls.ForEach(call => call.SetException(exception));
+            calls.ForEach(call => call.TrySetException(exception));
             return;
         }
 

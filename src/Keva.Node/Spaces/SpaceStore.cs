@@ -92,15 +92,10 @@ internal sealed class SpaceStore(
         return isKnown ? spaces.GetValue(route!, found => open(found)) : null;
     }
 
-    private Task<WriteOutcome> TransactInGroupAsync(Transaction transaction, WriteRouting routing)
-    {
-        if (NumberedWrites.OnlyForgets(transaction))
-        {
-            _ = ForgetInSpacesAsync(transaction);
-        }
-
-        return RepeatAsync(() => AttemptAsync(transaction, routing), outcome => outcome.Error);
-    }
+    private Task<WriteOutcome> TransactInGroupAsync(Transaction transaction, WriteRouting routing) =>
+        NumberedWrites.OnlyForgets(transaction)
+            ? ForgetAsync(transaction)
+            : RepeatAsync(() => AttemptAsync(transaction, routing), outcome => outcome.Error);
 
     private async Task<WriteOutcome> AttemptAsync(Transaction transaction, WriteRouting routing)
     {
@@ -114,6 +109,11 @@ internal sealed class SpaceStore(
         }
 
         var space = groups.SpaceOf(transaction);
+        if (!transaction.IdempotencyKey.IsEmpty)
+        {
+            numbered.Remember(transaction.IdempotencyKey.Span, space?.Group ?? 0);
+        }
+
         var mayBeDone = space is not null && !transaction.IdempotencyKey.IsEmpty && numbered.Note(space);
         return (mayBeDone ? await FindDoneInGroupZeroAsync(transaction, routing) : null)
             ?? (await StoreOfAsync(space) is { } store ? await store.TransactAsync(transaction, routing) : Refused(StillLoading));
@@ -140,18 +140,29 @@ internal sealed class SpaceStore(
 
     /// <summary>
     /// Deletes the stored answers to writes with an idempotency key, once the client no longer needs them. The client does not say which
-    /// Raft groups store them, so the deletion goes to all spaces that may have them. Does not wait for the results.
+    /// Raft groups store them. Usually this node knows, because it has sent the writes. It looks for the other answers with reads, so that
+    /// only groups with an answer get a write.
     /// </summary>
-    private async Task ForgetInSpacesAsync(Transaction deletion)
+    private async Task<WriteOutcome> ForgetAsync(Transaction deletion)
     {
+        var byGroup = deletion.Then.ToLookup(step => numbered.GroupOf(step.Key.Span));
         var recent = numbered.Groups.ToHashSet();
-        foreach (var space in directory.Table.All.Where(space => recent.Contains(space.Group)))
+        var asked = directory.Table.All.Where(space => recent.Contains(space.Group)).Prepend(null);
+        var outcomes = await Task.WhenAll(asked.Select(space => ForgetInAsync(space, byGroup[space?.Group ?? 0], [.. byGroup[null]])));
+        return outcomes.FirstOrDefault(outcome => outcome.Error is not null, outcomes[0]);
+    }
+
+    private async Task<WriteOutcome> ForgetInAsync(Space? space, IEnumerable<TransactionStep> certain, TransactionStep[] possible)
+    {
+        if (await StoreOfAsync(space) is not { } store)
         {
-            if (await StoreOfAsync(space) is { } store)
-            {
-                _ = store.TransactAsync(deletion);
-            }
+            return Refused(StillLoading);
         }
+
+        var search = new Transaction([], [.. possible.Select(step => TransactionStep.Get(step.Key))], []);
+        var found = possible.Length == 0 ? null : (await store.TransactAsync(search)).Transaction;
+        var deletion = new Transaction([], [.. certain, .. possible.Where((_, place) => found?.Steps[place].IsNone == false)], []);
+        return deletion.Then.IsEmpty ? default : await store.TransactAsync(deletion);
     }
 
     private Task<WriteOutcome> WriteAsync(ReadOnlyMemory<byte> key, Func<IKeyValueStore, Task<WriteOutcome>> ask) => RepeatAsync(
@@ -188,10 +199,12 @@ internal sealed class SpaceStore(
     {
         var records = new KeyValueRecord[transaction.Then.Length];
         var revision = 0L;
-        foreach (var group in transaction.Then.Select((step, place) => (step, place)).GroupBy(one => groups.Find(one.step.Key)?.Group ?? 0))
+        var parts = transaction.Then.Select((step, place) => (step, place)).GroupBy(one => groups.Find(one.step.Key)?.Group ?? 0)
+            .Select(group => (Steps: group.ToArray(), Read: TransactAsync(new Transaction([], [.. group.Select(one => one.step)], []))))
+            .ToArray();
+        foreach (var (part, read) in parts)
         {
-            var part = group.ToArray();
-            var outcome = await TransactAsync(new Transaction([], [.. part.Select(one => one.step)], []));
+            var outcome = await read;
             if (outcome.Error is not null)
             {
                 return outcome;

@@ -152,6 +152,24 @@ public sealed class SpaceStoreTests
         Assert.Equal(calls, cache.Calls);
     }
 
+    [Theory]
+    [InlineData(true, 0)]
+    [InlineData(false, 1)]
+    public async Task Forgetting_an_answer_writes_only_to_the_group_that_keeps_it(bool wasSentByThisNode, int readsElsewhere)
+    {
+        var (cache, other) = (await CreateAsync("cache/"), await CreateAsync("other/"));
+        await store.TransactAsync(Transaction.Of(Set("cache/x")) with { IdempotencyKey = Bytes("client.1") });
+        await store.TransactAsync(Transaction.Of(Set("other/x")) with { IdempotencyKey = Bytes("client.2") });
+        IKeyValueStore sender = wasSentByThisNode ? store : cache;
+        await sender.TransactAsync(Transaction.Of(Set("cache/x")) with { IdempotencyKey = Bytes("client.3") });
+        var before = (Cluster: cluster.Calls, Other: other.Calls);
+
+        await store.TransactAsync(Transaction.Of(TransactionStep.Delete(SystemKeys.Answer(Bytes("client.3")))));
+
+        Assert.Equal((1, 1), (cache.KeptAnswers, other.KeptAnswers));
+        Assert.Equal((readsElsewhere, readsElsewhere), (cluster.Calls - before.Cluster, other.Calls - before.Other));
+    }
+
     [Fact]
     public async Task All_keys_of_a_transaction_are_looked_up_in_the_same_table()
     {

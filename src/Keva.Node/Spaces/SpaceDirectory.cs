@@ -32,9 +32,7 @@ internal sealed record SpaceReplica(StoreStatistics Statistics, IActorRef Store,
 internal sealed class SpaceDirectory
 {
     private readonly Lock gate = new();
-
-    // Completes when the table of spaces or a route next changes.
-    private TaskCompletionSource changed = NewSignal();
+    private readonly HashSet<(Func<bool> Condition, TaskCompletionSource<bool> Met)> waiters = [];
     private volatile SpaceTable table = SpaceTable.Empty;
     private volatile FrozenDictionary<uint, SpaceRoute> routes = FrozenDictionary<uint, SpaceRoute>.Empty;
 
@@ -48,7 +46,7 @@ internal sealed class SpaceDirectory
         set
         {
             table = value;
-            Interlocked.Exchange(ref changed, NewSignal()).SetResult();
+            WakeWaiters();
         }
     }
 
@@ -77,24 +75,32 @@ internal sealed class SpaceDirectory
     /// <summary>Removes the route of a group that no longer exists.</summary>
     public void Remove(uint group) => Replace(known => known.Where(other => other.Key != group));
 
+    /// <summary>Returns null on timeout.</summary>
+    public async Task<SpaceRoute?> WaitForRouteAsync(Space space, TimeSpan timeout, TimeProvider clock) =>
+        await WaitUntilAsync(() => Find(space) is not null, timeout, clock) ? Find(space) : null;
+
     /// <summary>Waits until a condition on the table or on a route holds. Returns false on timeout.</summary>
-    public async Task<bool> WaitUntilAsync(Func<bool> condition, TimeSpan patience)
+    public async Task<bool> WaitUntilAsync(Func<bool> condition, TimeSpan timeout, TimeProvider clock)
     {
-        using var limit = new CancellationTokenSource(patience);
-        while (true)
+        var met = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
+        lock (gate)
         {
-            var next = Volatile.Read(ref changed).Task;
             if (condition())
             {
                 return true;
             }
 
-            await next.WaitAsync(limit.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (limit.IsCancellationRequested)
-            {
-                return false;
-            }
+            waiters.Add((condition, met));
         }
+
+        using var timer = clock.CreateTimer(_ => met.TrySetResult(false), state: null, timeout, Timeout.InfiniteTimeSpan);
+        var isMet = await met.Task;
+        lock (gate)
+        {
+            waiters.Remove((condition, met));
+        }
+
+        return isMet;
     }
 
     private void Replace(Func<IEnumerable<KeyValuePair<uint, SpaceRoute>>, IEnumerable<KeyValuePair<uint, SpaceRoute>>> change)
@@ -104,8 +110,17 @@ internal sealed class SpaceDirectory
             routes = change(routes).ToFrozenDictionary();
         }
 
-        Interlocked.Exchange(ref changed, NewSignal()).SetResult();
+        WakeWaiters();
     }
 
-    private static TaskCompletionSource NewSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private void WakeWaiters()
+    {
+        List<TaskCompletionSource<bool>> due;
+        lock (gate)
+        {
+            due = [.. waiters.Where(waiter => waiter.Condition()).Select(waiter => waiter.Met)];
+        }
+
+        due.ForEach(met => met.TrySetResult(true));
+    }
 }

@@ -27,8 +27,7 @@ internal sealed class SpaceSnapshots(SpaceDirectory directory, TimeSpan patience
     private async Task<BackupOpening> OpenAsync(Space space, CancellationToken cancellation)
     {
         var name = Encoding.UTF8.GetString(space.Prefix.Span);
-        SpaceRoute? route = null;
-        await directory.WaitUntilAsync(() => (route = directory.Find(space)) is not null, patience);
+        var route = await directory.WaitForRouteAsync(space, patience, clock);
         var opening = route switch
         {
             null => new BackupOpening(null, new KevaFailure(KevaError.NotReady, "The space has just been created or deleted; try again.")),

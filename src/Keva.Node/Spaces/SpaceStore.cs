@@ -86,10 +86,8 @@ internal sealed class SpaceStore(
             return cluster;
         }
 
-        SpaceRoute? route = null;
-        var isKnown = (route = directory.Find(space)) is not null
-            || await directory.WaitUntilAsync(() => (route = directory.Find(space)) is not null, patience);
-        return isKnown ? spaces.GetValue(route!, found => open(found)) : null;
+        var route = directory.Find(space) ?? await directory.WaitForRouteAsync(space, patience, clock);
+        return route is null ? null : spaces.GetOrAdd(route, open);
     }
 
     private Task<WriteOutcome> TransactInGroupAsync(Transaction transaction, WriteRouting routing) =>
@@ -126,10 +124,13 @@ internal sealed class SpaceStore(
     /// </summary>
     private async Task<WriteOutcome?> FindDoneInGroupZeroAsync(Transaction transaction, WriteRouting routing)
     {
-        if (transaction.IdempotencyKey.IsEmpty
-            || !(await cluster.GetAsync(SystemKeys.Answer(transaction.IdempotencyKey.Span), ReadConsistency.Stale)).Found)
+        var stored = transaction.IdempotencyKey.IsEmpty
+            ? default
+            : await cluster.GetAsync(SystemKeys.Answer(transaction.IdempotencyKey.Span), ReadConsistency.Stale);
+        if (!stored.Found)
         {
-            return null;
+            // If the read has failed, the answer may exist all the same.
+            return stored.Error is { } unread ? Refused(unread) : null;
         }
 
         // Repeat the write in group 0, which returns the stored answer. If that answer has just expired, group 0 refuses the write, because
@@ -185,7 +186,7 @@ internal sealed class SpaceStore(
             var table = directory.Table;
             var outcome = await attempt();
             if (errorOf(outcome) is not { IsElsewhere: true }
-                || !await directory.WaitUntilAsync(() => !ReferenceEquals(table, directory.Table), patience))
+                || !await directory.WaitUntilAsync(() => !ReferenceEquals(table, directory.Table), patience, clock))
             {
                 return outcome;
             }

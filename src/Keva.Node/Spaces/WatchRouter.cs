@@ -38,15 +38,9 @@ internal sealed class WatchRouter(SpaceDirectory directory, Func<Space?, ValueTa
         var groups = new KeyGroups(directory.Table);
         var isInOne = groups.IsInOneGroup(prefix, out var only);
         var spaces = isInOne ? [] : groups.Overlapping(prefix).ToArray();
-        if (since is not null && spaces.Any(space => !since.Spaces.ContainsKey(space.Group) && space.Start.Revision < since.Revision))
+        if (!isInOne && await WhyNotMergeAsync(groups, prefix, since) is { } refusal)
         {
-            return MergedWatch.Refused(SeveralGroups(groups, prefix));
-        }
-
-        // The store answers a read only after it has passed on to the watches all changes that led to this table of spaces.
-        if (!isInOne && (await (await storeOf(null))!.GetAsync(SystemKeys.Spaces, ReadConsistency.Stale)).Error is { } unread)
-        {
-            return MergedWatch.Refused(unread);
+            return MergedWatch.Refused(refusal);
         }
 
         var first = await BeginAsync(groups, isInOne ? only : null, prefix, since?.Revision, cancellation);
@@ -96,6 +90,19 @@ internal sealed class WatchRouter(SpaceDirectory directory, Func<Space?, ValueTa
         });
     }
 
+    private async Task<KevaFailure?> WhyNotMergeAsync(KeyGroups groups, ReadOnlyMemory<byte> prefix, WatchCursor? since)
+    {
+        var lacksSpace = since is not null
+            && groups.Overlapping(prefix).Any(space => !since.Spaces.ContainsKey(space.Group) && space.Start.Revision < since.Revision);
+
+        // The store answers any read only after it has given the watches all changes that led to this table of spaces. A linearizable read
+        // also shows whether the cursor lacks a space only because this node has not heard of its deletion.
+        var cluster = await storeOf(null);
+        var read = await cluster!.GetAsync(SystemKeys.Spaces, lacksSpace ? ReadConsistency.Linearizable : ReadConsistency.Stale);
+        return read.Error
+            ?? (IsOutdated(groups, prefix) ? TransactionRefusals.Elsewhere : lacksSpace ? SeveralGroups(groups, prefix) : null);
+    }
+
     private async Task<WatchPart> BeginPartAsync(KeyGroups groups, Space space, WatchCursor? cursor)
     {
         // A space that the cursor does not name was created later, so the client needs all its changes.
@@ -113,20 +120,20 @@ internal sealed class WatchRouter(SpaceDirectory directory, Func<Space?, ValueTa
 
         if (since > 0 && await WhyNotReachedAsync(store, space, since.Value) is { } future)
         {
-            return KeyWatch.Refused(IsOutdated() ? TransactionRefusals.Elsewhere : future);
+            return KeyWatch.Refused(IsOutdated(groups, prefix) ? TransactionRefusals.Elsewhere : future);
         }
 
         var watch = await store.WatchAsync(prefix, since, cancellation);
-        if (!IsOutdated())
+        if (!IsOutdated(groups, prefix))
         {
             return watch;
         }
 
         watch.Dispose();
         return KeyWatch.Refused(TransactionRefusals.Elsewhere);
-
-        // Whether a space was created for these keys while the watch was starting, or one of their spaces was deleted.
-        bool IsOutdated() => !groups.Overlapping(prefix).Select(one => one.Group)
-            .SequenceEqual(directory.Table.Overlapping(prefix).Select(one => one.Group));
     }
+
+    /// <summary>Whether a space was created for these keys since the table was read, or one of their spaces was deleted.</summary>
+    private bool IsOutdated(KeyGroups groups, ReadOnlyMemory<byte> prefix) =>
+        !groups.Overlapping(prefix).Select(one => one.Group).SequenceEqual(directory.Table.Overlapping(prefix).Select(one => one.Group));
 }

@@ -85,6 +85,15 @@ internal sealed class Healing(SimulatedCluster cluster, Dice dice)
         AwaitMembership();
         new PlannedRepairs(cluster, dice, AwaitMembership).Run();
         DemandPeace();
+
+        // Runs with spaces have drills of their own, and take long enough.
+        if (cluster.Spaces.Count == 0)
+        {
+            cluster.IsAtPeace = false;
+            new RaftDrills(cluster, dice).RunOne();
+            Await("every node is ready after the drill", PatienceWithSnapshot, IsEveryNodeReady);
+            AwaitEqualCopies();
+        }
     }
 
     private void DemandSpaces()

@@ -36,11 +36,16 @@ internal sealed class PlannedRepairs(SimulatedCluster cluster, Dice dice, Action
         // The mark of a node that was not removed after all ends by the leader's clock. A wrong clock can make it last for hours.
         foreach (var marked in cluster.Rules.Spaces.Table.Leaving.Select(id => new NodeId(id)))
         {
-            var unmark = new ClientWrite(SpaceChanges.Unmark(marked), WriteRouting.Forward);
-            cluster.World.Execute(() => cluster.Running.First().TryServe(unmark, static _ => { }));
+            cluster.World.Execute(() => cluster.Running.First().WriteToGroupZero(SpaceChanges.Unmark(marked)));
         }
 
         Await("the spaces are whole", AreSpacesWhole);
+        if (new ForwardingDrills(cluster, dice).TryRunOne())
+        {
+            awaitMembership();
+            Await("the spaces are whole after the drill", AreSpacesWhole);
+        }
+
         var pair = VotersOfSpaces.First().Take(2).Select(node => cluster.Machines.Single(machine => machine.Node == node)).ToArray();
         if (voters.Count(voter => pair.All(machine => machine.Node != voter)) > voters.Length / 2 && dice.Chance(0.5))
         {

@@ -43,6 +43,8 @@ internal sealed class SpaceRules
 
     public RaftRules Raft { get; }
 
+    public WatchRules Watches { get; } = new();
+
     /// <summary>The entry of group 0 that has created the space. The space's log begins after it.</summary>
     public EntryId Start { get; }
 
@@ -125,6 +127,7 @@ internal sealed class SpaceRules
 
         hashes.Add(model.StateHash);
         changes.RemoveAll(change => SystemKeys.Contains(change.Record.Key.Span));
+        changes.ForEach(Watches.OnCommitted);
         if (hadEnded && changes.Count > 0)
         {
             Require(

@@ -112,7 +112,7 @@ internal static class SeedRun
         CheckHistory(cluster.History.Operations, hasAllKeys: cluster.Spaces.Count == 0);
         foreach (var ofSpace in cluster.Spaces)
         {
-            foreach (var (space, operations) in ofSpace.Histories)
+            foreach (var (space, operations) in ofSpace.Requests.Histories)
             {
                 CheckHistory(operations, space.Start.Revision, hasAllKeys: !ofSpace.HadBurst(space));
             }
@@ -131,6 +131,7 @@ internal static class SeedRun
         }
 
         cluster.Spaces.ForEach(space => space.Start());
+        new SpaceWatcher(cluster, dice.Fork()).Start();
     }
 
     private static void CheckHistory(IReadOnlyList<Operation> operations, long startRevision = 0, bool hasAllKeys = true)

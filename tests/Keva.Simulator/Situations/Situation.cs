@@ -56,6 +56,8 @@ internal enum Situation
     MessageFromThePast,
     ActorsGivenUp,
     KeyExpiredInEndedSpace,
+    ForwardedPastHungMember,
+    ForwardedDuringMove,
 
     // One for each SpaceMoment: the node that has taken the step crashes at that same instant.
     CrashAsSpaceIsCreated,

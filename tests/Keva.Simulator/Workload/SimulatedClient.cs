@@ -27,9 +27,9 @@ internal sealed class SimulatedClient(int number, SimulatedCluster cluster, Work
     public void Stop() => isStopped = true;
 
     /// <summary>Reads a key from one node, in addition to the usual load. The callback receives whether the read was served.</summary>
-    public void Read(SimulatedMachine machine, string key, Action<bool> done) =>
+    public void Read(SimulatedMachine machine, string key, Action<bool> done, ReadConsistency consistency = ReadConsistency.Linearizable) =>
         Ask(
-            new PendingRequest(machine, OperationKind.Read, key, 0, ReadConsistency.Linearizable, WriteRouting.Forward),
+            new PendingRequest(machine, OperationKind.Read, key, 0, consistency, WriteRouting.Forward),
             answer => done(answer == Answer.Done));
 
     /// <summary>

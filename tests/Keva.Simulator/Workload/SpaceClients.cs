@@ -31,16 +31,12 @@ internal sealed class SpaceClients(SimulatedCluster cluster, SpacePlan plan, Dic
     /// <summary>The only key with a space's prefix that clients send to group 0.</summary>
     public static readonly byte[] StrayKey = Encoding.UTF8.GetBytes("space/stray");
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(8);
     private static readonly TimeSpan LongestThinkTime = TimeSpan.FromMilliseconds(400);
 
-    private readonly SortedDictionary<uint, (Space Space, List<Operation> Operations)> histories = [];
     private readonly HashSet<uint> groupsWithBurst = [];
-    private long lastValue;
     private bool isStopped;
 
-    /// <summary>The operations of the clients in each space.</summary>
-    public IEnumerable<(Space Space, List<Operation> Operations)> Histories => histories.Values;
+    public SpaceRequester Requests { get; } = new(cluster, dice.Fork(), name);
 
     public byte[] Prefix { get; } = Encoding.UTF8.GetBytes(name);
 
@@ -65,6 +61,7 @@ internal sealed class SpaceClients(SimulatedCluster cluster, SpacePlan plan, Dic
     {
         cluster.After(plan.Pace * dice.Between(TimeSpan.FromSeconds(5), TimeSpan.FromSeconds(20)), Create);
         Move();
+        RepeatTransactionAcrossGroups();
         if (dice.Chance(plan.DeleteRate))
         {
             cluster.After(plan.Pace * dice.Between(TimeSpan.FromSeconds(20), TimeSpan.FromSeconds(60)), Delete);
@@ -109,7 +106,8 @@ internal sealed class SpaceClients(SimulatedCluster cluster, SpacePlan plan, Dic
     /// <summary>
     /// Writes to the space through one node, in addition to the usual load. The callback receives whether the write took effect.
     /// </summary>
-    public void Write(SimulatedMachine machine, Action<bool> done) => Ask(0, machine, OperationKind.Set, 0, done);
+    public void Write(SimulatedMachine machine, Action<bool> done) =>
+        Requests.Ask(0, machine, OperationKind.Set, 0, answer => done(answer == Answer.Done));
 
     // An operator tries to create the space until it exists. Before that, all nodes must be able to read the command.
     private void Create()
@@ -128,14 +126,39 @@ internal sealed class SpaceClients(SimulatedCluster cluster, SpacePlan plan, Dic
             var next = process.Views.Current.CommandVersion < CommandVersions.Of(creation.Kind) ? wish : creation;
             if (plan.HasStrayKey && dice.Chance(0.7))
             {
-                process.TryServe(new ClientWrite(new DeleteCommand(StrayKey), WriteRouting.Forward), static _ => { });
+                process.WriteToGroupZero(new DeleteCommand(StrayKey));
             }
 
-            process.TryServe(new ClientWrite(next, WriteRouting.Forward), static _ => { });
+            // A write that was under way when the former space ended has gone to group 0.
+            var leftovers = Enumerable.Range(0, Keys).Select(key => TransactionStep.Delete(Encoding.UTF8.GetBytes($"{name}{key}")));
+            process.WriteToGroupZero(new Transaction([], [.. leftovers], []));
+            process.WriteToGroupZero(next);
         }
 
         cluster.After(dice.Between(TimeSpan.FromMilliseconds(200), TimeSpan.FromSeconds(2)), Create);
     }
+
+    /// <summary>A client repeats a transaction whose keys are in one group only until the space is created.</summary>
+    private void RepeatTransactionAcrossGroups() => cluster.After(dice.Between(TimeSpan.Zero, TimeSpan.FromSeconds(6)), () =>
+    {
+        if (isStopped)
+        {
+            return;
+        }
+
+        var steps = new[] { "job", $"{name}job" }.Select(key => TransactionStep.Delete(Encoding.UTF8.GetBytes(key)));
+        var process = dice.Pick(cluster.Machines).Process;
+        var wasDone = HasAnswer();
+        process?.TryCall(
+            store => store.TransactAsync(new Transaction([], [.. steps], []) { IdempotencyKey = Prefix }),
+            outcome => Rule.Require(
+                outcome.Error?.Error != KevaError.BadRequest || !wasDone || !HasAnswer(),
+                "a repeated transaction gets its first answer",
+                $"{process} says: {outcome.Error?.Message}"));
+        RepeatTransactionAcrossGroups();
+
+        bool HasAnswer() => process?.State?.TryGet(SystemKeys.Answer(Prefix), out _) == true;
+    });
 
     /// <summary>A client with an outdated table sends a key of the space to group 0, whether or not the space exists.</summary>
     private void WriteStrayKey() => cluster.After(dice.Between(TimeSpan.Zero, TimeSpan.FromSeconds(4)), () =>
@@ -143,7 +166,7 @@ internal sealed class SpaceClients(SimulatedCluster cluster, SpacePlan plan, Dic
         if (!isStopped)
         {
             var write = new SetCommand(StrayKey, ClientValue.Make(cluster.History.NextValue(), sizeof(long)));
-            dice.Pick(cluster.Machines).Process?.TryServe(new ClientWrite(write, WriteRouting.Forward), static _ => { });
+            dice.Pick(cluster.Machines).Process?.WriteToGroupZero(write);
             WriteStrayKey();
         }
     });
@@ -182,7 +205,7 @@ internal sealed class SpaceClients(SimulatedCluster cluster, SpacePlan plan, Dic
             if (others.Length > 0)
             {
                 var wanted = SpacePlacement.Move(view, space, members[dice.Below(members.Length)], dice.Pick(others).Id);
-                process.TryServe(new ClientWrite(SpaceChanges.Move(space, wanted), WriteRouting.Forward), static _ => { });
+                process.WriteToGroupZero(SpaceChanges.Move(space, wanted));
             }
         }
 
@@ -204,7 +227,7 @@ internal sealed class SpaceClients(SimulatedCluster cluster, SpacePlan plan, Dic
                 WriteBurst(space, route);
             }
 
-            process.TryServe(new ClientWrite(SpaceChanges.BeginEnd(space), WriteRouting.Forward), static _ => { });
+            process.WriteToGroupZero(SpaceChanges.BeginEnd(space));
             cluster.After(plan.Pace * dice.Between(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(20)), Create);
         }
 
@@ -216,96 +239,7 @@ internal sealed class SpaceClients(SimulatedCluster cluster, SpacePlan plan, Dic
         if (!isStopped)
         {
             var kind = dice.Chance(0.5) ? OperationKind.Read : dice.Chance(0.2) ? OperationKind.Delete : OperationKind.Set;
-            Ask(client, dice.Pick(cluster.Machines), kind, dice.Below(Keys), _ => GoOn(client));
+            Requests.Ask(client, dice.Pick(cluster.Machines), kind, dice.Below(Keys), _ => GoOn(client));
         }
     });
-
-    private void Ask(int client, SimulatedMachine machine, OperationKind kind, int number, Action<bool> done)
-    {
-        var key = $"{name}{number}";
-        var request = new Operation
-        {
-            Client = client,
-            Key = key,
-            Kind = kind,
-            Value = kind == OperationKind.Set ? ++lastValue : null,
-            Invoked = cluster.World.Now.Ticks,
-        };
-        var isOver = false;
-        List<Operation>? history = null;
-        void Finish(Operation? operation, bool isDone)
-        {
-            if (!isOver)
-            {
-                isOver = true;
-                if (operation is not null)
-                {
-                    history!.Add(operation);
-                }
-
-                done(isDone);
-            }
-        }
-
-        // This node does not know the space yet.
-        if (machine.Process is not { } process
-            || process.Spaces.Table.Find(Prefix) is not { } space
-            || process.Spaces.Find(space) is not { } route)
-        {
-            Finish(null, isDone: false);
-            return;
-        }
-
-        histories.TryAdd(space.Group, (space, []));
-        history = histories[space.Group].Operations;
-        var isDeleted = cluster.Running.Any(other => HasDropped(other, space.Group));
-        route.Gateway.Tell(MessageOf(request), new ReplyRef(reply => cluster.After(TimeSpan.FromMicroseconds(100), () =>
-        {
-            var answered = Judge(request, reply);
-            if (answered is not null && isDeleted)
-            {
-                throw new BrokenRuleException(
-                    "a deleted space is never served",
-                    $"{machine.Name} has answered {kind} of {key} in group {space.Group}, which group 0 had dropped before");
-            }
-
-            Finish(answered ?? (IsOpen(request, reply) ? request : null), answered is not null);
-        })));
-        cluster.After(Patience, () => Finish(kind == OperationKind.Read ? null : request, isDone: false));
-    }
-
-    /// <summary>Whether this node's table once contained the space and no longer does.</summary>
-    private static bool HasDropped(SimulatedProcess process, uint group) => process.State is { } state
-        && state.TryGet(SystemKeys.Spaces.Span, out var last)
-        && BinaryPrimitives.ReadUInt32LittleEndian(last.Value.Span) >= group
-        && state.Spaces.All.All(space => space.Group != group);
-
-    private static object MessageOf(Operation request)
-    {
-        var key = Encoding.UTF8.GetBytes(request.Key);
-        return request.Kind switch
-        {
-            OperationKind.Read => new ClientRead(key, ReadConsistency.Linearizable),
-            OperationKind.Set => new ClientWrite(new SetCommand(key, ClientValue.Make(request.Value!.Value, 20)), WriteRouting.Forward),
-            _ => new ClientWrite(new DeleteCommand(key), WriteRouting.Forward),
-        };
-    }
-
-    private static bool IsOpen(Operation request, object reply) =>
-        request.Kind != OperationKind.Read && reply is WriteOutcome { Error.Error: KevaError.OutcomeUnknown };
-
-    /// <summary>Returns the operation with its answer; null if it was refused or its outcome is unknown.</summary>
-    private Operation? Judge(Operation request, object reply) => reply switch
-    {
-        WriteOutcome { Error: null } write =>
-            request with { Completed = cluster.World.Now.Ticks, StoreRevision = write.Revision, Existed = write.Existed },
-        ReadOutcome { Error: null } read => request with
-        {
-            Completed = cluster.World.Now.Ticks,
-            Value = read.Found ? ClientValue.Read(read.Value.Span) : null,
-            StoreRevision = read.StoreRevision,
-            ModRevision = read.Found ? read.ModRevision : null,
-        },
-        _ => null,
-    };
 }

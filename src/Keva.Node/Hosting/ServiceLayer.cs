@@ -1,0 +1,44 @@
+using Akka.Actor;
+using Keva.Node.Configuration;
+using Keva.Node.Contracts.Memory;
+using Keva.Node.Gateway;
+using Keva.Node.Gateway.Http;
+using Keva.Node.Spaces;
+
+namespace Keva.Node.Hosting;
+
+/// <summary>
+/// Assembles the one path that all clients' requests take, whether they come over HTTP, from an embedding application, or from the
+/// simulator: first the rules and limits, then the router, then the gateway of a Raft group or the forwarder.
+/// </summary>
+/// <param name="Gateway">The gateway of group 0.</param>
+/// <param name="AnswerTimeout">How long a request waits for an actor, which normally answers within its own timeout.</param>
+internal sealed record ServiceLayer(
+    NodeSettings Settings,
+    IActorRef Gateway,
+    ClusterViewHolder Views,
+    SpaceDirectory Spaces,
+    SpaceReadiness Readiness,
+    WatchBacklog Backlog,
+    TimeSpan AnswerTimeout,
+    TimeProvider Clock)
+{
+    public ClusterUpgrade Upgrade { get; } = new(new KeyValueService(Gateway, Views, AnswerTimeout), Clock);
+
+    /// <param name="requests">See <see cref="KeyValueService"/>.</param>
+    public CheckedStore Open(RequestsUnderWay? requests)
+    {
+        var router = new SpaceStore(
+            new KeyValueService(Gateway, Views, AnswerTimeout, requests) { Backlog = Backlog },
+            Spaces,
+            Readiness,
+            Settings.Http.LeaderWait,
+            Clock,
+            space => new KeyValueService(space.Gateway, space.Views, AnswerTimeout, requests)
+            {
+                Backlog = Backlog,
+                MostUnread = space.Replica is null ? RemoteWatchesActor.MostUnread : KeyValueService.UsualMostUnread,
+            });
+        return new CheckedStore(router, new RequestRules(Settings.Store.MaxKeyBytes, Settings.Store.MaxValueBytes)) { Upgrade = Upgrade };
+    }
+}

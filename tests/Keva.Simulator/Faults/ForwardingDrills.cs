@@ -1,0 +1,102 @@
+using Keva.Linearizability;
+using Keva.Node.Spaces;
+using Keva.Simulator.Situations;
+using Keva.Simulator.Workload;
+using Keva.Simulator.World;
+using Keva.Store;
+using static Keva.Simulator.Rules.Rule;
+
+namespace Keva.Simulator.Faults;
+
+/// <summary>In a healthy cluster, one thing happens to a space while a client writes through a node that must forward.</summary>
+internal sealed class ForwardingDrills(SimulatedCluster cluster, Dice dice)
+{
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(2);
+
+    private readonly SpaceClients clients = cluster.Spaces[0];
+
+    /// <summary>Returns false if the cluster does not suit the drills.</summary>
+    public bool TryRunOne()
+    {
+        // With these plans, a write may end with an unknown outcome although nothing has failed.
+        var plan = cluster.Plan;
+        if (plan.Network.FirstLossRate > 0
+            || plan.Settings.Http.RequestTimeout < (2 * plan.LongestElectionTimeout) + (20 * plan.Disk.MaximumSync)
+            || clients.Space is not { } space
+            || cluster.Running.FirstOrDefault(process => process.Spaces.Find(space)?.Replica is null) is not { } guest)
+        {
+            return false;
+        }
+
+        Demand(guest, OperationKind.Set);
+        var members = cluster.Running.Where(process => process.Spaces.Find(space)?.Replica is not null).ToArray();
+        if (!clients.IsInOrder || members.FirstOrDefault(one => one.Spaces.Find(space)!.Views.Current.Leader == one.Id) is not { } leader)
+        {
+            return true;
+        }
+
+        if (dice.Chance(0.5))
+        {
+            Pause(dice.Pick([leader, dice.Pick(members)]), guest);
+        }
+        else
+        {
+            Move(space, dice.Pick([leader, dice.Pick(members)]), guest);
+        }
+
+        return true;
+    }
+
+    private void Pause(SimulatedProcess member, SimulatedProcess guest)
+    {
+        cluster.Note($"{member} hangs while {guest} writes to the space");
+        cluster.World.Execute(member.Host.Pause);
+        Ask(guest, OperationKind.Set);
+        var newer = Demand(guest, OperationKind.Set);
+        cluster.World.Execute(member.Resume);
+        cluster.World.AdvanceBy(TimeSpan.FromSeconds(2));
+        var read = Demand(guest, OperationKind.Read);
+        Require(read == newer, "a write does not return after its timeout", $"{guest} wrote {newer} last, but the key has {read}");
+        cluster.Situations.Count(Situation.ForwardedPastHungMember);
+    }
+
+    private void Move(Space space, SimulatedProcess giver, SimulatedProcess taker)
+    {
+        cluster.Note($"{giver} gives its replica to {taker} while it writes to the space");
+        var move = SpaceChanges.Move(space, SpacePlacement.Move(giver.Views.Current, space, giver.Id, taker.Id));
+        cluster.World.Execute(() => giver.WriteToGroupZero(move));
+        for (var end = cluster.World.Now + TimeSpan.FromSeconds(5); cluster.World.Now < end;)
+        {
+            // A follower that gets a snapshot cannot tell the outcome of its write, but it says so at once.
+            var began = cluster.World.Now;
+            Require(
+                Ask(giver, OperationKind.Set) != Answer.None || cluster.World.Now - began < cluster.Plan.Settings.Http.RequestTimeout,
+                "a move loses no answer",
+                $"a write through {giver} has timed out: {clients.Describe()}");
+            cluster.World.AdvanceBy(dice.Between(TimeSpan.Zero, TimeSpan.FromMilliseconds(50)));
+        }
+
+        cluster.Situations.Count(Situation.ForwardedDuringMove);
+    }
+
+    /// <summary>Repeats a request until it succeeds. Returns the value that it has written or read.</summary>
+    private long? Demand(SimulatedProcess process, OperationKind kind)
+    {
+        var deadline = cluster.World.Now + Timeout;
+        while (Ask(process, kind) != Answer.Done)
+        {
+            Require(cluster.World.Now < deadline, "a space serves through every node", $"not through {process}: {clients.Describe()}");
+            cluster.World.AdvanceBy(TimeSpan.FromMilliseconds(50));
+        }
+
+        return clients.Requests.LastDone!.Value;
+    }
+
+    private Answer? Ask(SimulatedProcess process, OperationKind kind)
+    {
+        Answer? answer = null;
+        cluster.World.Execute(() => clients.Requests.Ask(0, process.Machine, kind, 0, result => answer = result));
+        cluster.World.RunUntil(() => answer is not null, Timeout);
+        return answer;
+    }
+}

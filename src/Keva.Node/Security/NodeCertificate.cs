@@ -37,6 +37,19 @@ internal sealed class NodeCertificate
     /// <exception cref="TlsFileException">One of the files cannot be used, or they do not belong together.</exception>
     public static NodeCertificate Of(PemFile certificate, PemFile key, PemFile ca)
     {
+        try
+        {
+            return Load(certificate, key, ca);
+        }
+        catch (CryptographicException exception)
+        {
+            // .NET decodes a certificate's extensions only when it uses them.
+            throw certificate.Problem($"it is damaged, or its authority in {ca.Path} is: {exception.Message}");
+        }
+    }
+
+    private static NodeCertificate Load(PemFile certificate, PemFile key, PemFile ca)
+    {
         var trusted = LoadAuthorities(ca);
         var all = certificate.LoadCertificates();
         var own = WithKey(certificate, all, key);

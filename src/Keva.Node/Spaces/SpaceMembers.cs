@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Keva.Raft;
 using Keva.Raft.Membership;
 using Keva.Store;
@@ -10,8 +11,11 @@ internal static class SpaceMembers
     /// <summary>The maximum number of replicas of a space. With three, the space survives the loss of one node.</summary>
     public const int Most = 3;
 
+    // The periodic checks ask for these several times a second for each space. A changed record is a new object.
+    private static readonly ConditionalWeakTable<Space, ClusterConfiguration> DecodedKnown = [];
+
     /// <summary>The last known configuration of the space's Raft group.</summary>
-    public static ClusterConfiguration Known(Space space) => Decode(space.Configuration);
+    public static ClusterConfiguration Known(Space space) => DecodedKnown.GetOrAdd(space, static one => Decode(one.Configuration));
 
     /// <summary>The configuration that the space's Raft group should have.</summary>
     public static ClusterConfiguration Wanted(Space space) => space.IsSettled ? Known(space) : Decode(space.Wanted);

@@ -1,3 +1,5 @@
+using System.Text;
+using Keva.Node.Contracts;
 using Keva.Node.Gateway;
 using Keva.Node.Spaces;
 using Keva.Node.Spaces.Forwarding;
@@ -29,7 +31,25 @@ internal static class SpaceTargets
             // An empty record takes two bytes in the message, and an object in memory.
             Limits = new FuzzLimits { BytesPerByte = 256 },
         },
+        new FuzzTarget("watch cursor", ReadCursor, () => ["12"u8.ToArray(), "12,3:40,5:41"u8.ToArray()])
+        {
+            Covers = ["WatchCursor.Parse"],
+            Limits = new FuzzLimits { BytesPerByte = 64 },
+        },
     ];
+
+    private static FuzzOutcome ReadCursor(byte[] input, FuzzMeter meter)
+    {
+        var text = Encoding.UTF8.GetString(input);
+        WatchCursor? cursor;
+        using (meter.Measure())
+        {
+            cursor = WatchCursor.Parse(text);
+        }
+
+        FuzzCheck.That(cursor is null || cursor.Spaces.Values.Append(cursor.Revision).Min() >= 0, "no revision is negative");
+        return cursor is null ? FuzzOutcome.Refused("") : FuzzOutcome.Accepted;
+    }
 
     private static FuzzOutcome ReadRequest(byte[] input, FuzzMeter meter)
     {

@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Keva.Cluster.Tests.Harness;
 using Xunit.Abstractions;
 
@@ -102,10 +103,99 @@ public sealed class SpaceProcedureTests(ITestOutputHelper output)
         await load.AssertAllThereAsync(witness);
     }
 
+    [Fact]
+    [Trait(Tier.Name, Tier.Release)]
+    public async Task A_backup_under_load_restores_one_space_and_a_whole_cluster_with_every_earlier_write()
+    {
+        await using var cluster = await StartAsync();
+        var (nodes, file) = (cluster.Nodes, Path.Combine(cluster.Place, "nightly.backup"));
+        await using var before = Load(cluster);
+        await before.WaitForMoreAsync(400);
+        await before.StopAsync();
+        await using (var during = Load(cluster, "later", Spaces[1..]))
+        {
+            await nodes[1].DoAsync("backup", file);
+            await RunAsync("backup", "check", file);
+            await nodes[1].DoAsync("space", "delete", Spaces[0], "--yes");
+            await nodes[1].DoAsync("restore", file, "--space", Spaces[0]);
+            await during.StopAsync();
+            await during.AssertAllThereAsync(nodes[2]);
+            await before.AssertAllThereAsync(nodes[2]);
+        }
+
+        await Task.WhenAll(nodes.Select(node => node.KillAsync()));
+        Array.ForEach(nodes, node => node.Wipe());
+        await RunAsync("restore", file, "--working-directory", nodes[0].DataDirectory, "--node-identity", nodes[0].Name);
+        await using var after = Load(cluster, "after");
+        await StartOneByOneAsync(nodes[0], nodes);
+        await nodes[^1].WaitForWholeSpacesAsync();
+
+        await nodes[^1].WriteToAllAsync(Spaces);
+        await after.StopAsync();
+        await before.AssertAllThereAsync(nodes[^1]);
+        await after.AssertAllThereAsync(nodes[^1]);
+    }
+
+    [Fact]
+    [Trait(Tier.Name, Tier.Release)]
+    public async Task After_the_loss_of_three_nodes_recover_rebuild_and_restore_bring_every_space_back()
+    {
+        await using var cluster = await StartAsync();
+        var (nodes, file) = (cluster.Nodes, Path.Combine(cluster.Place, "nightly.backup"));
+        await using var before = Load(cluster);
+        await before.WaitForMoreAsync(400);
+        await before.StopAsync();
+        await using var during = Load(cluster, "later");
+        await nodes[0].DoAsync("backup", file);
+        var withoutSurvivor = (await nodes[0].SpacesAsync())
+            .Where(space => !ToldAdvice.TextsOf(space, "members").Intersect([nodes[0].Name, nodes[1].Name]).Any())
+            .Select(space => space.GetProperty("prefix").GetString()!)
+            .ToArray();
+        await Task.WhenAll(nodes.Select(node => node.KillAsync()));
+        Array.ForEach(nodes[2..], node => node.Wipe());
+
+        using var recovered = JsonDocument.Parse(
+            await RunAsync("cluster", "recover", "--working-directory", nodes[0].DataDirectory, "--yes", "--format", "json"));
+        var id = recovered.RootElement.GetProperty("new_cluster").GetString()!;
+        await RunAsync("cluster", "recover", "--working-directory", nodes[1].DataDirectory, "--into", id, "--yes");
+        await StartOneByOneAsync(nodes[0], nodes[..2]);
+        var rebuilt = await nodes[0].OperateAsync("space", "rebuild", "--yes");
+        output.WriteLine(rebuilt.Output + rebuilt.Errors);
+        foreach (var space in withoutSurvivor)
+        {
+            await nodes[0].DoAsync("restore", file, "--space", space);
+        }
+
+        await StartOneByOneAsync(nodes[0], nodes[2..]);
+        await nodes[^1].WaitForWholeSpacesAsync();
+        await nodes[^1].WriteToAllAsync(Spaces);
+        await before.AssertAllThereAsync(nodes[^1]);
+    }
+
+    private static async Task<string> RunAsync(params string[] command)
+    {
+        var result = await KevaProcess.RunAsync(command);
+        Assert.True(result.ExitCode == 0, result.Errors);
+        return result.Output;
+    }
+
+    private static async Task StartOneByOneAsync(NodeUnderTest first, NodeUnderTest[] nodes)
+    {
+        foreach (var node in nodes)
+        {
+            node.Seeds = node == first ? [] : [first.PeerAddress];
+            node.Start();
+            await node.WaitUntilReadyAsync(SpaceSteps.Patience);
+        }
+    }
+
     private static bool IsMajority(string[] group, IEnumerable<string> running) => group.Intersect(running).Count() > group.Length / 2;
 
-    private static WriteLoad Load(ClusterUnderTest cluster) =>
-        new([.. Spaces.Select(space => $"{space}load"), "load"], cluster.Nodes) { PauseAfterWrite = TimeSpan.FromMilliseconds(250) };
+    private static WriteLoad Load(ClusterUnderTest cluster, string name = "load", string[]? spaces = null) =>
+        new([.. (spaces ?? Spaces).Select(space => space + name), name], cluster.Nodes)
+        {
+            PauseAfterWrite = TimeSpan.FromMilliseconds(250),
+        };
 
     private async Task<ClusterUnderTest> StartAsync()
     {

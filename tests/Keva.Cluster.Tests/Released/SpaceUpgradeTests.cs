@@ -37,6 +37,13 @@ public sealed class SpaceUpgradeTests(ITestOutputHelper output)
             await node.WaitUntilReadyAsync();
         }
 
+        // The way back is open, even after a crash.
+        await cluster.Nodes[^1].KillAsync();
+        cluster.Nodes[^1].Program = older;
+        cluster.Nodes[^1].Start();
+        await cluster.Nodes[^1].WaitUntilReadyAsync();
+        await cluster.Nodes[^1].WriteToAllAsync(spaces);
+
         await cluster.Nodes[0].WaitForWholeSpacesAsync();
         await load.StopAsync();
         await load.AssertAllThereAsync(cluster.Nodes[^1]);

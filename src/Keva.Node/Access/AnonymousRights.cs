@@ -2,6 +2,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using Keva.Node.Gateway;
 using Keva.Node.Gateway.Http;
+using Keva.Node.Http;
 using Keva.Node.Remoting;
 using Keva.Store;
 using Keva.Store.Commands;
@@ -21,13 +22,10 @@ namespace Keva.Node.Access;
 /// <param name="logger">Logs who sets the rights.</param>
 internal sealed class AnonymousRights(IKeyValueStore store, TokenBook book, TimeProvider clock, ILogger logger)
 {
-    private const int MostBodyBytes = 128 * 1024;
-
-    private static readonly KevaFailure TooLong = new(KevaError.BadRequest, $"The body has at most {MostBodyBytes} bytes.");
-
-    private static readonly KevaFailure NotUnderstood = new(
-        KevaError.BadRequest,
-        """The body is like {"anonymous":["read:app/*","metrics"]}: the rights of requests without a token, or [] for none.""");
+    private static readonly JsonForm Form = new(128 * 1024)
+    {
+        Usage = """The body is like {"anonymous":["read:app/*","metrics"]}: the rights of requests without a token, or [] for none.""",
+    };
 
     private static readonly KevaFailure NoTokenYet = new(
         KevaError.Forbidden, "Requests without a token have all rights until the cluster has a token: create the first token.")
@@ -36,35 +34,27 @@ internal sealed class AnonymousRights(IKeyValueStore store, TokenBook book, Time
     };
 
     /// <summary>Handles <c>PATCH /v1/tokens</c>.</summary>
-    public async ValueTask SetAsync(HttpExchange exchange)
+    public async ValueTask<KevaFailure?> SetAsync(HttpExchange exchange)
     {
-        if (JsonMediaType.Check(exchange.RequestHeaders) is { } wrongType)
-        {
-            BodyReader.LeaveUnread(exchange);
-            await exchange.SendErrorAsync(wrongType);
-            return;
-        }
-
-        var body = await BodyReader.ReadAsync(exchange, MostBodyBytes, TooLong);
-        var rights = Read(body.Bytes);
-        var failure = ReadParameters.RefuseAny(exchange.Target.Query) ?? body.Failure;
-        failure ??= rights is null ? NotUnderstood : exchange.Token is null ? NoTokenYet : WhyNot(rights);
+        var request = await JsonRequest.ReadAsync(exchange, Form);
+        var rights = request.Texts("anonymous");
+        request.Require(rights is not null, "The property 'anonymous' is missing.");
+        var failure = request.Failure ?? (exchange.Token is null ? NoTokenYet : WhyNot(rights!));
         if (failure is not null)
         {
-            await exchange.SendErrorAsync(failure);
-            return;
+            return failure;
         }
 
         var outcome = await store.TransactAsync(Transaction.Of(StepFor(rights, exchange.Token!.Name)));
         if (outcome.Error is { } error)
         {
-            await exchange.SendErrorAsync(error, store.View.LeaderMember);
-            return;
+            return error;
         }
 
         await book.RefreshAsync();
         AccessLog.AnonymousRightsSet(logger, rights is [] ? "none" : string.Join(", ", rights!), exchange.Token.Name);
         await exchange.SendStatusAsync(StatusCodes.Status204NoContent);
+        return null;
     }
 
     /// <summary>Why requests without a token cannot have these rights; null if they can.</summary>
@@ -104,26 +94,4 @@ internal sealed class AnonymousRights(IKeyValueStore store, TokenBook book, Time
         var token = rights is null ? book.Current.Anonymous : AccessToken.Anonymous(new AccessRights(rights), clock.GetUtcNow(), setter);
         return TransactionStep.Set(SystemKeys.Tokens, token is null or { Rights.Texts: [] } ? default : token.Write());
     }
-
-    private static string[]? Read(byte[]? body)
-    {
-        try
-        {
-            return body is null ? null : JsonSerializer.Deserialize(body, AnonymousRightsJson.Default.AnonymousRightsRequest)?.Anonymous;
-        }
-        catch (JsonException)
-        {
-            return null;
-        }
-    }
 }
-
-/// <summary>The body of a request that sets what requests without a token may do.</summary>
-internal sealed record AnonymousRightsRequest(string[]? Anonymous);
-
-[JsonSourceGenerationOptions(
-    PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower,
-    UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow,
-    AllowDuplicateProperties = false)]
-[JsonSerializable(typeof(AnonymousRightsRequest))]
-internal sealed partial class AnonymousRightsJson : JsonSerializerContext;

@@ -3,6 +3,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using Keva.Node.Gateway;
 using Keva.Node.Gateway.Http;
+using Keva.Node.Http;
 using Keva.Store;
 using Keva.Store.Commands;
 using Microsoft.AspNetCore.Http;
@@ -32,13 +33,12 @@ internal sealed class TokensEndpoint(
     private const int Most = 10_000;
 
     private const int MostNameBytes = 128;
-    private const int MostBodyBytes = 128 * 1024;
 
-    private static readonly KevaFailure TooLong = new(KevaError.BadRequest, $"The body has at most {MostBodyBytes} bytes.");
-
-    private static readonly KevaFailure NotUnderstood = new(
-        KevaError.BadRequest,
-        """The body is {"name":"…","allow":["read:app/*","write:app/ci/*","metrics","operate","admin"],"ttl":"90d"}. Without 'ttl', the token never expires.""");
+    private static readonly JsonForm Form = new(128 * 1024)
+    {
+        Usage = """The body is {"name":"…","allow":["read:app/*","write:app/ci/*","metrics","operate","admin"],"ttl":"90d"}. """
+            + "Without 'ttl', the token never expires.",
+    };
 
     private static readonly KevaFailure NotWithFirst = new(
         KevaError.BadRequest,
@@ -52,39 +52,28 @@ internal sealed class TokensEndpoint(
         one ??= new HttpRoute(Path + "/{name}", RouteAccess.Admins, ("DELETE", RevokeAsync)),
     ];
 
-    private async ValueTask CreateAsync(HttpExchange exchange)
+    private async ValueTask<KevaFailure?> CreateAsync(HttpExchange exchange)
     {
-        if (JsonMediaType.Check(exchange.RequestHeaders) is { } wrongType)
-        {
-            BodyReader.LeaveUnread(exchange);
-            await exchange.SendErrorAsync(wrongType);
-            return;
-        }
-
-        var body = await BodyReader.ReadAsync(exchange, MostBodyBytes, TooLong);
-        TimeSpan? timeToLive = null;
-        TokenRequest? wanted = null;
-        var failure = ReadParameters.RefuseAny(exchange.Target.Query) ?? body.Failure ?? Read(body.Bytes!, out wanted, out timeToLive);
-        failure ??= exchange.Token is null && !wanted!.Allow!.Contains("admin")
+        var failure = Read(await JsonRequest.ReadAsync(exchange, Form), out var wanted, out var timeToLive);
+        failure ??= exchange.Token is null && !wanted.Allow.Contains("admin")
             ? new KevaFailure(
                 KevaError.BadRequest, "The first token needs the right 'admin': without it, nobody could create another token.")
             : null;
-        failure ??= wanted!.Anonymous is not { } rights ? null : exchange.Token is null ? anonymous.WhyNot(rights) : NotWithFirst;
+        failure ??= wanted.Anonymous is not { } rights ? null : exchange.Token is null ? anonymous.WhyNot(rights) : NotWithFirst;
 
         // Check this last, because the check uses up the operator's permission to create one more admin token. An invalid request must not
         // use up that permission.
         failure ??= exchange.Token is null && book.Current.HasAdmin && !memory.TryTakeFounderWish() ? AccessGuard.AnotherIsAdmin : null;
         if (failure is not null)
         {
-            await exchange.SendErrorAsync(failure);
-            return;
+            return failure;
         }
 
         var secret = TokenSecret.Create();
         var token = new AccessToken(
-            wanted!.Name!,
+            wanted.Name,
             TokenSecret.HashOf(secret),
-            new AccessRights(wanted.Allow!),
+            new AccessRights(wanted.Allow),
             clock.GetUtcNow(),
             exchange.Token?.Name,
             EndsAt: null);
@@ -101,22 +90,22 @@ internal sealed class TokensEndpoint(
         var outcome = await store.TransactAsync(making);
         if (outcome.Error is { } error)
         {
-            await exchange.SendErrorAsync(error, store.View.LeaderMember);
+            return error;
         }
-        else if (!outcome.Transaction!.Succeeded)
+
+        if (!outcome.Transaction!.Succeeded)
         {
-            await exchange.SendErrorAsync(
+            return new KevaFailure(
                 KevaError.PreconditionFailed,
                 $"There is a token '{token.Name}' already, or somebody created the first token at the same moment. "
                 + "Revoke the old token, or choose another name.");
         }
-        else
-        {
-            await book.RefreshAsync();
-            AccessLog.Created(
-                logger, token.Name, string.Join(", ", token.Rights.Texts), token.CreatedBy ?? "somebody who can read this node's data");
-            await SendAsync(exchange, token.Name, secret);
-        }
+
+        await book.RefreshAsync();
+        AccessLog.Created(
+            logger, token.Name, string.Join(", ", token.Rights.Texts), token.CreatedBy ?? "somebody who can read this node's data");
+        await SendAsync(exchange, token.Name, secret);
+        return null;
     }
 
     private static ValueTask SendAsync(HttpExchange exchange, string name, string secret)
@@ -130,12 +119,11 @@ internal sealed class TokensEndpoint(
         return exchange.SendJsonAsync();
     }
 
-    private async ValueTask ListAsync(HttpExchange exchange)
+    private async ValueTask<KevaFailure?> ListAsync(HttpExchange exchange)
     {
         if (ReadParameters.RefuseAny(exchange.Target.Query) is { } failure)
         {
-            await exchange.SendErrorAsync(failure);
-            return;
+            return failure;
         }
 
         // Each read converts the tokens' expiry times to this node's clock. That clock may have been adjusted since the last read, so read
@@ -153,6 +141,7 @@ internal sealed class TokensEndpoint(
         WriteRights(json, "anonymous"u8, book.Current.Anonymous?.Rights);
         json.WriteEndObject();
         await exchange.SendJsonAsync();
+        return null;
     }
 
     private static void WriteRights(Utf8JsonWriter json, ReadOnlySpan<byte> name, AccessRights? rights)
@@ -185,63 +174,53 @@ internal sealed class TokensEndpoint(
         json.WriteEndObject();
     }
 
-    private async ValueTask RevokeAsync(HttpExchange exchange)
+    private async ValueTask<KevaFailure?> RevokeAsync(HttpExchange exchange)
     {
         BodyReader.LeaveUnread(exchange);
         if (ReadParameters.RefuseAny(exchange.Target.Query) is { } refusal
             || !KeyDecoder.TryDecode(one!.NameIn(exchange.Target.Path), MostNameBytes, out var name, out refusal))
         {
-            await exchange.SendErrorAsync(refusal!);
-            return;
+            return refusal;
         }
 
         var text = Encoding.UTF8.GetString(name);
         if (book.Current.ByHash.Values.Where(token => token.Rights.IsAdmin).ToArray() is [var last] && last.Name == text)
         {
-            await exchange.SendErrorAsync(
+            return new KevaFailure(
                 KevaError.PreconditionFailed, $"'{text}' is the last token with the right 'admin'; create another one first.");
-            return;
         }
 
         var outcome = await store.TransactAsync(Transaction.Of(TransactionStep.Delete(SystemKeys.Token(name))));
         if (outcome.Error is { } error)
         {
-            await exchange.SendErrorAsync(error, store.View.LeaderMember);
+            return error;
         }
-        else if (outcome.Transaction!.Steps[0].IsNone)
+
+        if (outcome.Transaction!.Steps[0].IsNone)
         {
-            await exchange.SendErrorAsync(KevaError.NotFound, "There is no such token.");
+            return new KevaFailure(KevaError.NotFound, "There is no such token.");
         }
-        else
-        {
-            await book.RefreshAsync();
-            AccessLog.Revoked(logger, text, exchange.Token!.Name);
-            await exchange.SendStatusAsync(StatusCodes.Status204NoContent);
-        }
+
+        await book.RefreshAsync();
+        AccessLog.Revoked(logger, text, exchange.Token!.Name);
+        await exchange.SendStatusAsync(StatusCodes.Status204NoContent);
+        return null;
     }
 
-    private KevaFailure? Read(byte[] body, out TokenRequest? wanted, out TimeSpan? timeToLive)
+    private KevaFailure? Read(JsonRequest request, out TokenRequest wanted, out TimeSpan? timeToLive)
     {
-        timeToLive = null;
-        try
+        var (name, allow) = (request.RequiredText("name"), request.Texts("allow") ?? []);
+        (wanted, timeToLive) = (new TokenRequest(name, allow, request.Text("ttl"), request.Texts("anonymous")), null);
+        if (request.Failure is { } failure)
         {
-            wanted = JsonSerializer.Deserialize(body, TokenRequestJson.Default.TokenRequest);
-        }
-        catch (JsonException)
-        {
-            wanted = null;
-        }
-
-        if (wanted is not { Name: { } name, Allow: { } allow } || allow.Contains(null!))
-        {
-            return NotUnderstood;
+            return failure;
         }
 
         return allow.Length is 0 or > AccessRights.Most
             ? new KevaFailure(KevaError.BadRequest, $"A token has from 1 to {AccessRights.Most} rights in 'allow'.")
             : allow.Select(AccessRights.WhyNot).FirstOrDefault(problem => problem is not null) is { } problem
                 ? new KevaFailure(KevaError.BadRequest, $"'allow' cannot be read: {problem}.")
-            : name.Length == 0 || Encoding.UTF8.GetByteCount(name) > MostNameBytes || name.Any(char.IsControl)
+            : Encoding.UTF8.GetByteCount(name) > MostNameBytes || name.Any(char.IsControl)
                 ? new KevaFailure(KevaError.BadRequest, $"A token's name is a line of text with 1 to {MostNameBytes} bytes.")
             : book.Current.ByHash.Count >= Most
                 ? new KevaFailure(KevaError.Busy, $"There are {Most} tokens already; revoke those that nobody needs.")
@@ -252,11 +231,4 @@ internal sealed class TokensEndpoint(
 
 /// <summary>The body of a request that creates a token.</summary>
 /// <param name="Anonymous">What requests without a token may do from now on. Only the request for the first token may contain this.</param>
-internal sealed record TokenRequest(string? Name, string[]? Allow, string? Ttl, string[]? Anonymous);
-
-[JsonSourceGenerationOptions(
-    PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower,
-    UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow,
-    AllowDuplicateProperties = false)]
-[JsonSerializable(typeof(TokenRequest))]
-internal sealed partial class TokenRequestJson : JsonSerializerContext;
+internal sealed record TokenRequest(string Name, string[] Allow, string? Ttl, string[]? Anonymous);

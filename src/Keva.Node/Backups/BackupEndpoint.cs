@@ -30,19 +30,18 @@ internal sealed class BackupEndpoint(
 
     public HttpRoute Route => new(Path, RouteAccess.Admins, ("GET", HandleAsync));
 
-    private async ValueTask HandleAsync(HttpExchange exchange)
+    private async ValueTask<KevaFailure?> HandleAsync(HttpExchange exchange)
     {
         if (exchange.IsHead)
         {
             await exchange.SendStatusAsync(StatusCodes.Status200OK);
-            return;
+            return null;
         }
 
         // Allow only one backup at a time, because two would put twice the load on the node.
         if (Interlocked.Exchange(ref isUnderWay, 1) == 1)
         {
-            await exchange.SendErrorAsync(AnotherUnderWay);
-            return;
+            return AnotherUnderWay;
         }
 
         try
@@ -50,8 +49,7 @@ internal sealed class BackupEndpoint(
             var opening = await open(exchange.Target.Query is "skip-unavailable=true", exchange.Aborted);
             if (opening.Snapshot is not { } snapshot)
             {
-                await exchange.SendErrorAsync(opening.Failure!);
-                return;
+                return opening.Failure;
             }
 
             using (snapshot)
@@ -63,6 +61,8 @@ internal sealed class BackupEndpoint(
         {
             Volatile.Write(ref isUnderWay, 0);
         }
+
+        return null;
     }
 
     private async Task SendAsync(HttpExchange exchange, ICheckpointSnapshot snapshot, IReadOnlyList<BackupSpace>? spaces)

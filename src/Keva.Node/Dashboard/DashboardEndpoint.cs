@@ -19,29 +19,28 @@ internal sealed class DashboardEndpoint(DashboardFeed feed, IClusterEvents event
     private static readonly KevaFailure TooMany = new(
         KevaError.Busy, $"{DashboardFeed.MaxWatchers} dashboards watch this node already; open the dashboard of another node.");
 
-    public async ValueTask HandleAsync(HttpExchange exchange)
+    public async ValueTask<KevaFailure?> HandleAsync(HttpExchange exchange)
     {
         if (!TryReadSince(exchange.Target.Query, out var since, out var failure))
         {
-            await exchange.SendErrorAsync(failure!);
-            return;
+            return failure;
         }
 
         if (exchange.IsHead)
         {
             await exchange.SendStatusAsync(StatusCodes.Status200OK);
-            return;
+            return null;
         }
 
         using var pictures = feed.TryWatch();
         using var happenings = pictures is null ? null : await events.WatchAsync(since, exchange.Aborted);
         if (happenings is null)
         {
-            await exchange.SendErrorAsync(TooMany);
-            return;
+            return TooMany;
         }
 
         await SendAsync(exchange, pictures!, happenings);
+        return null;
     }
 
     private static async Task SendAsync(HttpExchange exchange, DashboardWatch pictures, ClusterEventWatch happenings)

@@ -17,21 +17,21 @@ internal sealed class KeyListEndpoint(Func<KeyRange, Task<ListOutcome>> list, IK
 
     private static readonly string[] Parameters = ["prefix", "after", "limit"];
 
-    public async ValueTask HandleAsync(HttpExchange exchange)
+    public async ValueTask<KevaFailure?> HandleAsync(HttpExchange exchange)
     {
         if (!TryRead(exchange.Target.Query, out var request, out var failure))
         {
-            await exchange.SendErrorAsync(failure);
+            return failure;
         }
-        else if (exchange.Token is { } token && GuardedStore.WhyNotRead(token, request.Prefix.Span) is { } refusal)
+
+        if (exchange.Token is { } token && GuardedStore.WhyNotRead(token, request.Prefix.Span) is { } refusal)
         {
-            await exchange.SendErrorAsync(refusal);
+            return refusal;
         }
-        else
-        {
-            var listed = await list(request);
-            await (listed.Error is { } problem ? exchange.SendErrorAsync(problem) : SendAsync(exchange, listed));
-        }
+
+        var listed = await list(request);
+        await (listed.Error is null ? SendAsync(exchange, listed) : ValueTask.CompletedTask);
+        return listed.Error;
     }
 
     private ValueTask SendAsync(HttpExchange exchange, ListOutcome listed)

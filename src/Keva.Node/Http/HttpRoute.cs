@@ -26,6 +26,12 @@ public sealed class HttpRoute
         Allow = string.Join(", ", handlers.SelectMany(handler => handler.Method == "GET" ? ["GET", "HEAD"] : new[] { handler.Method }));
     }
 
+    /// <param name="handlers">Each handler either sends its answer and returns null, or returns a failure, which the route sends.</param>
+    internal HttpRoute(string path, RouteAccess access, params (string Method, Func<HttpExchange, ValueTask<KevaFailure?>> Try)[] handlers)
+        : this(path, access, [.. handlers.Select(handler => (handler.Method, SendingFailure(handler.Try)))])
+    {
+    }
+
     public string Path { get; }
 
     /// <summary>Who may use the route if the cluster uses tokens.</summary>
@@ -57,4 +63,12 @@ public sealed class HttpRoute
 
         return null;
     }
+
+    private static Func<HttpExchange, ValueTask> SendingFailure(Func<HttpExchange, ValueTask<KevaFailure?>> handler) => async exchange =>
+    {
+        if (await handler(exchange) is { } failure)
+        {
+            await exchange.SendErrorAsync(failure, failure.Error == KevaError.NotLeader ? exchange.Leader : null);
+        }
+    };
 }

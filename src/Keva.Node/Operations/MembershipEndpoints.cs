@@ -2,6 +2,7 @@ using System.Text.Json;
 using Keva.Node.Access;
 using Keva.Node.Gateway;
 using Keva.Node.Gateway.Http;
+using Keva.Node.Http;
 
 namespace Keva.Node.Operations;
 
@@ -11,9 +12,13 @@ namespace Keva.Node.Operations;
 /// </summary>
 internal sealed class MembershipEndpoints(IClusterOperations cluster)
 {
-    private const int MaxBodyBytes = 4_096;
-
-    private static readonly KevaFailure TooLarge = new(KevaError.BadRequest, "The body is too long for this request.");
+    // Scripts send these requests with any media type.
+    private static readonly JsonForm Form = new(4_096)
+    {
+        MayBeEmpty = true,
+        CheckHeaders = static _ => null,
+        Usage = """The body must be a JSON object such as {"member":"host2"}, or nothing.""",
+    };
 
     public IEnumerable<HttpRoute> Routes =>
     [
@@ -26,28 +31,20 @@ internal sealed class MembershipEndpoints(IClusterOperations cluster)
     private static HttpRoute RouteOf(string path, string[] fields, Func<Request, Task<RemovalEnded>> execute) =>
         new(path, RouteAccess.Operators, ("POST", exchange => HandleAsync(exchange, fields, execute)));
 
-    private static async ValueTask HandleAsync(HttpExchange exchange, string[] fields, Func<Request, Task<RemovalEnded>> execute)
+    private static async ValueTask<KevaFailure?> HandleAsync(
+        HttpExchange exchange, string[] fields, Func<Request, Task<RemovalEnded>> execute)
     {
-        if (ReadParameters.RefuseAny(exchange.Target.Query) is { } refusal)
-        {
-            BodyReader.LeaveUnread(exchange);
-            await exchange.SendErrorAsync(refusal);
-            return;
-        }
-
-        var body = await BodyReader.ReadAsync(exchange, MaxBodyBytes, TooLarge);
-        var failure = body.Failure;
-        IReadOnlyList<string> spacesAtStake = [];
-        if (failure is null && TryParse(body.Bytes, fields, out var request, out failure))
-        {
-            var ended = await execute(request);
-            (failure, spacesAtStake) = (ended.Failure, ended.SpacesAtStake);
-        }
+        var body = await JsonRequest.ReadAsync(exchange, Form);
+        var request = new Request(
+            fields.Contains("member") ? body.Text("member") : null,
+            fields.Contains("force") && body.Flag("force"),
+            fields.Contains("abandon_spaces") && body.Flag("abandon_spaces"));
+        var ended = body.Failure is { } unread ? new RemovalEnded(unread) : await execute(request);
+        var (failure, spacesAtStake) = (ended.Failure, ended.SpacesAtStake);
 
         if (failure is not null)
         {
-            await exchange.SendErrorAsync(failure);
-            return;
+            return failure;
         }
 
         var json = exchange.StartJson();
@@ -60,45 +57,7 @@ internal sealed class MembershipEndpoints(IClusterOperations cluster)
 
         json.WriteEndObject();
         await exchange.SendJsonAsync();
-    }
-
-    private static bool TryParse(ReadOnlyMemory<byte> body, string[] fields, out Request request, out KevaFailure? failure)
-    {
-        request = new Request(Member: null, Force: false);
-        failure = null;
-        if (body.IsEmpty)
-        {
-            return true;
-        }
-
-        try
-        {
-            using var document = JsonDocument.Parse(body);
-            foreach (var property in document.RootElement.EnumerateObject())
-            {
-                if (!fields.Contains(property.Name, StringComparer.Ordinal))
-                {
-                    var unknown = WholeCharacters.First(property.Name, 64);
-                    failure = new KevaFailure(
-                        KevaError.BadRequest, $"There is no field '{unknown}'; this request takes {string.Join(", ", fields)}.");
-                    return false;
-                }
-
-                request = property.Name switch
-                {
-                    "force" => request with { Force = property.Value.GetBoolean() },
-                    "abandon_spaces" => request with { AbandonsSpaces = property.Value.GetBoolean() },
-                    _ => request with { Member = property.Value.GetString() },
-                };
-            }
-
-            return true;
-        }
-        catch (Exception exception) when (exception is JsonException or InvalidOperationException)
-        {
-            failure = new KevaFailure(KevaError.BadRequest, "The body must be a JSON object such as {\"member\":\"host2\"}, or nothing.");
-            return false;
-        }
+        return null;
     }
 
     private Task<RemovalEnded> RemoveAsync(Request request, bool onlyIfFailed) => request.Member is { } member

@@ -27,7 +27,7 @@ internal sealed class RestoreEndpoint(SpaceRecovery recovery)
 
     public HttpRoute Route => route ??= new HttpRoute("/v1/restore/{prefix}", RouteAccess.Operators, ("PUT", HandleAsync));
 
-    private async ValueTask HandleAsync(HttpExchange exchange)
+    private async ValueTask<KevaFailure?> HandleAsync(HttpExchange exchange)
     {
         if (TryRead(exchange, out var request, out var failure))
         {
@@ -35,7 +35,8 @@ internal sealed class RestoreEndpoint(SpaceRecovery recovery)
         }
 
         BodyReader.LeaveUnread(exchange);
-        await (failure is null ? exchange.SendStatusAsync(StatusCodes.Status204NoContent) : exchange.SendErrorAsync(failure));
+        await (failure is null ? exchange.SendStatusAsync(StatusCodes.Status204NoContent) : ValueTask.CompletedTask);
+        return failure;
     }
 
     private bool TryRead(HttpExchange exchange, [NotNullWhen(true)] out Request? request, out KevaFailure? failure)

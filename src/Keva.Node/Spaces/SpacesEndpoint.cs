@@ -5,6 +5,7 @@ using Akka.Actor;
 using Keva.Node.Access;
 using Keva.Node.Gateway;
 using Keva.Node.Gateway.Http;
+using Keva.Node.Http;
 using Keva.Store;
 using Microsoft.AspNetCore.Http;
 
@@ -18,7 +19,6 @@ internal sealed class SpacesEndpoint(
     SpaceDirectory directory, ClusterViewHolder views, SpaceOperations operations, SpaceRecovery recovery, WatchSurvey watches)
 {
     private const string Path = "/v1/spaces";
-    private const int MostBodyBytes = 4096;
 
     /// <summary>How long a request for the list of spaces waits for the members of a space.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
@@ -26,12 +26,11 @@ internal sealed class SpacesEndpoint(
     private static readonly SpaceStatus NobodyAnswers =
         SpaceStatus.Unknown(new KevaFailure(KevaError.NotReady, "No member of the space answers."));
 
-    private static readonly KevaFailure TooLong = new(KevaError.BadRequest, $"The body has at most {MostBodyBytes} bytes.");
-
-    private static readonly KevaFailure NotUnderstood = new(
-        KevaError.BadRequest,
-        """The body is {"move":{"from":"host1","to":"host4"}} with the names of two members, {"cancel_move":true}, """
-        + """or {"rebuild":{"nodes_are_stopped":false}}.""");
+    private static readonly JsonForm Form = new(4096)
+    {
+        Usage = """The body is {"move":{"from":"host1","to":"host4"}} with the names of two members, {"cancel_move":true}, """
+        + """or {"rebuild":{"nodes_are_stopped":false}}.""",
+    };
 
     private HttpRoute? one;
 
@@ -42,12 +41,11 @@ internal sealed class SpacesEndpoint(
             Path + "/{prefix}", RouteAccess.Operators, ("PUT", CreateAsync), ("POST", ChangeAsync), ("DELETE", DeleteAsync)),
     ];
 
-    private async ValueTask ListAsync(HttpExchange exchange)
+    private async ValueTask<KevaFailure?> ListAsync(HttpExchange exchange)
     {
         if (ReadParameters.RefuseAny(exchange.Target.Query) is { } refusal)
         {
-            await exchange.SendErrorAsync(refusal);
-            return;
+            return refusal;
         }
 
         var all = directory.Table.All;
@@ -69,6 +67,7 @@ internal sealed class SpacesEndpoint(
 
         json.WriteEndObject();
         await exchange.SendJsonAsync();
+        return null;
     }
 
     // The name and the size of a space say something about its keys.
@@ -77,59 +76,42 @@ internal sealed class SpacesEndpoint(
     private static bool MaySeeSize(AccessToken? token, Space space) =>
         token is null || token.Rights.MayOperate || token.Rights.MayReadAllBelow(space.Prefix.Span);
 
-    private async ValueTask CreateAsync(HttpExchange exchange)
+    private ValueTask<KevaFailure?> CreateAsync(HttpExchange exchange)
     {
         BodyReader.LeaveUnread(exchange);
         var isForced = exchange.Target.Query is "force=true";
-        await AnswerAsync(exchange, prefix => operations.CreateAsync(prefix, isForced ? null : watches), takesParameters: isForced);
+        return AnswerAsync(exchange, prefix => operations.CreateAsync(prefix, isForced ? null : watches), takesParameters: isForced);
     }
 
-    private async ValueTask ChangeAsync(HttpExchange exchange)
+    private async ValueTask<KevaFailure?> ChangeAsync(HttpExchange exchange)
     {
-        if (JsonMediaType.Check(exchange.RequestHeaders) is { } wrongType)
-        {
-            BodyReader.LeaveUnread(exchange);
-            await exchange.SendErrorAsync(wrongType);
-            return;
-        }
-
-        var body = await BodyReader.ReadAsync(exchange, MostBodyBytes, TooLong);
-        var request = Read(body.Bytes);
-        if (request is { Move: null, CancelMove: null, Rebuild: { } rebuild })
-        {
-            await RebuildAsync(exchange, rebuild);
-            return;
-        }
-
-        await AnswerAsync(exchange, async prefix => body.Failure ?? request switch
-        {
-            { Move: { From: { } from, To: { } to }, CancelMove: null, Rebuild: null } => await operations.MoveAsync(prefix, from, to),
-            { Move: null, CancelMove: true, Rebuild: null } => await operations.CancelMoveAsync(prefix),
-            _ => NotUnderstood,
-        });
+        var request = await JsonRequest.ReadAsync(exchange, Form);
+        var (move, cancels, rebuild) = (request.Object("move"), request.Flag("cancel_move"), request.Object("rebuild"));
+        var (from, to, nodesAreStopped) = (move?.RequiredText("from"), move?.RequiredText("to"), rebuild?.Flag("nodes_are_stopped"));
+        request.Require(new[] { move is not null, cancels, rebuild is not null }.Count(true) == 1, "The body must ask for one change.");
+        return FindPrefix(exchange, takesParameters: false, out var prefix) ?? request.Failure ?? await (nodesAreStopped is { } areStopped
+            ? RebuildAsync(exchange, prefix!, areStopped)
+            : AnswerAsync(exchange, cancels ? operations.CancelMoveAsync : space => operations.MoveAsync(space, from!, to!)));
     }
 
-    private async Task RebuildAsync(HttpExchange exchange, RequestedRebuild request)
+    /// <param name="nodesAreStopped">Whether the operator confirms that the removed nodes are stopped. If not, nothing changes.</param>
+    private async ValueTask<KevaFailure?> RebuildAsync(HttpExchange exchange, byte[] prefix, bool nodesAreStopped)
     {
-        var refusal = FindPrefix(exchange, takesParameters: false, out var prefix);
-        var (lost, failure) = refusal is not null
-            ? (null, refusal)
-            : await recovery.RebuildAsync(prefix!, isDryRun: !request.NodesAreStopped);
-        if (failure is not null)
+        var (lost, failure) = await recovery.RebuildAsync(prefix, isDryRun: !nodesAreStopped);
+        if (failure is null)
         {
-            await exchange.SendErrorAsync(failure);
-            return;
+            SpaceJson.Write(exchange.StartJson(), lost!, isRebuilt: nodesAreStopped);
+            await exchange.SendJsonAsync();
         }
 
-        SpaceJson.Write(exchange.StartJson(), lost!, isRebuilt: request.NodesAreStopped);
-        await exchange.SendJsonAsync();
+        return failure;
     }
 
-    private async ValueTask DeleteAsync(HttpExchange exchange)
+    private ValueTask<KevaFailure?> DeleteAsync(HttpExchange exchange)
     {
         BodyReader.LeaveUnread(exchange);
         var isForced = exchange.Target.Query is "force=true";
-        await AnswerAsync(exchange, isForced ? operations.DeleteLostAsync : operations.DeleteAsync, takesParameters: isForced);
+        return AnswerAsync(exchange, isForced ? operations.DeleteLostAsync : operations.DeleteAsync, takesParameters: isForced);
     }
 
     private KevaFailure? FindPrefix(HttpExchange exchange, bool takesParameters, out byte[]? prefix)
@@ -143,14 +125,16 @@ internal sealed class SpacesEndpoint(
                 : refusal;
     }
 
-    private async Task AnswerAsync(HttpExchange exchange, Func<byte[], Task<KevaFailure?>> operate, bool takesParameters = false)
+    private async ValueTask<KevaFailure?> AnswerAsync(
+        HttpExchange exchange, Func<byte[], Task<KevaFailure?>> operate, bool takesParameters = false)
     {
         var refusal = FindPrefix(exchange, takesParameters, out var prefix) ?? await operate(prefix!);
         if (refusal is not null)
         {
-            await exchange.SendErrorAsync(refusal);
+            return refusal;
         }
-        else if (directory.Table.All.FirstOrDefault(space => space.Prefix.Span.SequenceEqual(prefix)) is { } space)
+
+        if (directory.Table.All.FirstOrDefault(space => space.Prefix.Span.SequenceEqual(prefix)) is { } space)
         {
             var status = await StatusOfAsync(space);
             Write(exchange.StartJson(), space, status);
@@ -160,18 +144,8 @@ internal sealed class SpacesEndpoint(
         {
             await exchange.SendStatusAsync(StatusCodes.Status204NoContent);
         }
-    }
 
-    private static SpaceRequest? Read(byte[]? body)
-    {
-        try
-        {
-            return body is null ? null : JsonSerializer.Deserialize(body, SpacesJson.Default.SpaceRequest);
-        }
-        catch (JsonException)
-        {
-            return null;
-        }
+        return null;
     }
 
     /// <summary>Only members of the space know its status. If no member answers in time, the returned status contains an error.</summary>
@@ -202,17 +176,3 @@ internal sealed class SpacesEndpoint(
         SpaceJson.Write(json, space, showsSize ? health : health with { Keys = null, Bytes = null }, status.Error is null);
     }
 }
-
-/// <summary>The body of a POST request to a space.</summary>
-internal sealed record SpaceRequest(RequestedMove? Move, bool? CancelMove, RequestedRebuild? Rebuild);
-
-/// <param name="NodesAreStopped">Whether the operator confirms that the removed nodes are stopped. If not, nothing changes.</param>
-internal sealed record RequestedRebuild(bool NodesAreStopped);
-
-/// <summary>The names of the member that loses its replica, and of the one that gets it.</summary>
-internal sealed record RequestedMove(string? From, string? To);
-
-[JsonSourceGenerationOptions(
-    PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower, UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow)]
-[JsonSerializable(typeof(SpaceRequest))]
-internal sealed partial class SpacesJson : JsonSerializerContext;

@@ -138,7 +138,7 @@ public sealed class AnonymousRightsTests : IAsyncLifetime
     [Theory]
     [InlineData("""{"anonymous":["admin"]}""", "cannot have the right 'admin'")]
     [InlineData("""{"anonymous":["read:"]}""", "a right is")]
-    [InlineData("""{"anonymous":[null]}""", "a right is")]
+    [InlineData("""{"anonymous":[null]}""", "'anonymous' must contain only strings")]
     [InlineData("""{"anonymous":null}""", "The body is")]
     [InlineData("""{}""", "The body is")]
     [InlineData("""{"anonymous":[],"more":1}""", "The body is")]

@@ -81,7 +81,8 @@ public sealed class ClusterAndHealthTests
     [InlineData("/v1/storage", 404)]
     public async Task The_root_and_a_path_that_does_not_exist_list_every_route_with_its_methods(string path, int status)
     {
-        var added = new HttpRoute("/v1/added/{name}", RouteAccess.Anyone, ("GET", _ => default), ("DELETE", _ => default));
+        var added = new HttpRoute(
+            "/v1/added/{name}", RouteAccess.Anyone, ("GET", ValueTask (_) => default), ("DELETE", ValueTask (_) => default));
         await using var gateway = await TestGateway.StartAsync(moreRoutes: [added]);
 
         var response = await gateway.SendAsync("GET", path);

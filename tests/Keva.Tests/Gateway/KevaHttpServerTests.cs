@@ -189,7 +189,7 @@ public sealed class KevaHttpServerTests
             TestGateway.OptionsFor("127.0.0.1", 0),
             new ScriptedKeyValueService(),
             NullLoggerFactory.Instance,
-            [new HttpRoute("/v1/cluster", RouteAccess.Clients)]));
+            [new HttpRoute("/v1/cluster", RouteAccess.Clients, ("GET", _ => ValueTask.CompletedTask))]));
     }
 
     // If another test starts a program, the new process holds a copy of every socket for a moment. So a port may close a little late.

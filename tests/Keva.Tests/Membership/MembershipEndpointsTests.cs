@@ -32,7 +32,7 @@ public sealed class MembershipEndpointsTests
     [InlineData("remove", "[1]", "must be a JSON object")]
     [InlineData("remove", "{", "must be a JSON object")]
     [InlineData("remove", """{"member":5}""", "must be a JSON object")]
-    [InlineData("leave", """{"member":"host2"}""", "There is no field 'member'")]
+    [InlineData("leave", """{"member":"host2"}""", "There is no property 'member'")]
     public async Task A_bad_request_is_refused_with_the_reason(string path, string body, string expected)
     {
         await using var gateway = await StartAsync();

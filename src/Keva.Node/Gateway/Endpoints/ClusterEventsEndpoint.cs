@@ -46,26 +46,24 @@ internal sealed class ClusterEventsEndpoint(IClusterEvents events, TimeSpan? kee
         _ => throw new ArgumentOutOfRangeException(nameof(kind), kind, "an event without a name"),
     };
 
-    private async ValueTask HandleAsync(HttpExchange exchange)
+    private async ValueTask<KevaFailure?> HandleAsync(HttpExchange exchange)
     {
         if (!TryReadSince(exchange, out var since, out var failure))
         {
-            await exchange.SendErrorAsync(failure!);
-            return;
+            return failure;
         }
 
         if (exchange.IsHead)
         {
             await exchange.SendStatusAsync(StatusCodes.Status200OK);
-            return;
+            return null;
         }
 
         using var watch = await events.WatchAsync(since, exchange.Aborted);
         if (watch is null)
         {
-            await exchange.SendErrorAsync(
+            return new KevaFailure(
                 KevaError.Busy, $"{ClusterEventLog.MostWatchers} clients watch this node already; watch another node.");
-            return;
         }
 
         var stream = new ServerSentEvents(exchange);
@@ -84,6 +82,7 @@ internal sealed class ClusterEventsEndpoint(IClusterEvents events, TimeSpan? kee
         }
 
         await FollowAsync(exchange, watch, stream);
+        return null;
     }
 
     private async Task FollowAsync(HttpExchange exchange, ClusterEventWatch watch, ServerSentEvents stream)

@@ -1,5 +1,6 @@
 using Keva.Node.Access;
 using Keva.Node.Gateway.Locks;
+using Keva.Node.Http;
 using Microsoft.AspNetCore.Http;
 
 namespace Keva.Node.Gateway.Http;
@@ -7,6 +8,8 @@ namespace Keva.Node.Gateway.Http;
 /// <summary><c>/v1/locks/{name}</c>: POST acquires a lock for a session, DELETE releases it.</summary>
 internal sealed class LocksEndpoint
 {
+    private static readonly JsonForm Form = new(64 * 1024) { MayBeEmpty = true };
+
     private readonly KevaHttpOptions options;
     private readonly WriteRouting routing;
     private readonly LockRequests requests = new(TimeProvider.System);
@@ -25,20 +28,20 @@ internal sealed class LocksEndpoint
     /// </summary>
     public Task EndWaitsAsync(CancellationToken patience) => requests.StopAsync(patience);
 
-    private async ValueTask AcquireAsync(HttpExchange exchange)
+    private async ValueTask<KevaFailure?> AcquireAsync(HttpExchange exchange)
     {
-        var (values, failure) = await JsonFields.ReadAsync(exchange, "session", "wait");
+        var request = await JsonRequest.ReadAsync(exchange, Form);
+        var (sessionText, waitText) = (request.Text("session"), request.Text("wait"));
         var session = UInt128.Zero;
         TimeSpan? wait = null;
         var keepsPlace = false;
-        failure ??= ReadParameters.RefuseAny(exchange.Target.Query) ?? SessionText.Read(values[0], out session);
+        var failure = request.Failure ?? SessionText.Read(sessionText, out session);
         failure ??= ReadPlace(exchange, out keepsPlace);
-        failure ??= values[1] is { } text ? TimeText.Read("wait", text, TimeText.LongestWait, out wait) : null;
+        failure ??= waitText is { } text ? TimeText.Read("wait", text, TimeText.LongestWait, out wait) : null;
         if (failure is not null
             || !KeyDecoder.TryDecode(Route.NameIn(exchange.Target.Path), options.MaxKeyBytes, out var name, out failure))
         {
-            await exchange.SendErrorAsync(failure!);
-            return;
+            return failure;
         }
 
         exchange.BeginWait();
@@ -46,8 +49,7 @@ internal sealed class LocksEndpoint
         exchange.EndWait();
         if (outcome.Error is { } error)
         {
-            await exchange.SendErrorAsync(error with { Holder = TextOf(outcome.Holder, exchange.Token) }, exchange.Store.View.LeaderMember);
-            return;
+            return error with { Holder = TextOf(outcome.Holder, exchange.Token) };
         }
 
         var json = exchange.StartJson();
@@ -55,23 +57,27 @@ internal sealed class LocksEndpoint
         json.WriteNumber("fence"u8, outcome.Fence);
         json.WriteEndObject();
         await exchange.SendJsonAsync();
+        return null;
     }
 
-    private async ValueTask ReleaseAsync(HttpExchange exchange)
+    private async ValueTask<KevaFailure?> ReleaseAsync(HttpExchange exchange)
     {
         BodyReader.LeaveUnread(exchange);
         var failure = ReadSession(exchange, out var session);
         if (failure is not null
             || !KeyDecoder.TryDecode(Route.NameIn(exchange.Target.Path), options.MaxKeyBytes, out var name, out failure))
         {
-            await exchange.SendErrorAsync(failure!);
-            return;
+            return failure;
         }
 
         var outcome = await LocksOf(exchange).ReleaseAsync(name, session, routing);
-        await (outcome.Error is { } error
-            ? exchange.SendErrorAsync(error, exchange.Store.View.LeaderMember)
-            : exchange.SendStatusAsync(StatusCodes.Status204NoContent));
+        if (outcome.Error is { } error)
+        {
+            return error;
+        }
+
+        await exchange.SendStatusAsync(StatusCodes.Status204NoContent);
+        return null;
     }
 
     private LockService LocksOf(HttpExchange exchange) => new(exchange.Store, requests, TimeProvider.System);

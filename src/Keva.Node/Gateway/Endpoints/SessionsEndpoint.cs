@@ -1,6 +1,8 @@
 using System.Buffers.Binary;
 using System.Security.Cryptography;
 using Keva.Node.Access;
+using Keva.Node.Gateway.Sessions;
+using Keva.Node.Http;
 using Keva.Store;
 using Keva.Store.Commands;
 using Microsoft.AspNetCore.Http;
@@ -13,13 +15,7 @@ namespace Keva.Node.Gateway.Http;
 /// </summary>
 internal sealed class SessionsEndpoint(KevaHttpOptions options)
 {
-    /// <summary>A session with a shorter time to live could expire while its renewal waits for a new leader.</summary>
-    private static readonly TimeSpan ShortestTimeToLive = TimeSpan.FromSeconds(2);
-
-    private static readonly TimeSpan LongestTimeToLive = TimeSpan.FromDays(1);
-    private static readonly TimeSpan DefaultTimeToLive = TimeSpan.FromSeconds(15);
-
-    private static readonly KevaFailure NoSuchSession = new(KevaError.NotFound, "There is no such session, or it has ended.");
+    private static readonly JsonForm Form = new(64 * 1024) { MayBeEmpty = true };
 
     private readonly WriteRouting routing = options.Settings.ForwardWrites ? WriteRouting.Forward : WriteRouting.LeaderOnly;
     private HttpRoute? one;
@@ -30,90 +26,51 @@ internal sealed class SessionsEndpoint(KevaHttpOptions options)
         one ??= new HttpRoute("/v1/sessions/{id}", RouteAccess.Keys, ("PUT", RenewAsync), ("DELETE", EndAsync)),
     ];
 
-    private async ValueTask CreateAsync(HttpExchange exchange)
+    private async ValueTask<KevaFailure?> CreateAsync(HttpExchange exchange)
     {
-        var (values, failure) = await JsonFields.ReadAsync(exchange, "ttl");
-        TimeSpan? given = null;
-        failure ??= ReadParameters.RefuseAny(exchange.Target.Query)
-            ?? (values[0] is { } text ? TimeText.Read("ttl", text, LongestTimeToLive, out given) : null);
-        if (failure is null && given < ShortestTimeToLive)
-        {
-            failure = new KevaFailure(
-                KevaError.BadRequest, "The 'ttl' of a session must be at least 2s, so that the session outlasts a change of leadership.");
-        }
-
-        if (failure is not null)
-        {
-            await exchange.SendErrorAsync(failure);
-            return;
-        }
-
-        var session = BinaryPrimitives.ReadUInt128LittleEndian(RandomNumberGenerator.GetBytes(16));
-        var timeToLive = (long)(given ?? DefaultTimeToLive).TotalMilliseconds;
-        var value = new byte[sizeof(long)];
-        BinaryPrimitives.WriteInt64LittleEndian(value, timeToLive);
-        var outcome = await exchange.Store.TransactAsync(
-            Transaction.Of(TransactionStep.Set(SystemKeys.Session(session), value) with { TimeToLive = timeToLive }), routing);
-        await (outcome.Error is { } error
-            ? exchange.SendErrorAsync(error, exchange.Store.View.LeaderMember)
-            : SendAsync(exchange, session, timeToLive));
+        var request = await JsonRequest.ReadAsync(exchange, Form);
+        var text = request.Text("ttl");
+        TimeSpan? timeToLive = null;
+        return request.Failure
+            ?? (text is null ? null : TimeText.Read("ttl", text, SessionService.MaxTimeToLive, out timeToLive))
+            ?? await SendAsync(exchange, await SessionsOf(exchange).CreateAsync(timeToLive));
     }
 
-    private async ValueTask RenewAsync(HttpExchange exchange)
+    private async ValueTask<KevaFailure?> RenewAsync(HttpExchange exchange) =>
+        ReadSession(exchange, out var session) ?? await SendAsync(exchange, await SessionsOf(exchange).RenewAsync(session));
+
+    private async ValueTask<KevaFailure?> EndAsync(HttpExchange exchange)
     {
-        if (await ReadSessionAsync(exchange) is not { } session)
+        if ((ReadSession(exchange, out var session) ?? await SessionsOf(exchange).EndAsync(session)) is { } failure)
         {
-            return;
+            return failure;
         }
 
-        var outcome = await exchange.Store.TransactAsync(
-            Transaction.Of(TransactionStep.Touch(SystemKeys.Session(session), timeToLive: 0)), routing);
-        if (outcome.Error is { } error)
-        {
-            await exchange.SendErrorAsync(error, exchange.Store.View.LeaderMember);
-            return;
-        }
-
-        var record = outcome.Transaction!.Steps[0];
-        await (record.IsNone
-            ? exchange.SendErrorAsync(NoSuchSession)
-            : SendAsync(exchange, session, BinaryPrimitives.ReadInt64LittleEndian(record.Value.Span)));
+        await exchange.SendStatusAsync(StatusCodes.Status204NoContent);
+        return null;
     }
 
-    private async ValueTask EndAsync(HttpExchange exchange)
-    {
-        if (await ReadSessionAsync(exchange) is not { } session)
-        {
-            return;
-        }
+    private SessionService SessionsOf(HttpExchange exchange) => new(exchange.Store, routing);
 
-        var outcome = await exchange.Store.TransactAsync(Transaction.Of(TransactionStep.Delete(SystemKeys.Session(session))), routing);
-        await (outcome.Error is { } error
-            ? exchange.SendErrorAsync(error, exchange.Store.View.LeaderMember)
-            : exchange.SendStatusAsync(StatusCodes.Status204NoContent));
-    }
-
-    private async ValueTask<UInt128?> ReadSessionAsync(HttpExchange exchange)
+    private KevaFailure? ReadSession(HttpExchange exchange, out UInt128 session)
     {
         BodyReader.LeaveUnread(exchange);
-        var session = UInt128.Zero;
-        if ((ReadParameters.RefuseAny(exchange.Target.Query) ?? SessionText.Read(one!.NameIn(exchange.Target.Path), out session))
-            is { } failure)
-        {
-            await exchange.SendErrorAsync(failure);
-            return null;
-        }
-
-        return session;
+        session = UInt128.Zero;
+        return ReadParameters.RefuseAny(exchange.Target.Query) ?? SessionText.Read(one!.NameIn(exchange.Target.Path), out session);
     }
 
-    private static ValueTask SendAsync(HttpExchange exchange, UInt128 session, long timeToLive)
+    private static async ValueTask<KevaFailure?> SendAsync(HttpExchange exchange, SessionOutcome outcome)
     {
-        var json = exchange.StartJson();
-        json.WriteStartObject();
-        json.WriteString("id"u8, SessionText.Of(session));
-        json.WriteNumber("ttl"u8, timeToLive / 1000m);
-        json.WriteEndObject();
-        return exchange.SendJsonAsync();
+        if (outcome.Error is null)
+        {
+            var json = exchange.StartJson();
+            json.WriteStartObject();
+            json.WriteString("id"u8, SessionText.Of(outcome.Session));
+            json.WriteNumber("ttl"u8, outcome.TimeToLive / 1000m);
+            json.WriteEndObject();
+            await exchange.SendJsonAsync();
+        }
+
+        return outcome.Error;
     }
 }

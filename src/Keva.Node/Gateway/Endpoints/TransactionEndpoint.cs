@@ -13,7 +13,7 @@ internal sealed class TransactionEndpoint(KevaHttpOptions options)
     private readonly WriteRouting routing = options.Settings.ForwardWrites ? WriteRouting.Forward : WriteRouting.LeaderOnly;
     private readonly KevaFailure bodyTooLarge = KeyRules.ValueTooLarge(options.MaxValueBytes);
 
-    public async ValueTask HandleAsync(HttpExchange exchange)
+    public async ValueTask<KevaFailure?> HandleAsync(HttpExchange exchange)
     {
         var failure = ReadParameters.RefuseAny(exchange.Target.Query)
             ?? JsonMediaType.Check(exchange.RequestHeaders)
@@ -22,8 +22,7 @@ internal sealed class TransactionEndpoint(KevaHttpOptions options)
         if (failure is not null)
         {
             BodyReader.LeaveUnread(exchange);
-            await exchange.SendErrorAsync(failure);
-            return;
+            return failure;
         }
 
         var body = await BodyReader.ReadAsync(exchange, options.MaxJsonBytes, bodyTooLarge);
@@ -31,8 +30,7 @@ internal sealed class TransactionEndpoint(KevaHttpOptions options)
         if (failure is not null
             || !TransactionParser.TryParse(body.Bytes, options.MaxKeyBytes, options.MaxValueBytes, out var transaction, out failure))
         {
-            await exchange.SendErrorAsync(failure!);
-            return;
+            return failure;
         }
 
         transaction = transaction with { IdempotencyKey = IdempotencyKeys.Of(exchange.RequestHeaders) };
@@ -40,14 +38,17 @@ internal sealed class TransactionEndpoint(KevaHttpOptions options)
         exchange.SetSpaceLeader(outcome.SpaceLeader);
         if (outcome.Error is { } error)
         {
-            await exchange.SendErrorAsync(error, exchange.Leader);
-            return;
+            return error;
         }
 
         exchange.SetRevision(outcome.Revision);
-        await (outcome.Transaction!.LacksValues
-            ? exchange.SendErrorAsync(TransactionRefusals.LacksValues)
-            : SendAsync(exchange, transaction, outcome));
+        if (outcome.Transaction!.LacksValues)
+        {
+            return TransactionRefusals.LacksValues;
+        }
+
+        await SendAsync(exchange, transaction, outcome);
+        return null;
     }
 
     private static ValueTask SendAsync(HttpExchange exchange, Transaction transaction, WriteOutcome outcome)

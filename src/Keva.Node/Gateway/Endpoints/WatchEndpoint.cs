@@ -28,18 +28,17 @@ internal sealed class WatchEndpoint(KevaHttpOptions options)
         _ => throw new ArgumentOutOfRangeException(nameof(kind), kind, "a change without a name"),
     };
 
-    private async ValueTask HandleAsync(HttpExchange exchange)
+    private async ValueTask<KevaFailure?> HandleAsync(HttpExchange exchange)
     {
         if (Read(exchange, out var prefix, out var since, out var followsAllGroups) is { } failure)
         {
-            await exchange.SendErrorAsync(failure);
-            return;
+            return failure;
         }
 
         if (exchange.IsHead)
         {
             await exchange.SendStatusAsync(StatusCodes.Status200OK);
-            return;
+            return null;
         }
 
         using var watch = followsAllGroups
@@ -47,8 +46,7 @@ internal sealed class WatchEndpoint(KevaHttpOptions options)
             : MergedWatch.Of(await exchange.Store.WatchAsync(prefix, since?.Revision, exchange.Aborted), since?.Revision);
         if (watch.Error is { } error)
         {
-            await exchange.SendErrorAsync(error);
-            return;
+            return error;
         }
 
         if (followsAllGroups)
@@ -64,6 +62,8 @@ internal sealed class WatchEndpoint(KevaHttpOptions options)
         {
             // Sending is a method of its own, so that no changes stay in memory during the wait.
         }
+
+        return null;
     }
 
     private static async ValueTask<bool> TrySendAsync(ServerSentEvents stream, MergedWatch watch)

@@ -1,4 +1,6 @@
+using Keva.Node.Gateway;
 using Keva.Node.Gateway.Http;
+using Keva.Node.Http;
 using Microsoft.AspNetCore.Http;
 
 namespace Keva.Node.Gossip.Http;
@@ -6,19 +8,19 @@ namespace Keva.Node.Gossip.Http;
 /// <summary><c>POST /v1/event</c>: sends an event to all nodes.</summary>
 internal sealed class EventEndpoint(IGossipService gossip)
 {
-    public async ValueTask HandleAsync(HttpExchange exchange)
+    public async ValueTask<KevaFailure?> HandleAsync(HttpExchange exchange)
     {
-        var (request, failure) = await GossipRequest.ReadAsync(exchange);
-        var name = request?.RequiredText("name") ?? "";
-        var payload = request?.Bytes("payload", "payload64") ?? [];
-        var coalesce = request?.Flag("coalesce") ?? false;
-        if ((failure ?? request?.Failure) is { } problem)
+        var request = await JsonRequest.ReadAsync(exchange, GossipBody.Form);
+        var name = request.RequiredText("name");
+        var payload = request.Bytes("payload", "payload64");
+        var coalesce = request.Flag("coalesce");
+        if (request.Failure is { } problem)
         {
-            await exchange.SendErrorAsync(problem);
-            return;
+            return problem;
         }
 
         await gossip.SendEventAsync(name, payload, coalesce, exchange.Aborted);
         await exchange.SendStatusAsync(StatusCodes.Status204NoContent);
+        return null;
     }
 }

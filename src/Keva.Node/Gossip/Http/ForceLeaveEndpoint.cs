@@ -1,5 +1,6 @@
 using Keva.Node.Gateway;
 using Keva.Node.Gateway.Http;
+using Keva.Node.Http;
 using Microsoft.AspNetCore.Http;
 
 namespace Keva.Node.Gossip.Http;
@@ -7,23 +8,22 @@ namespace Keva.Node.Gossip.Http;
 /// <summary><c>POST /v1/members/force-leave</c>: marks a failed member as left, or makes all nodes forget it.</summary>
 internal sealed class ForceLeaveEndpoint(IGossipService gossip)
 {
-    public async ValueTask HandleAsync(HttpExchange exchange)
+    public async ValueTask<KevaFailure?> HandleAsync(HttpExchange exchange)
     {
-        var (request, failure) = await GossipRequest.ReadAsync(exchange);
-        var name = request?.RequiredText("name") ?? "";
-        var prune = request?.Flag("prune") ?? false;
-        if ((failure ?? request?.Failure) is { } problem)
+        var request = await JsonRequest.ReadAsync(exchange, GossipBody.Form);
+        var name = request.RequiredText("name");
+        var prune = request.Flag("prune");
+        if (request.Failure is { } problem)
         {
-            await exchange.SendErrorAsync(problem);
-            return;
+            return problem;
         }
 
         if (await gossip.ForceLeaveAsync(name, prune, exchange.Aborted))
         {
             await exchange.SendStatusAsync(StatusCodes.Status204NoContent);
-            return;
+            return null;
         }
 
-        await exchange.SendErrorAsync(KevaError.NotFound, "This node knows no member of that name.");
+        return new KevaFailure(KevaError.NotFound, "This node knows no member of that name.");
     }
 }

@@ -20,15 +20,16 @@ public static class GossipRoutes
         new("/v1/monitor", RouteAccess.Operators, ("GET", Guarded(new MonitorEndpoint(gossip).HandleAsync))),
     ];
 
-    private static Func<HttpExchange, ValueTask> Guarded(Func<HttpExchange, ValueTask> handler) => async exchange =>
+    private static Func<HttpExchange, ValueTask<KevaFailure?>> Guarded(
+        Func<HttpExchange, ValueTask<KevaFailure?>> handler) => async exchange =>
     {
         try
         {
-            await handler(exchange);
+            return await handler(exchange);
         }
         catch (GossipException exception) when (!exchange.HasResponseStarted)
         {
-            await exchange.SendErrorAsync(
+            return new KevaFailure(
                 exception.IsBadRequest ? KevaError.BadRequest : KevaError.GossipUnavailable, SentenceOf(exception.Message));
         }
     };

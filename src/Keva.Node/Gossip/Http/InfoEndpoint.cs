@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using System.Text.Json;
+using Keva.Node.Gateway;
 using Keva.Node.Gateway.Http;
 using Keva.Node.Hosting;
 using GossipStatus = Keva.Serf.MemberStatus;
@@ -11,12 +12,11 @@ namespace Keva.Node.Gossip.Http;
 /// </summary>
 internal sealed class InfoEndpoint(IGossipService gossip)
 {
-    public async ValueTask HandleAsync(HttpExchange exchange)
+    public async ValueTask<KevaFailure?> HandleAsync(HttpExchange exchange)
     {
         if (ReadParameters.RefuseAny(exchange.Target.Query) is { } failure)
         {
-            await exchange.SendErrorAsync(failure);
-            return;
+            return failure;
         }
 
         var view = await gossip.GetViewAsync(exchange.Aborted);
@@ -36,6 +36,7 @@ internal sealed class InfoEndpoint(IGossipService gossip)
                 ?? new Dictionary<string, string>(StringComparer.Ordinal));
         json.WriteEndObject();
         await exchange.SendJsonAsync();
+        return null;
     }
 
     private static void WriteRuntime(Utf8JsonWriter json)

@@ -1,5 +1,6 @@
 using Keva.Node.Gateway;
 using Keva.Node.Gateway.Http;
+using Keva.Node.Http;
 using Keva.Node.Remoting.Tcp;
 
 namespace Keva.Node.Gossip.Http;
@@ -9,22 +10,20 @@ namespace Keva.Node.Gossip.Http;
 /// </summary>
 internal sealed class JoinEndpoint(IGossipService gossip)
 {
-    public async ValueTask HandleAsync(HttpExchange exchange)
+    public async ValueTask<KevaFailure?> HandleAsync(HttpExchange exchange)
     {
-        var (request, failure) = await GossipRequest.ReadAsync(exchange);
-        var address = request?.RequiredText("address") ?? "";
-        if ((failure ?? request?.Failure ?? Refuse(address)) is { } problem)
+        var request = await JsonRequest.ReadAsync(exchange, GossipBody.Form);
+        var address = request.RequiredText("address");
+        if ((request.Failure ?? Refuse(address)) is { } problem)
         {
-            await exchange.SendErrorAsync(problem);
-            return;
+            return problem;
         }
 
         var outcome = await gossip.JoinAsync([address], ignoreOldEvents: true, exchange.Aborted);
         if (outcome.Contacted == 0)
         {
             var reason = outcome.Failures.Count > 0 ? outcome.Failures[0].Reason.TrimEnd('.') : "nothing answers";
-            await exchange.SendErrorAsync(KevaError.GossipUnavailable, $"'{address}' was not joined: {reason}.");
-            return;
+            return new KevaFailure(KevaError.GossipUnavailable, $"'{address}' was not joined: {reason}.");
         }
 
         var json = exchange.StartJson();
@@ -32,6 +31,7 @@ internal sealed class JoinEndpoint(IGossipService gossip)
         json.WriteNumber("contacted"u8, outcome.Contacted);
         json.WriteEndObject();
         await exchange.SendJsonAsync();
+        return null;
     }
 
     private static KevaFailure? Refuse(string address) => PeerAddress.TryParse(address, out _, out _)

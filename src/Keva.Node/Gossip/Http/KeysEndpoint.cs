@@ -1,22 +1,22 @@
 using System.Text.Json;
 using Keva.Node.Gateway;
 using Keva.Node.Gateway.Http;
+using Keva.Node.Http;
 
 namespace Keva.Node.Gossip.Http;
 
 /// <summary><c>POST /v1/keys</c>: changes or lists the keys with which all nodes encrypt gossip. Keys are never logged.</summary>
 internal sealed class KeysEndpoint(IGossipService gossip)
 {
-    public async ValueTask HandleAsync(HttpExchange exchange)
+    public async ValueTask<KevaFailure?> HandleAsync(HttpExchange exchange)
     {
-        var (request, failure) = await GossipRequest.ReadAsync(exchange);
-        var operation = request?.RequiredText("operation") ?? "";
-        var key = request?.Base64("key");
-        failure ??= request?.Failure ?? Refuse(operation, key);
+        var request = await JsonRequest.ReadAsync(exchange, GossipBody.Form);
+        var operation = request.RequiredText("operation");
+        var key = request.Base64("key");
+        var failure = request.Failure ?? Refuse(operation, key);
         if (failure is not null)
         {
-            await exchange.SendErrorAsync(failure);
-            return;
+            return failure;
         }
 
         var result = await (operation switch
@@ -46,6 +46,7 @@ internal sealed class KeysEndpoint(IGossipService gossip)
 
         json.WriteEndObject();
         await exchange.SendJsonAsync();
+        return null;
     }
 
     private static KevaFailure? Refuse(string operation, byte[]? key) => operation switch

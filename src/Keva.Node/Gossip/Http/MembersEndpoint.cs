@@ -1,3 +1,4 @@
+using Keva.Node.Gateway;
 using Keva.Node.Gateway.Http;
 
 namespace Keva.Node.Gossip.Http;
@@ -9,13 +10,12 @@ internal sealed class MembersEndpoint(IGossipService gossip)
 {
     private static readonly string[] Parameters = ["name", "status", "tag"];
 
-    public async ValueTask HandleAsync(HttpExchange exchange)
+    public async ValueTask<KevaFailure?> HandleAsync(HttpExchange exchange)
     {
         if (!UrlParameters.TryParse(exchange.Target.Query, Parameters, out var parameters, out var failure)
             || !MemberFilter.TryCreate(parameters, out var filter, out failure))
         {
-            await exchange.SendErrorAsync(failure);
-            return;
+            return failure;
         }
 
         var view = await gossip.GetViewAsync(exchange.Aborted);
@@ -32,5 +32,6 @@ internal sealed class MembersEndpoint(IGossipService gossip)
         json.WriteEndArray();
         json.WriteEndObject();
         await exchange.SendJsonAsync();
+        return null;
     }
 }

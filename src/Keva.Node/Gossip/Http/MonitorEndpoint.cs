@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Keva.Node.Gateway;
 using Keva.Node.Gateway.Http;
 using Keva.Serf;
 using Microsoft.AspNetCore.Http;
@@ -8,18 +9,17 @@ namespace Keva.Node.Gossip.Http;
 /// <summary><c>GET /v1/monitor</c>: reports all events of the gossip from now on, until the client disconnects.</summary>
 internal sealed class MonitorEndpoint(IGossipService gossip)
 {
-    public async ValueTask HandleAsync(HttpExchange exchange)
+    public async ValueTask<KevaFailure?> HandleAsync(HttpExchange exchange)
     {
         if (ReadParameters.RefuseAny(exchange.Target.Query) is { } failure)
         {
-            await exchange.SendErrorAsync(failure);
-            return;
+            return failure;
         }
 
         if (exchange.IsHead)
         {
             await exchange.SendStatusAsync(StatusCodes.Status200OK);
-            return;
+            return null;
         }
 
         using var watch = await gossip.StartWatchingAsync(exchange.Aborted);
@@ -31,6 +31,8 @@ internal sealed class MonitorEndpoint(IGossipService gossip)
         {
             await lines.WriteAsync(json => Write(json, news));
         }
+
+        return null;
     }
 
     private static void Write(Utf8JsonWriter json, GossipNews news)

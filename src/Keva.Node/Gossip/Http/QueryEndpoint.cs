@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Keva.Node.Gateway;
 using Keva.Node.Gateway.Http;
+using Keva.Node.Http;
 using Keva.Serf;
 
 namespace Keva.Node.Gossip.Http;
@@ -10,17 +11,16 @@ internal sealed class QueryEndpoint(IGossipService gossip)
 {
     private const int LongestMilliseconds = 60 * 60 * 1_000;
 
-    public async ValueTask HandleAsync(HttpExchange exchange)
+    public async ValueTask<KevaFailure?> HandleAsync(HttpExchange exchange)
     {
-        var (request, failure) = await GossipRequest.ReadAsync(exchange);
-        var name = request?.RequiredText("name") ?? "";
-        var payload = request?.Bytes("payload", "payload64") ?? [];
-        var parameters = request is null ? QueryParameters.Default : ParametersOf(request);
-        failure ??= request?.Failure ?? Refuse(parameters);
+        var request = await JsonRequest.ReadAsync(exchange, GossipBody.Form);
+        var name = request.RequiredText("name");
+        var payload = request.Bytes("payload", "payload64");
+        var parameters = ParametersOf(request);
+        var failure = request.Failure ?? Refuse(parameters);
         if (failure is not null)
         {
-            await exchange.SendErrorAsync(failure);
-            return;
+            return failure;
         }
 
         var lines = new JsonLines(exchange);
@@ -28,11 +28,13 @@ internal sealed class QueryEndpoint(IGossipService gossip)
         {
             await lines.WriteAsync(json => Write(json, progress));
         }
+
+        return null;
     }
 
-    private static QueryParameters ParametersOf(GossipRequest request) => new()
+    private static QueryParameters ParametersOf(JsonRequest request) => new()
     {
-        Nodes = request.Texts("nodes"),
+        Nodes = request.Texts("nodes") ?? [],
         Tags = request.Map("tags"),
         Timeout = request.Number("timeout_ms", 1, LongestMilliseconds) is { } milliseconds ? TimeSpan.FromMilliseconds(milliseconds) : null,
         RelayFactor = (byte)(request.Number("relay", 0, byte.MaxValue) ?? 0),

@@ -8,19 +8,17 @@ internal sealed class RoundTripEndpoint(IGossipService gossip)
 {
     private static readonly string[] Parameters = ["from", "to"];
 
-    public async ValueTask HandleAsync(HttpExchange exchange)
+    public async ValueTask<KevaFailure?> HandleAsync(HttpExchange exchange)
     {
         if (!UrlParameters.TryParse(exchange.Target.Query, Parameters, out var parameters, out var failure))
         {
-            await exchange.SendErrorAsync(failure);
-            return;
+            return failure;
         }
 
         if (parameters.Last("from") is not { Length: > 0 } from)
         {
-            await exchange.SendErrorAsync(
+            return new KevaFailure(
                 KevaError.BadRequest, "The query parameter 'from' is missing. The parameter 'to' is optional; its default is this node.");
-            return;
         }
 
         var to = parameters.Last("to") ?? (await gossip.GetViewAsync(exchange.Aborted)).Name;
@@ -30,16 +28,14 @@ internal sealed class RoundTripEndpoint(IGossipService gossip)
             // only if the coordinate does.
             if (await gossip.EstimateRoundTripAsync(name, name, exchange.Aborted) is null)
             {
-                await exchange.SendErrorAsync(KevaError.NotFound, $"Could not find a coordinate for node \"{name}\".");
-                return;
+                return new KevaFailure(KevaError.NotFound, $"Could not find a coordinate for node \"{name}\".");
             }
         }
 
         var estimate = await gossip.EstimateRoundTripAsync(from, to, exchange.Aborted);
         if (estimate is not { } time)
         {
-            await exchange.SendErrorAsync(KevaError.NotFound, $"There is no estimate between \"{from}\" and \"{to}\" yet.");
-            return;
+            return new KevaFailure(KevaError.NotFound, $"There is no estimate between \"{from}\" and \"{to}\" yet.");
         }
 
         exchange.ResponseHeaders.CacheControl = KevaHeaders.NoCache;
@@ -50,5 +46,6 @@ internal sealed class RoundTripEndpoint(IGossipService gossip)
         json.WriteNumber("rtt_ms"u8, time.TotalMilliseconds);
         json.WriteEndObject();
         await exchange.SendJsonAsync();
+        return null;
     }
 }

@@ -1,30 +1,45 @@
 using System.Text.Json;
 using Keva.Node.Gateway;
 using Keva.Node.Gateway.Http;
+using Microsoft.AspNetCore.Http;
 
-namespace Keva.Node.Gossip.Http;
+namespace Keva.Node.Http;
+
+/// <summary>Which bodies a route takes.</summary>
+internal sealed record JsonForm(int MaxBytes)
+{
+    public KevaFailure TooLong { get; init; } = new(KevaError.BadRequest, $"The body has at most {MaxBytes} bytes.");
+
+    /// <summary>Whether an empty body counts as an empty object.</summary>
+    public bool MayBeEmpty { get; init; }
+
+    /// <summary>Returns the error for headers that the route refuses.</summary>
+    public Func<IHeaderDictionary, KevaFailure?> CheckHeaders { get; init; } = JsonMediaType.Check;
+
+    /// <summary>A sentence that describes the right body. It is added to each error about the body's content.</summary>
+    public string? Usage { get; init; }
+}
 
 /// <summary>
 /// Reads the JSON object in the body of a request, strictly: a property that is unknown, appears twice or has the wrong type is refused,
 /// and the error names it. The caller should first read all properties, and then check <see cref="Failure"/>.
 /// </summary>
-internal sealed class GossipRequest
+internal sealed class JsonRequest
 {
-    private const int MostBytes = 64 * 1024;
     private const int ShownCharacters = 64;
-
-    private static readonly KevaFailure TooLarge = new(
-        KevaError.ValueTooLarge, $"The body is longer than the {MostBytes} bytes that are allowed.", MostBytes);
 
     private static readonly JsonDocumentOptions Strict = new() { AllowDuplicateProperties = false, MaxDepth = 4 };
 
     private readonly Dictionary<string, JsonElement> properties;
     private readonly List<string> known = [];
+    private readonly List<JsonRequest> nested = [];
+    private readonly JsonForm form;
     private KevaFailure? problem;
 
-    private GossipRequest(JsonElement root)
+    private JsonRequest(JsonForm form, JsonElement? root = null)
     {
-        properties = root.EnumerateObject().ToDictionary(property => property.Name, property => property.Value, StringComparer.Ordinal);
+        this.form = form;
+        properties = root?.EnumerateObject().ToDictionary(one => one.Name, one => one.Value, StringComparer.Ordinal) ?? [];
     }
 
     /// <summary>The first problem of the request; null if there is none.</summary>
@@ -34,25 +49,43 @@ internal sealed class GossipRequest
         {
             var unknown = properties.Keys.FirstOrDefault(name => !known.Contains(name, StringComparer.Ordinal));
             return unknown is null
-                ? problem
+                ? problem ?? nested.Select(one => one.Failure).FirstOrDefault(failure => failure is not null)
                 : Bad(
                     $"There is no property '{Shorten(unknown)}'; this request has {string.Join(", ", known.Select(name => $"'{name}'"))}.");
         }
     }
 
-    /// <summary>Returns either a request or a failure; exactly one of the two is null.</summary>
-    public static async ValueTask<(GossipRequest? Request, KevaFailure? Failure)> ReadAsync(HttpExchange exchange)
+    /// <summary>If the request is refused as a whole, the result has a <see cref="Failure"/> and no properties.</summary>
+    public static async ValueTask<JsonRequest> ReadAsync(HttpExchange exchange, JsonForm form)
     {
-        if ((ReadParameters.RefuseAny(exchange.Target.Query) ?? JsonMediaType.Check(exchange.RequestHeaders)
-            ?? WritePreconditions.Check(exchange.RequestHeaders)) is { } refusal)
+        if ((ReadParameters.RefuseAny(exchange.Target.Query) ?? form.CheckHeaders(exchange.RequestHeaders)) is { } refusal)
         {
             BodyReader.LeaveUnread(exchange);
-            return (null, refusal);
+            return new JsonRequest(form) { problem = refusal };
         }
 
-        var body = await BodyReader.ReadAsync(exchange, MostBytes, TooLarge);
-        return body.Failure is { } failure ? (null, failure) : Parse(body.Bytes);
+        var body = await BodyReader.ReadAsync(exchange, form.MaxBytes, form.TooLong);
+        return body.Failure is not null || (body.Bytes is [] && form.MayBeEmpty)
+            ? new JsonRequest(form) { problem = body.Failure }
+            : Parse(body.Bytes, form);
     }
+
+    /// <summary>Returns the object in the property; null if the property is missing or invalid.</summary>
+    public JsonRequest? Object(string name)
+    {
+        var value = Find(name);
+        if (value is not { ValueKind: JsonValueKind.Object })
+        {
+            problem ??= value is null ? null : Bad($"The property '{name}' must be an object.");
+            return null;
+        }
+
+        nested.Add(new JsonRequest(form, value));
+        return nested[^1];
+    }
+
+    /// <summary>Sets <see cref="Failure"/> unless the condition holds.</summary>
+    public void Require(bool condition, string sentence) => problem ??= condition ? null : Bad(sentence);
 
     /// <summary>Returns the property's text; null if the property is missing.</summary>
     public string? Text(string name) => Find(name) is { } value ? TextOf(name, value) : null;
@@ -132,11 +165,12 @@ internal sealed class GossipRequest
         return null;
     }
 
-    public IReadOnlyList<string> Texts(string name)
+    /// <summary>Returns the property's strings; null if the property is missing.</summary>
+    public string[]? Texts(string name)
     {
         if (Find(name) is not { } value)
         {
-            return [];
+            return null;
         }
 
         if (value.ValueKind == JsonValueKind.Array)
@@ -170,18 +204,19 @@ internal sealed class GossipRequest
         return map;
     }
 
-    private static (GossipRequest? Request, KevaFailure? Failure) Parse(byte[]? body)
+    private static JsonRequest Parse(byte[]? body, JsonForm form)
     {
+        var refused = new JsonRequest(form);
         try
         {
             using var document = JsonDocument.Parse(body, Strict);
-            return document.RootElement.ValueKind == JsonValueKind.Object
-                ? (new GossipRequest(document.RootElement.Clone()), null)
-                : (null, Bad("The body must be a JSON object."));
+            refused.Require(document.RootElement.ValueKind == JsonValueKind.Object, "The body must be a JSON object.");
+            return refused.problem is null ? new JsonRequest(form, document.RootElement.Clone()) : refused;
         }
         catch (Exception exception) when (exception is JsonException or InvalidOperationException)
         {
-            return (null, Bad("The body must be one JSON object, without duplicate properties and without deep nesting."));
+            refused.problem = refused.Bad("The body must be one JSON object, without duplicate properties and without deep nesting.");
+            return refused;
         }
     }
 
@@ -209,7 +244,7 @@ internal sealed class GossipRequest
         return "";
     }
 
-    private static KevaFailure Bad(string sentence) => new(KevaError.BadRequest, sentence);
+    private KevaFailure Bad(string sentence) => new(KevaError.BadRequest, form.Usage is { } usage ? $"{sentence} {usage}" : sentence);
 
     private static string Shorten(string text) =>
         text.Length <= ShownCharacters ? text : string.Concat(WholeCharacters.First(text, ShownCharacters), "…");

@@ -1,0 +1,17 @@
+using Keva.Node.Gateway;
+using Keva.Node.Gateway.Http;
+using Keva.Node.Http;
+
+namespace Keva.Node.Gossip.Http;
+
+/// <summary>The bodies that the routes for gossip take.</summary>
+internal static class GossipBody
+{
+    private const int MaxBytes = 64 * 1024;
+
+    public static readonly JsonForm Form = new(MaxBytes)
+    {
+        TooLong = new KevaFailure(KevaError.ValueTooLarge, $"The body is longer than the {MaxBytes} bytes that are allowed.", MaxBytes),
+        CheckHeaders = static headers => JsonMediaType.Check(headers) ?? WritePreconditions.Check(headers),
+    };
+}

@@ -14,7 +14,7 @@ internal static class HelpText
 {
     private const string ExampleHeading = "Example:";
     private const int Indent = 2;
-    private const int LongestLabel = 34;
+    private const int MaxLabel = 34;
 
     /// <summary>The first sentence of a command's description, without its full stop.</summary>
     public static string SummaryOf(Symbol symbol)
@@ -136,7 +136,7 @@ internal static class HelpText
         }
 
         text.Append('\n').Append(heading).Append(":\n");
-        var column = Indent + Math.Min(LongestLabel, rows.Max(row => row.Label.Length)) + Indent;
+        var column = Indent + Math.Min(MaxLabel, rows.Max(row => row.Label.Length)) + Indent;
         foreach (var (label, description) in rows)
         {
             text.Append(' ', Indent).Append(label);

@@ -14,7 +14,7 @@ internal sealed class NodeConnection : IDisposable
     private const string HealthPath = "/health/live";
 
     /// <summary>If there are several nodes, each node has this long to answer before the next one is tried.</summary>
-    private static readonly TimeSpan ChoicePatience = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan ChoiceTimeout = TimeSpan.FromSeconds(2);
 
     private readonly SocketsHttpHandler sockets;
     private readonly NodeConnections connections;
@@ -68,7 +68,7 @@ internal sealed class NodeConnection : IDisposable
         for (var at = 0; at < all.Length && all.Length > 1; at++)
         {
             var node = given with { Url = all[at], Others = [.. all[(at + 1)..], .. all[..at]] };
-            using var connection = new NodeConnection(node, ChoicePatience);
+            using var connection = new NodeConnection(node, ChoiceTimeout);
             try
             {
                 await connection.SendAsync(HttpMethod.Get, HealthPath, CancellationToken.None);

@@ -233,7 +233,7 @@ public sealed class KevaClient : IKevaClient, IAsyncDisposable, IDisposable
         {
             Body = body,
             IsJson = true,
-            IsNumbered = !transaction.OnlyReads,
+            NeedsIdempotencyKey = !transaction.OnlyReads,
         };
         var answer = await requester.AskAsync(request, cancellationToken).ConfigureAwait(false);
         return transaction.ResultIn(KevaJson.Read(answer.Body.Span, KevaJson.Default.TransactedMessage));

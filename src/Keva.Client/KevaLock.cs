@@ -33,7 +33,7 @@ public sealed class KevaLock : IKevaLock
     /// The longest time that a single request waits for the lock. When such a request times out, the client sends another one. The client
     /// keeps its position in the lock's queue, because the queue contains sessions and not requests.
     /// </summary>
-    private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(5);
 
     private readonly KevaSession session;
 
@@ -113,7 +113,7 @@ public sealed class KevaLock : IKevaLock
         while (true)
         {
             var left = (wait ?? TimeSpan.MaxValue) - requester.Clock.GetElapsedTime(began);
-            var next = left > LongestWait ? LongestWait : left > TimeSpan.Zero ? left : TimeSpan.Zero;
+            var next = left > MaxWait ? MaxWait : left > TimeSpan.Zero ? left : TimeSpan.Zero;
             var message = new LockMessage(session.Id) { Wait = next > TimeSpan.Zero ? KevaText.Of(next) : null };
             var request = new NodeRequest("lock", HttpMethod.Post, path)
             {

@@ -21,7 +21,7 @@ public sealed class KevaSession : IKevaSession
     /// <summary>
     /// How long disposing waits for the cluster to end the session. If the cluster does not answer in time, the session is left to expire.
     /// </summary>
-    private static readonly TimeSpan EndPatience = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan EndTimeout = TimeSpan.FromSeconds(2);
 
     private readonly Requester requester;
     private readonly TimeProvider clock;
@@ -128,7 +128,7 @@ public sealed class KevaSession : IKevaSession
 
     private async Task EndAsync(Requester asking)
     {
-        using var patience = new CancellationTokenSource(EndPatience, requester.Clock);
+        using var patience = new CancellationTokenSource(EndTimeout, requester.Clock);
         try
         {
             await asking.AskAsync(new NodeRequest("session.end", HttpMethod.Delete, path), patience.Token).ConfigureAwait(false);

@@ -10,7 +10,7 @@ namespace Keva.DistributedLock;
 public sealed class KevaDistributedLock : IDistributedLock
 {
     /// <summary>The longest name that Keva accepts.</summary>
-    private const int MostNameBytes = 4096;
+    private const int MaxNameBytes = 4096;
 
     private readonly KevaClient client;
     private readonly KevaLockOptions options;
@@ -22,7 +22,7 @@ public sealed class KevaDistributedLock : IDistributedLock
         this.client = client;
         this.options = options;
         Name = name;
-        safeName = SafeName.Of(name, MostNameBytes);
+        safeName = SafeName.Of(name, MaxNameBytes);
     }
 
     /// <inheritdoc/>

@@ -15,11 +15,11 @@ internal static class SafeName
     private static readonly UTF8Encoding Strict = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 
     /// <param name="text">Any text.</param>
-    /// <param name="mostBytes">The maximum length of the name, in bytes of UTF-8.</param>
-    public static string Of(string text, int mostBytes) =>
-        IsTaken(text, mostBytes) ? text : Hashed + Convert.ToHexStringLower(SHA256.HashData(BytesOf(text)));
+    /// <param name="maxBytes">The maximum length of the name, in bytes of UTF-8.</param>
+    public static string Of(string text, int maxBytes) =>
+        IsTaken(text, maxBytes) ? text : Hashed + Convert.ToHexStringLower(SHA256.HashData(BytesOf(text)));
 
-    private static bool IsTaken(string text, int mostBytes)
+    private static bool IsTaken(string text, int maxBytes)
     {
         // A text that looks like a hashed name is hashed, too. Otherwise it could collide with the hashed name of another text.
         if (text.Length == 0 || text.Contains('\0', StringComparison.Ordinal) || text.StartsWith(Hashed, StringComparison.Ordinal))
@@ -29,7 +29,7 @@ internal static class SafeName
 
         try
         {
-            return Strict.GetByteCount(text) <= mostBytes;
+            return Strict.GetByteCount(text) <= maxBytes;
         }
         catch (EncoderFallbackException)
         {

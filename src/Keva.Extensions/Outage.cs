@@ -25,7 +25,7 @@ internal sealed partial class Outage(string calls, Func<Task> probe, TimeProvide
 
     // The first pause before a probe is short, because most outages are leader elections, which end quickly.
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MaxPause = TimeSpan.FromSeconds(1);
 
     private readonly ILogger logger = logger ?? NullLogger.Instance;
     private KevaException? reason;
@@ -114,7 +114,7 @@ internal sealed partial class Outage(string calls, Func<Task> probe, TimeProvide
         // The probes outlive the failed call, so keep them out of that call's trace.
         Activity.Current = null;
         var isOver = false;
-        for (var pause = FirstPause; !isOver; pause = pause * 2 < LongestPause ? pause * 2 : LongestPause)
+        for (var pause = FirstPause; !isOver; pause = pause * 2 < MaxPause ? pause * 2 : MaxPause)
         {
             await Task.Delay(pause, clock).ConfigureAwait(false);
             try

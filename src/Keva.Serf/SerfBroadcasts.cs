@@ -10,7 +10,7 @@ internal sealed class SerfBroadcasts(int retransmitMultiplier, Func<int> cluster
     /// <summary>
     /// The maximum number of messages in each queue. If a queue grows longer, the messages that have been sent most often are dropped.
     /// </summary>
-    private const int MostQueued = 4_096;
+    private const int MaxQueued = 4_096;
 
     public BroadcastQueue Intents { get; } = new(retransmitMultiplier, clusterSize);
 
@@ -35,8 +35,8 @@ internal sealed class SerfBroadcasts(int retransmitMultiplier, Func<int> cluster
 
     public void Prune()
     {
-        Intents.Prune(MostQueued);
-        Queries.Prune(MostQueued);
-        Events.Prune(MostQueued);
+        Intents.Prune(MaxQueued);
+        Queries.Prune(MaxQueued);
+        Events.Prune(MaxQueued);
     }
 }

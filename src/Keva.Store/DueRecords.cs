@@ -7,15 +7,15 @@ internal static class DueRecords
     /// The most records that one command removes. Removing this many records takes a few milliseconds, during which the store does nothing
     /// else.
     /// </summary>
-    private const int MostAtOnce = 5_000;
+    private const int MaxAtOnce = 5_000;
 
-    /// <summary>Removes the records that have expired by the given time, at most <see cref="MostAtOnce"/> of them.</summary>
+    /// <summary>Removes the records that have expired by the given time, at most <see cref="MaxAtOnce"/> of them.</summary>
     /// <param name="term">The term of the leader whose clock supplied <paramref name="time"/>.</param>
     /// <returns>Whether a record was removed. If so, the removal has used the given revision.</returns>
     public static bool End(RecordTable table, long time, long term, long revision)
     {
         var hasRemoved = false;
-        foreach (var key in table.Derived.Lifetimes.DueAt(time, MostAtOnce))
+        foreach (var key in table.Derived.Lifetimes.DueAt(time, MaxAtOnce))
         {
             // The record may already have been removed, together with its session.
             if (table.Records.TryGet(key.Span, out var record) && !KeptAnswers.TryProlong(table, record, time, term))

@@ -12,7 +12,7 @@ namespace Keva.Cluster.Tests;
 /// <summary>The procedure in docs/SECURITY.md for securing a cluster that is in use.</summary>
 public sealed class SecuringProcedureTests(ITestOutputHelper output)
 {
-    private static readonly TimeSpan LongestOperation = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan MaxOperation = TimeSpan.FromSeconds(15);
 
     [FactOnLinux]
     public async Task A_cluster_in_use_comes_to_TLS_and_to_tokens_and_no_application_sees_an_error()
@@ -105,7 +105,7 @@ public sealed class SecuringProcedureTests(ITestOutputHelper output)
         var policy = new X509ChainPolicy { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck };
         policy.CustomTrustStore.ImportFromPemFile(ca);
         handler.SslOptions.CertificateChainPolicy = policy;
-        return new HttpClient(handler) { Timeout = LongestOperation };
+        return new HttpClient(handler) { Timeout = MaxOperation };
     }
 
     /// <summary>Writes, reads, locks and watches with <c>Keva.Client</c>.</summary>

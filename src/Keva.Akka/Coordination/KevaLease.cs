@@ -27,11 +27,11 @@ public sealed class KevaLease : Lease
     public const string ConfigPath = "akka.coordination.lease.keva";
 
     private const string DefaultKeyPrefix = "akka-lease/";
-    private const int MostKeyBytes = 4096;
+    private const int MaxKeyBytes = 4096;
 
     // The shortest and the longest time to live that Keva allows for a session. It is safe to raise a shorter time to live to this minimum.
     private static readonly TimeSpan ShortestTimeToLive = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan LongestTimeToLive = TimeSpan.FromDays(1);
+    private static readonly TimeSpan MaxTimeToLive = TimeSpan.FromDays(1);
 
     private readonly KevaClient client;
     private readonly TimeProvider clock;
@@ -57,9 +57,9 @@ public sealed class KevaLease : Lease
         this.clock = clock;
         this.log = log;
         var prefix = settings.LeaseConfig.GetString("key-prefix", DefaultKeyPrefix);
-        key = prefix + SafeName.Of(settings.LeaseName, MostKeyBytes - Encoding.UTF8.GetByteCount(prefix));
+        key = prefix + SafeName.Of(settings.LeaseName, MaxKeyBytes - Encoding.UTF8.GetByteCount(prefix));
         var timeout = settings.TimeoutSettings.HeartbeatTimeout;
-        timeToLive = timeout < ShortestTimeToLive ? ShortestTimeToLive : timeout > LongestTimeToLive ? LongestTimeToLive : timeout;
+        timeToLive = timeout < ShortestTimeToLive ? ShortestTimeToLive : timeout > MaxTimeToLive ? MaxTimeToLive : timeout;
     }
 
     /// <summary>The configuration that <c>WithKevaLease</c> adds.</summary>

@@ -7,7 +7,7 @@ namespace Keva.Cli.Commands;
 /// <summary><c>keva cert create</c>: creates a certificate authority for a cluster, and certificates for its nodes.</summary>
 internal static class CertCommand
 {
-    private const int MostDays = 3650;
+    private const int MaxDays = 3650;
     private const int DefaultDays = 365;
 
     private const string Description = """
@@ -66,9 +66,9 @@ internal static class CertCommand
         var certificates = new CertificateDirectory(directory, TimeProvider.System);
         var problems = new List<string>();
         var nodes = NodesOf(names, configFile, certificates, problems);
-        if (days is < 1 or > MostDays)
+        if (days is < 1 or > MaxDays)
         {
-            problems.Add($"--days is from 1 to {MostDays}");
+            problems.Add($"--days is from 1 to {MaxDays}");
         }
 
         if (problems.Count > 0)

@@ -15,7 +15,7 @@ internal static class HealthCommand
         """;
 
     // Health checks run every few seconds, so an answer after this timeout would be useless.
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
 
     public static Command Create()
     {
@@ -35,7 +35,7 @@ internal static class HealthCommand
                 output.Show(health, health.Status);
                 return ExitCode.Ok;
             },
-            Patience));
+            Timeout));
         return command;
     }
 
@@ -54,14 +54,14 @@ internal static class HealthCommand
         var node = connection.Node with { TakesAnyCertificate = true, Token = null };
         try
         {
-            using var local = new NodeConnection(node, Patience);
+            using var local = new NodeConnection(node, Timeout);
             return await local.GetAsync<Health>(path, cancellation);
         }
         catch (KevaException refusal) when (refusal.Code == "bad_request" && node.Url.Scheme == Uri.UriSchemeHttp)
         {
             // The node accepts only HTTPS.
             using var secured = new NodeConnection(
-                node with { Url = new Uri(Uri.UriSchemeHttps + node.Url.OriginalString[Uri.UriSchemeHttp.Length..]) }, Patience);
+                node with { Url = new Uri(Uri.UriSchemeHttps + node.Url.OriginalString[Uri.UriSchemeHttp.Length..]) }, Timeout);
             return await secured.GetAsync<Health>(path, cancellation);
         }
     }

@@ -20,7 +20,7 @@ internal static class KvWatchCommand
           keva kv watch users/ --since 17
         """;
 
-    private static readonly TimeSpan FirstAnswerPatience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan FirstAnswerTimeout = TimeSpan.FromSeconds(5);
 
     /// <summary>Once a node has answered, the watch runs until the user ends it.</summary>
     private static readonly TimeSpan Forever = TimeSpan.FromDays(36_500);
@@ -54,7 +54,7 @@ internal static class KvWatchCommand
 
                 return ExitCode.Ok;
             },
-            FirstAnswerPatience));
+            FirstAnswerTimeout));
         return watch;
     }
 

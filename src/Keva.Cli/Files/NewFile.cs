@@ -13,7 +13,7 @@ internal sealed class NewFile : IDisposable
     /// </summary>
     private const string Suffix = ".new";
 
-    private const int MostLinks = 40;
+    private const int MaxLinks = 40;
     private const UnixFileMode ForOwner = UnixFileMode.UserRead | UnixFileMode.UserWrite;
     private const UnixFileMode ForGroup = UnixFileMode.GroupRead | UnixFileMode.GroupWrite | UnixFileMode.GroupExecute;
     private const UnixFileMode ForOthers = UnixFileMode.OtherRead | UnixFileMode.OtherWrite | UnixFileMode.OtherExecute;
@@ -154,7 +154,7 @@ internal sealed class NewFile : IDisposable
     private static string FollowLinks(string path)
     {
         path = Path.Combine(Environment.CurrentDirectory, path);
-        for (var left = MostLinks; left > 0; left--)
+        for (var left = MaxLinks; left > 0; left--)
         {
             var parent = Path.GetDirectoryName(path)!;
             var directory = OperatingSystem.IsWindows() ? Path.GetFullPath(parent) : UnixFile.RealPathOf(parent);

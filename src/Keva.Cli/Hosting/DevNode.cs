@@ -17,7 +17,7 @@ namespace Keva.Cli.Hosting;
 /// <param name="directory">The directory for the node's data.</param>
 internal sealed class DevNode(string name, int peerPort, int userPort, string directory) : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
 
     private Process? process;
     private bool isToJoin;
@@ -112,7 +112,7 @@ internal sealed class DevNode(string name, int peerPort, int userPort, string di
     /// <summary>If the node is ready, returns the leader that it knows. Otherwise, returns what the node is waiting for.</summary>
     public async Task<(string? Leader, string Reason)> AskAsync(CancellationToken cancellation)
     {
-        using var connection = new NodeConnection(new NodeAddress(new Uri(Url), Url), Patience);
+        using var connection = new NodeConnection(new NodeAddress(new Uri(Url), Url), Timeout);
         try
         {
             // This route needs no token, so it also works if the cluster requires tokens.

@@ -17,7 +17,7 @@ internal sealed class DevPlace(string directory)
     /// <summary>
     /// If a 'keva dev' process was killed, its nodes stop by themselves. This is how long the next 'keva dev' waits for them to stop.
     /// </summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
 
     public string Directory => directory;
@@ -47,7 +47,7 @@ internal sealed class DevPlace(string directory)
             var began = Stopwatch.GetTimestamp();
             while (FindObstacle(nodes) is { } obstacle)
             {
-                if (before is null || Stopwatch.GetElapsedTime(began) > Patience)
+                if (before is null || Stopwatch.GetElapsedTime(began) > Timeout)
                 {
                     Terminal.Error(obstacle);
                     return ExitCode.Failure;

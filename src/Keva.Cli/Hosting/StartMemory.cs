@@ -10,7 +10,7 @@ internal static class StartMemory
 {
     // If the heap is larger than this, the node has loaded data, and a full garbage collection would delay requests by more than a few
     // milliseconds. The collection is skipped then.
-    private const long MostHeapBytes = 32 << 20;
+    private const long MaxHeapBytes = 32 << 20;
 
     // By this time, a node has joined its cluster, and the JIT compiler has compiled the code that the node uses all the time.
     private static readonly TimeSpan StartTime = TimeSpan.FromSeconds(30);
@@ -27,7 +27,7 @@ internal static class StartMemory
             return;
         }
 
-        GiveBack(compacts: GC.GetTotalMemory(forceFullCollection: false) < MostHeapBytes);
+        GiveBack(compacts: GC.GetTotalMemory(forceFullCollection: false) < MaxHeapBytes);
     }
 
     /// <summary>Returns free memory to the operating system.</summary>

@@ -11,7 +11,7 @@ internal static class ClientToken
 {
     public const string Variable = "KEVA_TOKEN";
     private const string OptionName = "--token-file";
-    private const int MostBytes = 4096;
+    private const int MaxBytes = 4096;
 
     /// <param name="recursive">Whether subcommands have the option, too.</param>
     public static Option<string?> CreateOption(bool recursive = false) => new(OptionName)
@@ -62,7 +62,7 @@ internal static class ClientToken
         problem = null;
         try
         {
-            if (new FileInfo(file) is { Exists: true, Length: > MostBytes })
+            if (new FileInfo(file) is { Exists: true, Length: > MaxBytes })
             {
                 problem = $"{file} is too long for a token";
                 return false;

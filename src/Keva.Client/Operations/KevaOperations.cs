@@ -19,7 +19,7 @@ public sealed class KevaOperations
     /// <summary>
     /// How long a node may take before it begins to send a backup. The node must first bring its data on disk up to date.
     /// </summary>
-    internal static readonly TimeSpan BackupPatience = TimeSpan.FromMinutes(6);
+    internal static readonly TimeSpan BackupTimeout = TimeSpan.FromMinutes(6);
 
     /// <summary>
     /// The timeout for a change of members or spaces, which involves several nodes. It also limits how long a node may pause while it sends
@@ -221,7 +221,7 @@ public sealed class KevaOperations
     public async Task<long> BackupAsync(Stream destination, CancellationToken cancellationToken = default)
     {
         using var response = await requester
-            .OpenAsync(new NodeRequest("backup", HttpMethod.Get, "/v1/backup") { Wait = BackupPatience }, cancellationToken)
+            .OpenAsync(new NodeRequest("backup", HttpMethod.Get, "/v1/backup") { Wait = BackupTimeout }, cancellationToken)
             .ConfigureAwait(false);
         var source = new PatientStream(
             await response.Content.ReadAsStreamAsync(cancellationToken).ConfigureAwait(false), LongWork, requester.Clock);

@@ -10,10 +10,10 @@ internal sealed class AttemptTimers
 {
     private readonly ConcurrentQueue<CancellationTokenSource> idle = new();
 
-    public CancellationTokenSource Begin(TimeSpan patience)
+    public CancellationTokenSource Begin(TimeSpan timeout)
     {
         var timer = idle.TryDequeue(out var used) ? used : new CancellationTokenSource();
-        timer.CancelAfter(patience);
+        timer.CancelAfter(timeout);
         return timer;
     }
 

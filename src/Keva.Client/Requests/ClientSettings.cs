@@ -16,15 +16,15 @@ internal sealed record ClientSettings(
     private static readonly TimeSpan TcpAndTlsTimeout = TimeSpan.FromSeconds(15);
 
     // The size limit for the file of certificate authorities. Nodes have the same limit.
-    private const int MostAuthorityBytes = 1024 * 1024;
+    private const int MaxAuthorityBytes = 1024 * 1024;
 
     /// <summary>
     /// The age at which a connection stops taking new requests. Connections are replaced because several nodes may be behind one address,
     /// and only a new connection can reach a node that was added later. Running requests and watches keep their connection.
     /// </summary>
-    private static readonly TimeSpan LongestConnection = TimeSpan.FromMinutes(3);
+    private static readonly TimeSpan MaxConnection = TimeSpan.FromMinutes(3);
 
-    public TimeSpan ConnectionLifetime { get; init; } = LongestConnection;
+    public TimeSpan ConnectionLifetime { get; init; } = MaxConnection;
 
     /// <summary>
     /// A phrase that says where the client looks for trusted certificate authorities. The phrase completes the error message for a
@@ -102,7 +102,7 @@ internal sealed record ClientSettings(
         try
         {
             using var stream = File.OpenRead(file);
-            var content = new byte[MostAuthorityBytes];
+            var content = new byte[MaxAuthorityBytes];
             var length = stream.ReadAtLeast(content, content.Length, throwOnEndOfStream: false);
             return length < content.Length
                 ? PemText.ReadCertificates(content[..length])

@@ -17,7 +17,7 @@ internal sealed class GatheredReads
     /// The approximate limit on the total size of the values in one batch, in bytes. The client estimates the size of the values from the
     /// last answers. Without this limit, reads of small values would be delayed by large values in the same batch.
     /// </summary>
-    private const int MostBytes = 256 * 1024;
+    private const int MaxBytes = 256 * 1024;
 
     private static readonly JsonWriterOptions AsItIs = new()
     {
@@ -70,7 +70,7 @@ internal sealed class GatheredReads
 
     private List<WaitingRead> TakeWaiting(ConcurrentQueue<WaitingRead> waiting)
     {
-        var most = Math.Clamp(MostBytes / Math.Max(1, Volatile.Read(ref averageBytes)), 2, WaitingRead.MostTogether);
+        var most = Math.Clamp(MaxBytes / Math.Max(1, Volatile.Read(ref averageBytes)), 2, WaitingRead.MaxTogether);
         var reads = new List<WaitingRead>(Math.Min(most, waiting.Count));
         while (reads.Count < most
             && waiting.TryPeek(out var next)

@@ -18,9 +18,9 @@ internal sealed class GatheredWrites
     /// A write is batched only if its value has at most this many bytes. A larger value would gain little from batching, and would delay
     /// the other writes in the batch.
     /// </summary>
-    private const int LongestValue = 16 * 1024;
+    private const int MaxValue = 16 * 1024;
 
-    private const int MostBytes = 256 * 1024;
+    private const int MaxBytes = 256 * 1024;
 
     /// <summary>
     /// After the cluster has refused a transaction, batching is turned off for this long. The cluster refuses a transaction whose keys
@@ -54,7 +54,7 @@ internal sealed class GatheredWrites
         KevaText.CheckKey(key);
 
         // A traced write is sent on its own, because a batched write would not appear in its caller's trace.
-        if (value.Length > LongestValue || ClientTelemetry.IsTraced || IsPaused)
+        if (value.Length > MaxValue || ClientTelemetry.IsTraced || IsPaused)
         {
             return keys.SetAsync(key, value, ttl, cancellation);
         }
@@ -86,11 +86,11 @@ internal sealed class GatheredWrites
 
     private List<WaitingWrite> TakeWaiting(ConcurrentQueue<WaitingWrite> waiting)
     {
-        var writes = new List<WaitingWrite>(Math.Min(WaitingWrite.MostTogether, waiting.Count));
+        var writes = new List<WaitingWrite>(Math.Min(WaitingWrite.MaxTogether, waiting.Count));
         var taken = new HashSet<string>(StringComparer.Ordinal);
         var bytes = 0;
-        while (writes.Count < WaitingWrite.MostTogether
-            && bytes < MostBytes
+        while (writes.Count < WaitingWrite.MaxTogether
+            && bytes < MaxBytes
             && waiting.TryPeek(out var next)
             && (writes.Count == 0 || next.IsCloseTo(writes[0], requester.Clock))
             && waiting.TryDequeue(out var write))
@@ -124,7 +124,7 @@ internal sealed class GatheredWrites
         {
             Body = BodyFor(writes),
             IsJson = true,
-            IsNumbered = true,
+            NeedsIdempotencyKey = true,
             BatchSize = writes.Count,
             Began = writes[0].Began,
             WithoutCancelled = () => TakeOutCancelled(writes) ? BodyFor(writes) : default,

@@ -15,7 +15,7 @@ internal sealed class Gathering<T>(Func<ConcurrentQueue<T>, List<T>> take, Func<
     /// <summary>A request that takes this long may be waiting for a space that has stopped. Other keys must not wait for it.</summary>
     public static readonly TimeSpan StallTime = TimeSpan.FromMilliseconds(500);
 
-    private const int MostUnderWay = 4;
+    private const int MaxUnderWay = 4;
 
     private readonly ConcurrentQueue<T> waiting = new();
     private int underWay;
@@ -28,7 +28,7 @@ internal sealed class Gathering<T>(Func<ConcurrentQueue<T>, List<T>> take, Func<
     public bool TryBegin()
     {
         var now = Volatile.Read(ref underWay);
-        while (now < MostUnderWay)
+        while (now < MaxUnderWay)
         {
             var before = Interlocked.CompareExchange(ref underWay, now + 1, now);
             if (before == now)
@@ -69,7 +69,7 @@ internal sealed class Gathering<T>(Func<ConcurrentQueue<T>, List<T>> take, Func<
         {
             var before = Volatile.Read(ref turns);
             await Task.Delay(StallTime, clock).ConfigureAwait(false);
-            for (var left = MostUnderWay; left > 0 && before == Volatile.Read(ref turns) && take(waiting) is [_, ..] calls; left--)
+            for (var left = MaxUnderWay; left > 0 && before == Volatile.Read(ref turns) && take(waiting) is [_, ..] calls; left--)
             {
                 _ = send(calls);
             }
@@ -113,13 +113,13 @@ internal class WaitingCall<TResult>(string key, long began, CancellationToken ca
     /// The maximum number of calls in one request. The calls become the commands of a transaction, and a transaction may have at most this
     /// many.
     /// </summary>
-    public const int MostTogether = 128;
+    public const int MaxTogether = 128;
 
     /// <summary>
     /// A call can join a request only if it began within this time after the request's first call. All calls in a request time out together
     /// with the first call, so a much later call would lose too much of its timeout.
     /// </summary>
-    private static readonly TimeSpan MostApart = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MaxApart = TimeSpan.FromSeconds(1);
 
     public string Key { get; } = key;
 
@@ -128,7 +128,7 @@ internal class WaitingCall<TResult>(string key, long began, CancellationToken ca
     public CancellationToken Cancellation { get; } = cancellation;
 
     /// <summary>Whether this call can be in the same request as an earlier call.</summary>
-    public bool IsCloseTo(WaitingCall<TResult> earlier, TimeProvider clock) => clock.GetElapsedTime(earlier.Began, Began) < MostApart;
+    public bool IsCloseTo(WaitingCall<TResult> earlier, TimeProvider clock) => clock.GetElapsedTime(earlier.Began, Began) < MaxApart;
 
     /// <summary>Runs <paramref name="send"/>, and completes the call with that function's result or exception.</summary>
     public async Task CompleteAsync(Func<Task<TResult>> send)

@@ -39,7 +39,10 @@ internal sealed class KeyRequests(Requester requester, string also = "")
     public async Task<int> DeletePrefixAsync(string prefix, CancellationToken cancellation)
     {
         var request =
-            new NodeRequest("delete", HttpMethod.Delete, "/v1/storage/keys?prefix=" + KevaText.EscapePart(prefix)) { IsNumbered = true };
+            new NodeRequest("delete", HttpMethod.Delete, "/v1/storage/keys?prefix=" + KevaText.EscapePart(prefix))
+            {
+                NeedsIdempotencyKey = true,
+            };
         var answer = await requester.AskAsync(request, cancellation).ConfigureAwait(false);
         return KevaJson.Read(answer.Body.Span, KevaJson.Default.DeletedMessage).Deleted;
     }
@@ -59,7 +62,7 @@ internal sealed class KeyRequests(Requester requester, string also = "")
     /// <summary>Returns whether the key existed and had this revision.</summary>
     public async Task<bool> DeleteAsync(string key, long? ifRevision, CancellationToken cancellation)
     {
-        var request = new NodeRequest("delete", HttpMethod.Delete, PathOf(key)) { IfRevision = ifRevision, IsNumbered = true };
+        var request = new NodeRequest("delete", HttpMethod.Delete, PathOf(key)) { IfRevision = ifRevision, NeedsIdempotencyKey = true };
         return (await requester.AskAsync(request, cancellation, PreconditionFailed).ConfigureAwait(false)).Status == 200;
     }
 
@@ -69,7 +72,7 @@ internal sealed class KeyRequests(Requester requester, string also = "")
         var request = new NodeRequest("touch", HttpMethod.Patch, $"{PathOf(key)}?ttl={KevaText.Of(ttl)}")
         {
             IfRevision = ifRevision,
-            IsNumbered = true,
+            NeedsIdempotencyKey = true,
         };
         return (await requester.AskAsync(request, cancellation, PreconditionFailed).ConfigureAwait(false)).Status == 200;
     }
@@ -82,7 +85,7 @@ internal sealed class KeyRequests(Requester requester, string also = "")
         return new NodeRequest("set", HttpMethod.Put, PathOf(key) + (query.Length == 0 ? "" : "?" + query[1..]))
         {
             Body = value,
-            IsNumbered = true,
+            NeedsIdempotencyKey = true,
         };
     }
 }

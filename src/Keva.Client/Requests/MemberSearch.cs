@@ -9,7 +9,7 @@ namespace Keva.Client.Requests;
 /// </summary>
 internal sealed class MemberSearch(NodeRing nodes, NodeConnections connections, TimeProvider clock)
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
 
     private int isUnderWay;
     private int hasEnded;
@@ -31,9 +31,9 @@ internal sealed class MemberSearch(NodeRing nodes, NodeConnections connections, 
     {
         try
         {
-            using var patience = new CancellationTokenSource(Patience, clock);
+            using var patience = new CancellationTokenSource(Timeout, clock);
             var response = await connections
-                .SendAsync(node, new NodeRequest("cluster", HttpMethod.Get, "/v1/cluster"), Patience, patience.Token)
+                .SendAsync(node, new NodeRequest("cluster", HttpMethod.Get, "/v1/cluster"), Timeout, patience.Token)
                 .ConfigureAwait(false);
             var answer = await NodeConnections.ReadAsync(response, patience.Token).ConfigureAwait(false);
             Volatile.Write(ref hasEnded, 1);

@@ -59,17 +59,17 @@ internal sealed class NodeConnections : IDisposable
     /// <summary>Sends the request and returns the answer as soon as the answer's headers have arrived.</summary>
     /// <param name="node">The node.</param>
     /// <param name="request">The request.</param>
-    /// <param name="patience">The time limit of the request, after which the caller cancels it.</param>
+    /// <param name="timeout">The time limit of the request, after which the caller cancels it.</param>
     /// <param name="cancellation">Cancels the request.</param>
     /// <exception cref="HttpRequestException">No Keva node answers at this address. <see cref="NodeFailure"/> says why.</exception>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    public async ValueTask<HttpResponseMessage> SendAsync(Uri node, NodeRequest request, TimeSpan patience, CancellationToken cancellation)
+    public async ValueTask<HttpResponseMessage> SendAsync(Uri node, NodeRequest request, TimeSpan timeout, CancellationToken cancellation)
     {
         ObjectDisposedException.ThrowIf(ended.IsCancellationRequested, typeof(KevaClient));
         using var message = ToMessage(node, request);
         if (isBlocking)
         {
-            message.Options.Set(BlockingHandler.Patience, patience);
+            message.Options.Set(BlockingHandler.Patience, timeout);
         }
 
         HttpResponseMessage response;

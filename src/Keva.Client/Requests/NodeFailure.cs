@@ -10,9 +10,9 @@ internal static class NodeFailure
 
     /// <param name="node">The node.</param>
     /// <param name="exception">The exception that ended the attempt.</param>
-    /// <param name="patience">How long the node had for its answer.</param>
-    public static KevaException Of(Uri node, Exception exception, TimeSpan patience) =>
-        new(KevaException.NoAnswer, Describe(node, exception, patience), exception);
+    /// <param name="timeout">How long the node had for its answer.</param>
+    public static KevaException Of(Uri node, Exception exception, TimeSpan timeout) =>
+        new(KevaException.NoAnswer, Describe(node, exception, timeout), exception);
 
     /// <summary>Returns the failure that is most informative, when several attempts have failed.</summary>
     /// <param name="earlier">The failure of an earlier attempt; null if there was none.</param>
@@ -39,11 +39,11 @@ internal static class NodeFailure
         || (cause as HttpRequestException)?.HttpRequestError is HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError
             or HttpRequestError.SecureConnectionError or HttpRequestError.InvalidResponse;
 
-    private static string Describe(Uri node, Exception exception, TimeSpan patience) => exception switch
+    private static string Describe(Uri node, Exception exception, TimeSpan timeout) => exception switch
     {
         OperationCanceledException { InnerException: TimeoutException } => $"No node answers at {node} (it takes no connection).",
         OperationCanceledException =>
-            string.Create(CultureInfo.InvariantCulture, $"The node at {node} did not answer within {patience.TotalSeconds:0.#} s."),
+            string.Create(CultureInfo.InvariantCulture, $"The node at {node} did not answer within {timeout.TotalSeconds:0.#} s."),
         HttpRequestException { HttpRequestError: HttpRequestError.InvalidResponse, Message: "" } =>
             $"The server at {node} is not a Keva node.",
         HttpRequestException { HttpRequestError: HttpRequestError.InvalidResponse } =>

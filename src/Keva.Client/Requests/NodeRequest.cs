@@ -37,7 +37,7 @@ internal sealed record NodeRequest(string Operation, HttpMethod Method, string P
     public long? Began { get; init; }
 
     /// <summary>Whether this is a write that must be applied only once.</summary>
-    public bool IsNumbered { get; init; }
+    public bool NeedsIdempotencyKey { get; init; }
 
     /// <summary>For a batch of reads, the number of keys in the batch; 0 for any other request.</summary>
     public int BatchSize { get; init; }
@@ -49,7 +49,7 @@ internal sealed record NodeRequest(string Operation, HttpMethod Method, string P
     public Func<ReadOnlyMemory<byte>>? WithoutCancelled { get; init; }
 
     /// <summary>
-    /// The idempotency key that makes a write safe to retry. It is set when a write with <see cref="IsNumbered"/> is sent.
+    /// The idempotency key that makes a write safe to retry. It is set when a write with <see cref="NeedsIdempotencyKey"/> is sent.
     /// </summary>
     public WriteNumber? Number { get; init; }
 }

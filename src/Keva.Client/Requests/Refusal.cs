@@ -9,12 +9,12 @@ namespace Keva.Client.Requests;
 /// <param name="Message">A description for people.</param>
 internal sealed record Refusal(int Status, string Code, string Message)
 {
-    private const int MostBytes = 64 * 1024;
+    private const int MaxBytes = 64 * 1024;
 
     public static async Task<Refusal> ReadAsync(HttpResponseMessage response, CancellationToken cancellation)
     {
         using var whole = response;
-        await response.Content.LoadIntoBufferAsync(MostBytes, cancellation).ConfigureAwait(false);
+        await response.Content.LoadIntoBufferAsync(MaxBytes, cancellation).ConfigureAwait(false);
         return Read((int)response.StatusCode, await response.Content.ReadAsByteArrayAsync(cancellation).ConfigureAwait(false));
     }
 

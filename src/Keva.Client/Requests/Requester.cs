@@ -16,8 +16,8 @@ internal sealed class Requester(
 {
     // The time limit of the first attempt is long enough for an election, which takes about a second. A node that accepts a connection but
     // does not answer may be dead, or only busy with a large value. In case the node is only busy, later attempts get longer time limits.
-    private static readonly TimeSpan LongestFirstPatience = TimeSpan.FromSeconds(3);
-    private static readonly TimeSpan LongestPatience = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan MaxFirstTimeout = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan MaxTimeout = TimeSpan.FromMinutes(1);
 
     /// <summary>
     /// A node that does not answer is logged as unavailable only if the attempt has waited at least this long. The reason is that a caller
@@ -25,8 +25,8 @@ internal sealed class Requester(
     /// </summary>
     private static readonly TimeSpan ShortestJudgement = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(20);
-    private static readonly TimeSpan LongestPause = TimeSpan.FromMilliseconds(500);
-    private const int MostDoublings = 10;
+    private static readonly TimeSpan MaxPause = TimeSpan.FromMilliseconds(500);
+    private const int MaxDoublings = 10;
 
     private const string StoreFull = "store_full";
 
@@ -39,7 +39,7 @@ internal sealed class Requester(
     private readonly Requester? background;
 
     // The first attempt gets only a part of the timeout, so that there is time left to ask another node.
-    private readonly TimeSpan firstPatience = timeout / 3 < LongestFirstPatience ? timeout / 3 : LongestFirstPatience;
+    private readonly TimeSpan firstTimeout = timeout / 3 < MaxFirstTimeout ? timeout / 3 : MaxFirstTimeout;
 
     public TimeProvider Clock => clock;
 
@@ -166,7 +166,7 @@ internal sealed class Requester(
         Func<Uri, HttpResponseMessage, CancellationToken, ValueTask<T>> read,
         CancellationToken cancellation)
     {
-        request = request.IsNumbered ? request with { Number = numbers.Next() } : request;
+        request = request.NeedsIdempotencyKey ? request with { Number = numbers.Next() } : request;
         var whole = request.Body;
         var end = timeout + request.Wait;
         var began = request.Began ?? clock.GetTimestamp();
@@ -176,8 +176,8 @@ internal sealed class Requester(
             var node = nodes.Current;
             var left = end - clock.GetElapsedTime(began);
             left = left > TimeSpan.Zero ? left : TimeSpan.Zero;
-            var patience = firstPatience * (1 << Math.Min(attempt, MostDoublings));
-            patience = request.Wait + (patience < LongestPatience ? patience : LongestPatience);
+            var patience = firstTimeout * (1 << Math.Min(attempt, MaxDoublings));
+            patience = request.Wait + (patience < MaxTimeout ? patience : MaxTimeout);
             patience = AsksOnce ? end : left < patience ? left : patience;
             var (answer, trouble) = await TryAsync(node, request, patience, expected, read, cancellation).ConfigureAwait(false);
             if (trouble is null)
@@ -205,7 +205,7 @@ internal sealed class Requester(
             request = trouble.Code == "busy" && request.Number is { } refused
                 ? request with { Number = numbers.MakeRoom(refused) }
                 : request;
-            reason = NodeFailure.MoreTelling(reason, trouble, request.IsNumbered);
+            reason = NodeFailure.MoreTelling(reason, trouble, request.NeedsIdempotencyKey);
             if (trouble.Code == StoreFull && reason == trouble)
             {
                 // Every node would say the same, and room seldom comes within the timeout.
@@ -239,8 +239,8 @@ internal sealed class Requester(
 
     private TimeSpan PauseAfter(int attempt, TimeSpan left)
     {
-        var pause = FirstPause * (1 << Math.Min(attempt + 1 - nodes.Count, MostDoublings));
-        return new TimeSpan(Math.Min(pause.Ticks, Math.Clamp(left.Ticks, FirstPause.Ticks, LongestPause.Ticks)));
+        var pause = FirstPause * (1 << Math.Min(attempt + 1 - nodes.Count, MaxDoublings));
+        return new TimeSpan(Math.Min(pause.Ticks, Math.Clamp(left.Ticks, FirstPause.Ticks, MaxPause.Ticks)));
     }
 
     private Task PauseAsync(TimeSpan pause, CancellationToken cancellation)

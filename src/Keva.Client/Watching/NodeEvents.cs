@@ -14,7 +14,7 @@ namespace Keva.Client.Watching;
 internal sealed class NodeEvents<T>(Requester asker, JsonTypeInfo<T> type) : IAsyncDisposable
 {
     /// <summary>A node sends something every ten seconds, even if there is no event.</summary>
-    private static readonly TimeSpan LongestSilence = TimeSpan.FromSeconds(25);
+    private static readonly TimeSpan MaxSilence = TimeSpan.FromSeconds(25);
 
     /// <summary>If the node sends nothing for this long, the client checks whether the node can still serve requests.</summary>
     private static readonly TimeSpan Quiet = TimeSpan.FromSeconds(3);
@@ -44,7 +44,7 @@ internal sealed class NodeEvents<T>(Requester asker, JsonTypeInfo<T> type) : IAs
 
         // The parser updates its last id as soon as it has read the line with the id. But the rest of the event may never arrive, so copy
         // the id only when the event is complete.
-        var stream = new PatientStream(body, LongestSilence, requester.Clock, () => LastId = parser!.LastEventId, left.Token);
+        var stream = new PatientStream(body, MaxSilence, requester.Clock, () => LastId = parser!.LastEventId, left.Token);
         parser = SseParser.Create(stream, (_, data) => KevaJson.Read(data, type));
         events = parser.EnumerateAsync(cancellation).GetAsyncEnumerator(cancellation);
         _ = WatchOverAsync(node, stream, left);

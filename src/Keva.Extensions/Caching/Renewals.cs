@@ -8,7 +8,7 @@ namespace Keva.Extensions.Caching;
 /// </summary>
 internal sealed class Renewals
 {
-    private const int Most = 50_000;
+    private const int MaxCount = 50_000;
 
     private readonly ConcurrentDictionary<string, (long Revision, DateTimeOffset At)> latest = new(StringComparer.Ordinal);
 
@@ -21,7 +21,7 @@ internal sealed class Renewals
             return false;
         }
 
-        if (latest.Count >= Most)
+        if (latest.Count >= MaxCount)
         {
             latest.Clear();
         }

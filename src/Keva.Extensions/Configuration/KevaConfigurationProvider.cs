@@ -9,7 +9,7 @@ internal sealed class KevaConfigurationProvider(KevaConfigurationSource source, 
     : ConfigurationProvider, IDisposable
 {
     /// <summary>How long one request may take. After that, the request fails, and the watch tries again.</summary>
-    private static readonly TimeSpan LongestRequest = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan MaxRequest = TimeSpan.FromSeconds(3);
 
     private readonly Lock gate = new();
     private readonly ConcurrentDictionary<string, bool> conflicts = new(StringComparer.Ordinal);
@@ -20,9 +20,9 @@ internal sealed class KevaConfigurationProvider(KevaConfigurationSource source, 
     /// <exception cref="InvalidOperationException">The settings cannot be read, and they are not optional.</exception>
     public override void Load()
     {
-        nodes.Timeout = source.LoadTimeout > TimeSpan.Zero && source.LoadTimeout / 4 < LongestRequest
+        nodes.Timeout = source.LoadTimeout > TimeSpan.Zero && source.LoadTimeout / 4 < MaxRequest
             ? source.LoadTimeout / 4
-            : LongestRequest;
+            : MaxRequest;
         var watch = new SettingsWatch(new KevaClient(nodes), source.Prefix, Take, source.OnWarning, clock);
         SettingsWatch? former;
         bool hasSettings;

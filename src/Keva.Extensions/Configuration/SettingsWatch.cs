@@ -45,7 +45,7 @@ internal sealed class SettingsWatch : IDisposable
     /// <returns>
     /// Null if the settings have arrived; otherwise the error that kept them from being read. After an error, the watch keeps trying.
     /// </returns>
-    public Exception? Begin(TimeSpan patience)
+    public Exception? Begin(TimeSpan timeout)
     {
         // The watch runs longer than the caller's work. So it must not inherit the caller's context, such as a trace of
         // the application's start.
@@ -56,11 +56,11 @@ internal sealed class SettingsWatch : IDisposable
 
         try
         {
-            return first.Task.WaitAsync(patience, clock).GetAwaiter().GetResult();
+            return first.Task.WaitAsync(timeout, clock).GetAwaiter().GetResult();
         }
         catch (TimeoutException exception)
         {
-            var silence = new TimeoutException($"No node answered within {patience.TotalSeconds:0.#} s.", exception);
+            var silence = new TimeoutException($"No node answered within {timeout.TotalSeconds:0.#} s.", exception);
             first.TrySetResult(Interlocked.CompareExchange(ref trouble, silence, null) ?? silence);
             return first.Task.GetAwaiter().GetResult();
         }

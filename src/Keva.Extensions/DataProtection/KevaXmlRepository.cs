@@ -10,16 +10,16 @@ namespace Keva.Extensions.DataProtection;
 /// </summary>
 internal sealed class KevaXmlRepository(KevaClient client, string prefix) : IDeletableXmlRepository
 {
-    private const int LongestName = 200;
+    private const int MaxName = 200;
 
     /// <summary>
     /// The timeout of a read, which is long enough for the election of a new leader. Until an application has loaded its data protection
     /// keys, it tries to read them in every request that it handles. If Keva does not answer, only the first requests wait this long, and
     /// the circuit breaker fails later requests at once.
     /// </summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(3);
 
-    private readonly KevaClient reader = client.WithTimeout(Patience).OnCallingThread();
+    private readonly KevaClient reader = client.WithTimeout(Timeout).OnCallingThread();
     private readonly KevaClient writer = client.OnCallingThread();
     private readonly Outage outage = new(
         "data protection's requests", () => client.ListPageAsync(new KevaRange { Prefix = prefix, Limit = 1 }), TimeProvider.System);
@@ -69,7 +69,7 @@ internal sealed class KevaXmlRepository(KevaClient client, string prefix) : IDel
     /// <summary>Never overwrites an existing element. If the name is taken, the new element gets a different name.</summary>
     private async Task StoreAsync(string text, string? friendlyName)
     {
-        var isUsable = friendlyName is { Length: > 0 and <= LongestName }
+        var isUsable = friendlyName is { Length: > 0 and <= MaxName }
             && friendlyName.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_');
         var name = prefix + (isUsable ? friendlyName : Guid.NewGuid().ToString());
         var key = name;

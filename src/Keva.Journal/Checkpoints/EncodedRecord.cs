@@ -9,12 +9,12 @@ namespace Keva.Journal.Checkpoints;
 /// </summary>
 internal static class EncodedRecord
 {
-    private const int LongestNumber = 10;
+    private const int MaxNumber = 10;
     private const int Numbers = 5;
 
     /// <summary>Returns an upper bound for the encoded length of the record.</summary>
     public static int LengthLimit(in CheckpointRecord record) =>
-        checked(Numbers * LongestNumber + record.Key.Length + record.Value.Length);
+        checked(Numbers * MaxNumber + record.Key.Length + record.Value.Length);
 
     /// <summary>Writes the record and returns its length.</summary>
     public static int Write(Span<byte> destination, in CheckpointRecord record)
@@ -99,7 +99,7 @@ internal static class EncodedRecord
     private static bool TryReadLongNumber(ReadOnlySpan<byte> bytes, ref int at, out ulong number)
     {
         number = 0;
-        for (var shift = 0; shift < 7 * LongestNumber && (uint)at < (uint)bytes.Length; shift += 7)
+        for (var shift = 0; shift < 7 * MaxNumber && (uint)at < (uint)bytes.Length; shift += 7)
         {
             var next = bytes[at++];
             number |= (ulong)(next & 0x7f) << shift;

@@ -17,7 +17,7 @@ internal static class NodeIdentityFile
     private const string SqlJournal = "sql";
 
     // The longest timeout that can be configured, in milliseconds.
-    private const long LongestTimeout = 600_000;
+    private const long MaxTimeout = 600_000;
 
     // Format 1 does not say whether the node was admitted. In the release that wrote format 1, every node that belonged to a cluster
     // counted as admitted.
@@ -81,7 +81,7 @@ internal static class NodeIdentityFile
                 format == FormatWithoutAdmission || json.GetProperty("admitted").GetBoolean())
             {
                 ElectionTimeout = TimeSpan.FromMilliseconds(
-                    json.TryGetProperty("election_timeout_ms", out var timeout) ? Math.Clamp(timeout.GetInt64(), 0, LongestTimeout) : 0),
+                    json.TryGetProperty("election_timeout_ms", out var timeout) ? Math.Clamp(timeout.GetInt64(), 0, MaxTimeout) : 0),
                 ClusterName = json.TryGetProperty("cluster_name", out var clusterName) ? clusterName.GetString() : null,
                 Journal = json.TryGetProperty("journal", out var journal) && journal.GetString() is { } kind
                     ? KindOf(kind, path)

@@ -6,7 +6,7 @@ namespace Keva.Journal.Storage;
 public static class SyncProbe
 {
     private const int Bytes = 4096;
-    private const int MostWrites = 8;
+    private const int MaxWrites = 8;
 
     /// <summary>
     /// Writes and synchronises a small block several times, until the time budget is used up. The last write may overrun the budget.
@@ -20,14 +20,14 @@ public static class SyncProbe
     public static TimeSpan? MedianOf(string directory, TimeSpan budget)
     {
         var path = Path.Combine(directory, "sync-probe.tmp");
-        var times = new List<TimeSpan>(MostWrites);
+        var times = new List<TimeSpan>(MaxWrites);
         try
         {
             using var file = new FileStream(
                 path, FileMode.Create, FileAccess.Write, FileShare.None, bufferSize: 0, FileOptions.DeleteOnClose);
             var block = new byte[Bytes];
             var began = Stopwatch.GetTimestamp();
-            while (times.Count < MostWrites && Stopwatch.GetElapsedTime(began) < budget)
+            while (times.Count < MaxWrites && Stopwatch.GetElapsedTime(began) < budget)
             {
                 var started = Stopwatch.GetTimestamp();
                 file.Write(block);

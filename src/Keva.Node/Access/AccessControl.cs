@@ -13,14 +13,14 @@ internal sealed class AccessControl : IAsyncDisposable
 
     /// <param name="directory">The node's working directory.</param>
     /// <param name="isClosed">Whether the node requires a token even before the first token exists.</param>
-    /// <param name="patience">How long a request waits for the node to learn which tokens the cluster has.</param>
+    /// <param name="timeout">How long a request waits for the node to learn which tokens the cluster has.</param>
     /// <param name="store">The store, without any check of rights.</param>
     /// <param name="logger">Receives the log lines that say which token used which right.</param>
-    public AccessControl(string directory, bool isClosed, TimeSpan patience, IKeyValueStore store, ILogger logger)
+    public AccessControl(string directory, bool isClosed, TimeSpan timeout, IKeyValueStore store, ILogger logger)
     {
         var files = new AccessFiles(directory, logger);
         book = new TokenBook(store, files, TimeProvider.System, isClosed);
-        Guard = new AccessGuard(store, book, files, clients, patience, logger);
+        Guard = new AccessGuard(store, book, files, clients, timeout, logger);
         var anonymous = new AnonymousRights(store, book, TimeProvider.System, logger);
         Routes = [.. new TokensEndpoint(store, book, anonymous, files, TimeProvider.System, logger).Routes];
     }

@@ -13,9 +13,9 @@ namespace Keva.Node.Access;
 /// <param name="memory">Knows the bootstrap secret, and whether an operator may create another token with the right <c>admin</c>.</param>
 /// <param name="clients">Counts the requests without a token.</param>
 /// <param name="logger">Logs who changes the cluster.</param>
-/// <param name="patience">How long a request waits for the node to learn which tokens the cluster has.</param>
+/// <param name="timeout">How long a request waits for the node to learn which tokens the cluster has.</param>
 internal sealed class AccessGuard(
-    IKeyValueStore store, TokenBook book, IAccessMemory memory, AnonymousClients clients, TimeSpan patience, ILogger logger)
+    IKeyValueStore store, TokenBook book, IAccessMemory memory, AnonymousClients clients, TimeSpan timeout, ILogger logger)
 {
     public static readonly KevaFailure AnotherIsAdmin = new(
         KevaError.Forbidden,
@@ -93,7 +93,7 @@ internal sealed class AccessGuard(
                 return refusal;
             }
 
-            if (await book.WaitAsync(patience / Looks, exchange.Aborted))
+            if (await book.WaitAsync(timeout / Looks, exchange.Aborted))
             {
                 return null;
             }

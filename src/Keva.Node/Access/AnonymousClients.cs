@@ -11,7 +11,7 @@ internal sealed class AnonymousClients(TimeProvider clock)
     /// <summary>
     /// The maximum number of addresses. If the list is full, a new address replaces the address that has been silent for longest.
     /// </summary>
-    private const int Most = 1000;
+    private const int MaxCount = 1000;
 
     private readonly ConcurrentDictionary<IPAddress, Visits> clients = new();
     private readonly Lock making = new();
@@ -38,7 +38,7 @@ internal sealed class AnonymousClients(TimeProvider clock)
     {
         lock (making)
         {
-            if (clients.Count >= Most && !clients.ContainsKey(address))
+            if (clients.Count >= MaxCount && !clients.ContainsKey(address))
             {
                 clients.TryRemove(clients.MinBy(client => client.Value.Last).Key, out _);
             }

@@ -60,9 +60,9 @@ internal sealed class AnonymousRights(IKeyValueStore store, TokenBook book, Time
     /// <summary>Why requests without a token cannot have these rights; null if they can.</summary>
     public KevaFailure? WhyNot(string[] rights)
     {
-        if (rights.Length > AccessRights.Most)
+        if (rights.Length > AccessRights.MaxCount)
         {
-            return new KevaFailure(KevaError.BadRequest, $"Requests without a token have at most {AccessRights.Most} rights.");
+            return new KevaFailure(KevaError.BadRequest, $"Requests without a token have at most {AccessRights.MaxCount} rights.");
         }
 
         if (rights.Select(right => AccessRights.WhyNotAnonymous(right ?? "")).FirstOrDefault(problem => problem is not null) is { } problem)

@@ -16,7 +16,7 @@ internal sealed class GuardedStore(IKeyValueStore store, AccessToken token) : IK
 {
     private const string Read = "read";
     private const string Write = "write";
-    private const int MostShown = 100;
+    private const int MaxShown = 100;
 
     private readonly AccessRights rights = token.Rights;
 
@@ -108,6 +108,6 @@ internal sealed class GuardedStore(IKeyValueStore store, AccessToken token) : IK
     private static KevaFailure Missing(AccessToken token, string kind, ReadOnlySpan<byte> key, string end)
     {
         var text = Encoding.UTF8.GetString(key);
-        return AccessGuard.LacksRight(token, $"{kind}:{WholeCharacters.First(text, MostShown)}{end}");
+        return AccessGuard.LacksRight(token, $"{kind}:{WholeCharacters.First(text, MaxShown)}{end}");
     }
 }

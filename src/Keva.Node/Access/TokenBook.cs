@@ -66,13 +66,13 @@ internal sealed class TokenBook : IAsyncDisposable
     public bool IsLoaded => isLoaded;
 
     /// <summary>
-    /// Waits until the cluster has confirmed its tokens. Returns false if that takes longer than <paramref name="patience"/>.
+    /// Waits until the cluster has confirmed its tokens. Returns false if that takes longer than <paramref name="timeout"/>.
     /// </summary>
-    public async Task<bool> WaitAsync(TimeSpan patience, CancellationToken cancellation)
+    public async Task<bool> WaitAsync(TimeSpan timeout, CancellationToken cancellation)
     {
         try
         {
-            await known.Task.WaitAsync(patience, clock, cancellation);
+            await known.Task.WaitAsync(timeout, clock, cancellation);
             return true;
         }
         catch (TimeoutException)

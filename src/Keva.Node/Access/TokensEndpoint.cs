@@ -30,9 +30,9 @@ internal sealed class TokensEndpoint(
     public const string Path = "/v1/tokens";
 
     /// <summary>The maximum number of tokens. Each node holds all of them in memory.</summary>
-    private const int Most = 10_000;
+    private const int MaxCount = 10_000;
 
-    private const int MostNameBytes = 128;
+    private const int MaxNameBytes = 128;
 
     private static readonly JsonForm Form = new(128 * 1024)
     {
@@ -178,7 +178,7 @@ internal sealed class TokensEndpoint(
     {
         BodyReader.LeaveUnread(exchange);
         if (ReadParameters.RefuseAny(exchange.Target.Query) is { } refusal
-            || !KeyDecoder.TryDecode(one!.NameIn(exchange.Target.Path), MostNameBytes, out var name, out refusal))
+            || !KeyDecoder.TryDecode(one!.NameIn(exchange.Target.Path), MaxNameBytes, out var name, out refusal))
         {
             return refusal;
         }
@@ -216,15 +216,15 @@ internal sealed class TokensEndpoint(
             return failure;
         }
 
-        return allow.Length is 0 or > AccessRights.Most
-            ? new KevaFailure(KevaError.BadRequest, $"A token has from 1 to {AccessRights.Most} rights in 'allow'.")
+        return allow.Length is 0 or > AccessRights.MaxCount
+            ? new KevaFailure(KevaError.BadRequest, $"A token has from 1 to {AccessRights.MaxCount} rights in 'allow'.")
             : allow.Select(AccessRights.WhyNot).FirstOrDefault(problem => problem is not null) is { } problem
                 ? new KevaFailure(KevaError.BadRequest, $"'allow' cannot be read: {problem}.")
-            : Encoding.UTF8.GetByteCount(name) > MostNameBytes || name.Any(char.IsControl)
-                ? new KevaFailure(KevaError.BadRequest, $"A token's name is a line of text with 1 to {MostNameBytes} bytes.")
-            : book.Current.ByHash.Count >= Most
-                ? new KevaFailure(KevaError.Busy, $"There are {Most} tokens already; revoke those that nobody needs.")
-            : wanted.Ttl is { } ttl ? TimeText.Read("ttl", ttl, TimeText.LongestTimeToLive, out timeToLive)
+            : Encoding.UTF8.GetByteCount(name) > MaxNameBytes || name.Any(char.IsControl)
+                ? new KevaFailure(KevaError.BadRequest, $"A token's name is a line of text with 1 to {MaxNameBytes} bytes.")
+            : book.Current.ByHash.Count >= MaxCount
+                ? new KevaFailure(KevaError.Busy, $"There are {MaxCount} tokens already; revoke those that nobody needs.")
+            : wanted.Ttl is { } ttl ? TimeText.Read("ttl", ttl, TimeText.MaxTimeToLive, out timeToLive)
             : null;
     }
 }

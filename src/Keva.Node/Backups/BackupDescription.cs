@@ -34,7 +34,7 @@ public sealed record BackupDescription(string Cluster, string ClusterId, string 
     {
         try
         {
-            return JsonSerializer.Deserialize<BackupDescription>(bytes, Json) is { Revision: >= 0 and <= MostRevision } description
+            return JsonSerializer.Deserialize<BackupDescription>(bytes, Json) is { Revision: >= 0 and <= MaxRevision } description
                 && BackupSpace.AreValid(description.Spaces ?? [])
                     ? description
                     : null;
@@ -47,5 +47,5 @@ public sealed record BackupDescription(string Cluster, string ClusterId, string 
 
     // The highest revision that a backup may contain. No real store reaches it, because each change raises the revision by only one. A
     // restore raises the revision further, and this limit keeps that addition from overflowing.
-    private const long MostRevision = long.MaxValue / 4;
+    private const long MaxRevision = long.MaxValue / 4;
 }

@@ -27,7 +27,7 @@ internal static class BackupFormat
     /// <summary>
     /// The maximum size of a part. It exceeds the size of a record with the largest key and value that any settings allow.
     /// </summary>
-    public const int LongestPart = 64 << 20;
+    public const int MaxPart = 64 << 20;
 
     public const int PreambleSize = 12;
 

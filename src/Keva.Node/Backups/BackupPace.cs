@@ -17,12 +17,12 @@ internal sealed class BackupPace
 
     /// <summary>
     /// While a backup reads from the checkpoint, the checkpoint's write-ahead log grows. To limit that growth, the node disconnects any
-    /// client that is too slow. The node's total waiting time for a client is limited. The limit starts at <see cref="Patience"/>, and
+    /// client that is too slow. The node's total waiting time for a client is limited. The limit starts at <see cref="Timeout"/>, and
     /// grows by one second each time the client has received this many bytes.
     /// </summary>
     private const long FewestBytesPerSecond = 1 << 20;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
     private TimeSpan owed;
     private TimeSpan waited;
@@ -30,7 +30,7 @@ internal sealed class BackupPace
 
     /// <summary>How much longer the node will wait for the client, in total.</summary>
     public TimeSpan PatienceLeft =>
-        TimeSpan.FromSeconds(Math.Max(0, (Patience - waited).TotalSeconds + ((double)taken / FewestBytesPerSecond)));
+        TimeSpan.FromSeconds(Math.Max(0, (Timeout - waited).TotalSeconds + ((double)taken / FewestBytesPerSecond)));
 
     /// <summary>Returns how long to pause after this much work; zero for no pause yet.</summary>
     public TimeSpan Worked(TimeSpan time)

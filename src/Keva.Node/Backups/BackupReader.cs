@@ -110,7 +110,7 @@ public sealed class BackupReader(Stream stream, string name) : IDisposable
         }
 
         var isExpected = kind == (description is null ? BackupFormat.Description : BackupFormat.Records);
-        if (!isExpected || length is 0 or > BackupFormat.LongestPart)
+        if (!isExpected || length is 0 or > BackupFormat.MaxPart)
         {
             throw Damaged("one of its parts is malformed");
         }

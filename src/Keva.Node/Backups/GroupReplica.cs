@@ -19,7 +19,7 @@ internal sealed record GroupReplica(IKeyValueService Group, ReadOnlyMemory<byte>
     private const int ChunkBytes = 128 << 10;
 
     // This timeout is long enough for writing the checkpoint of a large store to a slow disk.
-    private static readonly TimeSpan LongestPass = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan MaxPass = TimeSpan.FromMinutes(5);
 
     /// <summary>
     /// Brings the checkpoint up to date with all writes that the group acknowledged before the call, and opens a snapshot of the
@@ -36,7 +36,7 @@ internal sealed record GroupReplica(IKeyValueService Group, ReadOnlyMemory<byte>
 
         try
         {
-            if ((await Store.Ask<CheckpointBrought>(BringCheckpoint.Instance, LongestPass, cancellation)).Problem is { } problem)
+            if ((await Store.Ask<CheckpointBrought>(BringCheckpoint.Instance, MaxPass, cancellation)).Problem is { } problem)
             {
                 return new BackupOpening(null, FailureOf(problem));
             }
@@ -45,7 +45,7 @@ internal sealed record GroupReplica(IKeyValueService Group, ReadOnlyMemory<byte>
         {
             return new BackupOpening(null, new KevaFailure(
                 KevaError.NotReady,
-                $"{Group.View.SelfName} did not write its checkpoint within {LongestPass.TotalMinutes} minutes; ask another node."));
+                $"{Group.View.SelfName} did not write its checkpoint within {MaxPass.TotalMinutes} minutes; ask another node."));
         }
 
         var opening = new TaskCompletionSource<SnapshotOpening>(TaskCreationOptions.RunContinuationsAsynchronously);

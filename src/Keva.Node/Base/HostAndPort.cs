@@ -8,7 +8,7 @@ namespace Keva.Node.Configuration;
 /// <summary>An address of the form <c>host:port</c>; the host is a name, an IPv4 address, or an IPv6 address without brackets.</summary>
 public sealed record HostAndPort(string Host, int Port)
 {
-    private const int LongestHostName = 253;
+    private const int MaxHostName = 253;
 
     /// <summary>Reads <c>host:port</c>, with an IPv6 address in brackets.</summary>
     /// <param name="text">The text to read.</param>
@@ -63,7 +63,7 @@ public sealed record HostAndPort(string Host, int Port)
 
         // Some resolvers treat a name that consists only of digits as an IP address. Most likely the user wrote a port here.
         var labels = host.Split('.');
-        var isName = host.Length <= LongestHostName
+        var isName = host.Length <= MaxHostName
             && labels.All(label => label.Length is > 0 and <= 63 && label.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_'))
             && !labels[^1].All(char.IsAsciiDigit);
         return isName ? null : $"'{host}' is neither a host name nor an IP address";

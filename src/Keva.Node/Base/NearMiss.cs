@@ -4,7 +4,7 @@ namespace Keva.Node.Configuration;
 internal static class NearMiss
 {
     /// <summary>Longer names get no suggestion, because the cost of a comparison grows with the product of both lengths.</summary>
-    private const int LongestName = 100;
+    private const int MaxName = 100;
 
     /// <summary>
     /// Returns "; did you mean 'x'?" for the most similar candidate, or an empty string if no candidate is similar enough.
@@ -15,7 +15,7 @@ internal static class NearMiss
         var nearestDistance = 1 + Math.Max(2, written.Length / 4);
         foreach (var candidate in candidates)
         {
-            var distance = written.Length > LongestName ? int.MaxValue : Distance(written, candidate);
+            var distance = written.Length > MaxName ? int.MaxValue : Distance(written, candidate);
             if (distance < nearestDistance)
             {
                 nearest = candidate;

@@ -10,7 +10,7 @@ namespace Keva.Node.Dispatch;
 internal static class Turns
 {
     // After this many turns, the thread returns to the pool, so that other work can run, such as answers to clients.
-    private const int MostTurnsInARow = 16;
+    private const int MaxTurnsInARow = 16;
 
     [ThreadStatic]
     private static ScheduledHere? here;
@@ -68,7 +68,7 @@ internal static class Turns
 
             try
             {
-                for (var turns = 1; turns < MostTurnsInARow && began.TryTake() is { } work; turns++)
+                for (var turns = 1; turns < MaxTurnsInARow && began.TryTake() is { } work; turns++)
                 {
                     work.Execute();
                 }

@@ -21,7 +21,7 @@ internal sealed class KevaHttpApplication(
     CancellationToken closing) : IHttpApplication<HttpExchange>
 {
     // After this many requests on one connection, yield the thread so that the thread pool's other work can run.
-    private const int MostRequestsInARow = 64;
+    private const int MaxRequestsInARow = 64;
 
     public HttpExchange CreateContext(IFeatureCollection contextFeatures)
     {
@@ -38,7 +38,7 @@ internal sealed class KevaHttpApplication(
     {
         try
         {
-            if (Turns.IsInTurn || context.Number % MostRequestsInARow == 0)
+            if (Turns.IsInTurn || context.Number % MaxRequestsInARow == 0)
             {
                 // This thread may have just sent the previous answer and found the client's next request already waiting. Without a yield,
                 // a client that keeps pipelining requests would occupy this thread forever. But the thread may belong to the journal, a

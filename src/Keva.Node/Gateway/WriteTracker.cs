@@ -24,7 +24,7 @@ internal sealed class WriteTracker<TClient>(GatewayOptions options, TracedWrites
 {
     // If a write has no result after this time, its message may be lost, so ask the leader whether the write arrived. The leader usually
     // answers within a few milliseconds, and asking costs next to nothing.
-    private static readonly TimeSpan LongestSilence = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan MaxSilence = TimeSpan.FromMilliseconds(100);
 
     // A waiting write takes about this much memory, even if it has no content.
     private const int BytesPerWrite = 512;
@@ -157,7 +157,7 @@ internal sealed class WriteTracker<TClient>(GatewayOptions options, TracedWrites
         }
 
         PendingWrite? last = null;
-        foreach (var write in pending.Values.Where(write => write.ProposedFor == leadership.Term && now - write.LastSign >= LongestSilence))
+        foreach (var write in pending.Values.Where(write => write.ProposedFor == leadership.Term && now - write.LastSign >= MaxSilence))
         {
             write.LastSign = now;
             last = write;

@@ -9,12 +9,12 @@ namespace Keva.Node.Gossip;
 /// </summary>
 internal sealed class GossipWatchers
 {
-    private const int Most = 64;
+    private const int MaxCount = 64;
     private readonly List<Watcher> watchers = [];
 
     public bool TryAdd(ChannelWriter<GossipNews> news)
     {
-        if (watchers.Count >= Most)
+        if (watchers.Count >= MaxCount)
         {
             return false;
         }

@@ -13,7 +13,7 @@ namespace Keva.Node.Gossip;
 public sealed class KeyringFile : IGossipKeys
 {
     private const string FileName = "keyring.json";
-    private const long MostBytes = 64 * 1024;
+    private const long MaxBytes = 64 * 1024;
 
     private readonly string path;
     private readonly Lock gate = new();
@@ -51,7 +51,7 @@ public sealed class KeyringFile : IGossipKeys
         // the beginning of the file.
         try
         {
-            if (new FileInfo(file).Length <= MostBytes
+            if (new FileInfo(file).Length <= MaxBytes
                 && JsonSerializer.Deserialize<string[]>(File.ReadAllText(file)) is { Length: > 0 and <= Keyring.MostKeys } keys)
             {
                 return Keyring.Of(keys.Select(Convert.FromBase64String));

@@ -28,7 +28,7 @@ internal static class MemberTags
     private const string Status = "status";
     private const string Joining = "joining";
     private const string ActorSeed = "akka";
-    private const int LongestText = 300;
+    private const int MaxText = 300;
 
     // Gossip limits the total size of a node's tags. If the tags exceed the limit, this short version number replaces the full one in the
     // tag 'vsn'. People can still look up the full version elsewhere.
@@ -196,5 +196,5 @@ internal static class MemberTags
     // Checks only the syntax of the address, so a host name is accepted even if this machine cannot resolve it.
     private static bool IsAddress(string text) => IsText(text) && PeerAddress.TryParse(text, out _, out _);
 
-    private static bool IsText(string text) => text.Length is > 0 and <= LongestText && !text.Any(char.IsControl);
+    private static bool IsText(string text) => text.Length is > 0 and <= MaxText && !text.Any(char.IsControl);
 }

@@ -6,10 +6,10 @@ namespace Keva.Node.Gossip;
 /// <summary>The queries that operators have started on this node and that are still waiting for answers.</summary>
 internal sealed class OpenQueries
 {
-    private const int Most = 256;
+    private const int MaxCount = 256;
     private readonly Dictionary<QueryId, ChannelWriter<QueryProgress>> open = [];
 
-    public bool HasRoom => open.Count < Most;
+    public bool HasRoom => open.Count < MaxCount;
 
     public void Add(QueryId id, ChannelWriter<QueryProgress> progress) => open.Add(id, progress);
 

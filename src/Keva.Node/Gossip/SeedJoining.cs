@@ -11,8 +11,8 @@ namespace Keva.Node.Gossip;
 internal sealed class SeedJoining(string ownAddress, Random random)
 {
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(500);
-    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(30);
-    private const int MostDoublings = 10;
+    private static readonly TimeSpan MaxPause = TimeSpan.FromSeconds(30);
+    private const int MaxDoublings = 10;
 
     private IReadOnlyList<string> seeds = [];
     private int attempts;
@@ -45,7 +45,7 @@ internal sealed class SeedJoining(string ownAddress, Random random)
     /// </summary>
     public TimeSpan Pause()
     {
-        var pause = attempts == 0 ? LongestPause : FirstPause * Math.Pow(2, Math.Min(attempts - 1, MostDoublings));
-        return (pause < LongestPause ? pause : LongestPause) * (0.5 + random.NextDouble() / 2);
+        var pause = attempts == 0 ? MaxPause : FirstPause * Math.Pow(2, Math.Min(attempts - 1, MaxDoublings));
+        return (pause < MaxPause ? pause : MaxPause) * (0.5 + random.NextDouble() / 2);
     }
 }

@@ -14,7 +14,7 @@ public sealed class SerfActor : ReceiveActor, IWithTimers
 {
     // The seeds may belong to two different clusters. To detect that, a node that looks for its cluster waits for all seeds, instead of
     // joining the cluster that answers first. This is the longest time that the node waits for a silent seed.
-    private static readonly TimeSpan SeedPatience = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan SeedTimeout = TimeSpan.FromSeconds(2);
 
     private readonly IActorRef membership;
     private readonly SerfNode serf;
@@ -35,7 +35,7 @@ public sealed class SerfActor : ReceiveActor, IWithTimers
     private int malformedPeers;
     private int openSeedAttempts;
     private bool isJoining;
-    private bool isSeedPatienceOver;
+    private bool isSeedWaitOver;
     private long seenRevision;
     private TimeSpan? armedFor;
 
@@ -86,9 +86,9 @@ public sealed class SerfActor : ReceiveActor, IWithTimers
             JoinSeeds();
         });
         Receive<JoinSeedsDue>(_ => JoinSeeds());
-        Receive<SeedPatienceOver>(_ =>
+        Receive<SeedWaitOver>(_ =>
         {
-            isSeedPatienceOver = true;
+            isSeedWaitOver = true;
             ReportPeers();
         });
         Receive<OwnTagsChanged>(OnOwnTagsChanged);
@@ -253,8 +253,8 @@ public sealed class SerfActor : ReceiveActor, IWithTimers
         {
             if (openSeedAttempts++ == 0 && cluster.IsNone)
             {
-                isSeedPatienceOver = false;
-                Timers.StartSingleTimer(SeedPatienceOver.Instance, SeedPatienceOver.Instance, SeedPatience);
+                isSeedWaitOver = false;
+                Timers.StartSingleTimer(SeedWaitOver.Instance, SeedWaitOver.Instance, SeedTimeout);
             }
 
             // A node that knows no other live node is new, and ignores user events from before it joined. Any other node may be
@@ -417,7 +417,7 @@ public sealed class SerfActor : ReceiveActor, IWithTimers
 
     private void ReportPeers()
     {
-        var waitsForSeeds = cluster.IsNone && openSeedAttempts > 0 && !isSeedPatienceOver;
+        var waitsForSeeds = cluster.IsNone && openSeedAttempts > 0 && !isSeedWaitOver;
         if ((serf.MembersRevision == seenRevision && !areOtherClustersNews) || waitsForSeeds)
         {
             return;
@@ -464,9 +464,9 @@ public sealed class SerfActor : ReceiveActor, IWithTimers
         public static readonly JoinSeedsDue Instance = new();
     }
 
-    private sealed record SeedPatienceOver
+    private sealed record SeedWaitOver
     {
-        public static readonly SeedPatienceOver Instance = new();
+        public static readonly SeedWaitOver Instance = new();
     }
 
     private sealed record KeyringSaved(ReceivedQuery Query, string? Problem);

@@ -28,7 +28,7 @@ internal sealed record ServiceLayer(
     /// <param name="requests">See <see cref="KeyValueService"/>.</param>
     public CheckedStore Open(RequestsUnderWay? requests)
     {
-        var router = new SpaceStore(
+        var router = new KeyRouter(
             new KeyValueService(Gateway, Views, AnswerTimeout, requests) { Backlog = Backlog },
             Spaces,
             Readiness,
@@ -37,7 +37,7 @@ internal sealed record ServiceLayer(
             space => new KeyValueService(space.Gateway, space.Views, AnswerTimeout, requests)
             {
                 Backlog = Backlog,
-                MostUnread = space.Replica is null ? RemoteWatchesActor.MostUnread : KeyValueService.UsualMostUnread,
+                MaxUnread = space.Replica is null ? RemoteWatchesActor.MaxUnread : KeyValueService.DefaultMaxUnread,
             });
         return new CheckedStore(router, new RequestRules(Settings.Store.MaxKeyBytes, Settings.Store.MaxValueBytes)) { Upgrade = Upgrade };
     }

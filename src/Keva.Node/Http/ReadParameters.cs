@@ -39,7 +39,7 @@ public static class ReadParameters
             {
                 "consistency" => SetConsistency(value, ref consistency),
                 "wait" when wait is not null => GivenTwice("wait"),
-                "wait" => TimeText.Read("wait", value, TimeText.LongestWait, out wait),
+                "wait" => TimeText.Read("wait", value, TimeText.MaxWait, out wait),
                 _ => new KevaFailure(
                     KevaError.BadRequest, $"There is no query parameter '{Shorten(name)}'; a read takes 'consistency' and 'wait'."),
             };

@@ -8,9 +8,9 @@ internal static class TimeText
     /// <summary>
     /// The longest time for which a request may wait. After a longer wait, the client would probably no longer be connected.
     /// </summary>
-    public static readonly TimeSpan LongestWait = TimeSpan.FromMinutes(10);
+    public static readonly TimeSpan MaxWait = TimeSpan.FromMinutes(10);
 
-    public static readonly TimeSpan LongestTimeToLive = TimeSpan.FromMilliseconds(Keva.Store.Lifetime.Longest);
+    public static readonly TimeSpan MaxTimeToLive = TimeSpan.FromMilliseconds(Keva.Store.Lifetime.Longest);
 
     /// <param name="name">What error messages call this duration.</param>
     /// <param name="text">The text in the request.</param>

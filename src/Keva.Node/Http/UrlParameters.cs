@@ -6,7 +6,7 @@ namespace Keva.Node.Gossip.Http;
 /// <summary>The parameters in the query of a URL, percent-decoded. A plus sign stays a plus sign.</summary>
 internal sealed class UrlParameters
 {
-    private const int Most = 32;
+    private const int MaxCount = 32;
     private const int ShownCharacters = 64;
     private readonly List<(string Name, string Value)> given = [];
 
@@ -33,11 +33,11 @@ internal sealed class UrlParameters
             var equals = parameter.IndexOf('=');
             var name = Uri.UnescapeDataString(equals < 0 ? parameter : parameter[..equals]);
             var value = equals < 0 ? "" : Uri.UnescapeDataString(parameter[(equals + 1)..]);
-            if (!known.Contains(name, StringComparer.Ordinal) || parsed.given.Count == Most)
+            if (!known.Contains(name, StringComparer.Ordinal) || parsed.given.Count == MaxCount)
             {
                 parameters = null;
-                failure = parsed.given.Count == Most
-                    ? new KevaFailure(KevaError.BadRequest, $"There are more than {Most} query parameters.")
+                failure = parsed.given.Count == MaxCount
+                    ? new KevaFailure(KevaError.BadRequest, $"There are more than {MaxCount} query parameters.")
                     : new KevaFailure(
                         KevaError.BadRequest,
                         $"There is no query parameter '{Shorten(name)}'; "

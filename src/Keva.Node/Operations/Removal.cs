@@ -33,10 +33,10 @@ internal abstract record RemovalStep
 internal sealed class Removal(RemoveMember request, TimeSpan began)
 {
     // Even with the slowest built-in profile of settings, gossip reports a failed node within this time.
-    private static readonly TimeSpan LongestSuspicion = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan MaxSuspicion = TimeSpan.FromSeconds(15);
 
     // This is enough for an election in a space, and for the news of it.
-    private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(5);
 
     private readonly TimeSpan began = began;
     private TimeSpan waitsSince = began;
@@ -54,7 +54,7 @@ internal sealed class Removal(RemoveMember request, TimeSpan began)
         }
 
         // This node has lost its connection to the member, but other nodes may still reach it. Gossip finds out within seconds.
-        if (request.OnlyIfFailed && member.IsSuspected && now - began < LongestSuspicion)
+        if (request.OnlyIfFailed && member.IsSuspected && now - began < MaxSuspicion)
         {
             waitsSince = now;
             return new RemovalStep.Wait();
@@ -65,7 +65,7 @@ internal sealed class Removal(RemoveMember request, TimeSpan began)
             return new RemovalStep.Refuse(refusal);
         }
 
-        var mayWait = now - waitsSince < LongestWait;
+        var mayWait = now - waitsSince < MaxWait;
         return member.Status == MemberStatus.Joining || table is { IsEmpty: true } ? new RemovalStep.Remove(member.Id, [])
             : table is null ? WaitOr(mayWait, NotCaughtUp(view))
             : NextWithSpaces(view, table, member, mayWait);

@@ -10,7 +10,7 @@ namespace Keva.Node.Remoting;
 /// </summary>
 internal static class LoopbackTrap
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
 
     /// <summary>
     /// Checks whether this node listens only on loopback addresses although another node is on a different machine. If so, returns a clause
@@ -42,7 +42,7 @@ internal static class LoopbackTrap
 
         try
         {
-            using var limit = new CancellationTokenSource(Patience);
+            using var limit = new CancellationTokenSource(Timeout);
             return !(await Dns.GetHostAddressesAsync(host, limit.Token)).Any(IPAddress.IsLoopback);
         }
         catch (Exception exception) when (exception is SocketException or OperationCanceledException)

@@ -32,7 +32,7 @@ internal sealed class PeerDirectory(
 {
     // The maximum number of non-members to which this node connects. A limit is needed because this node connects to each non-member for as
     // long as that node seems to exist. No cluster has this many nodes that are about to join.
-    private const int MostOthers = 100;
+    private const int MaxOthers = 100;
 
     private readonly SortedDictionary<NodeId, MemberAddresses> told = [];
     private readonly SortedDictionary<NodeId, MemberAddresses> gossiped = [];
@@ -103,7 +103,7 @@ internal sealed class PeerDirectory(
         {
             // A node with a given id never changes its name. If a node claims a different name for a known id, ignore that node.
             var isKnown = targets.ContainsKey(name);
-            if ((isKnown || targets.Count < configuration.Members.Length + MostOthers) && (names.TryAdd(node, name) || names[node] == name))
+            if ((isKnown || targets.Count < configuration.Members.Length + MaxOthers) && (names.TryAdd(node, name) || names[node] == name))
             {
                 targets[name] = new PeerTarget(name, node, Fixed(name) ?? told[node]);
             }

@@ -4,7 +4,7 @@ namespace Keva.Node.Remoting;
 /// <param name="Settings">The section <c>transport</c> of the node's settings.</param>
 internal sealed record PeerNetworkOptions(TransportSettings Settings)
 {
-    private const int MostStrangers = 64;
+    private const int MaxStrangers = 64;
     private const int FewestStrangers = 4;
     private const int FilesForAStranger = 64;
 
@@ -17,8 +17,8 @@ internal sealed record PeerNetworkOptions(TransportSettings Settings)
     /// limit is lower, because the node needs its descriptors for other work.
     /// </summary>
     public int MaxPendingConnections { get; init; } = OpenFiles.Limit is { } files
-        ? Math.Clamp(files / FilesForAStranger, FewestStrangers, MostStrangers)
-        : MostStrangers;
+        ? Math.Clamp(files / FilesForAStranger, FewestStrangers, MaxStrangers)
+        : MaxStrangers;
 
     /// <summary>How many incoming connections that have completed the greeting may be open at a time.</summary>
     public int MaxConnections { get; init; } = 1024;

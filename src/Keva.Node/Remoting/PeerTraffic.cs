@@ -7,7 +7,7 @@ public sealed class PeerTraffic
 {
     // The maximum number of peers that get counters. No cluster has this many nodes. Peer names come from other nodes and may be wrong, so
     // there must be a limit.
-    private const int MostPeers = 256;
+    private const int MaxPeers = 256;
 
     private readonly ConcurrentDictionary<string, PeerCounters> peers = new(StringComparer.Ordinal);
     private readonly PeerCounters others = new();
@@ -18,7 +18,7 @@ public sealed class PeerTraffic
     /// <summary>The counters of the peer of this name.</summary>
     public PeerCounters Of(string name) =>
         peers.TryGetValue(name, out var counters) ? counters
-        : peers.Count < MostPeers ? peers.GetOrAdd(name, static _ => new PeerCounters())
+        : peers.Count < MaxPeers ? peers.GetOrAdd(name, static _ => new PeerCounters())
         : others;
 }
 

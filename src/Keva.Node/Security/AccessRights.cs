@@ -10,7 +10,7 @@ namespace Keva.Node.Access;
 internal sealed class AccessRights
 {
     /// <summary>The maximum number of rights of one token. Each right has at most <see cref="MostBytes"/> bytes.</summary>
-    public const int Most = 64;
+    public const int MaxCount = 64;
 
     public const int MostBytes = 1024;
 

@@ -10,7 +10,7 @@ namespace Keva.Node.Security.Tls;
 /// </summary>
 internal sealed class NodeCertificate
 {
-    private const int MostAuthorities = 100;
+    private const int MaxAuthorities = 100;
 
     private NodeCertificate(X509Certificate2 certificate, X509Certificate2Collection between, X509Certificate2Collection authorities)
     {
@@ -93,7 +93,7 @@ internal sealed class NodeCertificate
     private static X509Certificate2Collection LoadAuthorities(PemFile ca)
     {
         var all = ca.LoadCertificates();
-        return all.Count <= MostAuthorities ? all : throw ca.Problem(
+        return all.Count <= MaxAuthorities ? all : throw ca.Problem(
             $"it has {all.Count} authorities, like the list of an operating system. With a certificate from any of them, "
             + "a stranger could act as a node. Name a file that has only the authority of this cluster");
     }

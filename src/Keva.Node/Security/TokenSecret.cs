@@ -17,7 +17,7 @@ internal static class TokenSecret
     private const string Bearer = "Bearer ";
     private const string Basic = "Basic ";
     private const int Size = 32;
-    private const int MostCharacters = 512;
+    private const int MaxCharacters = 512;
 
     public static string Create() => Beginning + Base64Url.EncodeToString(RandomNumberGenerator.GetBytes(Size));
 
@@ -34,7 +34,7 @@ internal static class TokenSecret
     public static bool TryRead(string header, [NotNullWhen(true)] out string? secret)
     {
         secret = null;
-        if (header.Length > MostCharacters)
+        if (header.Length > MaxCharacters)
         {
             return false;
         }
@@ -45,7 +45,7 @@ internal static class TokenSecret
         }
         else if (header.StartsWith(Basic, StringComparison.OrdinalIgnoreCase))
         {
-            Span<byte> bytes = stackalloc byte[MostCharacters];
+            Span<byte> bytes = stackalloc byte[MaxCharacters];
             var pair = Convert.TryFromBase64String(header[Basic.Length..].Trim(), bytes, out var length)
                 ? Encoding.UTF8.GetString(bytes[..length])
                 : "";

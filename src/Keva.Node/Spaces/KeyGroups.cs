@@ -12,7 +12,7 @@ namespace Keva.Node.Spaces;
 /// </summary>
 internal readonly struct KeyGroups(SpaceTable table)
 {
-    private const int MostShown = 100;
+    private const int MaxShown = 100;
 
     /// <summary>The space that has the key; null if group 0 has it.</summary>
     public Space? Find(ReadOnlyMemory<byte> key) => table.Find(key.Span);
@@ -79,7 +79,7 @@ internal readonly struct KeyGroups(SpaceTable table)
     }
 
     /// <summary>Returns the beginning of a key as text, so that an error message can quote it.</summary>
-    public static string Show(ReadOnlyMemory<byte> key) => WholeCharacters.First(Encoding.UTF8.GetString(key.Span), MostShown).ToString();
+    public static string Show(ReadOnlyMemory<byte> key) => WholeCharacters.First(Encoding.UTF8.GetString(key.Span), MaxShown).ToString();
 
     /// <summary>The keys that decide which group gets the transaction. Sessions and the queues of locks are always in group 0.</summary>
     private static IEnumerable<ReadOnlyMemory<byte>> KeysOf(Transaction transaction) =>

@@ -25,15 +25,15 @@ internal sealed class RemoteSnapshot : ICheckpointSnapshot
 
     private readonly IActorRef members;
     private readonly string space;
-    private readonly TimeSpan patience;
+    private readonly TimeSpan timeout;
     private readonly NodeId member;
     private readonly long number;
     private readonly ITimer signs;
 
     private RemoteSnapshot(
-        IActorRef members, string space, TimeSpan patience, TimeProvider clock, SpaceSnapshotState opened, StoreMetadata content)
+        IActorRef members, string space, TimeSpan timeout, TimeProvider clock, SpaceSnapshotState opened, StoreMetadata content)
     {
-        (this.members, this.space, this.patience, member, number) = (members, space, patience, opened.Member, opened.Number);
+        (this.members, this.space, this.timeout, member, number) = (members, space, timeout, opened.Member, opened.Number);
         Metadata = CheckpointRecords.Describe(content, ClusterConfiguration.Empty);
         RecordCount = content.RecordCount;
         signs = clock.CreateTimer(_ => GiveSign(), state: null, BetweenSigns, Timeout.InfiniteTimeSpan);
@@ -46,26 +46,26 @@ internal sealed class RemoteSnapshot : ICheckpointSnapshot
 
     /// <param name="members">The actor that asks the members of the space (<see cref="Forwarding.ForwarderActor"/>).</param>
     /// <param name="space">The name of the space.</param>
-    /// <param name="patience">The longest time to wait for the actor's answer.</param>
+    /// <param name="timeout">The longest time to wait for the actor's answer.</param>
     /// <param name="clock">Schedules the keep-alive messages to the member.</param>
     /// <param name="cancellation">Cancels the wait while the member brings its checkpoint up to date.</param>
     public static async Task<BackupOpening> OpenAsync(
-        IActorRef members, string space, TimeSpan patience, TimeProvider clock, CancellationToken cancellation)
+        IActorRef members, string space, TimeSpan timeout, TimeProvider clock, CancellationToken cancellation)
     {
-        var state = await AskAsync(members, OpenSpaceSnapshot.Instance, patience);
+        var state = await AskAsync(members, OpenSpaceSnapshot.Instance, timeout);
         while (state is { Error: null, Content: null } && !cancellation.IsCancellationRequested)
         {
-            state = await AskAsync(members, new AskMember(state.Member, new KeepSpaceSnapshot(state.Number)), patience);
+            state = await AskAsync(members, new AskMember(state.Member, new KeepSpaceSnapshot(state.Number)), timeout);
         }
 
         if (state.Content is { } content)
         {
-            return new BackupOpening(new RemoteSnapshot(members, space, patience, clock, state, content), null);
+            return new BackupOpening(new RemoteSnapshot(members, space, timeout, clock, state, content), null);
         }
 
         if (state.Error is null)
         {
-            _ = AskAsync(members, new AskMember(state.Member, new CloseSpaceSnapshot(state.Number)), patience);
+            _ = AskAsync(members, new AskMember(state.Member, new CloseSpaceSnapshot(state.Number)), timeout);
             throw new OperationCanceledException(cancellation);
         }
 
@@ -80,8 +80,8 @@ internal sealed class RemoteSnapshot : ICheckpointSnapshot
         Tell(new CloseSpaceSnapshot(number));
     }
 
-    private static Task<SpaceSnapshotState> AskAsync(IActorRef members, object request, TimeSpan patience) =>
-        members.AskLightly(request, patience, inTurn: false, static _ => SpaceSnapshotState.Failed(NoAnswer));
+    private static Task<SpaceSnapshotState> AskAsync(IActorRef members, object request, TimeSpan timeout) =>
+        members.AskLightly(request, timeout, inTurn: false, static _ => SpaceSnapshotState.Failed(NoAnswer));
 
     private void GiveSign()
     {
@@ -92,7 +92,7 @@ internal sealed class RemoteSnapshot : ICheckpointSnapshot
     private async Task ReadAsync(long chunkNumber, Action<ChunkReading> completed)
     {
         var request = new AskMember(member, new ReadSpaceSnapshot(number, chunkNumber));
-        var read = await members.AskLightly(request, patience, inTurn: false, static _ => new SpaceSnapshotChunk(NoAnswer, null));
+        var read = await members.AskLightly(request, timeout, inTurn: false, static _ => new SpaceSnapshotChunk(NoAnswer, null));
         var problem = read.Error is { } error
             ? new StorageProblem(StorageProblemKind.Closed, $"the rest of the space '{space}' cannot be read: {error.Message}")
             : null;
@@ -100,5 +100,5 @@ internal sealed class RemoteSnapshot : ICheckpointSnapshot
     }
 
     // The answer does not matter: if the member has lost the snapshot, the next read fails.
-    private void Tell(object request) => _ = AskAsync(members, new AskMember(member, request), patience);
+    private void Tell(object request) => _ = AskAsync(members, new AskMember(member, request), timeout);
 }

@@ -17,16 +17,16 @@ internal sealed class SpaceOperations(IKeyValueStore cluster, IKeyValueStore sto
 {
     public const int MostPrefixBytes = BackupSpace.MaxPrefixBytes;
 
-    public const int Most = BackupSpace.MaxCount;
+    public const int MaxSpaces = BackupSpace.MaxCount;
 
     public static readonly KevaFailure NoSuchSpace = new(KevaError.NotFound, "There is no such space. GET /v1/spaces lists them.");
 
     private static readonly KevaFailure TooFewMembers = new(
         KevaError.NotReady,
-        $"A space needs {SpaceMembers.Most} running members; in a smaller cluster, all members must run. "
+        $"A space needs {SpaceMembers.MaxReplicas} running members; in a smaller cluster, all members must run. "
         + "Nothing was done: see keva cluster status.");
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
 
     // The first read may time out while the members start their replicas, so this leaves time for more reads.
     private static readonly TimeSpan FirstElection = TimeSpan.FromSeconds(15);
@@ -193,8 +193,8 @@ internal sealed class SpaceOperations(IKeyValueStore cluster, IKeyValueStore sto
             ? new KevaFailure(
                 KevaError.BadRequest,
                 "The keys under 'akka-lease/' are deleted when their session ends. Keys in a space cannot belong to a session.")
-        : directory.Table.All.Length >= Most
-            ? new KevaFailure(KevaError.BadRequest, $"The cluster has {Most} spaces already, and can have no more.")
+        : directory.Table.All.Length >= MaxSpaces
+            ? new KevaFailure(KevaError.BadRequest, $"The cluster has {MaxSpaces} spaces already, and can have no more.")
         : null;
 
     /// <summary>
@@ -220,12 +220,12 @@ internal sealed class SpaceOperations(IKeyValueStore cluster, IKeyValueStore sto
     }
 
     /// <summary>Calls <paramref name="look"/> repeatedly until it returns no failure. On timeout, returns the last failure.</summary>
-    private async Task<KevaFailure?> WaitAsync(Func<Task<KevaFailure?>> look, TimeSpan? patience = null)
+    private async Task<KevaFailure?> WaitAsync(Func<Task<KevaFailure?>> look, TimeSpan? timeout = null)
     {
         var began = clock.GetTimestamp();
         while (await look() is { } failure)
         {
-            if (clock.GetElapsedTime(began) > (patience ?? Patience))
+            if (clock.GetElapsedTime(began) > (timeout ?? Timeout))
             {
                 return failure;
             }

@@ -37,12 +37,12 @@ internal sealed class SpacePlacement(TimeSpan replaceAfter)
     {
         var candidates = ByLoad(Candidates(view, spaces).Where(member => SpaceRoom.Fits(view, spaces, null, member.Id)), spaces);
         var chosen = new List<NodeId>();
-        while (chosen.Count < SpaceMembers.Most && BestBeside(view, chosen, candidates) is { IsNone: false } next)
+        while (chosen.Count < SpaceMembers.MaxReplicas && BestBeside(view, chosen, candidates) is { IsNone: false } next)
         {
             chosen.Add(next);
         }
 
-        return chosen.Count == 0 || chosen.Count < Math.Min(SpaceMembers.Most, view.Members.Count) ? null : Configure(view, chosen);
+        return chosen.Count == 0 || chosen.Count < Math.Min(SpaceMembers.MaxReplicas, view.Members.Count) ? null : Configure(view, chosen);
     }
 
     /// <summary>
@@ -171,7 +171,7 @@ internal sealed class SpacePlacement(TimeSpan replaceAfter)
 
         var removed = voters.FirstOrDefault(id => !view.IsMember(id));
         var lost = removed.IsNone ? voters.FirstOrDefault(id => IsLeaving(spaces, id) || IsSilentFor(replaceAfter, id, now)) : removed;
-        var needsMember = !lost.IsNone || voters.Length < SpaceMembers.Most;
+        var needsMember = !lost.IsNone || voters.Length < SpaceMembers.MaxReplicas;
         var substitute = BestBeside(
             view, voters.Remove(lost), candidates.Where(id => needsMember && id != lost && SpaceRoom.Fits(view, spaces, space, id)));
         if (!lost.IsNone && !substitute.IsNone)
@@ -186,7 +186,7 @@ internal sealed class SpacePlacement(TimeSpan replaceAfter)
             return Configure(view, voters.Where(id => id != removed), SpaceMembers.Wanted(space));
         }
 
-        return space.IsSettled && voters.Length < SpaceMembers.Most && !substitute.IsNone
+        return space.IsSettled && voters.Length < SpaceMembers.MaxReplicas && !substitute.IsNone
             ? Move(view, space, NodeId.None, substitute)
             : null;
     }

@@ -17,7 +17,7 @@ internal sealed class SpaceReadiness(SpaceDirectory directory, TimeProvider cloc
     /// How long a space without a leader can keep this node from becoming ready. A space that has lost its majority must not keep its nodes
     /// from serving all other keys.
     /// </summary>
-    private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(30);
 
     // When the wait for the replicas began. Zero until the rest of the node is ready.
     private long begin;
@@ -34,7 +34,7 @@ internal sealed class SpaceReadiness(SpaceDirectory directory, TimeProvider cloc
         }
 
         Interlocked.CompareExchange(ref begin, clock.GetTimestamp(), 0);
-        var isPatient = clock.GetElapsedTime(Volatile.Read(ref begin)) <= LongestWait;
+        var isPatient = clock.GetElapsedTime(Volatile.Read(ref begin)) <= MaxWait;
         var behind = directory.Table.All.FirstOrDefault(space => MustWaitFor(space, view, isPatient));
         isOver = behind is null;
         return behind is null
@@ -68,7 +68,8 @@ internal sealed class SpaceReadiness(SpaceDirectory directory, TimeProvider cloc
             return SpaceMembers.Wanted(space).IsVoter(view.Self) && !HasCaughtUp(space, isPatient);
         }
 
-        var isShort = known.Voters.Count(view.IsMember) < Math.Min(SpaceMembers.Most, view.Members.Count(one => view.IsMember(one.Id)));
+        var isShort = known.Voters.Count(view.IsMember)
+            < Math.Min(SpaceMembers.MaxReplicas, view.Members.Count(one => view.IsMember(one.Id)));
         return (isShort || ReplacesMemberOf(known, view))
             && (isPatient || (!space.IsSettled && view.JudgeSpaces().Any(one => one.Group == space.Group && one.HasMajority == true)));
     }

@@ -31,7 +31,7 @@ internal sealed class SpaceReplicaActor : ReceiveActor
     /// A node without a replica fetches the changes for its clients' watches in pages of at most this many bytes. With this limit, clients
     /// that read slowly cost that node little memory.
     /// </summary>
-    private const int MostBytesOfPage = 64 * 1024;
+    private const int MaxBytesOfPage = 64 * 1024;
 
     private readonly SpaceReplicaSetup setup;
     private readonly IActorRef responder;
@@ -209,7 +209,7 @@ internal sealed class SpaceReplicaActor : ReceiveActor
     }
 
     private IActorRef StartWatches() =>
-        Context.ActorOf(ActorProps.Of(() => new WatchPagesActor(host.Gateway, MostBytesOfPage, setup.Now)), "watches");
+        Context.ActorOf(ActorProps.Of(() => new WatchPagesActor(host.Gateway, MaxBytesOfPage, setup.Now)), "watches");
 
     private void OnPrepareToStop(PrepareToStop message)
     {

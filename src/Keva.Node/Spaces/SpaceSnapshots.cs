@@ -9,9 +9,9 @@ namespace Keva.Node.Spaces;
 /// Opens snapshots of the spaces for a backup: from this node's replica if the node has one, and otherwise from a member of the space.
 /// </summary>
 /// <param name="directory">The spaces, and the routes to them.</param>
-/// <param name="patience">The timeout for a request to a space.</param>
+/// <param name="timeout">The timeout for a request to a space.</param>
 /// <param name="clock">Schedules the keep-alive messages to a member that holds a snapshot open.</param>
-internal sealed class SpaceSnapshots(SpaceDirectory directory, TimeSpan patience, TimeProvider clock)
+internal sealed class SpaceSnapshots(SpaceDirectory directory, TimeSpan timeout, TimeProvider clock)
 {
     /// <summary>All spaces, in the order of their prefixes.</summary>
     public IEnumerable<BackupGroup> GroupsOf(ClusterView view)
@@ -27,13 +27,13 @@ internal sealed class SpaceSnapshots(SpaceDirectory directory, TimeSpan patience
     private async Task<BackupOpening> OpenAsync(Space space, CancellationToken cancellation)
     {
         var name = Encoding.UTF8.GetString(space.Prefix.Span);
-        var route = await directory.WaitForRouteAsync(space, patience, clock);
+        var route = await directory.WaitForRouteAsync(space, timeout, clock);
         var opening = route switch
         {
             null => new BackupOpening(null, new KevaFailure(KevaError.NotReady, "The space has just been created or deleted; try again.")),
             { Replica: { } replica, Gateway: var gateway, Views: var views } => await new GroupReplica(
-                new KeyValueService(gateway, views, patience), space.Prefix, replica.Store, replica.Checkpoints).OpenAsync(cancellation),
-            { Gateway: var members } => await RemoteSnapshot.OpenAsync(members, name, patience, clock, cancellation),
+                new KeyValueService(gateway, views, timeout), space.Prefix, replica.Store, replica.Checkpoints).OpenAsync(cancellation),
+            { Gateway: var members } => await RemoteSnapshot.OpenAsync(members, name, timeout, clock, cancellation),
         };
         return opening.Failure is { } failure
             ? new BackupOpening(null, failure with

@@ -16,18 +16,18 @@ internal sealed class SpaceSnapshotsActor : ReceiveActor, IWithTimers
     /// <summary>
     /// The maximum number of open snapshots. Each one occupies a thread, and keeps the checkpoint's write-ahead log from shrinking.
     /// </summary>
-    public const int MostOpen = 4;
+    public const int MaxOpen = 4;
 
     /// <summary>
     /// A snapshot closes if the reading node is silent for this long. This is several times the interval between keep-alive messages.
     /// </summary>
-    public static readonly TimeSpan LongestSilence = TimeSpan.FromMinutes(1);
+    public static readonly TimeSpan MaxSilence = TimeSpan.FromMinutes(1);
 
     // The asking node waits only a few seconds for an answer, and bringing the checkpoint up to date may take longer. So this actor checks
     // its snapshots at this interval, and tells waiting nodes that their snapshot is still being prepared.
     private static readonly TimeSpan BetweenLooks = TimeSpan.FromMilliseconds(250);
 
-    private static readonly KevaFailure TooMany = new(KevaError.NotReady, $"the member has {MostOpen} snapshots open for other backups");
+    private static readonly KevaFailure TooMany = new(KevaError.NotReady, $"the member has {MaxOpen} snapshots open for other backups");
 
     private static readonly KevaFailure NotOpen = new(
         KevaError.NotFound, "the member no longer has the snapshot; it was restarted, or lost the replica");
@@ -71,7 +71,7 @@ internal sealed class SpaceSnapshotsActor : ReceiveActor, IWithTimers
 
     private void OnOpen()
     {
-        if (snapshots.Count == MostOpen)
+        if (snapshots.Count == MaxOpen)
         {
             Sender.Tell(SpaceSnapshotState.Failed(TooMany));
             return;
@@ -196,7 +196,7 @@ internal sealed class SpaceSnapshotsActor : ReceiveActor, IWithTimers
     {
         foreach (var (number, snapshot) in snapshots.ToArray())
         {
-            if (now() - snapshot.LastSign > LongestSilence)
+            if (now() - snapshot.LastSign > MaxSilence)
             {
                 Close(number, snapshot);
             }

@@ -21,7 +21,7 @@ internal sealed class SpacesEndpoint(
     private const string Path = "/v1/spaces";
 
     /// <summary>How long a request for the list of spaces waits for the members of a space.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
 
     private static readonly SpaceStatus NobodyAnswers =
         SpaceStatus.Unknown(new KevaFailure(KevaError.NotReady, "No member of the space answers."));
@@ -158,7 +158,7 @@ internal sealed class SpacesEndpoint(
             case { Others: var remote }:
                 try
                 {
-                    return await remote.Ask<SpaceStatus>(AskSpaceStatus.Instance, Patience);
+                    return await remote.Ask<SpaceStatus>(AskSpaceStatus.Instance, Timeout);
                 }
                 catch (AskTimeoutException)
                 {

@@ -13,7 +13,7 @@ internal sealed class CoordinateTracker(Random random)
     private const int AdjustmentWindow = 20;
     private const int LatencyWindow = 3;
 
-    private static readonly TimeSpan LongestRoundTrip = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan MaxRoundTrip = TimeSpan.FromSeconds(10);
 
     private readonly Dictionary<string, Coordinate> others = new(StringComparer.Ordinal);
     private readonly Dictionary<string, Queue<double>> latencies = new(StringComparer.Ordinal);
@@ -28,7 +28,7 @@ internal sealed class CoordinateTracker(Random random)
     /// </summary>
     public void Observe(string node, Coordinate other, TimeSpan roundTrip)
     {
-        if (roundTrip < TimeSpan.Zero || roundTrip > LongestRoundTrip)
+        if (roundTrip < TimeSpan.Zero || roundTrip > MaxRoundTrip)
         {
             return;
         }
@@ -59,7 +59,7 @@ internal sealed class CoordinateTracker(Random random)
     }
 
     private static TimeSpan? Estimate(Coordinate from, Coordinate to) =>
-        from.DistanceTo(to) is var seconds && seconds < LongestRoundTrip.TotalSeconds ? TimeSpan.FromSeconds(seconds) : null;
+        from.DistanceTo(to) is var seconds && seconds < MaxRoundTrip.TotalSeconds ? TimeSpan.FromSeconds(seconds) : null;
 
     /// <summary>
     /// Returns the median of the last three round-trip times to the node, so that a single slow answer does not move this node's

@@ -21,7 +21,7 @@ internal sealed class UserEvents(SerfContext context)
     /// The maximum number of events with the same Lamport time. Events get the same time only if their senders have not yet received each
     /// other's events. No real cluster sends this many events concurrently.
     /// </summary>
-    private const int MostPerTime = 256;
+    private const int MaxPerTime = 256;
 
     private readonly EventsAtTime?[] recent = new EventsAtTime?[Slots];
     private ulong earliest;
@@ -62,7 +62,7 @@ internal sealed class UserEvents(SerfContext context)
 
         var payload = message.Payload ?? [];
         var known = (List<NamedPayload>)slot.Events;
-        if (known.Count >= MostPerTime || known.Exists(other => IsSame(other, message.Name, payload)))
+        if (known.Count >= MaxPerTime || known.Exists(other => IsSame(other, message.Name, payload)))
         {
             return false;
         }

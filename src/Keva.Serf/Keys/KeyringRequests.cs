@@ -6,7 +6,7 @@ namespace Keva.Serf.Keys;
 internal sealed class KeyringRequests(SerfContext context)
 {
     /// <summary>The maximum number of keys that an answer lists. This keeps the answer below its size limit.</summary>
-    private const int MostListed = 16;
+    private const int MaxListed = 16;
 
     /// <summary>Returns the answer to a query that changed the keyring. Called after the attempt to save the new keyring.</summary>
     /// <param name="problem">Why the keyring could not be saved; null if it was saved.</param>
@@ -36,9 +36,9 @@ internal sealed class KeyringRequests(SerfContext context)
 
         if (string.Equals(name, KeyQueries.List, StringComparison.Ordinal))
         {
-            var keys = ring.Keys.Take(MostListed).Select(Convert.ToBase64String).ToList();
-            var message = ring.Keys.Count > MostListed
-                ? $"Truncated key list response, showing {MostListed} of {ring.Keys.Count} keys"
+            var keys = ring.Keys.Take(MaxListed).Select(Convert.ToBase64String).ToList();
+            var message = ring.Keys.Count > MaxListed
+                ? $"Truncated key list response, showing {MaxListed} of {ring.Keys.Count} keys"
                 : "";
             return new KeyResponseMessage(Result: true, message, keys, Convert.ToBase64String(ring.Primary));
         }

@@ -10,7 +10,7 @@ internal sealed class RecentIntents
     /// The maximum number of remembered intents. No real cluster has this many unknown nodes at the same time. The limit keeps a flood of
     /// messages from exhausting the memory.
     /// </summary>
-    private const int Most = 4_096;
+    private const int MaxCount = 4_096;
 
     private readonly Dictionary<string, Intent> byNode = new(StringComparer.Ordinal);
 
@@ -18,7 +18,7 @@ internal sealed class RecentIntents
     public bool Add(string node, bool leaves, ulong lamportTime, TimeSpan now)
     {
         var isKnown = byNode.TryGetValue(node, out var known);
-        if (isKnown ? lamportTime <= known.LamportTime : byNode.Count >= Most)
+        if (isKnown ? lamportTime <= known.LamportTime : byNode.Count >= MaxCount)
         {
             return false;
         }

@@ -8,11 +8,11 @@ namespace Keva.Serf.Queries;
 internal sealed class OwnQueries(SerfContext context, MemberTable members, LamportClock clock)
 {
     /// <summary>The largest size of a query's message.</summary>
-    private const int MostBytes = 1_024;
+    private const int MaxBytes = 1_024;
 
     private const double NanosecondsPerMillisecond = 1_000_000;
 
-    private static readonly TimeSpan LongestTimeout = TimeSpan.FromHours(1);
+    private static readonly TimeSpan MaxTimeout = TimeSpan.FromHours(1);
 
     private readonly Dictionary<QueryId, OpenQuery> open = [];
 
@@ -23,7 +23,7 @@ internal sealed class OwnQueries(SerfContext context, MemberTable members, Lampo
     public QueryId Start(string name, byte[] payload, QueryParameters parameters, IQueryObserver observer)
     {
         var timeout = parameters.Timeout ?? DefaultTimeout();
-        if (timeout <= TimeSpan.Zero || timeout > LongestTimeout)
+        if (timeout <= TimeSpan.Zero || timeout > MaxTimeout)
         {
             throw new ArgumentException("the timeout of a query must be longer than zero and at most an hour", nameof(parameters));
         }
@@ -42,9 +42,9 @@ internal sealed class OwnQueries(SerfContext context, MemberTable members, Lampo
             name,
             payload.Length == 0 ? null : payload);
         var encoded = SerfEncoder.Encode(query);
-        if (encoded.Length > MostBytes)
+        if (encoded.Length > MaxBytes)
         {
-            throw new ArgumentException($"a query may take {MostBytes} bytes, but this one takes {encoded.Length}", nameof(payload));
+            throw new ArgumentException($"a query may take {MaxBytes} bytes, but this one takes {encoded.Length}", nameof(payload));
         }
 
         var id = new QueryId(query.LamportTime, query.Id);

@@ -9,16 +9,16 @@ namespace Keva.Serf.Queries;
 internal sealed class ReceivedQueries(SerfContext context, MemberTable members, LamportClock clock, InternalQueries internalQueries)
 {
     /// <summary>The largest size of an answer's message.</summary>
-    private const int MostAnswerBytes = 1_024;
+    private const int MaxAnswerBytes = 1_024;
 
     /// <summary>A query is ignored if its Lamport time lags behind this node's query clock by more than this number.</summary>
     private const int Slots = 512;
 
-    private const int MostPerTime = 256;
+    private const int MaxPerTime = 256;
 
     private const long NanosecondsPerTick = 100;
 
-    private static readonly long LongestTimeoutTicks = TimeSpan.FromHours(1).Ticks;
+    private static readonly long MaxTimeoutTicks = TimeSpan.FromHours(1).Ticks;
 
     private readonly (ulong LamportTime, List<uint> Ids)[] recent = new (ulong, List<uint>)[Slots];
 
@@ -48,7 +48,7 @@ internal sealed class ReceivedQueries(SerfContext context, MemberTable members, 
             return mayPassOn;
         }
 
-        var ticks = Math.Clamp(query.TimeoutNanoseconds / NanosecondsPerTick, 0, LongestTimeoutTicks);
+        var ticks = Math.Clamp(query.TimeoutNanoseconds / NanosecondsPerTick, 0, MaxTimeoutTicks);
         var received = new ReceivedQuery(
             new QueryId(query.LamportTime, query.Id), query.Name, query.Payload ?? [], query.SourceNode, replyTo, query.RelayFactor,
             context.Timers.Now + TimeSpan.FromTicks(ticks));
@@ -81,9 +81,9 @@ internal sealed class ReceivedQueries(SerfContext context, MemberTable members, 
         }
 
         var response = new QueryResponseMessage(query.Id.LamportTime, query.Id.Id, context.Options.Name, Flags: 0, payload);
-        if (SerfEncoder.Encode(response).Length > MostAnswerBytes)
+        if (SerfEncoder.Encode(response).Length > MaxAnswerBytes)
         {
-            throw new ArgumentException($"an answer may take at most {MostAnswerBytes} bytes", nameof(payload));
+            throw new ArgumentException($"an answer may take at most {MaxAnswerBytes} bytes", nameof(payload));
         }
 
         Send(query, response);
@@ -108,7 +108,7 @@ internal sealed class ReceivedQueries(SerfContext context, MemberTable members, 
             slot = (query.LamportTime, []);
         }
 
-        if (slot.Ids.Count >= MostPerTime || slot.Ids.Contains(query.Id))
+        if (slot.Ids.Count >= MaxPerTime || slot.Ids.Contains(query.Id))
         {
             return false;
         }

@@ -10,7 +10,7 @@ internal sealed class IndirectPings(SerfOptions options, TimerQueue timers, Node
     /// The maximum number of indirect pings in progress. No real cluster needs this many at the same time. The limit keeps a flood of
     /// messages from exhausting the memory.
     /// </summary>
-    private const int MostAtATime = 1_024;
+    private const int MaxAtATime = 1_024;
 
     private readonly SerfOptions options = options;
     private readonly TimerQueue timers = timers;
@@ -19,7 +19,7 @@ internal sealed class IndirectPings(SerfOptions options, TimerQueue timers, Node
 
     public void OnRequest(IPEndPoint from, IndirectPing request)
     {
-        if (!AddressBytes.IsUsable(request.Target) || waiters.Count >= MostAtATime)
+        if (!AddressBytes.IsUsable(request.Target) || waiters.Count >= MaxAtATime)
         {
             return;
         }

@@ -15,7 +15,7 @@ internal sealed class NodeStates
     /// two confirmations give no better protection. Also, Keva's default multiplier is larger than Serf's only to offset Keva's shorter
     /// probe interval, which shortens the suspicion timeout. The larger multiplier is not meant to require more confirmations.
     /// </summary>
-    private const int MostConfirmations = 2;
+    private const int MaxConfirmations = 2;
 
     private readonly SerfOptions options;
     private readonly TimerQueue timers;
@@ -333,7 +333,7 @@ internal sealed class NodeStates
     {
         var timing = options.Timing;
         var least = Suspicion.LeastTimeout(timing, nodes.Count);
-        var expected = Math.Min(timing.SuspicionMultiplier - 2, MostConfirmations);
+        var expected = Math.Min(timing.SuspicionMultiplier - 2, MaxConfirmations);
         if (nodes.Count - 2 < expected)
         {
             // There are not enough other nodes to confirm the suspicion.

@@ -10,10 +10,10 @@ namespace Keva.Serf.Swim;
 internal sealed class StreamTable(SerfOptions options, TimerQueue timers, KeyringHolder keys, NonceSource nonces, Outbox outbox)
 {
     /// <summary>The maximum number of incoming streams that may be open at the same time. Serf agents have the same limit.</summary>
-    private const int MostAccepted = 128;
+    private const int MaxAccepted = 128;
 
     /// <summary>The limit for the total size of the partly received messages on all streams.</summary>
-    private const long MostBufferedBytes = 4L * WireLimits.StreamBytes;
+    private const long MaxBufferedBytes = 4L * WireLimits.StreamBytes;
 
     private readonly Dictionary<long, Exchange> exchanges = [];
     private long lastStream;
@@ -31,7 +31,7 @@ internal sealed class StreamTable(SerfOptions options, TimerQueue timers, Keyrin
     public long Accept()
     {
         var stream = ++lastStream;
-        if (accepted >= MostAccepted)
+        if (accepted >= MaxAccepted)
         {
             outbox.Add(new CloseStream(stream));
             return stream;
@@ -69,7 +69,7 @@ internal sealed class StreamTable(SerfOptions options, TimerQueue timers, Keyrin
             {
                 OnMessage(stream, exchange, message);
             }
-            else if (bufferedBytes > MostBufferedBytes)
+            else if (bufferedBytes > MaxBufferedBytes)
             {
                 Refused++;
                 End(stream, exchange, null, "there are too many bytes of unfinished messages");

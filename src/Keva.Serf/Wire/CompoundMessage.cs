@@ -12,7 +12,7 @@ internal static class CompoundMessage
     /// The maximum number of parts in one message. The list of lengths takes two bytes per part, and memberlist 0.2.2 computes the size of
     /// that list in an 8-bit integer. With more parts, that integer overflows and memberlist misreads the message.
     /// </summary>
-    public const int MostParts = 127;
+    public const int MaxParts = 127;
 
     /// <summary>One byte for the message type and one for the number of parts.</summary>
     public const int HeaderLength = 2;

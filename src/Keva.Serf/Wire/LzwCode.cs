@@ -12,9 +12,9 @@ internal static class LzwCode
 
     public const int LeastWidth = 9;
 
-    public const int MostWidth = 12;
+    public const int MaxWidth = 12;
 
-    public const int TableSize = 1 << MostWidth;
+    public const int TableSize = 1 << MaxWidth;
 
     /// <summary>The encoder clears the table before it would use this code.</summary>
     public const int LastCode = TableSize - 1;

@@ -4,7 +4,7 @@ namespace Keva.Serf.Wire;
 internal ref struct LzwDecoder
 {
     private readonly ReadOnlySpan<byte> input;
-    private readonly int mostBytes;
+    private readonly int maxBytes;
 
     // Each entry of the LZW code table points to a range of the earlier output: the string of one code and the byte that followed it.
     private readonly int[] entryStart = new int[LzwCode.TableSize];
@@ -15,17 +15,17 @@ internal ref struct LzwDecoder
     private uint pendingBits;
     private int pendingCount;
 
-    private LzwDecoder(ReadOnlySpan<byte> input, int mostBytes)
+    private LzwDecoder(ReadOnlySpan<byte> input, int maxBytes)
     {
         this.input = input;
-        this.mostBytes = mostBytes;
-        output = new byte[Math.Min(mostBytes, 4 * input.Length)];
+        this.maxBytes = maxBytes;
+        output = new byte[Math.Min(maxBytes, 4 * input.Length)];
     }
 
     /// <exception cref="MalformedMessageException">A code is unknown, the end code is missing, or the result is too long.</exception>
-    public static byte[] Decode(ReadOnlySpan<byte> compressed, int mostBytes)
+    public static byte[] Decode(ReadOnlySpan<byte> compressed, int maxBytes)
     {
-        var decoder = new LzwDecoder(compressed, mostBytes);
+        var decoder = new LzwDecoder(compressed, maxBytes);
         decoder.Decode();
         return decoder.output[..decoder.written];
     }
@@ -62,7 +62,7 @@ internal ref struct LzwDecoder
                 continue;
             }
 
-            if (width < LzwCode.MostWidth)
+            if (width < LzwCode.MaxWidth)
             {
                 width++;
             }
@@ -101,14 +101,14 @@ internal ref struct LzwDecoder
 
     private void Reserve(int count)
     {
-        if (count > mostBytes - written)
+        if (count > maxBytes - written)
         {
-            throw new MalformedMessageException($"the compressed message contains more than {mostBytes} bytes");
+            throw new MalformedMessageException($"the compressed message contains more than {maxBytes} bytes");
         }
 
         if (written + count > output.Length)
         {
-            Array.Resize(ref output, (int)Math.Min(mostBytes, Math.Max(2L * output.Length, written + count)));
+            Array.Resize(ref output, (int)Math.Min(maxBytes, Math.Max(2L * output.Length, written + count)));
         }
     }
 

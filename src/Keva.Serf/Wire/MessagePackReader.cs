@@ -13,7 +13,7 @@ internal ref struct MessagePackReader(ReadOnlySpan<byte> bytes)
     private const byte NilByte = 0xc0;
 
     /// <summary>Every field name in the protocol is shorter than this.</summary>
-    private const int LongestKey = 32;
+    private const int MaxKey = 32;
 
     private static readonly UTF8Encoding StrictUtf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 
@@ -53,7 +53,7 @@ internal ref struct MessagePackReader(ReadOnlySpan<byte> bytes)
     public string ReadKey()
     {
         var raw = ReadRaw(Next(), "a field name");
-        return raw.Length > LongestKey ? "" : Decode(raw);
+        return raw.Length > MaxKey ? "" : Decode(raw);
     }
 
     public string ReadText()

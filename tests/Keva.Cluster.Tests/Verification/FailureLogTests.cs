@@ -52,12 +52,12 @@ public sealed class FailureLogTests
     [Fact]
     public void A_long_run_keeps_only_so_many_failures_and_counts_all()
     {
-        for (var i = 0; i < FailureLog.MostKept + 5; i++)
+        for (var i = 0; i < FailureLog.MaxKept + 5; i++)
         {
             log.Add(Failure(1000 * i));
         }
 
-        Assert.Equal((FailureLog.MostKept, FailureLog.MostKept + 5), (log.Failures.Count, log.Count));
+        Assert.Equal((FailureLog.MaxKept, FailureLog.MaxKept + 5), (log.Failures.Count, log.Count));
     }
 
     private static NodeOutage Failure(long began) => new("host1", wasLeader: true, "it was killed", began);

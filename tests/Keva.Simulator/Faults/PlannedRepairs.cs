@@ -27,7 +27,7 @@ internal sealed class PlannedRepairs(SimulatedCluster cluster, Dice dice, Action
     public void Run()
     {
         var voters = cluster.Rules.Raft.Configurations.Committed!.Voters;
-        var survivesLoss = Math.Min(voters.Length, cluster.Plan.Settings.Membership.Voters) >= SpaceMembers.Most;
+        var survivesLoss = Math.Min(voters.Length, cluster.Plan.Settings.Membership.Voters) >= SpaceMembers.MaxReplicas;
         if (cluster.Rules.Spaces.Table.IsEmpty || cluster.Counts.SkippedChecks > 0 || !survivesLoss)
         {
             return;
@@ -63,7 +63,7 @@ internal sealed class PlannedRepairs(SimulatedCluster cluster, Dice dice, Action
     private bool AreSpacesWhole() => cluster.Machines.All(machine => machine.Process is { IsReady: true })
         && cluster.Spaces.All(space => space.IsInOrder) && VotersOfSpaces.All(IsWhole);
 
-    private bool IsWhole(NodeId[] voters) => voters.Count(cluster.Electorate.HasData) >= SpaceMembers.Most;
+    private bool IsWhole(NodeId[] voters) => voters.Count(cluster.Electorate.HasData) >= SpaceMembers.MaxReplicas;
 
     // The rule "no removal takes a space's majority" judges the outcome. The healing restarts a node that ends, so pause the nodes instead.
     private void TryToRemove(SimulatedMachine[] pair)

@@ -32,7 +32,7 @@ internal sealed class PlannedRestarts(SimulatedCluster cluster, Dice dice)
     /// new leader, and the client's write itself. If a message on a new connection is lost, it is sent again after a heartbeat interval.
     /// The rest of the time is for messages, and for actors that check something periodically.
     /// </summary>
-    private TimeSpan LongestWait { get; } = TimeSpan.FromMilliseconds(500)
+    private TimeSpan MaxWait { get; } = TimeSpan.FromMilliseconds(500)
         + (LostMessages * cluster.Plan.Settings.Raft.HeartbeatInterval)
         + ((Syncs + QueuedSyncs(cluster)) * cluster.Machines.Max(machine => machine.Journal.MaximumLatency));
 
@@ -74,7 +74,7 @@ internal sealed class PlannedRestarts(SimulatedCluster cluster, Dice dice)
         Await($"{process} ends", () => process.IsEnded);
 
         // A node stops only after it has answered its writes. While the node receives a snapshot, a write may wait until it times out.
-        var limit = (2 * LongestWait) + (process.SnapshotPieces == pieces ? TimeSpan.Zero : cluster.Plan.Settings.Http.RequestTimeout);
+        var limit = (2 * MaxWait) + (process.SnapshotPieces == pieces ? TimeSpan.Zero : cluster.Plan.Settings.Http.RequestTimeout);
         Require(mayWait || cluster.World.Now - began <= limit, Unnoticed, $"{process} took {cluster.World.Now - began} to stop");
         Await("every node is ready", () => cluster.Machines.All(other => other.Process is { Views.Current.IsReady: true }));
 
@@ -107,7 +107,7 @@ internal sealed class PlannedRestarts(SimulatedCluster cluster, Dice dice)
             Unnoticed,
             $"the outcome of a write through {machine.Name} is unknown after {waited}");
         Require(
-            lagsFarBehind || waited <= LongestWait, Unnoticed, $"a write took {waited}, the last attempt through {machine.Name}: {answer}");
+            lagsFarBehind || waited <= MaxWait, Unnoticed, $"a write took {waited}, the last attempt through {machine.Name}: {answer}");
         if (answer == Answer.Refused)
         {
             cluster.After(

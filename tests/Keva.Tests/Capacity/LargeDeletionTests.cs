@@ -33,7 +33,7 @@ public sealed class LargeDeletionTests
     public void The_history_forgets_a_large_deletion_and_says_so_only_to_watchers_of_the_deleted_keys()
     {
         Fill("big/", 100);
-        var (history, before) = (new KeyHistory(mostBytes: 1 << 20), store.State.Revision);
+        var (history, before) = (new KeyHistory(maxBytes: 1 << 20), store.State.Revision);
         history.Begin(before, []);
 
         history.Add(store.Do(TransactionStep.DeletePrefix(Bytes("big/"))), store.State.Revision);

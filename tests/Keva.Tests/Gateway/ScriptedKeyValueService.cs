@@ -16,7 +16,7 @@ internal sealed class ScriptedKeyValueService : IKeyValueStore
 {
     private readonly Lock gate = new();
     private readonly StateMachine state = new();
-    private readonly KeyHistory history = new(mostBytes: 10_000);
+    private readonly KeyHistory history = new(maxBytes: 10_000);
     private readonly KeyWatchers watchers = new();
 
     public ClusterView View { get; set; } = Views.Leading("host1");

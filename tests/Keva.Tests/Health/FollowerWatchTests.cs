@@ -47,7 +47,7 @@ public sealed class FollowerWatchTests
         After(TimeSpan.FromSeconds(10));
         follower = follower with { IsActive = false };
 
-        Assert.Equal(MemberStanding.Serves, After(FollowerWatch.LongestSilence - Step - Step));
+        Assert.Equal(MemberStanding.Serves, After(FollowerWatch.MaxSilence - Step - Step));
         Assert.Equal(MemberStanding.Silent, After(Step + Step));
     }
 
@@ -88,7 +88,7 @@ public sealed class FollowerWatchTests
         After(TimeSpan.FromSeconds(10));
         logEnd++;
 
-        Assert.Equal(MemberStanding.Serves, After(FollowerWatch.LongestLag - Step));
+        Assert.Equal(MemberStanding.Serves, After(FollowerWatch.MaxLag - Step));
         Assert.Equal(MemberStanding.DiskStalls, After(TimeSpan.FromSeconds(1)));
     }
 

@@ -121,7 +121,7 @@ public sealed class RemoteSnapshotTests : IDisposable
         Assert.False(opened.Closed.Task.IsCompleted);
 
         members[new NodeId(2)] = ActorRefs.Nobody;
-        time.Advance(SpaceSnapshotsActor.LongestSilence + TimeSpan.FromSeconds(1));
+        time.Advance(SpaceSnapshotsActor.MaxSilence + TimeSpan.FromSeconds(1));
         await opened.Closed.Task.WaitAsync(Deadline);
     }
 
@@ -130,7 +130,7 @@ public sealed class RemoteSnapshotTests : IDisposable
     {
         var member = Member(_ => Task.FromResult(new BackupOpening(new ListedSnapshot(["s/1", "s/2"], chunk: 1, revision: 7), null)));
         var number = 0L;
-        for (var i = 0; i < SpaceSnapshotsActor.MostOpen; i++)
+        for (var i = 0; i < SpaceSnapshotsActor.MaxOpen; i++)
         {
             number = (await member.Ask<SpaceSnapshotState>(OpenSpaceSnapshot.Instance, Deadline)).Number;
         }

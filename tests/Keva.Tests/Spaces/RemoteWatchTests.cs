@@ -20,7 +20,7 @@ public sealed class RemoteWatchTests
 
     private readonly DeterministicDispatcher world = new(seed: 1);
     private readonly ActorSystem system;
-    private readonly Channel<KeyChanges> client = Channel.CreateBounded<KeyChanges>(RemoteWatchesActor.MostUnread);
+    private readonly Channel<KeyChanges> client = Channel.CreateBounded<KeyChanges>(RemoteWatchesActor.MaxUnread);
     private readonly List<KeysWatched> answers = [];
     private readonly List<KeysChanged> log = [];
     private readonly Member[] members;
@@ -93,7 +93,7 @@ public sealed class RemoteWatchTests
         }
 
         world.AdvanceBy(TimeSpan.FromMinutes(1));
-        Assert.InRange(asked, RemoteWatchesActor.MostUnread, RemoteWatchesActor.MostUnread + 3);
+        Assert.InRange(asked, RemoteWatchesActor.MaxUnread, RemoteWatchesActor.MaxUnread + 3);
         Assert.Equal(0, members[0].Statistics.Watchers);
 
         var heard = new List<(string, long)>();

@@ -148,14 +148,14 @@ public sealed class MetricAggregatorTests : IDisposable
     public void Tags_without_end_are_counted_together_past_a_limit()
     {
         var counter = meter.CreateCounter<long>("things_total");
-        for (var i = 0; i < 3 * SeriesTable.MostSeries; i++)
+        for (var i = 0; i < 3 * SeriesTable.MaxSeries; i++)
         {
             counter.Add(1, Tag("name", $"name {i}"));
         }
 
         var metric = Scrape()["things_total"];
-        Assert.Equal(SeriesTable.MostSeries + 1, metric.Samples.Count);
-        Assert.Equal(2 * SeriesTable.MostSeries, metric.Value(("overflow", "true")));
+        Assert.Equal(SeriesTable.MaxSeries + 1, metric.Samples.Count);
+        Assert.Equal(2 * SeriesTable.MaxSeries, metric.Value(("overflow", "true")));
     }
 
     [Fact]

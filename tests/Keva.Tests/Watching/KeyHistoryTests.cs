@@ -7,7 +7,7 @@ namespace Keva.Tests.Watching;
 /// <summary>When a watcher can resume where it stopped, and when it must list its keys again.</summary>
 public sealed class KeyHistoryTests
 {
-    private readonly KeyHistory history = new(mostBytes: 10_000);
+    private readonly KeyHistory history = new(maxBytes: 10_000);
     private readonly List<(string Key, long Revision)> written = [];
 
     [Fact]

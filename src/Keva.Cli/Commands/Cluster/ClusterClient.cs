@@ -9,7 +9,7 @@ namespace Keva.Cli.Commands.Cluster;
 internal sealed class ClusterClient(NodeConnection node)
 {
     /// <summary>How long a removal waits for the member's replicas of spaces to move.</summary>
-    private static readonly TimeSpan LongestMove = TimeSpan.FromMinutes(30);
+    private static readonly TimeSpan MaxMove = TimeSpan.FromMinutes(30);
 
     public Task PostAsync(string change, object body, CancellationToken cancellation) =>
         node.SendAsync(HttpMethod.Post, $"/v1/cluster/{change}", cancellation, body);
@@ -27,7 +27,7 @@ internal sealed class ClusterClient(NodeConnection node)
                 await PostAsync(change, body, cancellation);
                 return;
             }
-            catch (KevaException busy) when (busy.Code == "change_under_way" && Stopwatch.GetElapsedTime(began) < LongestMove)
+            catch (KevaException busy) when (busy.Code == "change_under_way" && Stopwatch.GetElapsedTime(began) < MaxMove)
             {
                 progress.Show(() => $"waiting: {busy.Message.Split(". ")[0]}");
             }

@@ -61,7 +61,7 @@ internal static class ClusterMemberCommands
           keva cluster transfer host2
         """;
 
-    private static readonly TimeSpan TransferPatience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan TransferTimeout = TimeSpan.FromSeconds(10);
 
     public static IEnumerable<Command> Create()
     {
@@ -168,7 +168,7 @@ internal static class ClusterMemberCommands
             if (after is null)
             {
                 var leader = (await client.GetAsync(cancellation)).Leader ?? "nobody";
-                Terminal.Error($"the transfer did not succeed within {TransferPatience.TotalSeconds} s; {leader} leads");
+                Terminal.Error($"the transfer did not succeed within {TransferTimeout.TotalSeconds} s; {leader} leads");
                 return ExitCode.Failure;
             }
 
@@ -207,7 +207,7 @@ internal static class ClusterMemberCommands
         ClusterClient client, string? before, string? wanted, CancellationToken cancellation)
     {
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        patience.CancelAfter(TransferPatience);
+        patience.CancelAfter(TransferTimeout);
         using var pause = new PeriodicTimer(TimeSpan.FromMilliseconds(50));
         try
         {

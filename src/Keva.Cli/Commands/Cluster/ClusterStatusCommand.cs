@@ -22,7 +22,7 @@ internal static class ClusterStatusCommand
 
     // The timeout is short, because a healthy node answers at once. If a node hangs, the command should fail quickly, so that the user can
     // try another node.
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
     public static Command Create()
     {
@@ -47,7 +47,7 @@ internal static class ClusterStatusCommand
 
             Terminal.Error($"members have different data: {report.State.Sentence}");
             return ExitCode.Failure;
-        }, Patience));
+        }, Timeout));
         return command;
     }
 

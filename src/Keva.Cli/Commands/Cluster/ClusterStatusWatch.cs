@@ -10,7 +10,7 @@ namespace Keva.Cli.Commands.Cluster;
 internal sealed class ClusterStatusWatch(NodeAddress first, CommandOutput output)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(3);
 
     private readonly List<NodeAddress> known = [first];
 
@@ -48,7 +48,7 @@ internal sealed class ClusterStatusWatch(NodeAddress first, CommandOutput output
         var problem = "";
         foreach (var address in known.ToArray())
         {
-            using var connection = new NodeConnection(address, Patience);
+            using var connection = new NodeConnection(address, Timeout);
             try
             {
                 var report = await ClusterStatusReport.TakeAsync(connection, cancellation);

@@ -13,7 +13,7 @@ namespace Keva.Cli.Commands.Cluster;
 /// <param name="since">Begin with the events after this moment, by this program's clock; null to show only new events.</param>
 internal sealed class ClusterTail(NodeConnection first, ClusterTailPrinter printer, long? since)
 {
-    private static readonly TimeSpan ConnectPatience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 
     private readonly List<NodeAddress> known = [first.Node];
@@ -72,7 +72,7 @@ internal sealed class ClusterTail(NodeConnection first, ClusterTailPrinter print
     /// <exception cref="KevaException">The node does not answer at all.</exception>
     private async Task FollowAsync(NodeAddress address, CancellationToken cancellation)
     {
-        using var connection = new NodeConnection(address, ConnectPatience);
+        using var connection = new NodeConnection(address, ConnectTimeout);
         var picture = await new ClusterClient(connection).GetAsync(cancellation);
         var itsClock = await NodeClock.AskAsync(connection, cancellation);
         var from = picture.Node != followed && lastSeen is > 0 and var moment ? itsClock.TimeOf(moment, clock) : lastSeen;

@@ -13,7 +13,7 @@ internal sealed record MemberAnswer(string Name, ClusterModel? Picture, string? 
 internal static class MemberSurvey
 {
     /// <summary>A member that hangs must not delay the report about the others for long.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(3);
 
     public static async Task<IReadOnlyList<MemberAnswer>> AskAllAsync(
         NodeConnection asked, ClusterModel seen, CancellationToken cancellation) =>
@@ -37,7 +37,7 @@ internal static class MemberSurvey
                 return Silent($"'{member.HttpAddress}' is no address");
             }
 
-            using var connection = new NodeConnection(address, Patience);
+            using var connection = new NodeConnection(address, Timeout);
             var client = new ClusterClient(connection);
             var picture = await client.GetAsync(cancellation);
             return picture.ClusterId is { } id && seen.ClusterId is { } own && id != own

@@ -52,11 +52,11 @@ internal static class BackupCommand
                     {
                         // Learn the other members first, because this node may be unable to send a backup.
                         await connection.CheckAsync(cancellation);
-                        var nodes = connection.ForCluster(KevaOperations.BackupPatience, asksOnce: true);
+                        var nodes = connection.ForCluster(KevaOperations.BackupTimeout, asksOnce: true);
                         var route = parsed.GetValue(skip) ? "/v1/backup?skip-unavailable=true" : "/v1/backup";
                         return await RunAsync(path, output, (target, stop) => CopyAsync(nodes, route, target, stop), cancellation);
                     },
-                    KevaOperations.BackupPatience);
+                    KevaOperations.BackupTimeout);
         });
         backup.Subcommands.Add(BackupCheckCommand.Create());
         return backup;

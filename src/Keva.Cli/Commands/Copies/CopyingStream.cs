@@ -6,12 +6,12 @@ namespace Keva.Cli.Commands.Copies;
 /// </summary>
 internal sealed class CopyingStream(Stream source, Stream target) : ReadOnlyStream
 {
-    private static readonly TimeSpan LongestSilence = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan MaxSilence = TimeSpan.FromMinutes(1);
 
     public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
     {
         using var silence = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        silence.CancelAfter(LongestSilence);
+        silence.CancelAfter(MaxSilence);
         int count;
         try
         {
@@ -19,7 +19,7 @@ internal sealed class CopyingStream(Stream source, Stream target) : ReadOnlyStre
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            throw new HttpIOException(HttpRequestError.ResponseEnded, $"it sent nothing for {LongestSilence.TotalSeconds} s");
+            throw new HttpIOException(HttpRequestError.ResponseEnded, $"it sent nothing for {MaxSilence.TotalSeconds} s");
         }
 
         target.Write(buffer.Span[..count]);

@@ -157,7 +157,7 @@ internal ref struct EntryParser
 
     private static ImportedEntry Checked(ImportedEntry entry) =>
         entry.Key.Length == 0 ? entry with { Problem = "a key is not empty" }
-        : entry.TimeToLive is { } time && TimeText.Read("ttl", time, TimeText.LongestTimeToLive, out _) is { } failure
+        : entry.TimeToLive is { } time && TimeText.Read("ttl", time, TimeText.MaxTimeToLive, out _) is { } failure
             ? entry with { Problem = failure.Message }
         : entry;
 

@@ -17,7 +17,7 @@ internal static class ExportCommand
           keva export > keys.jsonl
         """;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(2);
 
     public static Command Create()
     {
@@ -36,7 +36,7 @@ internal static class ExportCommand
 
     private static async Task<int> RunAsync(NodeConnection connection, string prefix, CancellationToken cancellation)
     {
-        await using var cluster = new KevaClient(connection.ForCluster(Patience));
+        await using var cluster = new KevaClient(connection.ForCluster(Timeout));
         using var progress = new ProgressLine(isAlone: Console.IsOutputRedirected);
         var (exported, ofSessions, ended) = (0L, 0L, 0L);
         var range = new KevaRange { Prefix = prefix, WithValues = true };

@@ -9,13 +9,13 @@ namespace Keva.Cli.Commands.Copies;
 internal sealed class ImportBatch(long first)
 {
     /// <summary>The maximum number of commands in a transaction.</summary>
-    private const int MostKeys = 128;
+    private const int MaxKeys = 128;
 
     /// <summary>
     /// The size limit of a batch. It is well below the longest request that a node accepts by default. A batch with a single key may exceed
     /// this limit.
     /// </summary>
-    private const int MostBytes = 256 << 10;
+    private const int MaxBytes = 256 << 10;
 
     private readonly List<ImportedEntry> entries = [];
     private long bytes;
@@ -24,13 +24,13 @@ internal sealed class ImportBatch(long first)
 
     public IReadOnlyList<ImportedEntry> Entries => entries;
 
-    public bool IsFull => entries.Count == MostKeys || bytes >= MostBytes;
+    public bool IsFull => entries.Count == MaxKeys || bytes >= MaxBytes;
 
     /// <summary>Returns false if the batch would be too long with this key.</summary>
     public bool TryAdd(ImportedEntry entry)
     {
         var size = entry.Key.Length + entry.Value.Length;
-        if (IsFull || (entries.Count > 0 && bytes + size > MostBytes))
+        if (IsFull || (entries.Count > 0 && bytes + size > MaxBytes))
         {
             return false;
         }

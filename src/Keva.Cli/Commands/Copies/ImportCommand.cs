@@ -21,7 +21,7 @@ internal static class ImportCommand
         """;
 
     /// <summary>How long an import waits for nodes that do not answer.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(2);
 
     public static Command Create(CommandInput input)
     {
@@ -63,7 +63,7 @@ internal static class ImportCommand
     {
         using var stop = new StopSignals(cancellation);
         var report = new ImportReport(plan.IsDryRun);
-        using var run = new ImportRun(connection.ForCluster(Patience), !plan.IsDryRun && plan.IsCreation)
+        using var run = new ImportRun(connection.ForCluster(Timeout), !plan.IsDryRun && plan.IsCreation)
         {
             Refused = report.Refuse,
             IsTrial = plan.IsDryRun,

@@ -6,8 +6,8 @@ namespace Keva.Cli.Commands.Copies;
 /// <summary>Counts what an import does with the keys, and warns about properties that Keva does not support.</summary>
 internal sealed class ImportReport(bool isDryRun)
 {
-    private const int MostNamed = 10;
-    private const int MostShown = 100;
+    private const int MaxNamed = 10;
+    private const int MaxShown = 100;
 
     private readonly Lock gate = new();
     private long found;
@@ -31,18 +31,18 @@ internal sealed class ImportReport(bool isDryRun)
     {
         lock (gate)
         {
-            if (++refused <= MostNamed)
+            if (++refused <= MaxNamed)
             {
                 Terminal.Error(
-                    $"left out '{Terminal.OneLine(WholeCharacters.First(entry.Key, MostShown).ToString())}"
-                    + $"{(entry.Key.Length > MostShown ? "…" : "")}': {problem}");
+                    $"left out '{Terminal.OneLine(WholeCharacters.First(entry.Key, MaxShown).ToString())}"
+                    + $"{(entry.Key.Length > MaxShown ? "…" : "")}': {problem}");
             }
         }
     }
 
     public void Show(CommandOutput output, ImportRun run, bool hasMore)
     {
-        Say(refused - MostNamed, "more left out");
+        Say(refused - MaxNamed, "more left out");
         Say(withFlags, "with flags, which Keva does not have; their values are imported");
         Say(withLease, "with a lease or a session, which is not imported; in Keva these keys do not expire");
         Say(withNamespace, "in a namespace or partition, which Keva does not have; keys of the same name become one");

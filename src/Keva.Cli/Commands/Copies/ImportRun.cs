@@ -19,7 +19,7 @@ internal sealed class ImportRun(Requester cluster, bool isCreation) : IDisposabl
 
     // The maximum number of keys that the import remembers in order to detect duplicates. At this limit, the import waits for all running
     // requests and then forgets the keys.
-    private const int MostRemembered = 100_000;
+    private const int MaxRemembered = 100_000;
 
     private readonly SemaphoreSlim anyFree = new(Lanes);
     private readonly List<Task> underWay = [];
@@ -50,7 +50,7 @@ internal sealed class ImportRun(Requester cluster, bool isCreation) : IDisposabl
     /// <exception cref="KevaException">The cluster accepts no more keys.</exception>
     public async Task AddAsync(ImportedEntry entry, CancellationToken cancellation)
     {
-        if (remembered.Count >= MostRemembered || !remembered.Add(entry.Key))
+        if (remembered.Count >= MaxRemembered || !remembered.Add(entry.Key))
         {
             await FlushAsync(cancellation);
             remembered.Add(entry.Key);

@@ -11,7 +11,7 @@ internal sealed class JsonPieces(Stream utf8)
 {
     // The size limit of one piece. The limit is large enough for the longest value that a node can be configured to accept, even if every
     // byte is escaped.
-    private const int LongestPiece = 200 << 20;
+    private const int MaxPiece = 200 << 20;
 
     // This text replaces the JSON reader's own error message, which names methods of .NET and does not help a user.
     private const string NoText =
@@ -113,7 +113,7 @@ internal sealed class JsonPieces(Stream utf8)
         var left = end - begin;
         if (left == buffer.Length)
         {
-            if (buffer.Length >= LongestPiece)
+            if (buffer.Length >= MaxPiece)
             {
                 throw new ImportException("a key with its value is longer than any node takes", Place);
             }

@@ -14,14 +14,14 @@ namespace Keva.Cli.Commands.Copies;
 internal sealed class SpaceImport(NodeConnection connection, string name, string prefix)
 {
     /// <summary>How long a restore waits for nodes that do not answer.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(2);
 
     private readonly ImportReport report = new(isDryRun: false);
     private bool hasBegun;
 
     public async Task<int> RunAsync(Stream file, CancellationToken cancellation)
     {
-        using var run = new ImportRun(connection.ForCluster(Patience), isCreation: true) { Refused = report.Refuse };
+        using var run = new ImportRun(connection.ForCluster(Timeout), isCreation: true) { Refused = report.Refuse };
         try
         {
             file.Position = 0;

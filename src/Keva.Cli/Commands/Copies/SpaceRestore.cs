@@ -18,7 +18,7 @@ namespace Keva.Cli.Commands.Copies;
 /// <param name="force">Whether to give up a surviving replica that may be newer than the backup.</param>
 internal sealed class SpaceRestore(NodeConnection connection, string path, string prefix, bool force)
 {
-    private static readonly TimeSpan LongestUpload = TimeSpan.FromHours(12);
+    private static readonly TimeSpan MaxUpload = TimeSpan.FromHours(12);
 
     private bool hasBegun;
 
@@ -119,7 +119,7 @@ internal sealed class SpaceRestore(NodeConnection connection, string path, strin
     private async Task UploadAsync(Stream file, CancellationToken cancellation)
     {
         file.Position = 0;
-        var request = new NodeRequest("restore", HttpMethod.Put, Route) { Upload = () => new StreamContent(file), Wait = LongestUpload };
+        var request = new NodeRequest("restore", HttpMethod.Put, Route) { Upload = () => new StreamContent(file), Wait = MaxUpload };
         await Progress.ShowAsync("sending the backup", () => connection.Requester.AskAsync(request, cancellation).AsTask());
     }
 

@@ -10,7 +10,7 @@ namespace Keva.Cli.Commands.Gossip;
 internal sealed class GossipClient(NodeConnection node)
 {
     /// <summary>No line in a Keva node's streamed response is longer than this.</summary>
-    private const int MostLineCharacters = 1 << 20;
+    private const int MaxLineCharacters = 1 << 20;
 
     public Task<MemberList> GetMembersAsync(IEnumerable<(string Name, string Value)> filters, CancellationToken cancellation)
     {
@@ -78,7 +78,7 @@ internal sealed class GossipClient(NodeConnection node)
     }
 
     private static T Parse<T>(string line) =>
-        line.Length <= MostLineCharacters
+        line.Length <= MaxLineCharacters
             ? KevaJson.Read(Encoding.UTF8.GetBytes(line), CliJson.TypeOf<T>())
             : throw KevaJson.NotReadable(null);
 }

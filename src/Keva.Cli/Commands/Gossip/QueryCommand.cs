@@ -15,7 +15,7 @@ internal static class QueryCommand
           keva query -node host1 -tag role=web -timeout 2s uptime now
         """;
 
-    private static readonly TimeSpan LongestTimeout = TimeSpan.FromHours(1);
+    private static readonly TimeSpan MaxTimeout = TimeSpan.FromHours(1);
 
     public static Command Create()
     {
@@ -34,7 +34,7 @@ internal static class QueryCommand
             }
             else if (result.Tokens is [var given]
                 && GoDuration.Parse(given.Value) is { } parsed
-                && (parsed.TotalMilliseconds < 1 || parsed > LongestTimeout))
+                && (parsed.TotalMilliseconds < 1 || parsed > MaxTimeout))
             {
                 result.AddError("-timeout must be from 1ms to 1h");
             }
@@ -67,7 +67,7 @@ internal static class QueryCommand
                     parsed.GetValue(noAck)),
                 output,
                 cancellation),
-            LongestTimeout + TimeSpan.FromMinutes(1)));
+            MaxTimeout + TimeSpan.FromMinutes(1)));
         return command;
     }
 

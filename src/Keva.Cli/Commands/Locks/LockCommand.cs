@@ -20,7 +20,7 @@ internal static class LockCommand
           keva lock deploy --wait 10s -- sh -c 'echo "my fence is $KEVA_FENCE"'
         """;
 
-    private static readonly TimeSpan FirstAnswerPatience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan FirstAnswerTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(15);
 
     public static Command Create()
@@ -52,7 +52,7 @@ internal static class LockCommand
             return node.RunAsync(
                 parsed,
                 (connection, _) => RunAsync(connection, parsed.GetValue(name)!, patience, parsed.GetValue(command)!, cancellation),
-                FirstAnswerPatience);
+                FirstAnswerTimeout);
         });
         return locking;
     }

@@ -13,7 +13,7 @@ namespace Keva.Cli.Commands.Locks;
 internal sealed class LockGuard : IDisposable
 {
     /// <summary>The maximum number of seconds between the guard's SIGTERM and its SIGKILL.</summary>
-    private const int LongestGrace = 5;
+    private const int MaxGrace = 5;
 
     // The script reads lines from the pipe, and acts only on the last one. A line contains the seconds between SIGTERM and SIGKILL, and
     // then the ids of the processes to end. If the last line is empty, the script ends no process.
@@ -48,7 +48,7 @@ internal sealed class LockGuard : IDisposable
     /// <param name="time">How long these processes may still run.</param>
     public void Watch(IEnumerable<int> processes, TimeSpan time)
     {
-        var grace = Math.Clamp((int)time.TotalSeconds, 0, LongestGrace);
+        var grace = Math.Clamp((int)time.TotalSeconds, 0, MaxGrace);
         Tell(string.Create(CultureInfo.InvariantCulture, $"{grace} {string.Join(' ', processes)}"));
     }
 

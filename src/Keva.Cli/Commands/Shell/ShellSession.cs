@@ -12,7 +12,7 @@ namespace Keva.Cli.Commands.Shell;
 internal sealed class ShellSession(RootCommand root)
 {
     private static readonly string[] OwnWords = ["help", "exit"];
-    private static readonly TimeSpan NamesPatience = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan NamesTimeout = TimeSpan.FromSeconds(1);
 
     public async Task<int> RunScriptAsync(IAsyncEnumerable<string> lines, CancellationToken cancellation)
     {
@@ -106,7 +106,7 @@ internal sealed class ShellSession(RootCommand root)
     /// </summary>
     private static async Task RefreshNamesAsync(NodeAddress node, bool isFirst, CancellationToken cancellation)
     {
-        using var connection = new NodeConnection(node, NamesPatience);
+        using var connection = new NodeConnection(node, NamesTimeout);
         try
         {
             var cluster = await new ClusterClient(connection).GetAsync(cancellation);

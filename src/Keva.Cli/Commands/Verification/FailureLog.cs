@@ -7,7 +7,7 @@ internal sealed class FailureLog(long ticksPerSecond)
     /// <summary>
     /// The maximum number of failures that are stored. In a run of several days, any further failures are only counted.
     /// </summary>
-    public const int MostKept = 1000;
+    public const int MaxKept = 1000;
 
     // A pause is a period in which no write was acknowledged. Pauses shorter than this are normal, so they are never attributed to a
     // failure.
@@ -26,7 +26,7 @@ internal sealed class FailureLog(long ticksPerSecond)
     /// <summary>How many failures there were.</summary>
     public int Count { get; private set; }
 
-    /// <summary>The failures in the order in which they were noticed, up to <see cref="MostKept"/>.</summary>
+    /// <summary>The failures in the order in which they were noticed, up to <see cref="MaxKept"/>.</summary>
     public IReadOnlyList<NodeOutage> Failures => failures;
 
     public WritePause Longest { get; private set; }
@@ -45,7 +45,7 @@ internal sealed class FailureLog(long ticksPerSecond)
     {
         Count++;
         failure.LongestPause = recent.Where(pause => CanBelong(pause, failure)).Select(pause => pause.Length).DefaultIfEmpty().Max();
-        if (failures.Count < MostKept)
+        if (failures.Count < MaxKept)
         {
             failures.Add(failure);
         }

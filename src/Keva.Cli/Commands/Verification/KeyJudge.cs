@@ -16,8 +16,8 @@ internal sealed class KeyJudge(NodeRoster nodes, KevaClient keva, VerifyTally ta
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
 
     // At 100 operations per key, the histories of this many queued keys take about 20 MB.
-    private const int MostResting = 1000;
-    private const int MostWaiting = 2 * MostResting;
+    private const int MaxResting = 1000;
+    private const int MaxWaiting = 2 * MaxResting;
     private const int Lanes = 8;
 
     /// <summary>The client number under which the final reads appear in a history.</summary>
@@ -31,7 +31,7 @@ internal sealed class KeyJudge(NodeRoster nodes, KevaClient keva, VerifyTally ta
     public required Action<VerifyFinding> Found { private get; init; }
 
     /// <summary>Whether the clients must pause, because too many keys are waiting for their final reads.</summary>
-    public bool IsFull => resting.Count >= MostWaiting;
+    public bool IsFull => resting.Count >= MaxWaiting;
 
     public void Add(VerifiedKey key)
     {
@@ -71,7 +71,7 @@ internal sealed class KeyJudge(NodeRoster nodes, KevaClient keva, VerifyTally ta
         }
     }
 
-    private bool HasRested(long since) => resting.Count > MostResting || clock.GetElapsedTime(since) >= Rest;
+    private bool HasRested(long since) => resting.Count > MaxResting || clock.GetElapsedTime(since) >= Rest;
 
     private List<VerifiedKey> Take(Func<long, bool> hasRested)
     {

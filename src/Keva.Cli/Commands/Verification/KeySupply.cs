@@ -11,7 +11,7 @@ namespace Keva.Cli.Commands.Verification;
 /// <param name="count">How many keys are in use at the same time.</param>
 internal sealed class KeySupply(VerifiedGroup group, int count)
 {
-    private const int MostOperations = 100;
+    private const int MaxOperations = 100;
 
     private readonly Lock gate = new();
     private readonly VerifiedKey?[] inUse = new VerifiedKey?[count];
@@ -26,7 +26,7 @@ internal sealed class KeySupply(VerifiedGroup group, int count)
         {
             var place = random.Next(inUse.Length);
             var history = inUse[place] ??= new VerifiedKey(string.Create(CultureInfo.InvariantCulture, $"{group.Prefix}{++lastNumber}"));
-            if (++history.Begun == MostOperations)
+            if (++history.Begun == MaxOperations)
             {
                 inUse[place] = null;
             }
@@ -48,7 +48,7 @@ internal sealed class KeySupply(VerifiedGroup group, int count)
                 history.Operations.Add(operation);
             }
 
-            return ++history.Ended == MostOperations;
+            return ++history.Ended == MaxOperations;
         }
     }
 

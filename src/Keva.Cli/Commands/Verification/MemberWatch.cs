@@ -7,12 +7,12 @@ namespace Keva.Cli.Commands.Verification;
 internal sealed class MemberWatch(NodeConnection connection, NodeRoster roster, TimeProvider clock)
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
 
     // By default, a node answers every request within 5 s, possibly with an error. This timeout is a little longer.
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(7);
 
-    private readonly KevaClient anyNode = new(connection.ForCluster(Patience));
+    private readonly KevaClient anyNode = new(connection.ForCluster(Timeout));
 
     // The addresses that the user has given, by node name. They may differ from the addresses that the nodes advertise.
     private readonly Dictionary<string, Uri> given = new(StringComparer.Ordinal);
@@ -92,7 +92,7 @@ internal sealed class MemberWatch(NodeConnection connection, NodeRoster roster, 
     {
         try
         {
-            return (await connection.ForNode(url, Patience).Operations.GetClusterAsync(cancellation)).Node;
+            return (await connection.ForNode(url, Timeout).Operations.GetClusterAsync(cancellation)).Node;
         }
         catch (KevaException exception) when (exception.Code == KevaException.NoAnswer)
         {

@@ -12,9 +12,9 @@ namespace Keva.Cli.Commands.Verification;
 internal sealed class NodeRoster(int clients, TimeProvider clock)
 {
     // A follower refuses requests while the cluster elects a leader. The follower counts as failed only if the refusals continue.
-    private static readonly TimeSpan LongestRefusal = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan MaxRefusal = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(200);
-    private const int MostLeaders = 16;
+    private const int MaxLeaders = 16;
 
     private readonly Lock gate = new();
 
@@ -52,7 +52,7 @@ internal sealed class NodeRoster(int clients, TimeProvider clock)
             if (leaders.Count == 0 || leaders[^1].Name != leader)
             {
                 leaders.Add((leader, clock.GetTimestamp()));
-                leaders.RemoveRange(0, Math.Max(0, leaders.Count - MostLeaders));
+                leaders.RemoveRange(0, Math.Max(0, leaders.Count - MaxLeaders));
             }
         }
     }
@@ -154,7 +154,7 @@ internal sealed class NodeRoster(int clients, TimeProvider clock)
         var isSilent = failure.Code == KevaException.NoAnswer;
         if (!node.HasServed
             || node.Failure is not null
-            || (!isSilent && clock.GetElapsedTime(node.FailingSince.Value, now) < LongestRefusal))
+            || (!isSilent && clock.GetElapsedTime(node.FailingSince.Value, now) < MaxRefusal))
         {
             return null;
         }

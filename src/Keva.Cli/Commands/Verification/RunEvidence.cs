@@ -41,7 +41,7 @@ internal sealed record RunEvidence(IReadOnlyList<GroupCounts> Groups)
     /// <summary>Each Raft group must answer this many reads, and acknowledge this many writes. docs/CLI.md names the number.</summary>
     public const int FewestAnswers = 100;
 
-    private const int MostNames = 5;
+    private const int MaxNames = 5;
 
     public IReadOnlyList<SkippedSpace> Skipped { get; init; } = [];
 
@@ -65,7 +65,7 @@ internal sealed record RunEvidence(IReadOnlyList<GroupCounts> Groups)
     public static string Some(IEnumerable<string> texts)
     {
         string[] all = [.. texts];
-        return string.Join(", ", all.Take(MostNames)) + (all.Length > MostNames ? Say($" and {all.Length - MostNames} more") : "");
+        return string.Join(", ", all.Take(MaxNames)) + (all.Length > MaxNames ? Say($" and {all.Length - MaxNames} more") : "");
     }
 
     private static string Say(FormattableString text) => text.ToString(CultureInfo.InvariantCulture);

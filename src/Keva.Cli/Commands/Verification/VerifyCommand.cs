@@ -12,7 +12,7 @@ namespace Keva.Cli.Commands.Verification;
 /// </summary>
 internal static class VerifyCommand
 {
-    private const int MostClients = 1000;
+    private const int MaxClients = 1000;
     private const int HighestRate = 10_000;
 
     private const string Description = """
@@ -37,7 +37,7 @@ internal static class VerifyCommand
             HelpName = "time",
             Description = "how long the clients run, such as 10m (default: until Ctrl-C)",
         };
-        var clients = Number("--clients", "how many clients there are", VerifyLoad.Default.Clients, MostClients);
+        var clients = Number("--clients", "how many clients there are", VerifyLoad.Default.Clients, MaxClients);
         var rate = Number(
             "--rate", "the maximum requests per second, for all clients together", VerifyLoad.Default.Rate, HighestRate);
         var space = new Option<string[]>("--space")

@@ -27,7 +27,7 @@ internal sealed class VerifyRun
     /// After the clients have ended, failed nodes get this long to recover. The final reads that follow have a separate time limit of the
     /// same length.
     /// </summary>
-    private static readonly TimeSpan LastPatience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan LastTimeout = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(10);
 
@@ -151,11 +151,11 @@ internal sealed class VerifyRun
         var watch = members.RunAsync(end.Token);
 
         using var wait = CancellationTokenSource.CreateLinkedTokenSource(hurry);
-        wait.CancelAfter(LastPatience);
+        wait.CancelAfter(LastTimeout);
         var answers = await Task.WhenAll(expected.Select(node => AnswersAsync(node, first.TrialKey, wait.Token)));
 
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(hurry);
-        patience.CancelAfter(LastPatience);
+        patience.CancelAfter(LastTimeout);
         await judge.FinishAsync([.. expected.Where((_, number) => answers[number])], patience.Token);
 
         await end.CancelAsync();

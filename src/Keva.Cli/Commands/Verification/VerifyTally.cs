@@ -9,7 +9,7 @@ internal sealed record VerifyFinding(BrokenPromise Promise, Violation Violation)
 internal sealed class VerifyTally
 {
     /// <summary>The maximum number of findings that are stored. Further findings would add little, so they are only counted.</summary>
-    private const int MostFindings = 20;
+    private const int MaxFindings = 20;
 
     private readonly Lock gate = new();
     private readonly List<VerifyFinding> findings = [];
@@ -93,7 +93,7 @@ internal sealed class VerifyTally
             Unread += wasRead ? 0 : 1;
             KeysWithLostWrites += result.Broken == BrokenPromise.AcknowledgedWrites ? 1 : 0;
             KeysWithWrongAnswers += result.Broken == BrokenPromise.Linearizability ? 1 : 0;
-            if (result.Broken is not { } broken || findings.Count == MostFindings)
+            if (result.Broken is not { } broken || findings.Count == MaxFindings)
             {
                 return null;
             }

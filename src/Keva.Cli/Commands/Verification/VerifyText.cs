@@ -8,8 +8,8 @@ namespace Keva.Cli.Commands.Verification;
 /// <summary>Formats the report of a run. The output contains the same facts in a pipe and on a terminal.</summary>
 internal sealed class VerifyText(VerifyReport report)
 {
-    private const int MostFindings = 3;
-    private const int MostFailures = 20;
+    private const int MaxFindings = 3;
+    private const int MaxFailures = 20;
 
     private static readonly string[] FailureHeadings = ["failed", "node", "served again", "longest pause", "reason"];
 
@@ -100,20 +100,20 @@ internal sealed class VerifyText(VerifyReport report)
         if (report.Failures.Failures is { Count: > 0 } failures)
         {
             // Show the failures with the longest pauses, ordered by time.
-            var shown = failures.OrderByDescending(failure => failure.LongestPause).Take(MostFailures).OrderBy(failure => failure.Began);
+            var shown = failures.OrderByDescending(failure => failure.LongestPause).Take(MaxFailures).OrderBy(failure => failure.Began);
             yield return (
                 Columns.Align([FailureHeadings, .. shown.Select(RowOf)])
-                + More(report.Failures.Count - MostFailures, "failures with shorter pauses"),
+                + More(report.Failures.Count - MaxFailures, "failures with shorter pauses"),
                 Style.Plain);
         }
 
-        foreach (var finding in report.Findings.Take(MostFindings))
+        foreach (var finding in report.Findings.Take(MaxFindings))
         {
             yield return ($"BROKEN: {finding.Headline}.\n{finding.Sentence}", TerminalTable.Bad);
             yield return (Columns.Align(finding.Rows), Style.Plain);
         }
 
-        if (tally.KeysWithLostWrites + tally.KeysWithWrongAnswers - MostFindings is > 0 and var more)
+        if (tally.KeysWithLostWrites + tally.KeysWithWrongAnswers - MaxFindings is > 0 and var more)
         {
             yield return (Say($"{more} more keys have contradictions; --format json shows more of them."), Style.Plain);
         }

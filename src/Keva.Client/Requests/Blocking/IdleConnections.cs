@@ -8,7 +8,7 @@ internal sealed class IdleConnections(TimeSpan lifetime) : IDisposable
     /// The maximum number of idle connections per node. More connections can be in use at the same time, one for each thread, but the
     /// surplus is closed after use.
     /// </summary>
-    private const int MostForNode = 64;
+    private const int MaxForNode = 64;
 
     private readonly Lock gate = new();
     private readonly List<(string Node, BlockingConnection Connection)> idle = [];
@@ -36,7 +36,7 @@ internal sealed class IdleConnections(TimeSpan lifetime) : IDisposable
     {
         lock (gate)
         {
-            if (!isDisposed && idle.Count(each => each.Node == node) < MostForNode)
+            if (!isDisposed && idle.Count(each => each.Node == node) < MaxForNode)
             {
                 idle.Add((node, connection));
                 cleaning ??= StartCleaning();

@@ -6,8 +6,8 @@ namespace Keva.Client.Requests.Blocking;
 /// <summary>Reads the parts of an HTTP/1.1 response. Each part has a size limit, because a program other than Keva may answer.</summary>
 internal sealed class ResponseReader(Stream stream)
 {
-    private const int MostHeadBytes = 32 * 1024;
-    private const int MostBodyBytes = 256 * 1024 * 1024;
+    private const int MaxHeadBytes = 32 * 1024;
+    private const int MaxBodyBytes = 256 * 1024 * 1024;
 
     private readonly byte[] buffer = new byte[4096];
     private int start;
@@ -108,7 +108,7 @@ internal sealed class ResponseReader(Stream stream)
 
     private static void CheckLength(long length)
     {
-        if (length > MostBodyBytes)
+        if (length > MaxBodyBytes)
         {
             throw new IOException("the answer is too long");
         }
@@ -130,9 +130,9 @@ internal sealed class ResponseReader(Stream stream)
                 return line.ToString().TrimEnd('\r');
             }
 
-            if (headBytes > MostHeadBytes || !Fill())
+            if (headBytes > MaxHeadBytes || !Fill())
             {
-                throw new IOException(headBytes > MostHeadBytes ? "the answer has too long headers" : "the connection has ended");
+                throw new IOException(headBytes > MaxHeadBytes ? "the answer has too long headers" : "the connection has ended");
             }
         }
     }

@@ -8,7 +8,7 @@ namespace Keva.Node.Configuration.Hocon;
 internal static class UnitText
 {
     /// <summary>The maximum length of the number. No duration or size needs more digits, whatever its unit.</summary>
-    private const int LongestNumber = 25;
+    private const int MaxNumber = 25;
 
     public static bool TrySplit(string text, out decimal number, out string unit)
     {
@@ -37,7 +37,7 @@ internal static class UnitText
         }
 
         number = 0;
-        return numeric.Length is > 0 and <= LongestNumber
+        return numeric.Length is > 0 and <= MaxNumber
             && char.IsAsciiDigit(numeric[^1])
             && decimal.TryParse(
                 numeric, NumberStyles.AllowLeadingSign | NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out number);

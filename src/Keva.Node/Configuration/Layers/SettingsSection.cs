@@ -10,7 +10,7 @@ namespace Keva.Node.Configuration;
 /// </summary>
 internal sealed class SettingsSection(SettingsBinder binder, string name)
 {
-    private const int LongestKeyBytes = 32;
+    private const int MaxKeyBytes = 32;
 
     /// <param name="key">The name of the setting in this group.</param>
     /// <param name="min">The lowest valid value, written as in a configuration file.</param>
@@ -205,7 +205,7 @@ internal sealed class SettingsSection(SettingsBinder binder, string name)
     public ReadOnlyMemory<byte> EncryptionKey(string key)
     {
         var value = binder.TakeSecret($"{name}.{key}");
-        var bytes = new byte[LongestKeyBytes];
+        var bytes = new byte[MaxKeyBytes];
         if (value.NotSimple is null && Convert.TryFromBase64String(value.Text, bytes, out var length) && length is 0 or 16 or 24 or 32)
         {
             return bytes.AsMemory(0, length);

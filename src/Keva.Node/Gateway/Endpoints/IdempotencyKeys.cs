@@ -11,16 +11,16 @@ namespace Keva.Node.Gateway.Http;
 /// </summary>
 internal static class IdempotencyKeys
 {
-    private const int MostCharacters = 256;
-    private const int MostAnswered = 128;
+    private const int MaxCharacters = 256;
+    private const int MaxAnswered = 128;
 
     private static readonly KevaFailure Bad = new(
         KevaError.BadRequest,
-        $"An Idempotency-Key is one text of 1 to {MostCharacters} characters, such as a new UUID for each write; nothing was done.");
+        $"An Idempotency-Key is one text of 1 to {MaxCharacters} characters, such as a new UUID for each write; nothing was done.");
 
     /// <summary>Returns an error if the idempotency key is invalid; otherwise null.</summary>
     public static KevaFailure? Check(IHeaderDictionary headers) =>
-        headers[KevaHeaders.IdempotencyKey] is { Count: > 0 } given && (given.Count > 1 || given[0]!.Trim().Length is 0 or > MostCharacters)
+        headers[KevaHeaders.IdempotencyKey] is { Count: > 0 } given && (given.Count > 1 || given[0]!.Trim().Length is 0 or > MaxCharacters)
             ? Bad
             : null;
 
@@ -42,8 +42,8 @@ internal static class IdempotencyKeys
         }
 
         var steps = given.ToString().Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
-            .Where(text => text.Length <= MostCharacters)
-            .Take(MostAnswered)
+            .Where(text => text.Length <= MaxCharacters)
+            .Take(MaxAnswered)
             .Select(text => TransactionStep.Delete(SystemKeys.Answer(Encoding.UTF8.GetBytes(text))));
         _ = exchange.Store.TransactAsync(new Transaction([], [.. steps], []));
     }

@@ -200,7 +200,7 @@ public ref struct JsonCommandParser
             return Refuse($"A {verb} takes no 'ttl'.");
         }
 
-        var failure = TimeText.Read("ttl", this.timeToLive, TimeText.LongestTimeToLive, out var given);
+        var failure = TimeText.Read("ttl", this.timeToLive, TimeText.MaxTimeToLive, out var given);
         timeToLive = given ?? default;
         return failure;
     }

@@ -41,7 +41,7 @@ internal readonly record struct KeyWriteOptions
                 _ when method == "DELETE" =>
                     new KevaFailure(KevaError.BadRequest, $"This request takes no query parameter '{ReadParameters.Shorten(name)}'."),
                 "ttl" when timeToLive is not null => ReadParameters.GivenTwice("ttl"),
-                "ttl" => TimeText.Read("ttl", value, TimeText.LongestTimeToLive, out timeToLive),
+                "ttl" => TimeText.Read("ttl", value, TimeText.MaxTimeToLive, out timeToLive),
                 "session" when session != UInt128.Zero => ReadParameters.GivenTwice("session"),
                 "session" => SessionText.Read(value, out session),
                 _ => new KevaFailure(

@@ -37,7 +37,7 @@ internal sealed class LocksEndpoint
         var keepsPlace = false;
         var failure = request.Failure ?? SessionText.Read(sessionText, out session);
         failure ??= ReadPlace(exchange, out keepsPlace);
-        failure ??= waitText is { } text ? TimeText.Read("wait", text, TimeText.LongestWait, out wait) : null;
+        failure ??= waitText is { } text ? TimeText.Read("wait", text, TimeText.MaxWait, out wait) : null;
         if (failure is not null
             || !KeyDecoder.TryDecode(Route.NameIn(exchange.Target.Path), options.MaxKeyBytes, out var name, out failure))
         {

@@ -15,7 +15,7 @@ namespace Keva.Node.Gateway.Http;
 /// </summary>
 internal sealed class TransactionParser
 {
-    private const int MostParts = 128;
+    private const int MaxParts = 128;
 
     private static readonly JsonDocumentOptions Options = new() { AllowDuplicateProperties = false };
 
@@ -116,9 +116,9 @@ internal sealed class TransactionParser
             throw Refuse("must be a list");
         }
 
-        if (list.Value.GetArrayLength() > MostParts)
+        if (list.Value.GetArrayLength() > MaxParts)
         {
-            throw Refuse($"has more than {MostParts} parts");
+            throw Refuse($"has more than {MaxParts} parts");
         }
 
         var items = ImmutableArray.CreateBuilder<T>(list.Value.GetArrayLength());

@@ -11,7 +11,7 @@ internal sealed class LockRequests(TimeProvider clock)
     /// <summary>
     /// How long this node keeps trying to remove a place from a queue. After that, the place remains until its session ends.
     /// </summary>
-    private static readonly TimeSpan LongestTrying = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan MaxTrying = TimeSpan.FromMinutes(10);
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
 
@@ -88,7 +88,7 @@ internal sealed class LockRequests(TimeProvider clock)
     }
 
     /// <summary>
-    /// Keeps trying to remove the request's place from the queue, for up to <see cref="LongestTrying"/>. Stops early if a newer request of
+    /// Keeps trying to remove the request's place from the queue, for up to <see cref="MaxTrying"/>. Stops early if a newer request of
     /// the session takes over the place.
     /// </summary>
     /// <param name="request">The request that had the place.</param>
@@ -102,7 +102,7 @@ internal sealed class LockRequests(TimeProvider clock)
             leftBehind[who] = leave;
         }
 
-        while (clock.GetElapsedTime(began) < LongestTrying)
+        while (clock.GetElapsedTime(began) < MaxTrying)
         {
             await Task.Delay(Pause, clock, Stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             lock (gate)

@@ -9,7 +9,7 @@ namespace Keva.Node.Gossip.Http;
 /// <summary><c>POST /v1/query</c>: sends a query to all nodes, or to some, and passes on each answer as it arrives.</summary>
 internal sealed class QueryEndpoint(IGossipService gossip)
 {
-    private const int LongestMilliseconds = 60 * 60 * 1_000;
+    private const int MaxMilliseconds = 60 * 60 * 1_000;
 
     public async ValueTask<KevaFailure?> HandleAsync(HttpExchange exchange)
     {
@@ -36,7 +36,7 @@ internal sealed class QueryEndpoint(IGossipService gossip)
     {
         Nodes = request.Texts("nodes") ?? [],
         Tags = request.Map("tags"),
-        Timeout = request.Number("timeout_ms", 1, LongestMilliseconds) is { } milliseconds ? TimeSpan.FromMilliseconds(milliseconds) : null,
+        Timeout = request.Number("timeout_ms", 1, MaxMilliseconds) is { } milliseconds ? TimeSpan.FromMilliseconds(milliseconds) : null,
         RelayFactor = (byte)(request.Number("relay", 0, byte.MaxValue) ?? 0),
         WantsAcknowledgements = !request.Flag("no_ack"),
     };

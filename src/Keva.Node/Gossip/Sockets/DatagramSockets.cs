@@ -8,7 +8,7 @@ namespace Keva.Node.Gossip.Sockets;
 /// <summary>The UDP sockets, one on each address on which the node listens for streams.</summary>
 internal sealed class DatagramSockets : IAsyncDisposable
 {
-    private const int LongestDatagram = 65_536;
+    private const int MaxDatagram = 65_536;
     private static readonly TimeSpan PauseAfterError = TimeSpan.FromMilliseconds(100);
 
     private readonly List<Socket> sockets;
@@ -83,7 +83,7 @@ internal sealed class DatagramSockets : IAsyncDisposable
 
     private async Task ReceiveAsync(Socket socket, Action<IPEndPoint, ReadOnlyMemory<byte>> onDatagram)
     {
-        var buffer = ArrayPool<byte>.Shared.Rent(LongestDatagram);
+        var buffer = ArrayPool<byte>.Shared.Rent(MaxDatagram);
         var anyone = new IPEndPoint(socket.AddressFamily == AddressFamily.InterNetwork ? IPAddress.Any : IPAddress.IPv6Any, 0);
         try
         {
@@ -92,7 +92,7 @@ internal sealed class DatagramSockets : IAsyncDisposable
                 try
                 {
                     var received = await socket.ReceiveFromAsync(
-                        buffer.AsMemory(0, LongestDatagram), SocketFlags.None, anyone, stopping.Token);
+                        buffer.AsMemory(0, MaxDatagram), SocketFlags.None, anyone, stopping.Token);
                     using (Turns.BeginTurn())
                     {
                         onDatagram(Unmapped((IPEndPoint)received.RemoteEndPoint), buffer.AsMemory(0, received.ReceivedBytes).ToArray());

@@ -14,16 +14,16 @@ internal sealed class FollowerWatch
     /// A follower that is silent for this long counts as not answering. An election, or a pause on a busy machine, takes less time than
     /// this.
     /// </summary>
-    public static readonly TimeSpan LongestSilence = TimeSpan.FromSeconds(2);
+    public static readonly TimeSpan MaxSilence = TimeSpan.FromSeconds(2);
 
     /// <summary>A follower counts as lagging behind if it lacks an entry that is older than this.</summary>
-    public static readonly TimeSpan LongestLag = TimeSpan.FromSeconds(3);
+    public static readonly TimeSpan MaxLag = TimeSpan.FromSeconds(3);
 
     private static readonly TimeSpan BetweenMarks = TimeSpan.FromMilliseconds(250);
 
     private readonly SortedDictionary<NodeId, Track> tracks = [];
 
-    // Samples of the leader's last log index, each with its time, oldest first. The first item was recorded about LongestLag ago. If this
+    // Samples of the leader's last log index, each with its time, oldest first. The first item was recorded about MaxLag ago. If this
     // node has not led for that long, the first item is from the moment when it became leader.
     private readonly List<(TimeSpan At, LogIndex End)> marks = [];
     private TimeSpan began;
@@ -48,7 +48,7 @@ internal sealed class FollowerWatch
         }
 
         marks.Add((now, lastIndex));
-        while (marks.Count > 1 && marks[1].At <= now - LongestLag)
+        while (marks.Count > 1 && marks[1].At <= now - MaxLag)
         {
             marks.RemoveAt(0);
         }
@@ -81,11 +81,11 @@ internal sealed class FollowerWatch
             // So look at what the follower has reported about its disk before judging it as not answering.
             (_, JournalCondition.DiskFull) => MemberStanding.DiskFull,
             (_, JournalCondition.DiskStalls) => MemberStanding.DiskStalls,
-            _ when now - track.HeardAt >= LongestSilence => MemberStanding.Silent,
+            _ when now - track.HeardAt >= MaxSilence => MemberStanding.Silent,
             _ when !follower.CanPersist => MemberStanding.DiskFull,
             _ when follower.MatchIndex >= marks[0].End => MemberStanding.Serves,
-            _ when now - began < LongestLag => MemberStanding.Unknown,
-            _ when follower.State == ReplicationState.Snapshot || now - track.GrewAt < LongestLag => MemberStanding.LagsBehind,
+            _ when now - began < MaxLag => MemberStanding.Unknown,
+            _ when follower.State == ReplicationState.Snapshot || now - track.GrewAt < MaxLag => MemberStanding.LagsBehind,
             _ => MemberStanding.DiskStalls,
         };
     }

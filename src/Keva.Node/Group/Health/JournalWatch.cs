@@ -11,7 +11,7 @@ namespace Keva.Node.Health;
 internal sealed class JournalWatch(Func<TimeSpan> busyFor)
 {
     /// <summary>If one disk operation takes this long, the disk counts as stalled. Any usable disk is faster.</summary>
-    public static readonly TimeSpan LongestOperation = TimeSpan.FromSeconds(4);
+    public static readonly TimeSpan MaxOperation = TimeSpan.FromSeconds(4);
 
     private StorageProblemKind? problem;
 
@@ -23,7 +23,7 @@ internal sealed class JournalWatch(Func<TimeSpan> busyFor)
 
     public JournalCondition Look() => problem switch
     {
-        null when busyFor() < LongestOperation => JournalCondition.TakesWrites,
+        null when busyFor() < MaxOperation => JournalCondition.TakesWrites,
         null or StorageProblemKind.Unavailable => JournalCondition.DiskStalls,
         _ => JournalCondition.DiskFull,
     };

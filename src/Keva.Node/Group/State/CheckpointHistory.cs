@@ -9,10 +9,10 @@ namespace Keva.Node.State;
 /// Saves a history of recent key changes as part of the checkpoint. With this history, watches can resume on a node that has restarted or
 /// has received a snapshot. A checkpoint is taken between two entries of the log, so it contains either all changes of a revision or none.
 /// </summary>
-/// <param name="mostBytes">How many bytes of changes are kept in memory.</param>
-internal sealed class CheckpointHistory(long mostBytes)
+/// <param name="maxBytes">How many bytes of changes are kept in memory.</param>
+internal sealed class CheckpointHistory(long maxBytes)
 {
-    private readonly KeyHistory history = new(mostBytes, remembersKeys: false);
+    private readonly KeyHistory history = new(maxBytes, remembersKeys: false);
 
     // The first and the last revision whose changes are in the checkpoint; null for none.
     private (long First, long Last)? kept;

@@ -65,13 +65,13 @@ public sealed class StoreActor : UntypedActor, IWithTimers
     // One scan for keys to evict picks this fraction of the limit.
     private const int ScansPerLimit = 32;
 
-    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan MaxPause = TimeSpan.FromSeconds(5);
 
     private readonly StoreActorSetup setup;
     private readonly IActorRef gateway;
     private readonly IActorRef watching;
     private readonly PriorityQueue<(ReadKeys Read, IActorRef Reader), long> waitingReads = new();
-    private readonly DueEndings endings = new();
+    private readonly DueExpiries expiries = new();
     private readonly TimeOfTerm time;
     private readonly CheckpointHistory history;
     private readonly CheckpointWaits waits = new();
@@ -129,7 +129,7 @@ public sealed class StoreActor : UntypedActor, IWithTimers
             case ApplyEntries message: OnApply(message); break;
             case ReadKeys message: OnRead(message); break;
             case ForgetReads message: OnForget(message); break;
-            case LookAtEndings: OnLookAtEndings(); break;
+            case LookAtExpiries: OnLookAtExpiries(); break;
             case LookAtCheckpoint: OnLookAtCheckpoint(); break;
             case CheckpointWritten message: OnCheckpointWritten(message); break;
             case BringCheckpoint: OnBringCheckpoint(); break;
@@ -149,7 +149,7 @@ public sealed class StoreActor : UntypedActor, IWithTimers
         memory.AskForCheckpoint = () => self.Tell(CheckpointWanted.Instance, ActorRefs.NoSender);
         gateway.Tell(new CommandsApplied(LastApplied, []));
         var interval = setup.Settings.CheckpointInterval;
-        looksPerInterval = Math.Max(FewestLooksPerInterval, (int)Math.Ceiling(interval / LongestPause));
+        looksPerInterval = Math.Max(FewestLooksPerInterval, (int)Math.Ceiling(interval / MaxPause));
         var pause = interval / looksPerInterval;
         Timers.StartPeriodicTimer("checkpoint", LookAtCheckpoint.Instance, pause, pause);
     }
@@ -159,7 +159,7 @@ public sealed class StoreActor : UntypedActor, IWithTimers
         consensus = Sender;
         var own = new List<ApplyResult>();
         var changes = new List<KeyChange>();
-        var hasEnded = false;
+        var hasExpired = false;
         var terms = (state.AppliedTerm, time.Term);
         foreach (ref readonly var entry in message.Entries.Entries)
         {
@@ -167,7 +167,7 @@ public sealed class StoreActor : UntypedActor, IWithTimers
             {
                 lag.OnApplied(entry.Payload.Length);
                 var result = state.Apply(entry.Index.Value, entry.Term.Value, entry.Payload, changes);
-                hasEnded |= result.Kind == CommandKind.EndDue;
+                hasExpired |= result.Kind == CommandKind.EndDue;
                 time.OnApplied(entry.Term.Value, result.Time);
                 if (result.Origin.Session == setup.Session)
                 {
@@ -196,8 +196,8 @@ public sealed class StoreActor : UntypedActor, IWithTimers
         }
 
         ServeWaitingReads();
-        var isOutdated = hasEnded || terms != (state.AppliedTerm, time.Term);
-        LookAtEndingsAfter(endings.Plan(state.FirstEnd, time.NowIn(state.AppliedTerm), isOutdated));
+        var isOutdated = hasExpired || terms != (state.AppliedTerm, time.Term);
+        LookAtExpiriesAfter(expiries.Plan(state.FirstEnd, time.NowIn(state.AppliedTerm), isOutdated));
         if (lag.IsLong(state))
         {
             BeginCheckpointUnlessPostponed();
@@ -253,23 +253,23 @@ public sealed class StoreActor : UntypedActor, IWithTimers
         watching.Tell(new HistoryBegins(state.Revision, before));
     }
 
-    private void LookAtEndingsAfter(TimeSpan? wait)
+    private void LookAtExpiriesAfter(TimeSpan? wait)
     {
         if (wait is { } time)
         {
-            Timers.StartSingleTimer(LookAtEndings.Instance, LookAtEndings.Instance, time);
+            Timers.StartSingleTimer(LookAtExpiries.Instance, LookAtExpiries.Instance, time);
         }
     }
 
-    private void OnLookAtEndings()
+    private void OnLookAtExpiries()
     {
-        var (isDue, wait) = endings.Look(state.FirstEnd, time.NowIn(state.AppliedTerm));
+        var (isDue, wait) = expiries.Look(state.FirstEnd, time.NowIn(state.AppliedTerm));
         if (isDue)
         {
             consensus.Tell(EndDueRecords.Instance);
         }
 
-        LookAtEndingsAfter(wait);
+        LookAtExpiriesAfter(wait);
     }
 
     private void NoteConfiguration(in LogEntry entry)
@@ -473,7 +473,7 @@ public sealed class StoreActor : UntypedActor, IWithTimers
         ShowChangedSpaces();
         gateway.Tell(new StateReplaced(LastApplied));
         BeginHistory();
-        LookAtEndingsAfter(endings.Look(state.FirstEnd, time.NowIn(state.AppliedTerm)).Wait);
+        LookAtExpiriesAfter(expiries.Look(state.FirstEnd, time.NowIn(state.AppliedTerm)).Wait);
         ServeWaitingReads();
         AnswerWaits();
         ShowStatistics();
@@ -494,9 +494,9 @@ public sealed class StoreActor : UntypedActor, IWithTimers
         public static readonly CheckpointWanted Instance = new();
     }
 
-    private sealed record LookAtEndings
+    private sealed record LookAtExpiries
     {
-        public static readonly LookAtEndings Instance = new();
+        public static readonly LookAtExpiries Instance = new();
     }
 
     private sealed record LookAtCheckpoint

@@ -12,8 +12,8 @@ namespace Keva.Node.Watching;
 /// </remarks>
 internal sealed class ForgottenChanges
 {
-    private const int Most = 8192;
-    private const int LongestBeginning = 128;
+    private const int MaxCount = 8192;
+    private const int MaxBeginning = 128;
 
     /// <summary>For each prefix, the last revision at which a key with this prefix changed.</summary>
     private readonly Dictionary<byte[], long> changes = new(BytesComparer.Instance);
@@ -24,13 +24,13 @@ internal sealed class ForgottenChanges
     public void Add(ReadOnlySpan<byte> key, long revision)
     {
         var bySpan = changes.GetAlternateLookup<ReadOnlySpan<byte>>();
-        bySpan[key[..Math.Min(key.Length, LongestBeginning)]] = revision;
-        if (changes.Count == Most)
+        bySpan[key[..Math.Min(key.Length, MaxBeginning)]] = revision;
+        if (changes.Count == MaxCount)
         {
             var sorted = changes.Select(change => (Beginning: change.Key, Revision: change.Value)).ToArray();
             Array.Sort(sorted, static (x, y) => x.Beginning.AsSpan().SequenceCompareTo(y.Beginning));
             changes.Clear();
-            Summarize(sorted, Most / 2);
+            Summarize(sorted, MaxCount / 2);
         }
     }
 

@@ -6,14 +6,14 @@ namespace Keva.Node.Watching;
 /// <summary>
 /// The latest changes of keys, for watchers that reconnect. For each revision, the history contains either all changes or none.
 /// </summary>
-/// <param name="mostBytes">
+/// <param name="maxBytes">
 /// The maximum size of all changes together. The size of a change includes its key, its value and some overhead. A larger revision is not
 /// kept, and neither is any revision before it, because the history has no gaps.
 /// </param>
 /// <param name="remembersKeys">
 /// Whether to remember the keys of changes that are dropped from the history. Only <see cref="Since"/> uses this.
 /// </param>
-internal sealed class KeyHistory(long mostBytes, bool remembersKeys = true)
+internal sealed class KeyHistory(long maxBytes, bool remembersKeys = true)
 {
     private readonly ForgottenChanges? forgotten = remembersKeys ? new() : null;
 
@@ -68,7 +68,7 @@ internal sealed class KeyHistory(long mostBytes, bool remembersKeys = true)
         var spared = next.Count > 0 ? next[^1].Revision : long.MaxValue;
         while (Count > 0
             && changes[dropped].Revision is var oldest
-            && (Bytes > mostBytes || oldest <= summarized || (Bytes > share && oldest < spared)))
+            && (Bytes > maxBytes || oldest <= summarized || (Bytes > share && oldest < spared)))
         {
             DropOldestRevision();
         }

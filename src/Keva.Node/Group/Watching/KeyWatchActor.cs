@@ -23,7 +23,7 @@ public sealed class KeyWatchActor : UntypedActor, IWithTimers
     private const int PartsOfHistory = 8;
 
     /// <summary>Watchers get the latest revision at least this often. The message also shows them that the node is alive.</summary>
-    private static readonly TimeSpan LongestSilence = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan MaxSilence = TimeSpan.FromSeconds(10);
 
     /// <summary>
     /// When the history fills quickly, the actor still waits at least this long before it sends the latest revision to all watchers again.
@@ -148,7 +148,7 @@ public sealed class KeyWatchActor : UntypedActor, IWithTimers
         ShowStatistics();
         if (!Timers.IsTimerActive(SilenceIsLong.Instance))
         {
-            Timers.StartPeriodicTimer(SilenceIsLong.Instance, SilenceIsLong.Instance, LongestSilence, LongestSilence);
+            Timers.StartPeriodicTimer(SilenceIsLong.Instance, SilenceIsLong.Instance, MaxSilence, MaxSilence);
         }
     }
 

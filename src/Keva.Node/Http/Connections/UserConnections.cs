@@ -20,7 +20,7 @@ internal sealed class UserConnections : IConnectionListenerFactory, IDisposable
     /// The maximum number of file descriptors that are reserved for connections to other nodes, for snapshots, and for other files that the
     /// node opens later.
     /// </summary>
-    private const int MostKeptFiles = 192;
+    private const int MaxKeptFiles = 192;
 
     /// <summary>
     /// This many users may connect even if their connections use file descriptors that are reserved for the node. If the process has very
@@ -34,7 +34,7 @@ internal sealed class UserConnections : IConnectionListenerFactory, IDisposable
     /// If the server closes a connection while the client sends a request, the client cannot know what became of the request. So when the
     /// server shuts down, it closes each connection only after an answer, or after the client has sent no request for this long.
     /// </summary>
-    private static readonly TimeSpan LongestPause = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan MaxPause = TimeSpan.FromMilliseconds(200);
 
     private readonly SocketConnectionContextFactory factory;
     private readonly RejectionLog rejections;
@@ -88,7 +88,7 @@ internal sealed class UserConnections : IConnectionListenerFactory, IDisposable
         }
 
         var left = Math.Max(limit - nextFile, 0);
-        var kept = Math.Min(MostKeptFiles, (left + 1) / 2);
+        var kept = Math.Min(MaxKeptFiles, (left + 1) / 2);
         firstKeptFile = limit - kept;
         return left - kept < most ? left - kept : null;
     }
@@ -161,7 +161,7 @@ internal sealed class UserConnections : IConnectionListenerFactory, IDisposable
         areClosing = true;
         if (Interlocked.CompareExchange(ref open, 0, 0) > 0)
         {
-            await allLeft.Task.WaitAsync(LongestPause, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await allLeft.Task.WaitAsync(MaxPause, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 }

@@ -17,7 +17,7 @@ namespace Keva.Node.Journaling.Sql;
 internal sealed class SqlJournalActor : ReceiveActor, IWithTimers
 {
     // The timeout for one request to the database. It is longer than the plugin's own timeout (see SqlJournal.ConfigurationOf).
-    private static readonly TimeSpan LongestStep = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan MaxStep = TimeSpan.FromSeconds(30);
 
     // If there are no writes, this is how often the journal probes the database. A node must know whether its database works before it has
     // to vote.
@@ -118,12 +118,12 @@ internal sealed class SqlJournalActor : ReceiveActor, IWithTimers
         switch (step)
         {
             case SqlStep.Write write:
-                Timers.StartSingleTimer(nameof(StepTakesTooLong), new StepTakesTooLong(attempt), LongestStep);
+                Timers.StartSingleTimer(nameof(StepTakesTooLong), new StepTakesTooLong(attempt), MaxStep);
                 (underWay, unconfirmedEvents) = (write with { Checked = 0 }, write.Logs.Sum(log => log.Events.Count));
                 journal.Tell(new WriteMessages([.. write.Logs.Select(log => new AtomicWrite([.. log.Events]))], Self, attempt));
                 break;
             case SqlStep.Delete part:
-                Timers.StartSingleTimer(nameof(StepTakesTooLong), new StepTakesTooLong(attempt), LongestStep);
+                Timers.StartSingleTimer(nameof(StepTakesTooLong), new StepTakesTooLong(attempt), MaxStep);
                 journal.Tell(new DeleteMessagesTo(part.Request.PersistenceId, part.Through, Self));
                 break;
             case SqlStep.Probe probe:

@@ -44,8 +44,8 @@ internal sealed class SqlJournalQueue
 {
     // Writes are combined into one request up to these limits, which are low enough that the SQL statement runs quickly. A single write may
     // exceed the limits.
-    private const int MostEvents = 200;
-    private const long MostBytes = 1 << 20;
+    private const int MaxEvents = 200;
+    private const long MaxBytes = 1 << 20;
 
     // Events are deleted in batches of this size. The batches are small because a write may have to wait for the current batch to finish.
     private const int DeletedAtOnce = 200;
@@ -115,8 +115,8 @@ internal sealed class SqlJournalQueue
         var taken = new List<HandedWrite> { first };
         var (events, bytes) = (first.Events.Count, first.PayloadBytes);
         while (writes.TryPeek(out var next)
-            && (events += next.Events.Count) <= MostEvents
-            && (bytes += next.PayloadBytes) <= MostBytes)
+            && (events += next.Events.Count) <= MaxEvents
+            && (bytes += next.PayloadBytes) <= MaxBytes)
         {
             taken.Add(writes.Dequeue());
         }

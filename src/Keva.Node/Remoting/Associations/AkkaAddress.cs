@@ -14,7 +14,7 @@ internal static class AkkaAddress
 {
     // Nobody connects to this port, because Keva looks up the node's network address separately. So any valid port will do.
     private const int Port = 1;
-    private const int MostNameLetters = 40;
+    private const int MaxNameLetters = 40;
     private const int IdLetters = 16;
 
     /// <summary>The name of the actor system in all addresses, whatever name an application gives its own actor system.</summary>
@@ -26,7 +26,7 @@ internal static class AkkaAddress
     /// </summary>
     public static string HostOf(string name, NodeId node)
     {
-        var letters = name.Length <= MostNameLetters ? name : name[..MostNameLetters];
+        var letters = name.Length <= MaxNameLetters ? name : name[..MaxNameLetters];
         var host = string.Concat(letters.Select(letter => char.IsAsciiLetterOrDigit(letter) ? char.ToLowerInvariant(letter) : '-'));
         return string.Create(CultureInfo.InvariantCulture, $"{host}-{node.Value:x16}");
     }

@@ -15,12 +15,12 @@ namespace Keva.Node.Spaces;
 internal sealed class RemoteWatchesActor : ReceiveActor, IWithTimers
 {
     /// <summary>The maximum number of pages of changes that are buffered until the client reads them.</summary>
-    public const int MostUnread = 4;
+    public const int MaxUnread = 4;
 
     /// <summary>
     /// A member waits this long for a change. If no key changes, the client gets an empty page, which shows that its watch still works.
     /// </summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
 
     private static readonly TimeSpan BetweenTries = TimeSpan.FromMilliseconds(20);
 
@@ -74,7 +74,7 @@ internal sealed class RemoteWatchesActor : ReceiveActor, IWithTimers
     {
         // The client's watch begins only with the member's first answer. So for the first page, the member must answer at once and not wait
         // for a change.
-        var (self, patience) = (Self, watch.Asker is null ? Patience : TimeSpan.Zero);
+        var (self, patience) = (Self, watch.Asker is null ? Timeout : TimeSpan.Zero);
         members.Tell(new ReadWatch(watch.Number, watch.Prefix, watch.Position, patience), new ReplyRef(
             ((IInternalActorRef)self).Provider, answer => self.Tell(new PageRead(watch, (WatchPage)answer), ActorRefs.NoSender)));
     }

@@ -42,8 +42,8 @@ internal sealed record WatchPage(KevaFailure? Error, IReadOnlyList<KeyChange> Ch
     /// <summary>Returns as many of the changes as fit into one page. If there are any changes, the page contains at least one.</summary>
     /// <param name="changes">The changes that the member knows, in order.</param>
     /// <param name="from">The position of the watch. Earlier changes are left out.</param>
-    /// <param name="mostBytes">The maximum size of the page's keys and values in bytes.</param>
-    public static WatchPage Of(KeyChanges changes, WatchPosition from, int mostBytes)
+    /// <param name="maxBytes">The maximum size of the page's keys and values in bytes.</param>
+    public static WatchPage Of(KeyChanges changes, WatchPosition from, int maxBytes)
     {
         var since = from.Since ?? 0;
         var next = changes.Changes.SkipWhile(change => change.Revision <= since).Skip(from.Known);
@@ -52,7 +52,7 @@ internal sealed record WatchPage(KevaFailure? Error, IReadOnlyList<KeyChange> Ch
         foreach (var change in next)
         {
             bytes += change.Record.Key.Length + change.Record.Value.Length;
-            if (page.Count > 0 && bytes > mostBytes)
+            if (page.Count > 0 && bytes > maxBytes)
             {
                 var last = page[^1].Revision;
                 return new WatchPage(null, page, change.Revision > last ? last : last - 1);

@@ -17,16 +17,16 @@ internal sealed class WatchPagesActor : ReceiveActor, IWithTimers
     private static readonly KevaFailure NotBegun = new(KevaError.Stopping, "this node is giving up its replica of the space");
 
     private readonly IActorRef gateway;
-    private readonly int mostBytes;
+    private readonly int maxBytes;
     private readonly Func<TimeSpan> now;
     private readonly Dictionary<ulong, Waiting> waiting = [];
 
     /// <param name="gateway">The gateway of the replica.</param>
-    /// <param name="mostBytes">The maximum size of the keys and values in an answer, in bytes.</param>
+    /// <param name="maxBytes">The maximum size of the keys and values in an answer, in bytes.</param>
     /// <param name="now">Monotonic time since some fixed moment.</param>
-    public WatchPagesActor(IActorRef gateway, int mostBytes, Func<TimeSpan> now)
+    public WatchPagesActor(IActorRef gateway, int maxBytes, Func<TimeSpan> now)
     {
-        (this.gateway, this.mostBytes, this.now) = (gateway, mostBytes, now);
+        (this.gateway, this.maxBytes, this.now) = (gateway, maxBytes, now);
         Receive<ReadWatch>(OnRead);
         Receive<EndWatch>(message => AnswerIfWaiting(message.Watch));
         Receive<Begun>(message => OnBegun(message.Reader, message.Answer));
@@ -72,7 +72,7 @@ internal sealed class WatchPagesActor : ReceiveActor, IWithTimers
     /// <param name="changes">The changes; null if the watch has ended.</param>
     private void OnChanges(Waiting reader, KeyChanges? changes)
     {
-        reader.Latest = changes is null ? reader.Latest : WatchPage.Of(changes, reader.Request.From, mostBytes);
+        reader.Latest = changes is null ? reader.Latest : WatchPage.Of(changes, reader.Request.From, maxBytes);
         if (changes is null || reader.Latest.Changes.Count > 0 || reader.Request.Patience == TimeSpan.Zero)
         {
             Answer(reader, reader.Latest);

@@ -15,7 +15,7 @@ namespace Keva.Node.Telemetry.Otlp;
 internal sealed class OtlpExport : IAsyncDisposable
 {
     // When a node stops, it sends its last metrics and traces, but does not wait long for the receiver.
-    private const int PatienceMilliseconds = 2_000;
+    private const int TimeoutMilliseconds = 2_000;
 
     // The OpenTelemetry SDK reads this environment variable only if the program sets no sampler. So Keva sets a sampler only if the
     // variable is empty.
@@ -64,8 +64,8 @@ internal sealed class OtlpExport : IAsyncDisposable
         // Each shutdown blocks its thread until the data is sent, and sending needs the thread pool. On a machine with two cores, two
         // blocked pool threads would stall the pool.
         await Task.WhenAll(
-            OnOwnThreadAsync(() => metrics.Shutdown(PatienceMilliseconds)),
-            OnOwnThreadAsync(() => traces.Shutdown(PatienceMilliseconds)));
+            OnOwnThreadAsync(() => metrics.Shutdown(TimeoutMilliseconds)),
+            OnOwnThreadAsync(() => traces.Shutdown(TimeoutMilliseconds)));
         metrics.Dispose();
         traces.Dispose();
         problems.Dispose();

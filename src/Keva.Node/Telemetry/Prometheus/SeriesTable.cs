@@ -13,12 +13,12 @@ internal sealed class SeriesTable(Func<string, MetricSeries> make)
     /// <summary>
     /// The maximum number of label sets. All further sets are counted together, so that a mistake cannot use up the memory.
     /// </summary>
-    public const int MostSeries = 2_000;
+    public const int MaxSeries = 2_000;
 
-    /// <summary>The label of the one series that counts all label sets beyond <see cref="MostSeries"/>.</summary>
+    /// <summary>The label of the one series that counts all label sets beyond <see cref="MaxSeries"/>.</summary>
     public const string Overflow = "overflow=\"true\"";
 
-    private const int MostKnown = 2 * MostSeries;
+    private const int MaxKnown = 2 * MaxSeries;
     private const int Buckets = 256;
 
     private readonly Known?[] known = new Known?[Buckets];
@@ -70,7 +70,7 @@ internal sealed class SeriesTable(Func<string, MetricSeries> make)
         {
             if (!byLabels.TryGetValue(labels, out var series))
             {
-                labels = byLabels.Count < MostSeries ? labels : Overflow;
+                labels = byLabels.Count < MaxSeries ? labels : Overflow;
                 if (!byLabels.TryGetValue(labels, out series))
                 {
                     byLabels.Add(labels, series = make(labels));
@@ -78,7 +78,7 @@ internal sealed class SeriesTable(Func<string, MetricSeries> make)
             }
 
             // Cache only tags whose values are strings. A boxed number is a new object each time, so it would never be found by reference.
-            if (knownCount < MostKnown && AreStrings(tags))
+            if (knownCount < MaxKnown && AreStrings(tags))
             {
                 knownCount++;
                 Volatile.Write(ref known[bucket], new Known(tags.ToArray(), series, known[bucket]));

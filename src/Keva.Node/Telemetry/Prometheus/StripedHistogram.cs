@@ -13,9 +13,9 @@ internal sealed class StripedHistogram
     private const int PaddingSlots = 16;
     private const int SumSlot = PaddingSlots;
     private const int FirstBucketSlot = SumSlot + 1;
-    private const int MostStripes = 32;
+    private const int MaxStripes = 32;
 
-    private static readonly int StripeCount = (int)BitOperations.RoundUpToPowerOf2((uint)Math.Min(Environment.ProcessorCount, MostStripes));
+    private static readonly int StripeCount = (int)BitOperations.RoundUpToPowerOf2((uint)Math.Min(Environment.ProcessorCount, MaxStripes));
 
     private readonly double[] bounds;
     private readonly long[][] stripes;

@@ -12,7 +12,7 @@ namespace Keva.Node.Telemetry.Tracing;
 internal sealed class PeerSpans(TracedWrites writes)
 {
     // A node that is no longer the leader gets no answers to the entries that it sent, so the number of open spans needs a limit.
-    private const int MostOpen = 1_000;
+    private const int MaxOpen = 1_000;
 
     private readonly Lock gate = new();
     private readonly List<(NodeId Peer, LogIndex Last, List<Activity> Spans)> open = [];
@@ -68,7 +68,7 @@ internal sealed class PeerSpans(TracedWrites writes)
     {
         lock (gate)
         {
-            if (open.Count >= MostOpen)
+            if (open.Count >= MaxOpen)
             {
                 open[0].Spans.ForEach(span => span.Fail("no answer came"));
                 open.RemoveAt(0);

@@ -6,7 +6,7 @@ namespace Keva.Node.Telemetry.Warnings;
 /// <summary>Warns if a member does not answer.</summary>
 internal sealed class MissingMemberRule : IWarningRule
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
 
     private readonly SortedDictionary<string, Persistence> members = new(StringComparer.Ordinal);
 
@@ -22,7 +22,7 @@ internal sealed class MissingMemberRule : IWarningRule
                 members.Add(member.Name, persistence = new Persistence());
             }
 
-            if (persistence.Note(member.Status == MemberStatus.Failed, signs.Now) >= Patience)
+            if (persistence.Note(member.Status == MemberStatus.Failed, signs.Now) >= Timeout)
             {
                 missing.Add($"{member.Name} at {member.PeerAddress}");
             }
@@ -41,7 +41,7 @@ internal sealed class MissingMemberRule : IWarningRule
 internal sealed class QuorumRule : IWarningRule
 {
     private const int LeastThatTolerates = 3;
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
 
     private readonly Persistence persistence = new();
 
@@ -52,7 +52,7 @@ internal sealed class QuorumRule : IWarningRule
         // A cluster with one or two voters never tolerates a failure. Its operator has chosen that, so do not warn.
         var health = signs.View.Health;
         var isAtRisk = health.HasMajority == false || health is { HasMajority: true, Spare: 0, Voters: >= LeastThatTolerates };
-        if (persistence.Note(isAtRisk, signs.Now) < Patience)
+        if (persistence.Note(isAtRisk, signs.Now) < Timeout)
         {
             return null;
         }
@@ -86,14 +86,14 @@ internal sealed class IsolationRule : IWarningRule
 /// <summary>Warns if the cluster has no leader.</summary>
 internal sealed class LeaderRule : IWarningRule
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(3);
 
     private readonly Persistence persistence = new();
 
     public string Code => "no_leader";
 
     public Finding? Judge(VitalSigns signs) =>
-        persistence.Note(signs.View.Leader.IsNone && !signs.View.IsStopping, signs.Now) >= Patience
+        persistence.Note(signs.View.Leader.IsNone && !signs.View.IsStopping, signs.Now) >= Timeout
             ? new Finding(
                 $"This node knows no leader{(signs.View.NotReadyReason is { } reason ? $": {reason}" : "")}.",
                 "Writes and linearizable reads wait. "

@@ -80,13 +80,13 @@ internal sealed class FullDiskRule : IWarningRule
 /// <param name="least">The space that should be free, in bytes.</param>
 internal sealed class LowDiskRule(long least) : IWarningRule
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
     public string Code => "disk_low";
 
     public Finding? Judge(VitalSigns signs)
     {
-        if (signs.DiskSilence >= Patience)
+        if (signs.DiskSilence >= Timeout)
         {
             return new Finding(
                 string.Create(

@@ -7,7 +7,7 @@ namespace Keva.Node.Telemetry.Warnings;
 /// <param name="limit">The number of messages that counts as too many.</param>
 internal sealed class MailboxRule(int limit) : IWarningRule
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
 
     private readonly SortedDictionary<string, Persistence> actors = new(StringComparer.Ordinal);
 
@@ -23,7 +23,7 @@ internal sealed class MailboxRule(int limit) : IWarningRule
                 actors.Add(actor, persistence = new Persistence());
             }
 
-            if (persistence.Note(messages >= limit, signs.Now) >= Patience)
+            if (persistence.Note(messages >= limit, signs.Now) >= Timeout)
             {
                 full.Add(string.Create(CultureInfo.InvariantCulture, $"{actor} ({messages})"));
             }
@@ -42,7 +42,7 @@ internal sealed class MailboxRule(int limit) : IWarningRule
 /// <param name="limit">The number of entries that counts as too many.</param>
 internal sealed class LaggingPeerRule(long limit) : IWarningRule
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
     private readonly SortedDictionary<string, Persistence> peers = new(StringComparer.Ordinal);
 
@@ -59,7 +59,7 @@ internal sealed class LaggingPeerRule(long limit) : IWarningRule
             }
 
             // Ignore peers that are down: MissingMemberRule already warns about them.
-            if (persistence.Note(entries >= limit && peer.Status == Gateway.MemberStatus.Up, signs.Now) >= Patience)
+            if (persistence.Note(entries >= limit && peer.Status == Gateway.MemberStatus.Up, signs.Now) >= Timeout)
             {
                 late.Add(string.Create(CultureInfo.InvariantCulture, $"{peer.Name} ({entries} entries)"));
             }
@@ -116,7 +116,7 @@ internal sealed class ClockRule : IWarningRule
 /// <summary>Warns if the node's clock differs from the leader's time.</summary>
 internal sealed class ClockDifferenceRule : IWarningRule
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
 
     private readonly Persistence persistence = new();
 
@@ -125,7 +125,7 @@ internal sealed class ClockDifferenceRule : IWarningRule
     public Finding? Judge(VitalSigns signs)
     {
         var difference = signs.WallClock - (signs.LogTime ?? signs.WallClock);
-        return persistence.Note(difference.Duration() >= Consensus.LogTime.Tolerance, signs.Now) < Patience
+        return persistence.Note(difference.Duration() >= Consensus.LogTime.Tolerance, signs.Now) < Timeout
             ? null
             : new Finding(
                 string.Create(

@@ -31,7 +31,7 @@ internal sealed class AnonymousRightsRule : IWarningRule
 {
     public const string AnonymousRights = "anonymous_rights";
 
-    private const int MostShown = 20;
+    private const int MaxShown = 20;
 
     public string Code => AnonymousRights;
 
@@ -55,10 +55,10 @@ internal sealed class AnonymousRightsRule : IWarningRule
             return $"No such request has come to this node since {TextOf(anonymous.Since)}";
         }
 
-        var clients = anonymous.Clients.Take(MostShown).Select(
+        var clients = anonymous.Clients.Take(MaxShown).Select(
             client => string.Create(
                 CultureInfo.InvariantCulture, $"{client.Address} ({client.Requests} so far, the last at {TextOf(client.Last)})"));
-        var others = anonymous.Clients.Count - MostShown;
+        var others = anonymous.Clients.Count - MaxShown;
         var rest = others > 0 ? string.Create(CultureInfo.InvariantCulture, $" and {others} other addresses") : "";
         return $"Such requests came to this node from {string.Join(", ", clients)}{rest}";
     }

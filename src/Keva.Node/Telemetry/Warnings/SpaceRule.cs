@@ -6,7 +6,7 @@ namespace Keva.Node.Telemetry.Warnings;
 internal sealed class SpaceRule : IWarningRule
 {
     // How long the problem must last before the warning. Electing a leader takes less time than this.
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
     private Dictionary<uint, Persistence> spaces = [];
 
@@ -15,7 +15,7 @@ internal sealed class SpaceRule : IWarningRule
     public Finding? Judge(VitalSigns signs)
     {
         spaces = signs.Spaces.ToDictionary(space => space.Group, space => spaces.GetValueOrDefault(space.Group) ?? new Persistence());
-        var atRisk = signs.Spaces.Where(space => spaces[space.Group].Note(!space.IsWhole, signs.Now) >= Patience).ToArray();
+        var atRisk = signs.Spaces.Where(space => spaces[space.Group].Note(!space.IsWhole, signs.Now) >= Timeout).ToArray();
         if (atRisk.Length == 0)
         {
             return null;

@@ -9,7 +9,7 @@ internal sealed class ZoneRule : IWarningRule
     // With fewer zones, or fewer voters, one zone always has at least half of the voters.
     private const int FewestThatSurviveOne = 3;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
     private readonly Persistence persistence = new();
 
@@ -23,7 +23,7 @@ internal sealed class ZoneRule : IWarningRule
             .ToArray();
         var fullest = zones.MaxBy(zone => zone.Count(IsVoter));
         var isAtRisk = Math.Min(zones.Length, voters) >= FewestThatSurviveOne && 2 * fullest!.Count(IsVoter) >= voters;
-        return persistence.Note(isAtRisk, signs.Now) < Patience
+        return persistence.Note(isAtRisk, signs.Now) < Timeout
             ? null
             : new Finding(
                 $"If the zone '{fullest!.Key}' fails, the keys outside of spaces take no writes: at least half of the voters are there "

@@ -157,14 +157,14 @@ internal sealed class FuzzCampaign(FuzzTarget target, ulong seed, Action<byte[]>
 
         // Measure again before failing: a first call is expensive, and another process may have taken the processor.
         var limits = target.LimitsFor?.Invoke(input) ?? target.Limits;
-        var (mostBytes, longest) = (limits.BytesFor(input.Length), LimitsTime ? limits.TimeFor(input.Length) : HangLimit);
+        var (maxBytes, longest) = (limits.BytesFor(input.Length), LimitsTime ? limits.TimeFor(input.Length) : HangLimit);
         var isClose = meter.Elapsed < ClearlyTooLong * longest;
-        for (var looks = 0; (meter.AllocatedBytes > mostBytes || meter.Elapsed > longest) && isClose && looks < 3; looks++)
+        for (var looks = 0; (meter.AllocatedBytes > maxBytes || meter.Elapsed > longest) && isClose && looks < 3; looks++)
         {
             Probe(input);
         }
 
-        return meter.AllocatedBytes > mostBytes
+        return meter.AllocatedBytes > maxBytes
             ? string.Create(CultureInfo.InvariantCulture, $"it allocates too much: {meter.AllocatedBytes} bytes for {input.Length}")
             : meter.Elapsed > longest
                 ? string.Create(

@@ -78,7 +78,7 @@ public sealed class GoldenVectorTests
         var vector = SerfVector.All[name];
         var plain = Convert.FromHexString(vector.Decoded.GetProperty("plain_hex").GetString()!);
 
-        Assert.Equal(plain, LzwDecoder.Decode(vector.Bytes, mostBytes: 4_096));
+        Assert.Equal(plain, LzwDecoder.Decode(vector.Bytes, maxBytes: 4_096));
         Assert.Equal(vector.Bytes, LzwEncoder.Encode(plain));
     }
 

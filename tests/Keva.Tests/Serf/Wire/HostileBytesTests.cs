@@ -58,7 +58,7 @@ public sealed class HostileBytesTests
     public void Of_many_compressed_messages_in_one_datagram_only_a_few_are_unpacked()
     {
         var small = MemberlistEncoder.EncodeCompressed(LzwEncoder.Encode([(byte)MessageType.Ping]));
-        var datagram = CompoundMessage.Encode([.. Enumerable.Repeat(small, CompoundMessage.MostParts)]);
+        var datagram = CompoundMessage.Encode([.. Enumerable.Repeat(small, CompoundMessage.MaxParts)]);
 
         var messages = DatagramCodec.Open(datagram, Keyring.Empty, out var malformed);
 

@@ -15,14 +15,14 @@ namespace Keva.Node.Spaces;
 /// <param name="cluster">Group 0, which has all keys outside of spaces.</param>
 /// <param name="directory">The spaces, and the routes to them.</param>
 /// <param name="readiness">Says whether this node's replicas have caught up.</param>
-/// <param name="patience">How long a request waits until this node knows the route to a space.</param>
+/// <param name="timeout">How long a request waits until this node knows the route to a space.</param>
 /// <param name="clock">Measures the age of the stored answers to writes with an idempotency key.</param>
 /// <param name="open">Given the route to a space, creates the store for that space's keys.</param>
-internal sealed class SpaceStore(
+internal sealed class KeyRouter(
     IKeyValueStore cluster,
     SpaceDirectory directory,
     SpaceReadiness readiness,
-    TimeSpan patience,
+    TimeSpan timeout,
     TimeProvider clock,
     Func<SpaceRoute, IKeyValueStore> open) : IKeyValueStore
 {
@@ -30,7 +30,7 @@ internal sealed class SpaceStore(
         KevaError.Joining, "this node is still loading the space of these keys; nothing was done, ask another node");
 
     private readonly ConditionalWeakTable<SpaceRoute, IKeyValueStore> spaces = [];
-    private readonly NumberedWrites numbered = new(clock);
+    private readonly IdempotentWrites idempotent = new(clock);
 
     private KeyGroups Groups => new(directory.Table);
 
@@ -86,12 +86,12 @@ internal sealed class SpaceStore(
             return cluster;
         }
 
-        var route = directory.Find(space) ?? await directory.WaitForRouteAsync(space, patience, clock);
+        var route = directory.Find(space) ?? await directory.WaitForRouteAsync(space, timeout, clock);
         return route is null ? null : spaces.GetOrAdd(route, open);
     }
 
     private Task<WriteOutcome> TransactInGroupAsync(Transaction transaction, WriteRouting routing) =>
-        NumberedWrites.OnlyForgets(transaction)
+        IdempotentWrites.OnlyForgets(transaction)
             ? ForgetAsync(transaction)
             : RepeatAsync(() => AttemptAsync(transaction, routing), outcome => outcome.Error);
 
@@ -109,10 +109,10 @@ internal sealed class SpaceStore(
         var space = groups.SpaceOf(transaction);
         if (!transaction.IdempotencyKey.IsEmpty)
         {
-            numbered.Remember(transaction.IdempotencyKey.Span, space?.Group ?? 0);
+            idempotent.Remember(transaction.IdempotencyKey.Span, space?.Group ?? 0);
         }
 
-        var mayBeDone = space is not null && !transaction.IdempotencyKey.IsEmpty && numbered.Note(space);
+        var mayBeDone = space is not null && !transaction.IdempotencyKey.IsEmpty && idempotent.Note(space);
         return (mayBeDone ? await FindDoneInGroupZeroAsync(transaction, routing) : null)
             ?? (await StoreOfAsync(space) is { } store ? await store.TransactAsync(transaction, routing) : Refused(StillLoading));
     }
@@ -146,8 +146,8 @@ internal sealed class SpaceStore(
     /// </summary>
     private async Task<WriteOutcome> ForgetAsync(Transaction deletion)
     {
-        var byGroup = deletion.Then.ToLookup(step => numbered.GroupOf(step.Key.Span));
-        var recent = numbered.Groups.ToHashSet();
+        var byGroup = deletion.Then.ToLookup(step => idempotent.GroupOf(step.Key.Span));
+        var recent = idempotent.Groups.ToHashSet();
         var asked = directory.Table.All.Where(space => recent.Contains(space.Group)).Prepend(null);
         var outcomes = await Task.WhenAll(asked.Select(space => ForgetInAsync(space, byGroup[space?.Group ?? 0], [.. byGroup[null]])));
         return outcomes.FirstOrDefault(outcome => outcome.Error is not null, outcomes[0]);
@@ -186,7 +186,7 @@ internal sealed class SpaceStore(
             var table = directory.Table;
             var outcome = await attempt();
             if (errorOf(outcome) is not { IsElsewhere: true }
-                || !await directory.WaitUntilAsync(() => !ReferenceEquals(table, directory.Table), patience, clock))
+                || !await directory.WaitUntilAsync(() => !ReferenceEquals(table, directory.Table), timeout, clock))
             {
                 return outcome;
             }

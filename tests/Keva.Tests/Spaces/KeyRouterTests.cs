@@ -10,15 +10,15 @@ using Keva.Tests;
 namespace Keva.Tests.Spaces;
 
 /// <summary>Requests reach the Raft group that has their keys.</summary>
-public sealed class SpaceStoreTests
+public sealed class KeyRouterTests
 {
     private readonly ScriptedKeyValueService cluster = new();
     private readonly Dictionary<SpaceRoute, ScriptedKeyValueService> spaces = new(ReferenceEqualityComparer.Instance);
     private readonly SpaceDirectory directory = new();
     private readonly ManualTime clock = new();
-    private readonly SpaceStore store;
+    private readonly KeyRouter store;
 
-    public SpaceStoreTests() => store = new SpaceStore(
+    public KeyRouterTests() => store = new KeyRouter(
         cluster, directory, new SpaceReadiness(directory, TimeProvider.System), TimeSpan.FromSeconds(20), clock, route => spaces[route]);
 
     private static byte[] Bytes(string text) => Encoding.UTF8.GetBytes(text);

@@ -9,7 +9,7 @@ namespace Keva.Node.Spaces;
 /// Remembers to which spaces this node has sent writes with an <c>Idempotency-Key</c>. Each Raft group stores the answers to its own
 /// writes, so that a repeated write has no second effect.
 /// </summary>
-internal sealed class NumberedWrites(TimeProvider clock)
+internal sealed class IdempotentWrites(TimeProvider clock)
 {
     private const int Slots = 16_384;
 

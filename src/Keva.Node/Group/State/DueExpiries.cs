@@ -4,7 +4,7 @@ namespace Keva.Node.State;
 /// Decides when to ask the consensus to delete the records that have expired. Every node asks, because any node may be the leader. On any
 /// node other than the leader, the consensus actor ignores the request, so this class need not know the leader.
 /// </summary>
-internal sealed class DueEndings
+internal sealed class DueExpiries
 {
     /// <summary>The shortest time between two checks, so that records that expire at about the same time are deleted together.</summary>
     private static readonly TimeSpan ShortestPause = TimeSpan.FromMilliseconds(50);
@@ -13,7 +13,7 @@ internal sealed class DueEndings
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(1);
 
     // A timer can wait for a few weeks at most, so longer waits are split.
-    private static readonly TimeSpan LongestWait = TimeSpan.FromHours(1);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromHours(1);
 
     private long? planned;
 
@@ -48,7 +48,7 @@ internal sealed class DueEndings
 
     private static TimeSpan WaitFor(long end, DateTimeOffset now, TimeSpan least)
     {
-        var wait = TimeSpan.FromMilliseconds(Math.Min(end - now.ToUnixTimeMilliseconds(), LongestWait.TotalMilliseconds));
+        var wait = TimeSpan.FromMilliseconds(Math.Min(end - now.ToUnixTimeMilliseconds(), MaxWait.TotalMilliseconds));
         return wait > least ? wait : least;
     }
 }

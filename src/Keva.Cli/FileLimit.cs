@@ -1,4 +1,4 @@
-using Keva.Node;
+using Keva.Node.Base;
 
 namespace Keva.Cli;
 

@@ -1,6 +1,6 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
-using Keva.Node.Configuration;
+using Keva.Node.Base;
 
 namespace Keva.Cli;
 

@@ -1,5 +1,5 @@
 using System.Net;
-using Keva.Node;
+using Keva.Node.Base;
 
 namespace Keva.Tests;
 

@@ -1,6 +1,5 @@
 using System.Text;
-using Keva.Node;
-using Keva.Node.Configuration;
+using Keva.Node.Base;
 using Keva.Node.Gateway.Http;
 
 namespace Keva.Tests;

@@ -1,6 +1,8 @@
 using System.CommandLine;
 using System.Globalization;
+using Keva.Node.Base;
 using Keva.Node.Configuration;
+using Keva.Node.Configuration.KevaToml;
 
 namespace Keva.Cli.Commands;
 

@@ -4,8 +4,7 @@ using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using Keva.Cli.Files;
-using Keva.Node.Configuration;
-using Keva.Node.Security.Tls;
+using Keva.Node.Security;
 
 namespace Keva.Cli;
 

@@ -1,5 +1,6 @@
 using Keva.Node.Gateway;
 using Keva.Node.Gateway.Http;
+using Keva.Node.Security;
 using Microsoft.Extensions.Logging;
 
 namespace Keva.Node.Access;

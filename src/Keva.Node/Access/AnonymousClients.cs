@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Net;
+using Keva.Node.Security;
 
 namespace Keva.Node.Access;
 

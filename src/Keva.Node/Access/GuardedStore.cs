@@ -1,6 +1,8 @@
 using System.Text;
+using Keva.Node.Base;
 using Keva.Node.Contracts;
 using Keva.Node.Gateway;
+using Keva.Node.Security;
 using Keva.Node.Watching;
 using Keva.Store;
 using Keva.Store.Commands;

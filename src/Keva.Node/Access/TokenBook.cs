@@ -1,5 +1,6 @@
 using System.Collections.Frozen;
 using Keva.Node.Gateway;
+using Keva.Node.Security;
 using Keva.Store;
 
 namespace Keva.Node.Access;

@@ -4,6 +4,7 @@ using System.Text.Json.Serialization;
 using Keva.Node.Gateway;
 using Keva.Node.Gateway.Http;
 using Keva.Node.Http;
+using Keva.Node.Security;
 using Keva.Store;
 using Keva.Store.Commands;
 using Microsoft.AspNetCore.Http;

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Keva.Node.Backups;
 
 namespace Keva.Node.Copies;
 

@@ -1,13 +1,14 @@
 using System.IO.Pipelines;
 using Keva.Journal.Checkpoints;
 using Keva.Node.Access;
+using Keva.Node.Copies;
 using Keva.Node.Gateway;
 using Keva.Node.Gateway.Http;
 using Keva.Node.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 
-namespace Keva.Node.Copies;
+namespace Keva.Node.Backups;
 
 /// <summary>
 /// <c>GET /v1/backup</c>: sends the data of each Raft group as it was at one revision of that group. Records that are valid only in this

@@ -1,4 +1,4 @@
-namespace Keva.Node.Copies;
+namespace Keva.Node.Backups;
 
 /// <summary>
 /// A backup is a stream of parts, so the writer need not know the total length in advance. docs/BACKUP.md describes the format for people

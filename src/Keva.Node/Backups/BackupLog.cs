@@ -1,6 +1,6 @@
 using Microsoft.Extensions.Logging;
 
-namespace Keva.Node.Copies;
+namespace Keva.Node.Backups;
 
 /// <summary>The log lines about backups, events 3200 to 3299.</summary>
 internal static partial class BackupLog

@@ -1,4 +1,4 @@
-namespace Keva.Node.Copies;
+namespace Keva.Node.Backups;
 
 /// <summary>
 /// Limits the speed of a backup, so that the backup does not slow down the requests that the node serves meanwhile. Also decides how long

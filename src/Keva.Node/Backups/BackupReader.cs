@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Security.Cryptography;
+using Keva.Node.Backups;
 using Keva.Store.Backups;
 
 namespace Keva.Node.Copies;

@@ -1,7 +1,7 @@
 using Keva.Journal.Checkpoints;
 using Keva.Node.Gateway;
 
-namespace Keva.Node.Copies;
+namespace Keva.Node.Backups;
 
 /// <summary>Either a snapshot of the store at one revision, or the reason why there is none.</summary>
 internal readonly record struct BackupOpening(ICheckpointSnapshot? Snapshot, KevaFailure? Failure)

@@ -2,7 +2,7 @@ using System.Text;
 using System.Text.Json.Serialization;
 using Keva.Raft;
 
-namespace Keva.Node.Copies;
+namespace Keva.Node.Backups;
 
 /// <summary>A space in the description of a backup. A space is a key prefix with a Raft group of its own.</summary>
 /// <param name="Prefix">The prefix of the space's keys.</param>

@@ -2,10 +2,11 @@ using System.Buffers;
 using System.Buffers.Binary;
 using System.Security.Cryptography;
 using Keva.Journal.Checkpoints;
-using Keva.Node.State;
+using Keva.Node.Copies;
+using Keva.Node.Group.State;
 using Keva.Store.Backups;
 
-namespace Keva.Node.Copies;
+namespace Keva.Node.Backups;
 
 /// <summary>Writes a backup, part by part. The bytes that a method returns are valid until the next call.</summary>
 internal sealed class BackupWriter : IDisposable

@@ -4,7 +4,7 @@ using Keva.Journal.Checkpoints;
 using Keva.Node.Gateway;
 using Keva.Node.State;
 
-namespace Keva.Node.Copies;
+namespace Keva.Node.Backups;
 
 /// <summary>This node's replica of a Raft group. A backup reads the replica's checkpoint.</summary>
 /// <param name="Group">Answers linearizable reads of the group.</param>

@@ -1,11 +1,11 @@
 using Keva.Journal;
 using Keva.Journal.Checkpoints;
-using Keva.Node.State;
+using Keva.Node.Group.State;
 using Keva.Raft;
 using Keva.Raft.Membership;
 using Keva.Store;
 
-namespace Keva.Node.Copies;
+namespace Keva.Node.Backups;
 
 /// <summary>
 /// Writes a complete new checkpoint for a Raft group that does not run. The old checkpoint stays valid until <see cref="InstallAsync"/>

@@ -1,6 +1,6 @@
 using Keva.Journal.Checkpoints;
 
-namespace Keva.Node.Copies;
+namespace Keva.Node.Backups;
 
 /// <summary>
 /// Merges the snapshots of Raft group 0 and of the spaces (key prefixes with a Raft group of their own) into one snapshot, in the order of

@@ -1,6 +1,6 @@
 using System.Net.Sockets;
 
-namespace Keva.Node;
+namespace Keva.Node.Base;
 
 /// <summary>Recognizes and describes the exceptions that are thrown when a connection ends.</summary>
 internal static class ConnectionErrors

@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
+using Keva.Node.Base;
 
 namespace Keva.Node.Configuration;
 

@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 
-namespace Keva.Node;
+namespace Keva.Node.Base;
 
 /// <summary>Resolves the host in a node's settings to the IP addresses on which the node listens.</summary>
 internal static class ListeningAddresses

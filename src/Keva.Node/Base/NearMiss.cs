@@ -1,4 +1,4 @@
-namespace Keva.Node.Configuration;
+namespace Keva.Node.Base;
 
 /// <summary>Suggests the name that the user probably meant.</summary>
 internal static class NearMiss

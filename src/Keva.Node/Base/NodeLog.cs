@@ -1,6 +1,6 @@
 using Microsoft.Extensions.Logging;
 
-namespace Keva.Node;
+namespace Keva.Node.Base;
 
 /// <summary>All lines that a node logs about itself. Event ids are stable.</summary>
 internal static partial class NodeLog

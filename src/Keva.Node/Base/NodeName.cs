@@ -1,4 +1,4 @@
-namespace Keva.Node.Configuration;
+namespace Keva.Node.Base;
 
 /// <summary>The rule for names of nodes and clusters. These names appear in addresses, metrics, file names and gossip tags.</summary>
 internal static class NodeName

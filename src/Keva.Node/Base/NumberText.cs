@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Numerics;
 
-namespace Keva.Node;
+namespace Keva.Node.Base;
 
 /// <summary>
 /// Parses numbers that come from users or from other nodes. The parsers of .NET ignore NUL characters after a number; this parser rejects

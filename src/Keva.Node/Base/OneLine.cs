@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
 
-namespace Keva.Node.Configuration;
+namespace Keva.Node.Base;
 
 /// <summary>Keeps an error message on one readable line, even if it quotes arbitrary text from a file or a command-line option.</summary>
 internal static class OneLine

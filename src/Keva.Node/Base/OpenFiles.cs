@@ -9,7 +9,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.WebUtilities;
 
-namespace Keva.Node;
+namespace Keva.Node.Base;
 
 /// <summary>
 /// The number of files that the system lets a process have open at once. Sockets count as files, and so do the loaded assemblies.

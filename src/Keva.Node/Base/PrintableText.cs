@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
 
-namespace Keva.Node;
+namespace Keva.Node.Base;
 
 /// <summary>
 /// Validates and sanitizes strings received from peers. These strings end up in logs and terminals, so they must not contain control

@@ -1,6 +1,6 @@
 using Microsoft.Extensions.Logging;
 
-namespace Keva.Node.Remoting;
+namespace Keva.Node.Base;
 
 /// <summary>
 /// Logs which connections were rejected and why. Each reason is logged at most once a minute. Without this limit, a rejected node that

@@ -1,6 +1,6 @@
 using System.Numerics;
 
-namespace Keva.Node.Telemetry;
+namespace Keva.Node.Base;
 
 /// <summary>
 /// A counter that many threads change at once. Each processor adds to its own stripe, and the counter's value is the sum of all stripes.

@@ -1,4 +1,4 @@
-namespace Keva.Node;
+namespace Keva.Node.Base;
 
 /// <summary>
 /// Truncates text from users and peers before an error message or a log line quotes it. Never splits a UTF-16 surrogate pair, because a

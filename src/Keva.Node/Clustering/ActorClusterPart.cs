@@ -1,4 +1,3 @@
-using Keva.Node.Gossip;
 using Keva.Raft;
 using Keva.Raft.Membership;
 using GossipStatus = Keva.Serf.MemberStatus;

@@ -1,4 +1,4 @@
-using Keva.Node.Configuration;
+using Keva.Node.Configuration.Layers;
 
 namespace Keva.Node.Clustering;
 

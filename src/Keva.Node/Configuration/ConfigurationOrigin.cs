@@ -1,3 +1,5 @@
+using Keva.Node.Base;
+
 namespace Keva.Node.Configuration;
 
 /// <summary>The kinds of sources that a setting can come from. Later kinds override earlier ones.</summary>

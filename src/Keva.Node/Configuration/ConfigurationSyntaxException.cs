@@ -1,3 +1,5 @@
+using Keva.Node.Base;
+
 namespace Keva.Node.Configuration;
 
 /// <summary>

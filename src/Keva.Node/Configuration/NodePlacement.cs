@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Keva.Node.Configuration.Layers;
 
 namespace Keva.Node.Configuration;
 

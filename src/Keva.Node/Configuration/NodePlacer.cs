@@ -1,4 +1,6 @@
 using System.Collections.Immutable;
+using Keva.Node.Base;
+using Keva.Node.Configuration.KevaToml;
 
 namespace Keva.Node.Configuration;
 

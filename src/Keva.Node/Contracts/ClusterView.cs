@@ -1,5 +1,5 @@
 using Keva.Node.Clustering;
-using Keva.Node.Health;
+using Keva.Node.Contracts.Health;
 using Keva.Node.Remoting;
 using Keva.Node.Security.Tls;
 using Keva.Raft;

@@ -1,5 +1,5 @@
 using Keva.Node.Consensus;
-using Keva.Node.Health;
+using Keva.Node.Contracts.Health;
 
 namespace Keva.Node.Gateway;
 

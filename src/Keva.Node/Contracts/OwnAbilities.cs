@@ -1,4 +1,6 @@
-namespace Keva.Node.Remoting;
+using Keva.Node.Remoting;
+
+namespace Keva.Node.Contracts;
 
 /// <summary>
 /// The abilities of this release. The value of <see cref="NodeAbilities.Latest"/> is part of the released API, so it cannot include them.

@@ -1,6 +1,7 @@
 using Keva.Node.Gateway;
+using Keva.Node.State;
 
-namespace Keva.Node.State;
+namespace Keva.Node.Contracts;
 
 /// <summary>What a node knows about a space that it replicates. A space is a key prefix with a Raft group of its own.</summary>
 /// <param name="Prefix">The prefix of the space's keys.</param>

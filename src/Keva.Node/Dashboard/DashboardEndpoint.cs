@@ -1,8 +1,9 @@
 using System.Globalization;
+using Keva.Node.Base;
 using Keva.Node.Gateway;
 using Keva.Node.Gateway.Events;
 using Keva.Node.Gateway.Http;
-using Keva.Node.Gossip.Http;
+using Keva.Node.Http;
 using Microsoft.AspNetCore.Http;
 
 namespace Keva.Node.Dashboard;

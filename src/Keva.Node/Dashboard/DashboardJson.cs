@@ -1,9 +1,9 @@
 using System.Text.Json;
 using Keva.Journal;
+using Keva.Node.Contracts.Health;
 using Keva.Node.Gateway;
+using Keva.Node.Gateway.Endpoints;
 using Keva.Node.Gateway.Events;
-using Keva.Node.Gateway.Http;
-using Keva.Node.Health;
 using Keva.Node.Telemetry.Measuring;
 using Keva.Node.Telemetry.Warnings;
 

@@ -4,7 +4,7 @@ using System.Text;
 using Keva.Node.Access;
 using Keva.Node.Gateway;
 using Keva.Node.Gateway.Http;
-using Keva.Node.Gossip.Http;
+using Keva.Node.Http;
 
 namespace Keva.Node.Dashboard;
 

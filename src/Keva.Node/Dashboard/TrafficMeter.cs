@@ -1,4 +1,5 @@
 using System.Diagnostics.Metrics;
+using Keva.Node.Gateway.Endpoints;
 using Keva.Node.Gateway.Http;
 
 namespace Keva.Node.Dashboard;

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Event;
 using Akka.Hosting.Logging;
+using Keva.Node.Base;
 using Microsoft.Extensions.Logging;
 
 namespace Keva.Node.Dispatch;

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Keva.Node.Configuration;
 using Keva.Node.Configuration.Hocon;
+using Keva.Node.Configuration.Layers;
 
 namespace Keva.Node.Dispatch;
 

@@ -1,9 +1,11 @@
 using System.Collections.Frozen;
 using System.Text.Json;
 using Keva.Node.Access;
-using Keva.Node.Dashboard;
+using Keva.Node.Gateway.Endpoints;
+using Keva.Node.Gateway.Http;
+using Keva.Node.Http;
 
-namespace Keva.Node.Gateway.Http;
+namespace Keva.Node.Gateway;
 
 /// <summary>Finds the handler for the raw path of a request. The router tries the route for single keys first.</summary>
 internal sealed class HttpRouter

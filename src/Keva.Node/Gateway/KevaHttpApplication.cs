@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Keva.Node.Dispatch;
+using Keva.Node.Gateway.Http;
 using Keva.Node.Http;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting.Server;
@@ -7,7 +8,7 @@ using Microsoft.AspNetCore.Hosting.Server.Abstractions;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Logging;
 
-namespace Keva.Node.Gateway.Http;
+namespace Keva.Node.Gateway;
 
 /// <summary>Kestrel calls this class directly for each request, without any middleware.</summary>
 internal sealed class KevaHttpApplication(

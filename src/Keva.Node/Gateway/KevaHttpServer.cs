@@ -1,7 +1,10 @@
 using System.Net;
 using System.Net.Sockets;
 using Keva.Node.Access;
+using Keva.Node.Base;
+using Keva.Node.Gateway.Endpoints;
 using Keva.Node.Http;
+using Keva.Node.Http.Connections;
 using Microsoft.AspNetCore.Hosting.Server.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.Logging;

@@ -1,6 +1,9 @@
+using Keva.Node.Gateway.Endpoints;
+using Keva.Node.Gateway.Http;
+using Keva.Node.Http;
 using Microsoft.AspNetCore.Http;
 
-namespace Keva.Node.Gateway.Http;
+namespace Keva.Node.Gateway;
 
 /// <summary>
 /// Cross-origin resource sharing (Fetch standard §3.3) between members. A dashboard that was loaded from one member may send requests to

@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using System.Collections.Immutable;
 using System.Text.Unicode;
-using Keva.Node.Gateway.Http;
+using Keva.Node.Http;
 using Keva.Store;
 using Keva.Store.Commands;
 

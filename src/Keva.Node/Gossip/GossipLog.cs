@@ -1,4 +1,4 @@
-using Keva.Node.Configuration;
+using Keva.Node.Base;
 using Keva.Serf;
 using Microsoft.Extensions.Logging;
 

@@ -1,4 +1,5 @@
-using Keva.Node.Configuration;
+using Keva.Node.Configuration.Layers;
+
 namespace Keva.Node.Gossip;
 
 /// <summary><c>gossip</c>: how nodes use the Serf protocol to find each other and to detect failures.</summary>

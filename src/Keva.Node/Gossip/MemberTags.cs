@@ -1,6 +1,6 @@
 using System.Globalization;
+using Keva.Node.Base;
 using Keva.Node.Configuration;
-using Keva.Node.Hosting;
 using Keva.Node.Remoting;
 using Keva.Node.Remoting.Tcp;
 using Keva.Raft;

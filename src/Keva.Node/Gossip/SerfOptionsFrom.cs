@@ -1,4 +1,3 @@
-using Keva.Node.Remoting;
 using Keva.Node.Security.Tls;
 using Keva.Serf;
 

@@ -1,10 +1,10 @@
 using System.Collections.Immutable;
-using Keva.Node.Membership;
+using Keva.Node.Clustering;
 using Keva.Raft;
 using Keva.Raft.Membership;
 using GossipStatus = Keva.Serf.MemberStatus;
 
-namespace Keva.Node.Clustering;
+namespace Keva.Node.Government;
 
 /// <summary>
 /// Decides what the leader writes to Raft's log about the Akka cluster. Such a log entry lists the runs that are down. (A run is the life

@@ -3,7 +3,7 @@ using Keva.Raft;
 using Keva.Raft.Membership;
 using Keva.Store.Commands;
 
-namespace Keva.Node.Membership;
+namespace Keva.Node.Government;
 
 /// <summary>Decides which version of log commands a cluster may use while its nodes are upgraded one by one.</summary>
 /// <param name="self">This node, which can read the latest version.</param>

@@ -1,11 +1,12 @@
 using Keva.Node.Clustering;
 using Keva.Node.Consensus;
 using Keva.Node.Gossip;
+using Keva.Node.Membership;
 using Keva.Raft;
 using Keva.Raft.Driver;
 using Keva.Raft.Membership;
 
-namespace Keva.Node.Membership;
+namespace Keva.Node.Government;
 
 /// <summary>
 /// Makes the leader's automatic changes to the Raft configuration, one change at a time. Membership changes come first, then the version of

@@ -1,10 +1,11 @@
 using System.Collections.Immutable;
 using Keva.Node.Gossip;
+using Keva.Node.Membership;
 using Keva.Raft;
 using Keva.Raft.Membership;
 using GossipStatus = Keva.Serf.MemberStatus;
 
-namespace Keva.Node.Membership;
+namespace Keva.Node.Government;
 
 /// <summary>What a leader knows when it decides who should be a member.</summary>
 /// <param name="Configuration">The configuration, committed and not joint.</param>

@@ -1,4 +1,5 @@
-using Keva.Node.Configuration;
+using Keva.Node.Configuration.Layers;
+
 namespace Keva.Node.Membership;
 
 /// <summary><c>membership</c>: how nodes become members, and when they are removed.</summary>

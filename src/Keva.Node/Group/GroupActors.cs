@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Keva.Node.Base;
 using Keva.Node.Consensus;
 using Keva.Node.Dispatch;
 using Keva.Node.Gateway;

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Keva.Node.Contracts.Memory;
+using Keva.Node.Government;
 using Keva.Node.Journaling;
 using Keva.Node.Membership;
 using Keva.Node.State;

@@ -2,7 +2,7 @@ using System.Globalization;
 using Akka.Configuration;
 using Keva.Node.Configuration;
 
-namespace Keva.Node.Dispatch;
+namespace Keva.Node.Hosting;
 
 /// <summary>
 /// Creates the configuration of a node's actor system: first the Akka settings that are derived from Keva's own settings, then the user's

@@ -1,4 +1,5 @@
 using Keva.Node.Configuration;
+using Keva.Node.Hosting.Settings;
 using Keva.Node.Telemetry.Otlp;
 
 // The class is in Microsoft's namespace, so that code that configures a host's logging needs no extra "using" directive.

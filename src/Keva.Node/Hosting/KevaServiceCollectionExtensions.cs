@@ -1,5 +1,6 @@
-using Keva.Node;
+using Keva.Node.Base;
 using Keva.Node.Configuration;
+using Keva.Node.Configuration.Layers;
 using Keva.Node.Gateway;
 using Keva.Node.Hosting;
 using Microsoft.Extensions.Configuration;

@@ -1,6 +1,8 @@
 using Keva.Journal.Directories;
 using Keva.Node.Configuration;
 using Keva.Node.Remoting;
+using Keva.Node.Remoting.Tcp;
+using Keva.Node.Security;
 using Keva.Node.Security.Tls;
 using Keva.Raft;
 

@@ -7,11 +7,13 @@ using Keva.Node.Configuration;
 using Keva.Node.Gateway;
 using Keva.Node.Gossip;
 using Keva.Node.Gossip.Sockets;
+using Keva.Node.Hosting.Settings;
 using Keva.Node.Membership;
 using Keva.Node.Remoting;
-using Keva.Node.Security.Tls;
+using Keva.Node.Security;
 using Keva.Node.Spaces;
 using Keva.Node.Telemetry;
+using Keva.Node.Telemetry.Warnings;
 using Keva.Raft;
 using Microsoft.Extensions.Logging;
 

@@ -4,6 +4,7 @@ using Keva.Node.Contracts.Memory;
 using Keva.Node.Gateway;
 using Keva.Node.Gateway.Http;
 using Keva.Node.Spaces;
+using Keva.Node.Spaces.Forwarding;
 
 namespace Keva.Node.Hosting;
 

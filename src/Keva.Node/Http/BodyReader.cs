@@ -1,10 +1,12 @@
 using System.Buffers;
 using System.Runtime.CompilerServices;
+using Keva.Node.Gateway;
+using Keva.Node.Gateway.Http;
 using Keva.Raft;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http;
 
-namespace Keva.Node.Gateway.Http;
+namespace Keva.Node.Http;
 
 /// <summary>Either a whole body, or the error that says why the body was refused. Exactly one of the two is null.</summary>
 internal readonly record struct BodyOutcome(byte[]? Bytes, KevaFailure? Failure)

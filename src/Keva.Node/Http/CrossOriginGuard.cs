@@ -1,7 +1,8 @@
 using System.Net;
+using Keva.Node.Gateway;
 using Microsoft.AspNetCore.Http;
 
-namespace Keva.Node.Gateway.Http;
+namespace Keva.Node.Http;
 
 /// <summary>
 /// Refuses writes that a browser sends for a page of another site. Browsers send some of these requests without a CORS preflight. A page

@@ -3,7 +3,7 @@ using Keva.Node.Gateway.Http;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Primitives;
 
-namespace Keva.Node.Dashboard;
+namespace Keva.Node.Http;
 
 /// <summary>A file of the dashboard, embedded in this program. Browsers keep a copy, and ask each time whether it is still valid.</summary>
 internal sealed class DashboardFile

@@ -5,7 +5,7 @@ using Keva.Node.Gateway.Http;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Primitives;
 
-namespace Keva.Node.Dashboard;
+namespace Keva.Node.Http;
 
 /// <summary>
 /// The page of the dashboard, and its files. The page may load only these files, run only these scripts, and connect only to members of the

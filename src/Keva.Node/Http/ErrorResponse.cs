@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
+using Keva.Node.Http;
 using Microsoft.AspNetCore.Http;
 
 namespace Keva.Node.Gateway.Http;

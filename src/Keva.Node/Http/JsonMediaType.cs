@@ -1,6 +1,7 @@
+using Keva.Node.Gateway;
 using Microsoft.AspNetCore.Http;
 
-namespace Keva.Node.Gateway.Http;
+namespace Keva.Node.Http;
 
 /// <summary>Checks the <c>Content-Type</c> of a request.</summary>
 internal static class JsonMediaType

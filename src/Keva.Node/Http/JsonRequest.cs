@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Keva.Node.Base;
 using Keva.Node.Gateway;
 using Keva.Node.Gateway.Http;
 using Microsoft.AspNetCore.Http;

@@ -1,4 +1,4 @@
-using Keva.Node.Security.Tls;
+using Keva.Node.Security;
 
 namespace Keva.Node.Gateway.Http;
 

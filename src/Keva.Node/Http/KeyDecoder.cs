@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Diagnostics.CodeAnalysis;
 using System.Text;
 using System.Text.Unicode;
+using Keva.Node.Http;
 using Keva.Store;
 
 namespace Keva.Node.Gateway.Http;

@@ -1,4 +1,6 @@
-namespace Keva.Node.Gateway.Http;
+using Keva.Node.Gateway;
+
+namespace Keva.Node.Http;
 
 /// <summary>The limits on keys and values, for <c>POST /</c> and for <c>/v1/storage</c>.</summary>
 internal static class KeyRules

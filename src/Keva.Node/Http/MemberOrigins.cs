@@ -1,7 +1,8 @@
 using Keva.Node.Configuration;
+using Keva.Node.Gateway;
 using Keva.Node.Security.Tls;
 
-namespace Keva.Node.Gateway.Http;
+namespace Keva.Node.Http;
 
 /// <summary>
 /// The HTTP addresses of the members, as origins (RFC 6454). The dashboards of the cluster's nodes come from these origins. If the member

@@ -1,6 +1,7 @@
+using Keva.Node.Gateway;
 using Keva.Node.Security.Tls;
 
-namespace Keva.Node.Gateway.Http;
+namespace Keva.Node.Http;
 
 /// <summary>
 /// The URL at which users reach a member. While a cluster is migrating to TLS, its members do not all accept the same schemes.

@@ -1,7 +1,10 @@
+using Keva.Node.Gateway;
+using Keva.Node.Gateway.Http;
+using Keva.Node.Http.Connections;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Primitives;
 
-namespace Keva.Node.Gateway.Http;
+namespace Keva.Node.Http;
 
 /// <summary>
 /// Adds the names of this node and of the leader to every response. The header values are cached until this node's view of the cluster

@@ -1,6 +1,8 @@
 using System.Globalization;
+using Keva.Node.Gateway;
+using Keva.Node.Gateway.Http;
 
-namespace Keva.Node.Gateway.Http;
+namespace Keva.Node.Http;
 
 /// <summary>Adds the headers that every answer to a read has.</summary>
 internal static class ReadHeaders

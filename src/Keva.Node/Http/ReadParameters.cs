@@ -1,4 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
+using Keva.Node.Base;
+using Keva.Node.Http;
 
 namespace Keva.Node.Gateway.Http;
 

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
 using System.Globalization;
-using Keva.Node.Telemetry;
+using Keva.Node.Base;
 
 namespace Keva.Node.Gateway.Http;
 

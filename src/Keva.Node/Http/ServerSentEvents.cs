@@ -2,9 +2,9 @@ using System.Globalization;
 using System.IO.Pipelines;
 using System.Text;
 using System.Text.Json;
-using Keva.Node.Http;
+using Keva.Node.Gateway.Http;
 
-namespace Keva.Node.Gateway.Http;
+namespace Keva.Node.Http;
 
 /// <summary>A body of server-sent events (HTML Living Standard). Sending the first event starts the response.</summary>
 /// <remarks>

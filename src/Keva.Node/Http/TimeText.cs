@@ -1,6 +1,8 @@
 using Keva.Node.Configuration.Hocon;
+using Keva.Node.Gateway;
+using Keva.Node.Gateway.Http;
 
-namespace Keva.Node.Gateway.Http;
+namespace Keva.Node.Http;
 
 /// <summary>Parses durations in requests, such as <c>30s</c>. Refuses numbers without a unit, because their meaning is unclear.</summary>
 internal static class TimeText

@@ -1,7 +1,8 @@
 using System.Diagnostics.CodeAnalysis;
+using Keva.Node.Base;
 using Keva.Node.Gateway;
 
-namespace Keva.Node.Gossip.Http;
+namespace Keva.Node.Http;
 
 /// <summary>The parameters in the query of a URL, percent-decoded. A plus sign stays a plus sign.</summary>
 internal sealed class UrlParameters

@@ -1,6 +1,8 @@
+using Keva.Node.Gateway;
+using Keva.Node.Gateway.Endpoints;
 using Microsoft.AspNetCore.Http;
 
-namespace Keva.Node.Gateway.Http;
+namespace Keva.Node.Http;
 
 /// <summary>
 /// Refuses writes with an unsupported header that would change the meaning of the write. If Keva ignored such a header, it could skip a

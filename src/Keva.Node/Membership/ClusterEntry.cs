@@ -1,4 +1,3 @@
-using Keva.Node.Configuration;
 using Keva.Node.Consensus;
 using Keva.Node.Gossip;
 using Keva.Node.Remoting;

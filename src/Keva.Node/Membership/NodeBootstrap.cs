@@ -1,6 +1,6 @@
 using Akka.Actor;
 using Keva.Journal.Directories;
-using Keva.Node.Configuration;
+using Keva.Node.Base;
 using Keva.Node.Consensus;
 using Keva.Node.Gossip;
 using Keva.Node.Hosting;

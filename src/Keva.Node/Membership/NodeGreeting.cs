@@ -1,5 +1,5 @@
 using Keva.Journal.Directories;
-using Keva.Node.Configuration;
+using Keva.Node.Contracts;
 using Keva.Node.Remoting;
 using Keva.Raft.Membership;
 using Keva.Store.Commands;

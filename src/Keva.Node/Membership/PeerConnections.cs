@@ -1,5 +1,5 @@
 using Akka.Actor;
-using Keva.Node.Configuration;
+using Keva.Node.Base;
 using Keva.Node.Consensus;
 using Keva.Node.Gossip;
 using Keva.Node.Remoting;

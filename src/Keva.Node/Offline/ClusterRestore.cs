@@ -1,5 +1,7 @@
 using Keva.Journal;
 using Keva.Journal.Directories;
+using Keva.Node.Backups;
+using Keva.Node.Base;
 using Keva.Node.Copies;
 using Keva.Node.Remoting;
 using Keva.Raft;

@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 using System.Text;
 using Keva.Journal;
 using Keva.Journal.Directories;
-using Keva.Node.Copies;
+using Keva.Node.Backups;
 using Keva.Raft;
 using Keva.Raft.Membership;
 using Keva.Store;

@@ -2,6 +2,8 @@ using System.Text;
 using Keva.Journal;
 using Keva.Journal.Checkpoints;
 using Keva.Journal.Directories;
+using Keva.Node.Backups;
+using Keva.Node.Base;
 using Keva.Node.Copies;
 using Keva.Node.Hosting;
 using Keva.Node.Remoting;

@@ -1,6 +1,6 @@
 using Keva.Journal;
 using Keva.Journal.Directories;
-using Keva.Node.Copies;
+using Keva.Node.Backups;
 using Keva.Node.Remoting;
 using Keva.Raft;
 using Keva.Raft.Driver;

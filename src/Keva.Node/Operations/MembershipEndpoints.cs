@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Keva.Node.Access;
 using Keva.Node.Gateway;
+using Keva.Node.Gateway.Endpoints;
 using Keva.Node.Gateway.Http;
 using Keva.Node.Http;
 

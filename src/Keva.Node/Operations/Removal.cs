@@ -1,6 +1,6 @@
 using System.Globalization;
+using Keva.Node.Contracts.Health;
 using Keva.Node.Gateway;
-using Keva.Node.Health;
 using Keva.Node.Spaces;
 using Keva.Raft;
 using Keva.Raft.Messages;

@@ -1,6 +1,7 @@
 using Keva.Node.Access;
 using Keva.Node.Gateway;
 using Keva.Node.Gateway.Http;
+using Keva.Node.Http;
 using Keva.Store.Commands;
 
 namespace Keva.Node.Operations;

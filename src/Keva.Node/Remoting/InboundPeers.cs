@@ -1,5 +1,6 @@
 using System.Collections.Frozen;
 using Akka.Actor;
+using Keva.Node.Base;
 using Keva.Node.Consensus;
 using Keva.Node.Membership;
 using Keva.Raft;

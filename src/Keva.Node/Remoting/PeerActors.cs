@@ -1,7 +1,6 @@
 using System.Globalization;
 using Akka.Actor;
 using Keva.Node.Dispatch;
-using Keva.Node.Membership;
 using Keva.Raft;
 
 namespace Keva.Node.Remoting;

@@ -1,12 +1,11 @@
-using Keva.Node.Configuration;
+using Keva.Node.Base;
 using Keva.Node.Consensus;
 using Keva.Node.Gossip;
-using Keva.Node.Remoting;
 using Keva.Raft;
 using Keva.Raft.Membership;
 using GossipStatus = Keva.Serf.MemberStatus;
 
-namespace Keva.Node.Membership;
+namespace Keva.Node.Remoting;
 
 /// <summary>A node to which this node connects.</summary>
 /// <param name="Name">The node's name.</param>

@@ -1,3 +1,5 @@
+using Keva.Node.Base;
+
 namespace Keva.Node.Remoting;
 
 /// <summary>The settings of <see cref="RemotePeerNetwork"/>, and its limits for peers that have not sent their greeting yet.</summary>

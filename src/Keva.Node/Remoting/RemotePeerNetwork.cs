@@ -3,7 +3,6 @@ using System.Net.Sockets;
 using Akka.Actor;
 using Keva.Node.Remoting.Associations;
 using Keva.Node.Remoting.Tcp;
-using Keva.Node.Security.Tls;
 using Keva.Raft;
 
 namespace Keva.Node.Remoting;

@@ -3,8 +3,9 @@ using System.Net;
 using System.Net.Sockets;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Keva.Node.Security.Tls;
 
-namespace Keva.Node.Security.Tls;
+namespace Keva.Node.Security;
 
 /// <summary>A certificate and its private key, both in PEM. The key is a secret.</summary>
 internal sealed record IssuedCertificate(string Certificate, string Key);

@@ -1,7 +1,9 @@
+using Keva.Node.Base;
+using Keva.Node.Security.Tls;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 
-namespace Keva.Node.Security.Tls;
+namespace Keva.Node.Security;
 
 /// <summary>
 /// The node's certificate. This class reads the certificate again when its files change. A renewal writes the files one after the other, so

@@ -1,8 +1,8 @@
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
-using Keva.Node.Remoting.Codec;
+using Keva.Node.Base;
 
-namespace Keva.Node.Security.Tls;
+namespace Keva.Node.Security;
 
 /// <summary>Decides whether a certificate proves that its owner is a node of this cluster, and which node.</summary>
 internal static class PeerTrust

@@ -2,7 +2,7 @@ using System.IO.Pipelines;
 using System.Net.Security;
 using System.Security.Authentication;
 
-namespace Keva.Node.Security.Tls;
+namespace Keva.Node.Security;
 
 /// <summary>
 /// Performs a TLS handshake in memory, in which client and server both present the same certificate. The operating system decides which key

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Keva.Node.Contracts.Health;
 using Keva.Node.Gateway;
 using Keva.Raft;
 using Keva.Raft.Driver;
@@ -57,7 +58,7 @@ internal sealed class HostedSpace(SpaceChanged change, IActorRef remote, Cluster
     {
         if (Replica is null)
         {
-            return new SpaceStatus(null, null, 0, 0, Health.ClusterHealth.Nothing);
+            return new SpaceStatus(null, null, 0, 0, ClusterHealth.Nothing);
         }
 
         if (Loaded?.Route is not { Views.Statistics: { } log } route)

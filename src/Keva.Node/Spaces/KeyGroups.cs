@@ -1,4 +1,5 @@
 using System.Text;
+using Keva.Node.Base;
 using Keva.Node.Gateway;
 using Keva.Store;
 using Keva.Store.Commands;

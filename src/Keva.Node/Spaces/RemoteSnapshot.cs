@@ -1,10 +1,10 @@
 using Akka.Actor;
 using Keva.Journal;
 using Keva.Journal.Checkpoints;
-using Keva.Node.Copies;
+using Keva.Node.Backups;
 using Keva.Node.Dispatch;
 using Keva.Node.Gateway;
-using Keva.Node.State;
+using Keva.Node.Group.State;
 using Keva.Raft;
 using Keva.Raft.Membership;
 using Keva.Store.Checkpoints;

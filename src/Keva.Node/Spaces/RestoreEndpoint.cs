@@ -6,7 +6,7 @@ using Keva.Node.Access;
 using Keva.Node.Copies;
 using Keva.Node.Gateway;
 using Keva.Node.Gateway.Http;
-using Keva.Node.Gossip.Http;
+using Keva.Node.Http;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http;
 

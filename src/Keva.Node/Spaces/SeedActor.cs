@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Keva.Journal;
 using Keva.Journal.Checkpoints;
+using Keva.Node.Base;
 using Keva.Node.Consensus;
 using Keva.Node.Hosting;
 using Keva.Node.Journaling;

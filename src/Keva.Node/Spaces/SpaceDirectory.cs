@@ -2,6 +2,7 @@ using System.Collections.Frozen;
 using System.Text;
 using Akka.Actor;
 using Keva.Journal.Checkpoints;
+using Keva.Node.Contracts;
 using Keva.Node.Gateway;
 using Keva.Node.State;
 using Keva.Raft;

@@ -1,6 +1,6 @@
 using System.Text.Json;
-using Keva.Node.Gateway.Http;
-using Keva.Node.Health;
+using Keva.Node.Contracts.Health;
+using Keva.Node.Gateway.Endpoints;
 using Keva.Store;
 
 namespace Keva.Node.Spaces;

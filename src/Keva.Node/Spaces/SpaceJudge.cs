@@ -1,7 +1,8 @@
 using System.Collections.Concurrent;
 using System.Text;
+using Keva.Node.Contracts.Health;
 using Keva.Node.Gateway;
-using Keva.Node.Health;
+using Keva.Node.Group.Health;
 using Keva.Raft;
 using Keva.Raft.Membership;
 using Keva.Raft.Messages;

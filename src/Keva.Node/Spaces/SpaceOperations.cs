@@ -1,5 +1,6 @@
 using System.Text;
-using Keva.Node.Copies;
+using Keva.Node.Backups;
+using Keva.Node.Base;
 using Keva.Node.Gateway;
 using Keva.Raft;
 using Keva.Raft.Membership;

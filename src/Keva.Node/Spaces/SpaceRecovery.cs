@@ -3,6 +3,8 @@ using System.Text;
 using Akka.Actor;
 using Akka.Hosting;
 using Keva.Journal.Checkpoints;
+using Keva.Node.Backups;
+using Keva.Node.Base;
 using Keva.Node.Copies;
 using Keva.Node.Gateway;
 using Keva.Node.Remoting;

@@ -1,13 +1,11 @@
 using Akka.Actor;
 using Keva.Journal.Checkpoints;
 using Keva.Node.Consensus;
-using Keva.Node.Contracts.Memory;
 using Keva.Node.Gateway;
 using Keva.Node.Group;
 using Keva.Node.Hosting;
 using Keva.Node.Journaling;
 using Keva.Node.Membership;
-using Keva.Node.State;
 using Keva.Raft;
 using Keva.Raft.Driver;
 using Microsoft.Extensions.Logging;

@@ -1,8 +1,8 @@
 using Akka.Actor;
 using Keva.Journal.Checkpoints;
-using Keva.Node.Copies;
+using Keva.Node.Backups;
 using Keva.Node.Gateway;
-using Keva.Node.State;
+using Keva.Node.Group.State;
 using Keva.Raft;
 
 namespace Keva.Node.Spaces;

@@ -6,6 +6,7 @@ using Keva.Node.Access;
 using Keva.Node.Gateway;
 using Keva.Node.Gateway.Http;
 using Keva.Node.Http;
+using Keva.Node.Security;
 using Keva.Store;
 using Microsoft.AspNetCore.Http;
 

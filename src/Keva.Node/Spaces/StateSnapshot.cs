@@ -1,5 +1,5 @@
 using Keva.Journal.Checkpoints;
-using Keva.Node.State;
+using Keva.Node.Group.State;
 using Keva.Raft.Membership;
 using Keva.Store;
 

@@ -1,4 +1,5 @@
-using Keva.Node.Configuration;
+using Keva.Node.Configuration.Layers;
+
 namespace Keva.Node.Telemetry;
 
 /// <summary>

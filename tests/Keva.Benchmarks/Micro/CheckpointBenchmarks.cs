@@ -1,7 +1,7 @@
 using BenchmarkDotNet.Attributes;
 using Keva.Journal;
 using Keva.Journal.Checkpoints;
-using Keva.Node.State;
+using Keva.Node.Group.State;
 using Keva.Store;
 
 namespace Keva.Benchmarks.Micro;

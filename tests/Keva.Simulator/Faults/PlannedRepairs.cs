@@ -1,4 +1,3 @@
-using Keva.Node.Gateway;
 using Keva.Node.Operations;
 using Keva.Node.Spaces;
 using Keva.Raft;

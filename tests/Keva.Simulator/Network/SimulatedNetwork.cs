@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Net;
-using Keva.Node.Remoting.Framing;
 using Keva.Simulator.Plans;
 using Keva.Simulator.World;
 

@@ -3,6 +3,7 @@ using System.Text.Json;
 using Keva.Node.Access;
 using Keva.Node.Gateway;
 using Keva.Node.Remoting;
+using Keva.Node.Security;
 using Keva.Tests.Gateway;
 using Keva.Tests.Gateway.OpenApi;
 using Microsoft.Extensions.Logging.Abstractions;

@@ -1,6 +1,7 @@
 using System.Text;
 using Keva.Node.Access;
 using Keva.Node.Gateway;
+using Keva.Node.Security;
 using Keva.Store;
 using Keva.Store.Commands;
 using Keva.Tests.Gateway;

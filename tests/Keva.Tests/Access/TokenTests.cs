@@ -3,6 +3,7 @@ using System.Net.Http.Headers;
 using System.Text;
 using System.Text.Json;
 using Keva.Node.Access;
+using Keva.Node.Security;
 
 namespace Keva.Tests.Access;
 

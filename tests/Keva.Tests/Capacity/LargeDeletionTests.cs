@@ -1,4 +1,4 @@
-using Keva.Node.Watching;
+using Keva.Node.Group.Watching;
 using Keva.Store.Commands;
 using Keva.Tests.Store;
 using static Keva.Tests.Capacity.FilledStore;

@@ -1,4 +1,4 @@
-using Keva.Node.Consensus;
+using Keva.Node.Group.Consensus;
 
 namespace Keva.Tests.Consensus;
 

@@ -1,9 +1,9 @@
 using System.Net;
 using Keva.Journal;
 using Keva.Journal.Checkpoints;
-using Keva.Node.Copies;
+using Keva.Node.Backups;
 using Keva.Node.Gateway;
-using Keva.Node.State;
+using Keva.Node.Group.State;
 using Keva.Raft;
 using Keva.Raft.Membership;
 using Keva.Tests.Gateway;

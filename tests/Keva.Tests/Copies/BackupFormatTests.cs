@@ -1,7 +1,8 @@
 using System.Buffers.Binary;
 using System.Text;
+using Keva.Node.Backups;
 using Keva.Node.Copies;
-using Keva.Node.State;
+using Keva.Node.Group.State;
 using Keva.Store;
 
 namespace Keva.Tests.Copies;

@@ -1,4 +1,4 @@
-using Keva.Node.Copies;
+using Keva.Node.Backups;
 
 namespace Keva.Tests.Copies;
 

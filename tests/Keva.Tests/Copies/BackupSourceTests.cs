@@ -1,4 +1,4 @@
-using Keva.Node.Copies;
+using Keva.Node.Backups;
 using Keva.Node.Gateway;
 using Keva.Tests.Gateway;
 

@@ -1,7 +1,8 @@
 using System.Text;
 using Keva.Journal.Checkpoints;
+using Keva.Node.Backups;
 using Keva.Node.Copies;
-using Keva.Node.State;
+using Keva.Node.Group.State;
 using Keva.Store;
 using Keva.Store.Commands;
 

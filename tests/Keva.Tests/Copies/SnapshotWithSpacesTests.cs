@@ -1,6 +1,6 @@
 using System.Text;
 using Keva.Journal.Checkpoints;
-using Keva.Node.Copies;
+using Keva.Node.Backups;
 
 namespace Keva.Tests.Copies;
 

@@ -1,7 +1,7 @@
 using Akka.Actor;
 using Akka.Configuration;
 using Keva.Node.Configuration;
-using Keva.Node.Dispatch;
+using Keva.Node.Hosting;
 using Keva.Tests.Settings;
 
 namespace Keva.Tests.Dispatch;

@@ -1,7 +1,6 @@
 using Akka.Configuration;
 using Keva.Node.Clustering;
 using Keva.Node.Configuration;
-using Keva.Node.Dispatch;
 using Keva.Node.Hosting;
 using Keva.Node.Remoting.Associations;
 using Keva.Tests.Settings;

@@ -1,6 +1,6 @@
 using Akka.Actor;
 using Keva.Node.Configuration;
-using Keva.Node.Dispatch;
+using Keva.Node.Hosting;
 
 namespace Keva.Tests.Dispatch;
 

@@ -1,6 +1,6 @@
 using System.Globalization;
+using Keva.Node.Gateway.Endpoints;
 using Keva.Node.Gateway.Events;
-using Keva.Node.Gateway.Http;
 
 namespace Keva.Tests.Gateway;
 

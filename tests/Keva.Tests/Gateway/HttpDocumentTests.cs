@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using System.Text.RegularExpressions;
-using Keva.Node.Gateway.Http;
+using Keva.Node.Gateway.Endpoints;
 using Keva.Node.Gossip.Http;
 
 namespace Keva.Tests.Gateway;

@@ -5,7 +5,6 @@ using Keva.Node.Dispatch;
 using Keva.Node.Gossip;
 using Keva.Node.Gossip.Sockets;
 using Keva.Node.Remoting;
-using Keva.Node.Remoting.Tcp;
 using Keva.Serf;
 using Keva.Tests.Remoting;
 

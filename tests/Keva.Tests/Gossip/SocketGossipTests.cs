@@ -4,7 +4,6 @@ using System.Net.Sockets;
 using Keva.Node.Gossip;
 using Keva.Node.Gossip.Sockets;
 using Keva.Node.Remoting;
-using Keva.Node.Remoting.Tcp;
 using Keva.Raft;
 using Keva.Raft.Messages;
 using Keva.Tests.Remoting;

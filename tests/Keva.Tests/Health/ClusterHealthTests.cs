@@ -1,4 +1,4 @@
-using Keva.Node.Health;
+using Keva.Node.Contracts.Health;
 using Keva.Raft;
 using Keva.Raft.Messages;
 using static Keva.Raft.Messages.MemberStanding;

@@ -1,4 +1,4 @@
-using Keva.Node.Health;
+using Keva.Node.Group.Health;
 using Keva.Raft;
 using Keva.Raft.Messages;
 using Keva.Raft.Progress;

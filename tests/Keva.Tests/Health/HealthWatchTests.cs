@@ -1,4 +1,4 @@
-using Keva.Node.Health;
+using Keva.Node.Group.Health;
 using Keva.Raft;
 using Keva.Raft.Driver;
 using Keva.Raft.Membership;

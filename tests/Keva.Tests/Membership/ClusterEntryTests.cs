@@ -1,5 +1,6 @@
 using Keva.Node.Configuration;
 using Keva.Node.Gossip;
+using Keva.Node.Hosting.Settings;
 using Keva.Node.Membership;
 using Keva.Node.Remoting;
 using Keva.Raft;

@@ -7,6 +7,7 @@ using Keva.Node.Dispatch;
 using Keva.Node.Gateway;
 using Keva.Node.Gossip;
 using Keva.Node.Hosting;
+using Keva.Node.Hosting.Settings;
 using Keva.Node.Membership;
 using Keva.Node.Remoting;
 using Keva.Raft;

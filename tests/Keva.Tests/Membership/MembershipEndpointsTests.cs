@@ -1,5 +1,4 @@
 using Keva.Node.Gateway;
-using Keva.Node.Membership;
 using Keva.Node.Operations;
 using Keva.Tests.Gateway;
 

@@ -1,6 +1,5 @@
 using Keva.Node.Consensus;
 using Keva.Node.Gossip;
-using Keva.Node.Membership;
 using Keva.Node.Remoting;
 using Keva.Raft;
 using Keva.Raft.Membership;

@@ -1,7 +1,7 @@
 using System.Text;
 using Keva.Journal;
 using Keva.Journal.Directories;
-using Keva.Node;
+using Keva.Node.Base;
 using Keva.Node.Copies;
 using Keva.Node.Offline;
 using Keva.Node.Remoting;

@@ -1,5 +1,6 @@
 using System.Text;
 using Keva.Journal.Checkpoints;
+using Keva.Node.Backups;
 using Keva.Node.Copies;
 using Keva.Node.Offline;
 using Keva.Node.Remoting;

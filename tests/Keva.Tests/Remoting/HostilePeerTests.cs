@@ -2,7 +2,6 @@ using System.Text;
 using Keva.Node.Remoting;
 using Keva.Node.Remoting.Codec;
 using Keva.Node.Remoting.Framing;
-using Keva.Node.Remoting.Tcp;
 using Keva.Raft;
 using Keva.Raft.Membership;
 using Keva.Raft.Messages;

@@ -2,7 +2,6 @@ using System.Net;
 using System.Net.Sockets;
 using System.Threading.Channels;
 using Keva.Node.Remoting;
-using Keva.Node.Remoting.Tcp;
 using Keva.Raft;
 using Keva.Raft.Messages;
 

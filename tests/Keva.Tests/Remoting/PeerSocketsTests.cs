@@ -1,5 +1,4 @@
 using System.Net.Sockets;
-using Keva.Node.Remoting;
 using Keva.Node.Remoting.Tcp;
 
 namespace Keva.Tests.Remoting;

@@ -1,5 +1,4 @@
 using Keva.Node.Remoting;
-using Keva.Node.Remoting.Tcp;
 using Keva.Raft;
 using Keva.Raft.Log;
 using Keva.Raft.Messages;

@@ -3,7 +3,6 @@ using System.Net.Sockets;
 using Akka.Actor;
 using Keva.Node.Configuration;
 using Keva.Node.Remoting;
-using Keva.Node.Remoting.Tcp;
 using Keva.Raft;
 using Keva.Raft.Log;
 using Keva.Raft.Messages;

@@ -1,5 +1,5 @@
 using Keva.Node.Configuration;
-using Keva.Node.Security.Tls;
+using Keva.Node.Security;
 
 namespace Keva.Tests.Security;
 

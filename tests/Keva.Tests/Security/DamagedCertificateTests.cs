@@ -1,5 +1,5 @@
 using System.Security.Cryptography;
-using Keva.Node.Security.Tls;
+using Keva.Node.Security;
 
 namespace Keva.Tests.Security;
 

@@ -1,5 +1,5 @@
 using Keva.Node.Gateway;
-using Keva.Node.Gateway.Http;
+using Keva.Node.Http;
 using Keva.Node.Security.Tls;
 using Keva.Tests.Gateway;
 

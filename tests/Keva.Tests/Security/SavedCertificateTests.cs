@@ -1,5 +1,5 @@
 using System.Text;
-using Keva.Node.Security.Tls;
+using Keva.Node.Security;
 
 namespace Keva.Tests.Security;
 

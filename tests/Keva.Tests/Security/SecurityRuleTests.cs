@@ -1,5 +1,5 @@
 using System.Net;
-using Keva.Node.Access;
+using Keva.Node.Security;
 using Keva.Node.Telemetry.Warnings;
 using Keva.Tests.Telemetry;
 

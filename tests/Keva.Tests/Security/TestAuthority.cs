@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using Keva.Node.Security.Tls;
+using Keva.Node.Security;
 
 namespace Keva.Tests.Security;
 

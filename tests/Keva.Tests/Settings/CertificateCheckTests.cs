@@ -1,4 +1,5 @@
 using Keva.Node.Configuration;
+using Keva.Node.Hosting.Settings;
 using Keva.Tests.Security;
 
 namespace Keva.Tests.Settings;

@@ -1,4 +1,4 @@
-using Keva.Node.Configuration;
+using Keva.Node.Base;
 
 namespace Keva.Tests.Settings;
 

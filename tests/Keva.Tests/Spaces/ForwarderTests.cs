@@ -1,8 +1,8 @@
 using Akka.Actor;
 using Google.Protobuf;
+using Keva.Node.Contracts.Health;
 using Keva.Node.Dispatch;
 using Keva.Node.Gateway;
-using Keva.Node.Health;
 using Keva.Node.Remoting;
 using Keva.Node.Spaces;
 using Keva.Node.Spaces.Forwarding;

@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
-using Keva.Node.Health;
+using Keva.Node.Contracts.Health;
 using Keva.Node.Spaces;
 using static Keva.Tests.Spaces.JudgedCluster;
 

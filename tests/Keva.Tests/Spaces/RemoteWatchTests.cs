@@ -3,7 +3,6 @@ using System.Threading.Channels;
 using Akka.Actor;
 using Keva.Node.Dispatch;
 using Keva.Node.Gateway;
-using Keva.Node.Spaces;
 using Keva.Node.Spaces.Forwarding;
 using Keva.Node.State;
 using Keva.Node.Watching;

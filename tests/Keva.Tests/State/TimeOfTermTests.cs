@@ -1,4 +1,4 @@
-using Keva.Node.State;
+using Keva.Node.Group.State;
 
 namespace Keva.Tests.State;
 

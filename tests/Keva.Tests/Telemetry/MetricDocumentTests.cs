@@ -5,6 +5,7 @@ using Keva.Journal.Directories;
 using Keva.Node.Configuration;
 using Keva.Node.Contracts.Memory;
 using Keva.Node.Gateway;
+using Keva.Node.Hosting.Settings;
 using Keva.Node.Remoting;
 using Keva.Node.Telemetry;
 using Keva.Node.Telemetry.Prometheus;

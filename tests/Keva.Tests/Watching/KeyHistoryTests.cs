@@ -1,5 +1,5 @@
 using System.Text;
-using Keva.Node.Watching;
+using Keva.Node.Group.Watching;
 using Keva.Store;
 
 namespace Keva.Tests.Watching;

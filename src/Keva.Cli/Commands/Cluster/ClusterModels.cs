@@ -1,5 +1,5 @@
 using System.Text.Json.Serialization;
-using Keva.Node.Health;
+using Keva.Node.Contracts.Health;
 
 namespace Keva.Cli.Commands.Cluster;
 

@@ -1,7 +1,7 @@
 using System.Globalization;
 using Keva.Node.Base;
-using Keva.Node.Gateway.Http;
-using Keva.Node.Health;
+using Keva.Node.Contracts.Health;
+using Keva.Node.Gateway.Endpoints;
 using Keva.Node.Telemetry.Warnings;
 
 namespace Keva.Cli.Commands.Cluster;

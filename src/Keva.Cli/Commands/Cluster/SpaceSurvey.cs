@@ -1,7 +1,7 @@
 using System.Globalization;
 using Keva.Client;
 using Keva.Client.Operations;
-using Keva.Node.Health;
+using Keva.Node.Contracts.Health;
 
 namespace Keva.Cli.Commands.Cluster;
 

@@ -1,5 +1,5 @@
-using Keva.Node.Gateway.Http;
-using Keva.Node.Health;
+using Keva.Node.Contracts.Health;
+using Keva.Node.Gateway.Endpoints;
 using Keva.Raft;
 using Keva.Raft.Messages;
 

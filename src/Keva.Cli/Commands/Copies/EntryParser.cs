@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using System.Text.Unicode;
-using Keva.Node.Gateway.Http;
+using Keva.Node.Http;
 
 namespace Keva.Cli.Commands.Copies;
 

@@ -1,5 +1,5 @@
 using System.Globalization;
-using Keva.Node;
+using Keva.Node.Base;
 
 namespace Keva.Cli.Commands.Copies;
 

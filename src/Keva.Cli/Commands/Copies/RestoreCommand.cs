@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using Keva.Cli.Commands.Shell;
-using Keva.Node.Configuration;
+using Keva.Node.Base;
 using Keva.Node.Copies;
 using Keva.Node.Hosting;
 using Keva.Node.Offline;

@@ -1,4 +1,6 @@
-namespace Keva.Node.Configuration;
+using Keva.Node.Configuration.Layers;
+
+namespace Keva.Node.Configuration.KevaToml;
 
 /// <summary>The content of a keva.toml file.</summary>
 /// <param name="Name">The path of the file as the user wrote it.</param>

@@ -1,6 +1,8 @@
+using Keva.Node.Base;
+using Keva.Node.Configuration.Layers;
 using Keva.Node.Configuration.Toml;
 
-namespace Keva.Node.Configuration;
+namespace Keva.Node.Configuration.KevaToml;
 
 /// <summary>Reads the nodes and settings of a parsed keva.toml. Reports all mistakes in the file, not only the first one.</summary>
 internal sealed class KevaTomlReader(List<ConfigurationProblem> problems)

@@ -1,4 +1,4 @@
-namespace Keva.Node.Configuration;
+namespace Keva.Node.Configuration.KevaToml;
 
 /// <summary>Finds nodes in one keva.toml that have the same name, or that would listen on the same address and port.</summary>
 internal sealed class NodeConflicts(Action<ConfigurationOrigin, string> report)

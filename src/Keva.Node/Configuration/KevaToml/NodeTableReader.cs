@@ -1,8 +1,10 @@
 using System.Globalization;
+using Keva.Node.Base;
 using Keva.Node.Configuration.Hocon;
+using Keva.Node.Configuration.Layers;
 using Keva.Node.Configuration.Toml;
 
-namespace Keva.Node.Configuration;
+namespace Keva.Node.Configuration.KevaToml;
 
 /// <summary>Reads one <c>[[node]]</c> table.</summary>
 internal sealed class NodeTableReader(TomlTable table, Action<SourcePosition, string> report)

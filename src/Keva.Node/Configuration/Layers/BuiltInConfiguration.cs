@@ -1,7 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using Keva.Node.Configuration.Hocon;
 
-namespace Keva.Node.Configuration;
+namespace Keva.Node.Configuration.Layers;
 
 /// <summary>The files of the folder <c>hocon</c>. They are embedded in the program.</summary>
 internal static class BuiltInConfiguration

@@ -1,4 +1,6 @@
-namespace Keva.Node.Configuration;
+using Keva.Node.Base;
+
+namespace Keva.Node.Configuration.Layers;
 
 /// <summary>Reads settings from <c>--set path=value</c>.</summary>
 internal static class CommandLineLayer

@@ -1,6 +1,6 @@
 using Keva.Node.Configuration.Hocon;
 
-namespace Keva.Node.Configuration;
+namespace Keva.Node.Configuration.Layers;
 
 /// <summary>Reads configuration files from the disk, and refuses files that are too large.</summary>
 internal static class ConfigurationFile

@@ -1,4 +1,4 @@
-namespace Keva.Node.Configuration;
+namespace Keva.Node.Configuration.Layers;
 
 /// <summary>
 /// Reads settings from environment variables: <c>KEVA__RAFT__ELECTION_TIMEOUT</c> sets <c>raft.election-timeout</c>. Two underscores

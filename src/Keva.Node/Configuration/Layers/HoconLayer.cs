@@ -1,7 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using Keva.Node.Configuration.Hocon;
 
-namespace Keva.Node.Configuration;
+namespace Keva.Node.Configuration.Layers;
 
 /// <summary>Reads the settings in reference.conf and in the files given with <c>--hocon</c>.</summary>
 internal static class HoconLayer

@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using System.Text;
 using Keva.Node.Configuration.Hocon;
 
-namespace Keva.Node.Configuration;
+namespace Keva.Node.Configuration.Layers;
 
 /// <summary>
 /// Provides the description of each setting, taken from the comments in <c>hocon/reference.conf</c>. No other place describes a setting, so

@@ -1,4 +1,4 @@
-namespace Keva.Node.Configuration;
+namespace Keva.Node.Configuration.Layers;
 
 /// <summary>The value of one setting from one source, such as a file or the environment.</summary>
 /// <param name="Path">The path in HOCON, for example <c>raft.election-timeout</c>.</param>

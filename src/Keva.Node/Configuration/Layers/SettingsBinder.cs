@@ -1,7 +1,9 @@
 using System.Collections.Immutable;
+using Keva.Node.Base;
+using Keva.Node.Configuration.KevaToml;
 using Keva.Raft;
 
-namespace Keva.Node.Configuration;
+namespace Keva.Node.Configuration.Layers;
 
 /// <summary>
 /// Holds the merged settings and gives them to the classes that use them. If no class asks for a setting, that setting is reported to the

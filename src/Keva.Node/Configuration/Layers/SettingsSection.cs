@@ -1,8 +1,9 @@
 using System.Collections.Immutable;
 using System.Globalization;
+using Keva.Node.Base;
 using Keva.Node.Configuration.Hocon;
 
-namespace Keva.Node.Configuration;
+namespace Keva.Node.Configuration.Layers;
 
 /// <summary>
 /// Reads one group of settings, such as <c>raft</c>, and checks their types. For an invalid value, a method reports the problem and returns

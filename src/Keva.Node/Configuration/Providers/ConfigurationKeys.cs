@@ -1,6 +1,6 @@
 using Microsoft.Extensions.Configuration;
 
-namespace Keva.Node.Configuration;
+namespace Keva.Node.Configuration.Providers;
 
 /// <summary>
 /// Gives each value in a file the key that Microsoft.Extensions.Configuration expects. A colon separates levels, and the elements of an

@@ -1,5 +1,7 @@
 using System.Collections.Immutable;
 using Keva.Node.Configuration.Hocon;
+using Keva.Node.Configuration.Layers;
+using Keva.Node.Configuration.Providers;
 using Microsoft.Extensions.Configuration;
 
 namespace Keva.Node.Configuration;

@@ -1,3 +1,4 @@
+using Keva.Node.Configuration.Providers;
 using Keva.Node.Configuration.Toml;
 using Microsoft.Extensions.Configuration;
 

@@ -2,7 +2,7 @@ using System.Globalization;
 using Keva.Raft;
 using Keva.Raft.Messages;
 
-namespace Keva.Node.Health;
+namespace Keva.Node.Contracts.Health;
 
 /// <summary>
 /// The health of one Raft group: how many more failures the group survives, and which members it can do without. A voter counts only if

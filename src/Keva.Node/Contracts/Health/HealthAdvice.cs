@@ -2,7 +2,7 @@ using System.Globalization;
 using Keva.Raft;
 using Keva.Raft.Messages;
 
-namespace Keva.Node.Health;
+namespace Keva.Node.Contracts.Health;
 
 /// <summary>
 /// Describes an <see cref="OverallHealth"/> for people: what is wrong, how many failures the cluster survives, and what to do.

@@ -1,7 +1,7 @@
 using Keva.Raft;
 using Keva.Raft.Messages;
 
-namespace Keva.Node.Health;
+namespace Keva.Node.Contracts.Health;
 
 /// <summary>What is known about one member.</summary>
 /// <param name="Id">The member.</param>

@@ -1,4 +1,4 @@
-namespace Keva.Node.Health;
+namespace Keva.Node.Contracts.Health;
 
 /// <summary>Puts the names of nodes or spaces into a sentence.</summary>
 internal static class NameList

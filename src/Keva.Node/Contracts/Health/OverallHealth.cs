@@ -1,4 +1,4 @@
-namespace Keva.Node.Health;
+namespace Keva.Node.Contracts.Health;
 
 /// <summary>
 /// The health of all Raft groups of a cluster. Every answer to "how many failures does the cluster survive?" and "which node may stop?"

@@ -1,7 +1,7 @@
 using System.Globalization;
 using Keva.Raft.Messages;
 
-namespace Keva.Node.Health;
+namespace Keva.Node.Contracts.Health;
 
 /// <summary>Describes the health of spaces for people: what is wrong, and what to do.</summary>
 internal static class SpaceAdvice

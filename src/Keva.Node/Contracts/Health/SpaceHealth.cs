@@ -1,7 +1,7 @@
 using Keva.Raft;
 using Keva.Raft.Messages;
 
-namespace Keva.Node.Health;
+namespace Keva.Node.Contracts.Health;
 
 /// <summary>The health of a space, which is a key prefix with a Raft group of its own.</summary>
 /// <param name="Prefix">The prefix of the space's keys.</param>

@@ -1,4 +1,4 @@
-namespace Keva.Node.Health;
+namespace Keva.Node.Contracts.Health;
 
 /// <summary>
 /// The health of all spaces together. It names nodes, but no spaces, so every client may see it, and its size does not grow with the number

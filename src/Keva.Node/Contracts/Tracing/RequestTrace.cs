@@ -1,7 +1,8 @@
 using System.Diagnostics;
+using Keva.Node.Telemetry.Tracing;
 using Microsoft.AspNetCore.Http;
 
-namespace Keva.Node.Telemetry.Tracing;
+namespace Keva.Node.Contracts.Tracing;
 
 /// <summary>Creates the span of a request. Its parent comes from the client's <c>traceparent</c> header (W3C Trace Context).</summary>
 internal static class RequestTrace

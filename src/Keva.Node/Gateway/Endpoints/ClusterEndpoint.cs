@@ -1,7 +1,8 @@
 using System.Text.Json;
+using Keva.Node.Gateway.Http;
 using Keva.Node.Security.Tls;
 
-namespace Keva.Node.Gateway.Http;
+namespace Keva.Node.Gateway.Endpoints;
 
 /// <summary><c>GET /v1/cluster</c>: returns the cluster as this node sees it. Works without a leader, too.</summary>
 internal sealed class ClusterEndpoint(IKeyValueService service)

@@ -1,11 +1,13 @@
 using System.Globalization;
 using System.Text.Json;
 using Keva.Node.Access;
+using Keva.Node.Base;
 using Keva.Node.Gateway.Events;
-using Keva.Node.Gossip.Http;
+using Keva.Node.Gateway.Http;
+using Keva.Node.Http;
 using Microsoft.AspNetCore.Http;
 
-namespace Keva.Node.Gateway.Http;
+namespace Keva.Node.Gateway.Endpoints;
 
 /// <summary>
 /// <c>GET /v1/cluster/events</c>: streams cluster events until the client disconnects. The stream begins with the next new event, or after

@@ -1,7 +1,9 @@
 using System.Runtime.CompilerServices;
+using Keva.Node.Gateway.Http;
+using Keva.Node.Http;
 using Keva.Store.Commands;
 
-namespace Keva.Node.Gateway.Http;
+namespace Keva.Node.Gateway.Endpoints;
 
 /// <summary>
 /// <c>POST /</c>: runs a command that is given as JSON. If a write carries no access token and this node is not the leader, the node

@@ -1,4 +1,6 @@
-namespace Keva.Node.Gateway.Http;
+using Keva.Node.Gateway.Http;
+
+namespace Keva.Node.Gateway.Endpoints;
 
 /// <summary>
 /// <c>/health/live</c> always succeeds, because there is no reason to kill a process that still answers. <c>/health/ready</c>

@@ -1,9 +1,9 @@
 using System.Text.Json;
-using Keva.Node.Health;
+using Keva.Node.Contracts.Health;
 using Keva.Raft;
 using Keva.Raft.Messages;
 
-namespace Keva.Node.Gateway.Http;
+namespace Keva.Node.Gateway.Endpoints;
 
 /// <summary>Writes the health of the cluster as JSON, for programs and for the dashboard.</summary>
 internal static class HealthJson

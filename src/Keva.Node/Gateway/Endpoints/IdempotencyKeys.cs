@@ -1,9 +1,10 @@
 using System.Text;
+using Keva.Node.Gateway.Http;
 using Keva.Store;
 using Keva.Store.Commands;
 using Microsoft.AspNetCore.Http;
 
-namespace Keva.Node.Gateway.Http;
+namespace Keva.Node.Gateway.Endpoints;
 
 /// <summary>
 /// Reads two request headers. <c>Idempotency-Key</c> makes it safe to retry a write. <c>Idempotency-Answered</c> lists the idempotency keys

@@ -1,7 +1,8 @@
 using System.Text.Json;
-using Keva.Node.Dashboard;
+using Keva.Node.Gateway.Http;
+using Keva.Node.Http;
 
-namespace Keva.Node.Gateway.Http;
+namespace Keva.Node.Gateway.Endpoints;
 
 /// <summary>
 /// <c>GET /</c>: returns the dashboard to a browser. Other clients get a list of all paths, and examples of common requests.

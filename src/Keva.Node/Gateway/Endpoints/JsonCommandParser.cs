@@ -4,6 +4,8 @@ using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using System.Text.Unicode;
+using Keva.Node.Base;
+using Keva.Node.Http;
 using Keva.Store;
 using Keva.Store.Commands;
 

@@ -1,6 +1,8 @@
+using Keva.Node.Gateway.Http;
+using Keva.Node.Http;
 using Microsoft.AspNetCore.Http;
 
-namespace Keva.Node.Gateway.Http;
+namespace Keva.Node.Gateway.Endpoints;
 
 /// <summary>Serves reads that wait until their key changes.</summary>
 internal sealed class KeyWaiter(IKeyValueStore store)

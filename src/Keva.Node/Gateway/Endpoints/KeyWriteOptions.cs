@@ -1,7 +1,9 @@
+using Keva.Node.Gateway.Http;
+using Keva.Node.Http;
 using Keva.Store.Commands;
 using Microsoft.AspNetCore.Http;
 
-namespace Keva.Node.Gateway.Http;
+namespace Keva.Node.Gateway.Endpoints;
 
 /// <summary>
 /// The options of a request that writes one key. The conditions and the idempotency key come from the headers. The time to live and the

@@ -1,7 +1,8 @@
 using System.Text.Json;
+using Keva.Node.Gateway.Http;
 using Keva.Node.Http;
 
-namespace Keva.Node.Gateway.Http;
+namespace Keva.Node.Gateway.Endpoints;
 
 /// <summary>Writes a page of keys as JSON.</summary>
 internal static class KeysJson

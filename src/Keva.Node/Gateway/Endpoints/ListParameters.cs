@@ -1,7 +1,8 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
+using Keva.Node.Gateway.Http;
 
-namespace Keva.Node.Gateway.Http;
+namespace Keva.Node.Gateway.Endpoints;
 
 /// <summary>Parses the query parameters that say which keys to list. This parser is as strict as <see cref="ReadParameters"/>.</summary>
 internal sealed class ListParameters

@@ -1,9 +1,11 @@
 using Keva.Node.Access;
+using Keva.Node.Gateway.Http;
 using Keva.Node.Gateway.Locks;
 using Keva.Node.Http;
+using Keva.Node.Security;
 using Microsoft.AspNetCore.Http;
 
-namespace Keva.Node.Gateway.Http;
+namespace Keva.Node.Gateway.Endpoints;
 
 /// <summary><c>/v1/locks/{name}</c>: POST acquires a lock for a session, DELETE releases it.</summary>
 internal sealed class LocksEndpoint

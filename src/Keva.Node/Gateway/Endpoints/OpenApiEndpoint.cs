@@ -1,10 +1,11 @@
 using System.Text;
 using System.Text.Json;
 using Keva.Node.Access;
+using Keva.Node.Gateway.Http;
 using Keva.Node.Hosting;
 using Microsoft.AspNetCore.Http;
 
-namespace Keva.Node.Gateway.Http;
+namespace Keva.Node.Gateway.Endpoints;
 
 /// <summary>
 /// <c>GET /openapi.json</c>: describes all paths in OpenAPI format. The file <c>openapi.json</c> in this folder is written by hand.

@@ -1,8 +1,9 @@
 using System.Buffers.Binary;
 using System.Globalization;
 using System.Security.Cryptography;
+using Keva.Node.Gateway.Http;
 
-namespace Keva.Node.Gateway.Http;
+namespace Keva.Node.Gateway.Endpoints;
 
 /// <summary>Converts session ids to and from the form that clients use: 32 hexadecimal digits.</summary>
 internal static class SessionText

@@ -1,13 +1,14 @@
 using System.Buffers.Binary;
 using System.Security.Cryptography;
 using Keva.Node.Access;
+using Keva.Node.Gateway.Http;
 using Keva.Node.Gateway.Sessions;
 using Keva.Node.Http;
 using Keva.Store;
 using Keva.Store.Commands;
 using Microsoft.AspNetCore.Http;
 
-namespace Keva.Node.Gateway.Http;
+namespace Keva.Node.Gateway.Endpoints;
 
 /// <summary>
 /// <c>/v1/sessions</c>: creates, renews and ends sessions. If a client fails to renew its session, the session ends, and the store deletes

@@ -1,10 +1,11 @@
 using System.Globalization;
 using System.Runtime.CompilerServices;
+using Keva.Node.Gateway.Http;
 using Keva.Node.Http;
 using Keva.Store.Commands;
 using Microsoft.AspNetCore.Http;
 
-namespace Keva.Node.Gateway.Http;
+namespace Keva.Node.Gateway.Endpoints;
 
 /// <summary><c>/v1/storage/key/{key}</c>: reads and writes one key. The body is the value, without any encoding.</summary>
 /// <param name="limits">The longest key and the longest value.</param>

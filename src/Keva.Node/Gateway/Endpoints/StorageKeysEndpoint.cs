@@ -1,8 +1,10 @@
 using System.Text.Json;
 using Keva.Node.Access;
+using Keva.Node.Gateway.Http;
+using Keva.Node.Http;
 using Keva.Store.Commands;
 
-namespace Keva.Node.Gateway.Http;
+namespace Keva.Node.Gateway.Endpoints;
 
 /// <summary>
 /// <c>/v1/storage/keys</c>: GET returns a page of keys, optionally with their values. DELETE deletes all keys with a prefix.

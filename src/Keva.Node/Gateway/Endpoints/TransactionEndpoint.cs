@@ -1,9 +1,10 @@
 using System.Text.Json;
+using Keva.Node.Gateway.Http;
 using Keva.Node.Http;
 using Keva.Store;
 using Keva.Store.Commands;
 
-namespace Keva.Node.Gateway.Http;
+namespace Keva.Node.Gateway.Endpoints;
 
 /// <summary><c>POST /v1/storage/txn</c>: atomically runs one list of commands if all conditions hold, and another list otherwise.</summary>
 internal sealed class TransactionEndpoint(KevaHttpOptions options)

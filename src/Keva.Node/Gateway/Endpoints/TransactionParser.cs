@@ -1,13 +1,16 @@
 using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
-using System.Text;
 using System.Runtime.InteropServices;
+using System.Text;
 using System.Text.Json;
 using System.Text.Unicode;
+using Keva.Node.Base;
+using Keva.Node.Gateway.Http;
+using Keva.Node.Http;
 using Keva.Store.Commands;
 
-namespace Keva.Node.Gateway.Http;
+namespace Keva.Node.Gateway.Endpoints;
 
 /// <summary>
 /// A strict parser for transactions such as <c>{"if":[…],"then":[…],"else":[…]}</c>. If a property is unknown, appears twice, is missing or

@@ -2,12 +2,12 @@ using System.Globalization;
 using System.Text.Json;
 using Keva.Node.Access;
 using Keva.Node.Contracts;
+using Keva.Node.Gateway.Http;
 using Keva.Node.Http;
-using Keva.Node.Watching;
 using Keva.Store;
 using Microsoft.AspNetCore.Http;
 
-namespace Keva.Node.Gateway.Http;
+namespace Keva.Node.Gateway.Endpoints;
 
 /// <summary>
 /// <c>GET /v1/storage/watch</c>: reports changes of keys as they happen, until the client disconnects. One revision can produce several

@@ -1,5 +1,4 @@
 using Keva.Node.Gateway;
-using Keva.Node.Gateway.Http;
 using Keva.Node.Http;
 
 namespace Keva.Node.Gossip.Http;

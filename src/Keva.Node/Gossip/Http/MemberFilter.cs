@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Text.RegularExpressions;
 using Keva.Node.Gateway;
+using Keva.Node.Http;
 using Keva.Serf;
 
 namespace Keva.Node.Gossip.Http;

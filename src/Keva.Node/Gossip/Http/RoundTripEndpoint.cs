@@ -1,5 +1,6 @@
 using Keva.Node.Gateway;
 using Keva.Node.Gateway.Http;
+using Keva.Node.Http;
 
 namespace Keva.Node.Gossip.Http;
 

@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Net;
 using System.Net.Sockets;
 using System.Threading.Channels;
-using Keva.Node.Remoting.Tcp;
+using Keva.Node.Base;
 
 namespace Keva.Node.Gossip.Sockets;
 

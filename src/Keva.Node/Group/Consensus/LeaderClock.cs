@@ -2,7 +2,7 @@ using Keva.Raft;
 using Keva.Raft.Messages;
 using Keva.Store.Commands;
 
-namespace Keva.Node.Consensus;
+namespace Keva.Node.Group.Consensus;
 
 /// <summary>
 /// The time with which a leader stamps time-dependent commands. Within a term, this time advances at a steady rate, even if somebody

@@ -1,10 +1,13 @@
 using Akka.Actor;
 using Keva.Journal;
+using Keva.Node.Base;
 using Keva.Node.Clustering;
 using Keva.Node.Contracts.Memory;
 using Keva.Node.Gossip;
+using Keva.Node.Government;
 using Keva.Node.Group.Capacity;
-using Keva.Node.Health;
+using Keva.Node.Group.Consensus;
+using Keva.Node.Group.Health;
 using Keva.Node.Hosting;
 using Keva.Node.Membership;
 using Keva.Node.Remoting;

@@ -1,4 +1,4 @@
-namespace Keva.Node.Consensus;
+namespace Keva.Node.Group.Consensus;
 
 /// <summary>
 /// Notices that the machine was suspended. During a suspension, the monotonic clock of the process stops. So the leader's lease may seem to

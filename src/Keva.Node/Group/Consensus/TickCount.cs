@@ -1,4 +1,4 @@
-namespace Keva.Node.Consensus;
+namespace Keva.Node.Group.Consensus;
 
 /// <summary>
 /// Counts the ticks of the consensus. It does not use a timer for each tick, but computes the number of ticks from the time whenever

@@ -1,7 +1,9 @@
 using Akka.Actor;
+using Keva.Node.Consensus;
+using Keva.Node.Contracts;
 using Keva.Node.Contracts.Memory;
 using Keva.Node.Group.Capacity;
-using Keva.Node.Health;
+using Keva.Node.Group.Health;
 using Keva.Node.Remoting;
 using Keva.Raft;
 using Keva.Raft.Driver;
@@ -11,7 +13,7 @@ using Keva.Raft.Quorum;
 using Keva.Store;
 using Keva.Store.Commands;
 
-namespace Keva.Node.Consensus;
+namespace Keva.Node.Group.Consensus;
 
 /// <summary>
 /// The way of all commands into the log. Connects the <see cref="WriteGate"/> and the <see cref="EvictionPace"/> with the driver and with

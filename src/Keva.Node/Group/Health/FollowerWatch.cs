@@ -2,7 +2,7 @@ using Keva.Raft;
 using Keva.Raft.Messages;
 using Keva.Raft.Progress;
 
-namespace Keva.Node.Health;
+namespace Keva.Node.Group.Health;
 
 /// <summary>
 /// Judges the health of a leader's followers by which entries they acknowledge, and how quickly. An open connection to a follower proves

@@ -3,7 +3,7 @@ using Keva.Raft.Driver;
 using Keva.Raft.Membership;
 using Keva.Raft.Messages;
 
-namespace Keva.Node.Health;
+namespace Keva.Node.Group.Health;
 
 /// <summary>What a node knows at one moment about the health of the members.</summary>
 /// <param name="Configuration">The members.</param>

@@ -1,10 +1,11 @@
 using System.Collections.Immutable;
 using Keva.Node.Consensus;
+using Keva.Node.Contracts.Health;
 using Keva.Raft;
 using Keva.Raft.Driver;
 using Keva.Raft.Messages;
 
-namespace Keva.Node.Health;
+namespace Keva.Node.Group.Health;
 
 /// <summary>
 /// Finds out how healthy the members are. Only the leader can do this, because it knows what each member acknowledges. Each member also

@@ -1,7 +1,7 @@
 using Keva.Journal;
 using Keva.Raft.Messages;
 
-namespace Keva.Node.Health;
+namespace Keva.Node.Group.Health;
 
 /// <summary>
 /// Knows whether this node's journal takes writes. The journal reports a full disk itself. It cannot report a disk that hangs, so this

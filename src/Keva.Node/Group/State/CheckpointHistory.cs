@@ -1,9 +1,9 @@
 using Keva.Journal.Checkpoints;
-using Keva.Node.Watching;
+using Keva.Node.Group.Watching;
 using Keva.Store;
 using Keva.Store.Checkpoints;
 
-namespace Keva.Node.State;
+namespace Keva.Node.Group.State;
 
 /// <summary>
 /// Saves a history of recent key changes as part of the checkpoint. With this history, watches can resume on a node that has restarted or

@@ -1,7 +1,7 @@
 using Keva.Node.Journaling;
 using Keva.Store;
 
-namespace Keva.Node.State;
+namespace Keva.Node.Group.State;
 
 /// <summary>Measures how far the checkpoint of a group lags behind its state.</summary>
 internal sealed class CheckpointLag(JournalSettings settings, long checkpointed)

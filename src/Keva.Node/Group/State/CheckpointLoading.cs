@@ -1,6 +1,7 @@
 using Keva.Journal;
 using Keva.Journal.Checkpoints;
 using Keva.Journal.Directories;
+using Keva.Node.Group.State;
 using Keva.Raft.Membership;
 using Keva.Store;
 using Keva.Store.Checkpoints;

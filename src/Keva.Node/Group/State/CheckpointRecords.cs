@@ -4,7 +4,7 @@ using Keva.Raft.Membership;
 using Keva.Store;
 using Keva.Store.Checkpoints;
 
-namespace Keva.Node.State;
+namespace Keva.Node.Group.State;
 
 /// <summary>Converts records and metadata between the store's types and the checkpoint's types.</summary>
 internal static class CheckpointRecords

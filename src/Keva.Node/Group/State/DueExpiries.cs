@@ -1,4 +1,4 @@
-namespace Keva.Node.State;
+namespace Keva.Node.Group.State;
 
 /// <summary>
 /// Decides when to ask the consensus to delete the records that have expired. Every node asks, because any node may be the leader. On any

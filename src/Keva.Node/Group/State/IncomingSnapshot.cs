@@ -3,7 +3,7 @@ using Keva.Raft.Driver;
 using Keva.Store.Checkpoints;
 using Keva.Store.Snapshots;
 
-namespace Keva.Node.State;
+namespace Keva.Node.Group.State;
 
 /// <summary>
 /// Checks the chunks of a snapshot as they arrive, and keeps none of their records. The first chunk is the header; the others contain

@@ -1,4 +1,5 @@
 using Keva.Node.Gateway;
+using Keva.Node.Group.State;
 using Keva.Store;
 
 namespace Keva.Node.State;

@@ -1,6 +1,6 @@
 using Keva.Store;
 
-namespace Keva.Node.State;
+namespace Keva.Node.Group.State;
 
 /// <summary>
 /// Iterates over the keys that begin with a prefix, in byte order. If a delimiter is given, keys that are identical up to the next

@@ -1,6 +1,8 @@
 using Akka.Actor;
 using Keva.Journal;
 using Keva.Journal.Checkpoints;
+using Keva.Node.Base;
+using Keva.Node.Group.State;
 using Keva.Raft;
 using Keva.Raft.Driver;
 using Keva.Store.Snapshots;

@@ -1,9 +1,11 @@
 using Akka.Actor;
 using Keva.Journal;
 using Keva.Journal.Checkpoints;
+using Keva.Node.Base;
 using Keva.Node.Consensus;
 using Keva.Node.Contracts.Memory;
 using Keva.Node.Group.Capacity;
+using Keva.Node.Group.State;
 using Keva.Node.Hosting;
 using Keva.Node.Journaling;
 using Keva.Node.Watching;

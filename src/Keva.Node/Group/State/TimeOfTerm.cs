@@ -1,4 +1,4 @@
-namespace Keva.Node.State;
+namespace Keva.Node.Group.State;
 
 /// <summary>
 /// Estimates the time that the leader stamps on new commands. Within a term, the leader's time advances at a steady rate, even if somebody

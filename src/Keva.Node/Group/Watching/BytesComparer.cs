@@ -1,4 +1,4 @@
-namespace Keva.Node.Watching;
+namespace Keva.Node.Group.Watching;
 
 /// <summary>Compares arrays by their bytes. A dictionary with this comparer can also be searched with a span.</summary>
 internal sealed class BytesComparer : IEqualityComparer<byte[]>, IAlternateEqualityComparer<ReadOnlySpan<byte>, byte[]>

@@ -1,6 +1,6 @@
 using Keva.Store;
 
-namespace Keva.Node.Watching;
+namespace Keva.Node.Group.Watching;
 
 /// <summary>
 /// Remembers the revision at which each key last changed, long after <see cref="KeyHistory"/> has dropped the change itself. So a watcher

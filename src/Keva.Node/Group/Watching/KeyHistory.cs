@@ -1,7 +1,7 @@
 using System.Runtime.InteropServices;
 using Keva.Store;
 
-namespace Keva.Node.Watching;
+namespace Keva.Node.Group.Watching;
 
 /// <summary>
 /// The latest changes of keys, for watchers that reconnect. For each revision, the history contains either all changes or none.

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Keva.Node.Contracts.Memory;
 using Keva.Node.Gateway;
+using Keva.Node.Group.Watching;
 using Keva.Node.State;
 using Keva.Store;
 

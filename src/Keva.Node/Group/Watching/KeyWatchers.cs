@@ -1,8 +1,9 @@
 using System.Threading.Channels;
 using Keva.Node.Contracts.Memory;
+using Keva.Node.Watching;
 using Keva.Store;
 
-namespace Keva.Node.Watching;
+namespace Keva.Node.Group.Watching;
 
 /// <summary>
 /// Tracks which watchers watch which key prefixes. A change costs one lookup for each distinct length among the watched prefixes. The

@@ -1,6 +1,6 @@
 using Keva.Store;
 
-namespace Keva.Node.Watching;
+namespace Keva.Node.Group.Watching;
 
 /// <summary>
 /// Recognizes the changes that move keys to another Raft group. Keys move when a space (a key prefix with its own Raft group) is created or

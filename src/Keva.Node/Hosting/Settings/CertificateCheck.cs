@@ -1,7 +1,9 @@
 using System.Collections.Immutable;
+using Keva.Node.Configuration;
+using Keva.Node.Security;
 using Keva.Node.Security.Tls;
 
-namespace Keva.Node.Configuration;
+namespace Keva.Node.Hosting.Settings;
 
 /// <summary>
 /// Loads the files for TLS as a node does, and reports every problem that would make this node or other nodes refuse the files.

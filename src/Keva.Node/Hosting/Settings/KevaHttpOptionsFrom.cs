@@ -1,8 +1,8 @@
 using Keva.Node.Configuration;
 using Keva.Node.Gateway.Http;
-using Keva.Node.Security.Tls;
+using Keva.Node.Security;
 
-namespace Keva.Node.Gateway;
+namespace Keva.Node.Hosting.Settings;
 
 /// <summary>Converts the settings of the HTTP interface into the options of its server.</summary>
 internal static class KevaHttpOptionsFrom

@@ -1,6 +1,7 @@
+using Keva.Node.Configuration;
 using Keva.Node.Membership;
 
-namespace Keva.Node.Configuration;
+namespace Keva.Node.Hosting.Settings;
 
 /// <summary>Selects those of a node's settings that its membership needs.</summary>
 internal static class MembershipOptionsFrom

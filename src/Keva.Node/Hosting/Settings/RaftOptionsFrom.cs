@@ -1,7 +1,8 @@
 using Keva.Node.Configuration;
+using Keva.Node.Consensus;
 using Keva.Raft;
 
-namespace Keva.Node.Consensus;
+namespace Keva.Node.Hosting.Settings;
 
 /// <summary>Converts the settings of the consensus into the options of the Raft core, which counts time in ticks.</summary>
 internal static class RaftOptionsFrom

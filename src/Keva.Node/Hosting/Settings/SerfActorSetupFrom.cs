@@ -1,9 +1,9 @@
 using Keva.Journal.Directories;
+using Keva.Node.Configuration;
 using Keva.Node.Gossip;
-using Keva.Node.Hosting;
 using Keva.Node.Remoting;
 
-namespace Keva.Node.Configuration;
+namespace Keva.Node.Hosting.Settings;
 
 /// <summary>Selects those of a node's settings and ports that its gossip needs.</summary>
 internal static class SerfActorSetupFrom

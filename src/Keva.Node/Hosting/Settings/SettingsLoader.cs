@@ -1,9 +1,12 @@
 using System.Collections.Immutable;
 using Keva.Node.Clustering;
+using Keva.Node.Configuration.KevaToml;
+using Keva.Node.Configuration.Layers;
 using Keva.Node.Consensus;
 using Keva.Node.Dispatch;
 using Keva.Node.Gateway;
 using Keva.Node.Gossip;
+using Keva.Node.Hosting.Settings;
 using Keva.Node.Journaling;
 using Keva.Node.Journaling.Sql;
 using Keva.Node.Membership;

@@ -1,3 +1,4 @@
+using Keva.Node.Configuration;
 using Keva.Node.Configuration.Hocon;
 using Keva.Node.Consensus;
 using Keva.Node.Gateway;
@@ -6,7 +7,7 @@ using Keva.Node.Journaling.Sql;
 using Keva.Node.Remoting;
 using Keva.Node.Security.Tls;
 
-namespace Keva.Node.Configuration;
+namespace Keva.Node.Hosting.Settings;
 
 /// <summary>Checks the rules that involve more than one setting. Each setting has already been validated on its own.</summary>
 internal sealed class SettingsRules(Func<string, ConfigurationOrigin> originOf, List<ConfigurationProblem> problems)

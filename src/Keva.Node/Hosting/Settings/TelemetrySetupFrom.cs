@@ -1,6 +1,7 @@
+using Keva.Node.Configuration;
 using Keva.Node.Telemetry;
 
-namespace Keva.Node.Configuration;
+namespace Keva.Node.Hosting.Settings;
 
 /// <summary>Selects those of a node's settings that its telemetry needs.</summary>
 internal static class TelemetrySetupFrom

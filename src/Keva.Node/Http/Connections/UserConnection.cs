@@ -3,7 +3,7 @@ using System.Net;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http.Features;
 
-namespace Keva.Node.Gateway.Http;
+namespace Keva.Node.Http.Connections;
 
 /// <summary>A user's connection. It counts towards the connection limit until its socket is closed.</summary>
 internal sealed class UserConnection(ConnectionContext inner, UserConnections connections) : ConnectionContext

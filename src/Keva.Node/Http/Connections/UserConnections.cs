@@ -1,13 +1,13 @@
 using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
-using Keva.Node.Http;
-using Keva.Node.Remoting;
+using Keva.Node.Base;
+using Keva.Node.Gateway.Http;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.Logging;
 
-namespace Keva.Node.Gateway.Http;
+namespace Keva.Node.Http.Connections;
 
 /// <summary>
 /// Accepts connections from users up to a limit, and closes all further connections at once. The process has a limited number of file

@@ -2,7 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using Microsoft.AspNetCore.Connections;
 
-namespace Keva.Node.Gateway.Http;
+namespace Keva.Node.Http.Connections;
 
 /// <summary>Listens for users on one address.</summary>
 /// <param name="socket">The listening socket.</param>

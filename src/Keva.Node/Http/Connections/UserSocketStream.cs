@@ -2,9 +2,9 @@ using System.Buffers;
 using System.IO.Pipelines;
 using System.Net.Sockets;
 using System.Runtime.CompilerServices;
-using Keva.Node.Remoting.Tcp;
+using Keva.Node.Base;
 
-namespace Keva.Node.Gateway.Http;
+namespace Keva.Node.Http.Connections;
 
 /// <summary>
 /// Wraps a user's connection in a stream for TLS to run on. Incoming data comes from Kestrel's socket transport, which reads ahead and so

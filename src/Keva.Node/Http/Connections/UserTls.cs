@@ -4,14 +4,16 @@ using System.Net.Security;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
+using Keva.Node.Base;
+using Keva.Node.Gateway.Http;
 using Keva.Node.Remoting;
-using Keva.Node.Remoting.Tcp;
+using Keva.Node.Security;
 using Keva.Node.Security.Tls;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http.Features;
 
-namespace Keva.Node.Gateway.Http;
+namespace Keva.Node.Http.Connections;
 
 /// <summary>
 /// Handles TLS on the connections of users, before HTTP uses them. While the cluster is migrating to TLS, also accepts connections without

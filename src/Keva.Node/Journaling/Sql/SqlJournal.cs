@@ -6,7 +6,6 @@ using Akka.Persistence;
 using Keva.Journal.Directories;
 using Keva.Journal.Sqlite;
 using Keva.Journal.Storage;
-using Keva.Node.Configuration;
 using Keva.Node.Configuration.Hocon;
 using Keva.Node.Dispatch;
 using Keva.Node.Hosting;

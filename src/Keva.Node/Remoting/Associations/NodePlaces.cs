@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
 using Akka.Actor;
 using Akka.Remote.Transport;
+using Keva.Node.Base;
 using Keva.Node.Remoting.Tcp;
-using Keva.Node.Security.Tls;
 
 namespace Keva.Node.Remoting.Associations;
 

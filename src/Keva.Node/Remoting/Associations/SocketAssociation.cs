@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Remote.Transport;
 using Google.Protobuf;
+using Keva.Node.Base;
 using Keva.Node.Dispatch;
 using Keva.Node.Remoting.Framing;
 using Keva.Node.Remoting.Tcp;

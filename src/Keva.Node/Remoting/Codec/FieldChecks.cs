@@ -1,3 +1,4 @@
+using Keva.Node.Base;
 using Keva.Raft;
 using Keva.Raft.Membership;
 using Keva.Raft.Messages;

@@ -1,6 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using Google.Protobuf;
-using Keva.Node.Configuration;
+using Keva.Node.Base;
 using Keva.Node.Security.Tls;
 using Keva.Raft;
 using Keva.Raft.Membership;

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Google.Protobuf.Collections;
+using Keva.Node.Base;
 using Keva.Raft;
 using Keva.Raft.Membership;
 using Keva.Raft.Messages;

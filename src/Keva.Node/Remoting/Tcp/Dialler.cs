@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
+using Keva.Node.Base;
 
 namespace Keva.Node.Remoting.Tcp;
 

@@ -1,9 +1,9 @@
 using System.Net.Sockets;
 using System.Security.Authentication;
+using Keva.Node.Base;
 using Keva.Node.Remoting.Associations;
 using Keva.Node.Remoting.Codec;
 using Keva.Node.Remoting.Framing;
-using Keva.Node.Security.Tls;
 
 namespace Keva.Node.Remoting.Tcp;
 

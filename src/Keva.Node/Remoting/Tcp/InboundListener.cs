@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
+using Keva.Node.Base;
 using Keva.Node.Remoting.Associations;
-using Keva.Node.Security.Tls;
 
 namespace Keva.Node.Remoting.Tcp;
 

@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using System.Security.Authentication;
+using Keva.Node.Base;
 using Keva.Node.Remoting.Codec;
 using Keva.Node.Remoting.Framing;
 using Keva.Node.Security.Tls;

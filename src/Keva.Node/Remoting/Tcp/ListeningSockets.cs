@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Keva.Node.Base;
 
 namespace Keva.Node.Remoting.Tcp;
 

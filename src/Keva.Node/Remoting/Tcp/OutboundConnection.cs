@@ -1,7 +1,7 @@
 using Akka.Actor;
+using Keva.Node.Base;
 using Keva.Node.Remoting.Associations;
 using Keva.Node.Remoting.Codec;
-using Keva.Node.Security.Tls;
 using Keva.Raft;
 using Keva.Raft.Messages;
 

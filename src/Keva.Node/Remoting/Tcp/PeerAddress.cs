@@ -1,4 +1,5 @@
 using System.Globalization;
+using Keva.Node.Base;
 
 namespace Keva.Node.Remoting.Tcp;
 

@@ -2,7 +2,7 @@ using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
 using Keva.Node.Remoting.Framing;
-using Keva.Node.Security.Tls;
+using Keva.Node.Security;
 
 namespace Keva.Node.Remoting.Tcp;
 

@@ -3,10 +3,10 @@ using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
-using Keva.Node.Remoting;
-using Keva.Node.Remoting.Tcp;
+using Keva.Node.Security;
+using Keva.Node.Security.Tls;
 
-namespace Keva.Node.Security.Tls;
+namespace Keva.Node.Remoting.Tcp;
 
 /// <summary>
 /// TLS between nodes. The TLS handshake comes first, so Keva's own handshake (preface and greeting) is encrypted, too. Both sides present a

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Keva.Node.Consensus;
+using Keva.Node.Contracts;
 using Keva.Node.Remoting;
 using Keva.Raft;
 using Keva.Raft.Messages;

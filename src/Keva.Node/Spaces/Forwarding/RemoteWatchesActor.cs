@@ -5,7 +5,7 @@ using Keva.Node.Dispatch;
 using Keva.Node.Gateway;
 using Keva.Node.Watching;
 
-namespace Keva.Node.Spaces;
+namespace Keva.Node.Spaces.Forwarding;
 
 /// <summary>
 /// Serves clients that watch keys of a space when this node has no replica of that space. Reads the changes page by page from the members

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Google.Protobuf;
+using Keva.Node.Contracts;
 using Keva.Node.Dispatch;
 using Keva.Node.Gateway;
 using Keva.Node.Remoting;

@@ -1,11 +1,11 @@
 using Google.Protobuf;
 using Keva.Journal.Checkpoints;
 using Keva.Node.Gateway;
-using Keva.Node.State;
+using Keva.Node.Group.State;
 using Keva.Raft;
 using Keva.Store.Snapshots;
 
-namespace Keva.Node.Spaces;
+namespace Keva.Node.Spaces.Forwarding;
 
 /// <summary>Encodes the answers about snapshots of a space. Decoding returns null for malformed input.</summary>
 internal static class SnapshotAnswers

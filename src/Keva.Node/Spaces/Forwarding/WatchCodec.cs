@@ -2,7 +2,7 @@ using Google.Protobuf;
 using Keva.Node.Gateway;
 using Keva.Store;
 
-namespace Keva.Node.Spaces;
+namespace Keva.Node.Spaces.Forwarding;
 
 /// <summary>Encodes the pages of a watch, and the requests for them. Decoding returns null for malformed input.</summary>
 internal static class WatchCodec

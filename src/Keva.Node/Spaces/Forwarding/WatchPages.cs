@@ -2,7 +2,7 @@ using Keva.Node.Gateway;
 using Keva.Node.Watching;
 using Keva.Store;
 
-namespace Keva.Node.Spaces;
+namespace Keva.Node.Spaces.Forwarding;
 
 /// <summary>
 /// Asks a member of a space for the next changes of keys. If there are no new changes, the member waits for one. The answer is a

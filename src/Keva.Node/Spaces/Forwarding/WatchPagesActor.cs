@@ -4,7 +4,7 @@ using Keva.Node.Dispatch;
 using Keva.Node.Gateway;
 using Keva.Node.Watching;
 
-namespace Keva.Node.Spaces;
+namespace Keva.Node.Spaces.Forwarding;
 
 /// <summary>
 /// Sends the changes of a space's keys to nodes that have no replica but whose clients watch these keys. Each request starts a local watch,

@@ -1,5 +1,5 @@
 using System.Diagnostics.Metrics;
-using Keva.Node.Access;
+using Keva.Node.Security;
 using Keva.Node.Telemetry.Warnings;
 
 namespace Keva.Node.Telemetry.Instruments;

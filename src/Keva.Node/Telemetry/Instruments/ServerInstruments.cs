@@ -1,7 +1,7 @@
 using System.Diagnostics.Metrics;
 using Keva.Node.Clustering;
+using Keva.Node.Contracts.Health;
 using Keva.Node.Gateway;
-using Keva.Node.Health;
 using Keva.Raft.Messages;
 
 namespace Keva.Node.Telemetry.Instruments;

@@ -1,6 +1,6 @@
 using System.Diagnostics.Metrics;
+using Keva.Node.Contracts;
 using Keva.Node.Gateway;
-using Keva.Node.State;
 
 namespace Keva.Node.Telemetry.Instruments;
 

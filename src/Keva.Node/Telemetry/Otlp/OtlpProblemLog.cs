@@ -1,5 +1,6 @@
 using System.Diagnostics.Tracing;
 using System.Globalization;
+using Keva.Node.Base;
 using Microsoft.Extensions.Logging;
 
 namespace Keva.Node.Telemetry.Otlp;

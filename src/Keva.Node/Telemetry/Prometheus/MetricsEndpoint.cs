@@ -1,5 +1,6 @@
 using System.Buffers;
 using Keva.Node.Access;
+using Keva.Node.Base;
 using Keva.Node.Gateway.Http;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;

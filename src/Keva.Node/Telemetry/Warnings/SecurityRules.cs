@@ -1,5 +1,6 @@
 using System.Globalization;
 using Keva.Node.Access;
+using Keva.Node.Security;
 
 namespace Keva.Node.Telemetry.Warnings;
 

@@ -1,9 +1,11 @@
 using System.Net;
 using System.Net.Sockets;
+using Keva.Node.Base;
 using Keva.Node.Configuration;
-using Keva.Node.Telemetry.Warnings;
+using Keva.Node.Security;
+using Keva.Node.Security.Tls;
 
-namespace Keva.Node.Security.Tls;
+namespace Keva.Node.Telemetry.Warnings;
 
 /// <summary>Reports the state of the node's TLS to the rules for warnings.</summary>
 /// <param name="certificates">The node's certificate; null without TLS.</param>

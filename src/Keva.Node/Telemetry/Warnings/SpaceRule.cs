@@ -1,4 +1,4 @@
-using Keva.Node.Health;
+using Keva.Node.Contracts.Health;
 
 namespace Keva.Node.Telemetry.Warnings;
 

@@ -1,9 +1,8 @@
 using Keva.Journal;
-using Keva.Node.Access;
 using Keva.Node.Consensus;
+using Keva.Node.Contracts.Health;
 using Keva.Node.Gateway;
-using Keva.Node.Health;
-using Keva.Node.State;
+using Keva.Node.Security;
 using Keva.Node.Telemetry.Measuring;
 using Keva.Raft.Messages;
 

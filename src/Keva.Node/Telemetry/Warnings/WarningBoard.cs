@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Keva.Node.Base;
 using Microsoft.Extensions.Logging;
 
 namespace Keva.Node.Telemetry.Warnings;

@@ -1,4 +1,5 @@
-using Keva.Node.Configuration;
+using Keva.Node.Configuration.Layers;
+
 namespace Keva.Node.Telemetry.Warnings;
 
 /// <summary>The settings under <c>warnings</c>: the thresholds at which the node gives warnings.</summary>

@@ -1,3 +1,4 @@
+using Keva.Node.Base;
 using Keva.Node.Dispatch;
 using Microsoft.Extensions.Logging;
 

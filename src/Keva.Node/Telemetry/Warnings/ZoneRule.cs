@@ -1,5 +1,5 @@
+using Keva.Node.Contracts.Health;
 using Keva.Node.Gateway;
-using Keva.Node.Health;
 
 namespace Keva.Node.Telemetry.Warnings;
 

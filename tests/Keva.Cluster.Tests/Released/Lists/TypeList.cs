@@ -1,7 +1,6 @@
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using Keva.Node.Configuration;
-using Keva.Node.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Keva.Cluster.Tests.Released.Lists;

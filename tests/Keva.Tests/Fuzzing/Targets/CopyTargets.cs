@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using Keva.Node.Backups;
 using Keva.Node.Copies;
 using Keva.Store.Backups;
 using Keva.Tests.Copies;

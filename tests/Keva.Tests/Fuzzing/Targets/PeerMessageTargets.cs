@@ -2,7 +2,6 @@ using Google.Protobuf;
 using Keva.Node.Remoting;
 using Keva.Node.Remoting.Associations;
 using Keva.Node.Remoting.Codec;
-using Keva.Node.Remoting.Framing;
 using Keva.Tests.Fuzzing.Engine;
 using Keva.Tests.Fuzzing.Grammars;
 using Keva.Tests.Remoting;

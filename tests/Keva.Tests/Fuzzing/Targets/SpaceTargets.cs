@@ -1,7 +1,6 @@
 using System.Text;
 using Keva.Node.Contracts;
 using Keva.Node.Gateway;
-using Keva.Node.Spaces;
 using Keva.Node.Spaces.Forwarding;
 using Keva.Store.Commands;
 using Keva.Tests.Fuzzing.Engine;

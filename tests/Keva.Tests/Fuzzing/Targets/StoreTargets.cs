@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using System.Globalization;
 using Keva.Journal.Checkpoints;
-using Keva.Node.State;
+using Keva.Node.Group.State;
 using Keva.Raft;
 using Keva.Raft.Driver;
 using Keva.Store;

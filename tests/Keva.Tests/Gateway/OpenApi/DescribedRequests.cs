@@ -1,4 +1,4 @@
-using Keva.Node.Gateway.Http;
+using Keva.Node.Gateway.Endpoints;
 
 namespace Keva.Tests.Gateway.OpenApi;
 

@@ -32,6 +32,7 @@ internal sealed class SimulatedReplica : INodeObserver, IRuledServer
     private readonly bool hadRows;
     private RaftDriver? driver;
     private StateMachine? state;
+    private LogIndex deletedThrough;
 
     public SimulatedReplica(SimulatedCluster cluster, SimulatedProcess process, GroupId group)
     {
@@ -95,6 +96,12 @@ internal sealed class SimulatedReplica : INodeObserver, IRuledServer
 
     public void OnSent(NodeId to, RaftMessage message)
     {
+        // A peer's actor that runs late may send an acknowledgement only after this replica has deleted its log.
+        if (message is AppendEntriesAccepted accepted && deletedThrough > LogIndex.Zero && accepted.MatchIndex <= deletedThrough)
+        {
+            return;
+        }
+
         // A replica that is no longer wanted reports its condition only to learn whether it is a member. The term promises nothing there.
         if (driver is not null && message is not ConditionReport)
         {
@@ -106,7 +113,7 @@ internal sealed class SimulatedReplica : INodeObserver, IRuledServer
     {
         foreach (var deletion in write.Events.Where(DurableLog.Forgets))
         {
-            rules.OnLogDeleted(Id, new LogIndex(deletion.LastIndex));
+            rules.OnLogDeleted(Id, deletedThrough = new LogIndex(deletion.LastIndex));
             On(rules.IsDropped ? SpaceMoment.DroppedReplicaLeaves : SpaceMoment.LogIsBeingDeleted);
         }
     }

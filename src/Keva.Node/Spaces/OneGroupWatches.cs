@@ -22,6 +22,6 @@ internal sealed class OneGroupWatches
     }
 
     /// <summary>How many watches cover both keys of this space and other keys.</summary>
-    public int CountAbove(ReadOnlyMemory<byte> space) =>
-        open.Count(watch => watch.Value.Length < space.Length && space.Span.StartsWith(watch.Value.Span));
+    public int CountAbove(ReadOnlyMemory<byte> space) => open.Count(watch =>
+        !watch.Key.Changes.Completion.IsCompleted && watch.Value.Length < space.Length && space.Span.StartsWith(watch.Value.Span));
 }

@@ -1,4 +1,5 @@
 using System.Net;
+using Keva.Client;
 using Keva.Cluster.Tests.Harness;
 using Xunit.Abstractions;
 
@@ -55,6 +56,20 @@ public sealed class WatchTests(ITestOutputHelper output)
             Assert.Equal(
                 Enumerable.Range(first, written - first + 1).Select(number => $"set a/1\t{number}"), watch.Output.TrimEnd().Split('\n'));
         }
+    }
+
+    [Fact]
+    public async Task A_watch_begins_at_the_revision_of_the_store_even_if_only_sessions_have_changed()
+    {
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
+        var node = cluster.Nodes[0].Client;
+        await using var keva = new KevaClient(cluster.Nodes[0].Url);
+        await keva.SetAsync("a", "1");
+
+        var session = (await node.SendAsync(HttpMethod.Post, "/v1/sessions")).Json.GetProperty("id").GetString();
+        Assert.Equal((await node.GetAsync("a")).Headers["Keva-Revision"], await keva.GetCursorAsync(""));
+        await node.SendAsync(HttpMethod.Delete, $"/v1/sessions/{session}");
+        Assert.Equal((await node.GetAsync("a")).Headers["Keva-Revision"], await keva.GetCursorAsync(""));
     }
 
     [Fact]

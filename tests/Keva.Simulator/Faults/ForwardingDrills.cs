@@ -8,43 +8,48 @@ using static Keva.Simulator.Rules.Rule;
 
 namespace Keva.Simulator.Faults;
 
-/// <summary>In a healthy cluster, one thing happens to a space while a client writes through a node that must forward.</summary>
+/// <summary>In a healthy cluster, a member of a space hangs, and a replica moves, while a node must forward writes.</summary>
 internal sealed class ForwardingDrills(SimulatedCluster cluster, Dice dice)
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(2);
 
-    private readonly SpaceClients clients = cluster.Spaces[0];
+    private readonly SpaceClients clients = cluster.Spaces.FirstOrDefault(one => one.Space is not null, cluster.Spaces[0]);
 
-    /// <summary>Returns false if the cluster does not suit the drills.</summary>
-    public bool TryRunOne()
+    /// <param name="awaitOrder">Waits until all nodes are members, and all spaces are whole.</param>
+    public void Run(Action awaitOrder)
     {
-        // With these plans, a write may end with an unknown outcome although nothing has failed.
+        // Nobody repeats a forwarded write, so a lost message would cause a timeout.
+        cluster.Network.LoseNoFirstMessage();
+        if (Choose() is var (_, member, guest))
+        {
+            Pause(member, guest);
+            awaitOrder();
+        }
+
+        // Some plans have a timeout that is shorter than a handover.
         var plan = cluster.Plan;
-        if (plan.Network.FirstLossRate > 0
-            || plan.Settings.Http.RequestTimeout < (2 * plan.LongestElectionTimeout) + (20 * plan.Disk.MaximumSync)
-            || clients.Space is not { } space
+        if (plan.Settings.Http.RequestTimeout >= (2 * plan.LongestElectionTimeout) + (20 * plan.Disk.MaximumSync)
+            && Choose() is var (space, giver, taker))
+        {
+            Move(space, giver, taker);
+            awaitOrder();
+        }
+    }
+
+    /// <summary>Returns a member of the space, most often its leader, and a node without a replica; null if there is none.</summary>
+    private (Space Space, SimulatedProcess Member, SimulatedProcess Guest)? Choose()
+    {
+        if (clients.Space is not { } space
             || cluster.Running.FirstOrDefault(process => process.Spaces.Find(space)?.Replica is null) is not { } guest)
         {
-            return false;
+            return null;
         }
 
         Demand(guest, OperationKind.Set);
         var members = cluster.Running.Where(process => process.Spaces.Find(space)?.Replica is not null).ToArray();
-        if (!clients.IsInOrder || members.FirstOrDefault(one => one.Spaces.Find(space)!.Views.Current.Leader == one.Id) is not { } leader)
-        {
-            return true;
-        }
-
-        if (dice.Chance(0.5))
-        {
-            Pause(dice.Pick([leader, dice.Pick(members)]), guest);
-        }
-        else
-        {
-            Move(space, dice.Pick([leader, dice.Pick(members)]), guest);
-        }
-
-        return true;
+        return clients.IsInOrder && members.FirstOrDefault(one => one.Spaces.Find(space)!.Views.Current.Leader == one.Id) is { } leader
+            ? (space, dice.Pick([leader, dice.Pick(members)]), guest)
+            : null;
     }
 
     private void Pause(SimulatedProcess member, SimulatedProcess guest)

@@ -39,11 +39,11 @@ internal sealed class PlannedRepairs(SimulatedCluster cluster, Dice dice, Action
         }
 
         Await("the spaces are whole", AreSpacesWhole);
-        if (new ForwardingDrills(cluster, dice).TryRunOne())
+        new ForwardingDrills(cluster, dice).Run(() =>
         {
             awaitMembership();
             Await("the spaces are whole after the drill", AreSpacesWhole);
-        }
+        });
 
         var pair = VotersOfSpaces.First().Take(2).Select(node => cluster.Machines.Single(machine => machine.Node == node)).ToArray();
         if (voters.Count(voter => pair.All(machine => machine.Node != voter)) > voters.Length / 2 && dice.Chance(0.5))

@@ -1,8 +1,11 @@
+using System.Text;
+using Keva.Node.Consensus;
 using Keva.Node.Gateway;
 using Keva.Raft;
 using Keva.Raft.Messages;
 using Keva.Simulator.Workload;
 using Keva.Simulator.World;
+using Keva.Store.Commands;
 
 namespace Keva.Simulator.Faults;
 
@@ -19,6 +22,14 @@ internal sealed class RaftDrills(SimulatedCluster cluster, Dice dice)
 
     public void RunOne()
     {
+        // The most dangerous leader to lose runs an application's singleton, or has a longer election timeout than its followers.
+        if ((cluster.Running.FirstOrDefault(process => process.Actors is { HasApplication: true, RunsSingleton: true })
+            ?? (cluster.Plan.PatienceOfTheFirst > TimeSpan.Zero ? cluster.Machines[0].Process : null)) is { } wanted)
+        {
+            cluster.World.Execute(() => wanted.Ask<RaftActor>(new TransferLeadership(wanted.Id), static _ => { }));
+            cluster.World.AdvanceBy(TimeSpan.FromSeconds(1));
+        }
+
         if (cluster.Running.FirstOrDefault(process => process.IsLeader) is { } leader)
         {
             dice.Pick<Action<SimulatedProcess>>([CutOff, CutOff, CutOff, RefuseCheckpoints, AnswerFormerProcess])(leader);
@@ -64,6 +75,7 @@ internal sealed class RaftDrills(SimulatedCluster cluster, Dice dice)
                 client.Write(majority[0], key, _ => isWriting = false);
             }
         });
+        cluster.World.AdvanceBy(leader.Actors is { HasApplication: true } ? cluster.Plan.Settings.Clustering.DownAfter : TimeSpan.Zero);
         cluster.World.Execute(cluster.Network.Restore);
     }
 
@@ -93,7 +105,18 @@ internal sealed class RaftDrills(SimulatedCluster cluster, Dice dice)
             var late = new ForwardBarrierSet(leader.Core.Term, new ProposalId(1, uint.MaxValue), leader.Core.Log.CommitIndex);
             cluster.After(TimeSpan.FromMilliseconds(1), () => follower.Inbound.OnMessage(leader.Id, GroupId.Zero, late));
             Repeat(1, () => Write(follower.Machine, NewKey()));
+            ForwardForFormerTerm(follower, leader);
         }
+    }
+
+    /// <summary>A forwarded write arrives after its term, when its node has long told the client that nothing was written.</summary>
+    private void ForwardForFormerTerm(SimulatedProcess follower, SimulatedProcess leader)
+    {
+        var (key, value) = (NewKey(), cluster.History.NextValue());
+        var payload = new SetCommand(Encoding.UTF8.GetBytes(key), ClientValue.Make(value, 0)).Encode(new ProposalOrigin(1, (ulong)value));
+        var late = new ForwardProposals(new Term(leader.Core.Term.Value - 1), [new Proposal(new ProposalId(1, (ulong)value), payload)]);
+        cluster.Rules.Store.OnRefused(key, value);
+        Repeat(late.Term > Term.Zero ? 1 : 0, () => leader.Inbound.OnMessage(follower.Id, GroupId.Zero, late));
     }
 
     private string NewKey() => cluster.History.Key(++lastKey);

@@ -69,6 +69,8 @@ internal sealed class SimulatedNetwork(SimulatedCluster cluster, NetworkPlan pla
             GossipBreakRate = 0,
         };
 
+    public void LoseNoFirstMessage() => Plan = Plan with { FirstLossRate = 0 };
+
     public TimeSpan DrawDelay() => DrawDelay(dice);
 
     public TimeSpan DrawGossipDelay() => DrawDelay(GossipDice);

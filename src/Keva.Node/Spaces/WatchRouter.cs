@@ -64,9 +64,10 @@ internal sealed class WatchRouter(SpaceDirectory directory, Func<Space?, ValueTa
 
     private static KevaFailure SeveralGroups(KeyGroups groups, ReadOnlyMemory<byte> prefix) => new(
         KevaError.BadRequest,
-        $"The keys under '{KeyGroups.Show(prefix)}' are in several Raft groups, because of spaces such as "
+        $"The keys under '{KeyGroups.Show(prefix)}' are in several Raft groups, and one revision cannot mark a place in all of them. "
+        + "Watch with groups=all, from now or from a cursor. Or watch the spaces one by one: "
         + string.Join(", ", groups.Overlapping(prefix).Take(MaxSpacesShown).Select(space => $"'{KeyGroups.Show(space.Prefix)}'"))
-        + ". One revision cannot mark a place in all of them. Watch with groups=all, from now or from a cursor.");
+        + (groups.Overlapping(prefix).Skip(MaxSpacesShown).Any() ? ", and others." : "."));
 
     /// <summary>
     /// A watch from a revision that its group has not reached would stay silent until then. Such a revision comes from another group, or

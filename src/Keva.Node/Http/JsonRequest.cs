@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Unicode;
 using Keva.Node.Base;
 using Keva.Node.Gateway;
 using Keva.Node.Gateway.Http;
@@ -205,13 +206,14 @@ internal sealed class JsonRequest
         return map;
     }
 
-    private static JsonRequest Parse(byte[]? body, JsonForm form)
+    public static JsonRequest Parse(byte[]? body, JsonForm form)
     {
         var refused = new JsonRequest(form);
         try
         {
             using var document = JsonDocument.Parse(body, Strict);
             refused.Require(document.RootElement.ValueKind == JsonValueKind.Object, "The body must be a JSON object.");
+            refused.Require(Utf8.IsValid(body), "The body must be UTF-8.");
             return refused.problem is null ? new JsonRequest(form, document.RootElement.Clone()) : refused;
         }
         catch (Exception exception) when (exception is JsonException or InvalidOperationException)
@@ -238,7 +240,7 @@ internal sealed class JsonRequest
         }
         catch (InvalidOperationException)
         {
-            // The string contains half of a surrogate pair, or bytes that are not UTF-8.
+            // The string contains half of a surrogate pair.
         }
 
         problem ??= Bad($"The property '{name}' must contain only strings of whole characters.");

@@ -31,6 +31,12 @@ internal static class RequestBodyTargets
             Limits = new FuzzLimits { FixedBytes = 96 * 1024, BytesPerByte = 4 },
             Tries = 10_000,
         },
+        new FuzzTarget("JSON body", ReadJson, JsonCorpus)
+        {
+            Covers = ["JsonRequest.Parse"],
+            Limits = new FuzzLimits { FixedBytes = 96 * 1024, BytesPerByte = 128 },
+            Tries = 10_000,
+        },
     ];
 
     private enum Ending
@@ -88,6 +94,29 @@ internal static class RequestBodyTargets
             body.Length <= Limit && (ending == Ending.Whole || body.Length == 0), "a body that is accepted is whole and within the limit");
         FuzzCheck.Same(body, outcome.Bytes, "a body arrives as it was sent");
         return FuzzOutcome.AcceptedAs(hasLength ? "length" : "chunks");
+    }
+
+    private static IEnumerable<byte[]> JsonCorpus() =>
+    [
+        """{"text":"some words of a client","flag":true,"number":3}"""u8.ToArray(),
+        """{"object":{"text":"some words of a client"},"bytes":"AAEC"}"""u8.ToArray(),
+        """{"map":{"the name of a tag":"the value of a tag"},"texts":["one","two"]}"""u8.ToArray(),
+    ];
+
+    private static FuzzOutcome ReadJson(byte[] input, FuzzMeter meter)
+    {
+        using (meter.Measure())
+        {
+            var request = JsonRequest.Parse(input, new JsonForm(Limit));
+            request.Text("text");
+            request.Flag("flag");
+            request.Number("number", 0, 9);
+            request.Base64("bytes");
+            request.Texts("texts");
+            request.Map("map");
+            request.Object("object")?.Text("text");
+            return request.Failure is { } failure ? FuzzOutcome.Refused(failure.Message) : FuzzOutcome.AcceptedAs("object");
+        }
     }
 
     private static FeatureCollection Features(PipeReader body, int? length)

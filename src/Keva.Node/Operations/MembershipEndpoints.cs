@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Keva.Node.Access;
 using Keva.Node.Gateway;
 using Keva.Node.Gateway.Endpoints;

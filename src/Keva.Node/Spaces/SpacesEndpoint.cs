@@ -1,6 +1,5 @@
 using System.Text;
 using System.Text.Json;
-using System.Text.Json.Serialization;
 using Akka.Actor;
 using Keva.Node.Access;
 using Keva.Node.Gateway;

@@ -32,14 +32,16 @@ public sealed class CertCommandTests : IDisposable
                 "a write is taken",
                 pause: Eventually.BetweenPrograms);
 
+            // Two nodes are enough for a write, so the third node may still be starting.
+            await Eventually.BecomesTrueAsync(
+                async () => (await RunAsync("cluster", "status", "--address", address, "--ca", "certs/ca.pem")).Output
+                    .Contains("3 of 3 voters serve", StringComparison.Ordinal),
+                "all nodes serve",
+                pause: Eventually.BetweenPrograms);
             Assert.Equal(
                 "hello",
                 (await SucceedsAsync(
                     "kv", "get", "greeting", "--address", $"https://127.0.0.1:{ports[4]}", "--ca", "certs/ca.pem")).Output);
-            Assert.Contains(
-                "3 of 3 voters serve",
-                (await SucceedsAsync("cluster", "status", "--address", address, "--ca", "certs/ca.pem")).Output,
-                StringComparison.Ordinal);
             await using var verify = KevaProcess.Start(["verify", "--address", address, "--ca", "certs/ca.pem"], directory: directory.Path);
             await Eventually.BecomesTrueAsync(
                 () => verify.HasExited || verify.Output.Contains("enough requests", StringComparison.Ordinal), "verify has enough answers");

@@ -19,6 +19,7 @@ internal sealed class RaftRules(Func<NodeId, EntryId, bool> holds, EntryId start
     private readonly Dictionary<Term, (NodeId Server, int Incarnation)> leaderOf = [];
     private readonly Dictionary<(NodeId Voter, Term Term), NodeId> voteOf = [];
     private readonly Dictionary<(NodeId Candidate, Term Term), HashSet<NodeId>> encouragedBy = [];
+    private readonly HashSet<(NodeId Candidate, Term Term)> candidacies = [];
     private readonly Dictionary<EntryId, ulong> historyOf = new() { [EntryId.Zero] = 0, [start] = 0 };
     private readonly List<LogEntry> committed = [];
     private readonly SortedDictionary<Term, EntryId> lastCommittedIn = [];
@@ -85,8 +86,10 @@ internal sealed class RaftRules(Func<NodeId, EntryId, bool> holds, EntryId start
                 break;
             case VoteRequest request:
                 CountVote(server, message.Term, server.Id);
+
+                // Judge only the first request. A later one may leave when the candidate has won, and has changed the voters.
                 Require(
-                    request.LeadershipTransfer || IsEncouraged(server, message.Term),
+                    !candidacies.Add((server.Id, message.Term)) || request.LeadershipTransfer || IsEncouraged(server, message.Term),
                     "pre-vote before an election",
                     $"{server.Name} stands in term {message.Term} although no majority would vote for it");
                 Require(

@@ -18,6 +18,7 @@ internal sealed class PlannedRestarts(SimulatedCluster cluster, Dice dice)
     private const int EntryBytes = 150;
 
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan SnapshotTimeout = TimeSpan.FromMinutes(5);
 
     private readonly SimulatedClient client = new(
         0, cluster, cluster.Plan.Workload with { Patience = TimeSpan.FromSeconds(20), MaximumValueBytes = 100 }, dice.Fork());
@@ -76,11 +77,24 @@ internal sealed class PlannedRestarts(SimulatedCluster cluster, Dice dice)
         // A node stops only after it has answered its writes. While the node receives a snapshot, a write may wait until it times out.
         var limit = (2 * MaxWait) + (process.SnapshotPieces == pieces ? TimeSpan.Zero : cluster.Plan.Settings.Http.RequestTimeout);
         Require(mayWait || cluster.World.Now - began <= limit, Unnoticed, $"{process} took {cluster.World.Now - began} to stop");
-        Await("every node is ready", () => cluster.Machines.All(other => other.Process is { Views.Current.IsReady: true }));
+        AwaitReadiness();
 
         // The limit for a write allows for the delays of one restart. So do not let a delayed write run into the next restart, too.
         var ready = cluster.World.Now;
         Await("the delayed writes end", () => unanswered.Values.All(time => time >= ready));
+    }
+
+    // Some seeds send each record of a snapshot in a chunk of its own, between slow disks. Such a snapshot takes minutes.
+    private void AwaitReadiness()
+    {
+        bool AreReady() => cluster.Machines.All(machine => machine.Process is { Views.Current.IsReady: true });
+        int Chunks() => cluster.Running.Sum(process => process.SnapshotPieces);
+
+        var before = Chunks();
+        Require(
+            cluster.World.RunUntil(AreReady, Patience) || (Chunks() > before && cluster.World.RunUntil(AreReady, SnapshotTimeout)),
+            Unnoticed,
+            $"every node is ready within {Patience.TotalSeconds} s, or after its snapshot");
     }
 
     private void Write(SimulatedMachine home, SimulatedMachine machine, TimeSpan began)

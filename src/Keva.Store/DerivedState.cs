@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Keva.Store.Spaces;
 
 namespace Keva.Store;
 
@@ -97,7 +98,8 @@ internal sealed class DerivedState
         }
         else if (SystemKeys.IsLeavingMember(key, out var node))
         {
-            Spaces = Spaces.WithLeaving(change > 0 ? Spaces.Leaving.Add(node) : Spaces.Leaving.Remove(node));
+            var mark = new LeavingMark(node, record.ModRevision);
+            Spaces = change > 0 ? Spaces.With(mark) : Spaces.Without(mark);
         }
     }
 }

@@ -141,6 +141,8 @@ internal sealed class Removal(RemoveMember request, TimeSpan began)
 
     private RemovalStep NextWithSpaces(ClusterView view, SpaceTable table, MemberView member, bool mayWait)
     {
+        // The mark may have expired, for example while this node was paused. Without the mark, the member can get new replicas.
+        marked = table.Leaving.Contains(marked.Value) ? marked : NodeId.None;
         var spaces = view.JudgeSpaces();
         var held = spaces.Where(space => space.IsOn(member.Id)).ToArray();
         var needing = held.Where(space => space.Needs(member.Id, table.Leaving.Select(id => new NodeId(id)))).ToArray();

@@ -3,6 +3,7 @@ using Keva.Raft;
 using Keva.Raft.Membership;
 using Keva.Store;
 using Keva.Store.Commands;
+using Keva.Store.Spaces;
 
 namespace Keva.Node.Spaces;
 
@@ -12,8 +13,8 @@ namespace Keva.Node.Spaces;
 /// </summary>
 internal static class SpaceChanges
 {
-    // Each request to remove a member renews its mark. If the operator gives up, the member must soon count for its spaces again.
-    private const long MarkMilliseconds = 2 * 60 * 1000;
+    // Usually the leader deletes an old mark much earlier (MarkExpiry). A leader of an older release does not.
+    private const long MarkMilliseconds = 24 * 60 * 60 * 1000;
 
     /// <summary>Sets the members that the space should have. The space's leader then changes the group's members to match.</summary>
     public static Transaction Move(Space space, ClusterConfiguration wanted) =>
@@ -79,6 +80,10 @@ internal static class SpaceChanges
         Transaction.Of(TransactionStep.Set(SystemKeys.LeavingMember(member.Value), default) with { TimeToLive = MarkMilliseconds });
 
     public static Transaction Unmark(NodeId member) => Transaction.Of(TransactionStep.Delete(SystemKeys.LeavingMember(member.Value)));
+
+    /// <summary>Deletes the mark, unless a new request has renewed it.</summary>
+    public static Transaction Expire(LeavingMark mark) =>
+        Unmark(new NodeId(mark.Node)) with { If = [Condition.RevisionIs(SystemKeys.LeavingMember(mark.Node), mark.Revision)] };
 
     /// <summary>
     /// The last transaction in the space's own Raft group. It copies the space's record from the table of spaces into that group. If a Raft

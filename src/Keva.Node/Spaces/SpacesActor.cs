@@ -34,6 +34,7 @@ internal sealed class SpacesActor : ReceiveActor, IWithTimers
     private readonly SpaceReplicaSetup setup;
     private readonly SpaceJudge judge;
     private readonly SpacePlacement placement;
+    private readonly MarkExpiry marks = new();
     private readonly SortedDictionary<uint, HostedSpace> hosted = [];
 
     // The open checkpoint stores, by Raft group. A new replica of the same space reuses the open store, because only one store can have a
@@ -137,7 +138,7 @@ internal sealed class SpacesActor : ReceiveActor, IWithTimers
             Host(host);
         }
 
-        if (table.IsEmpty)
+        if (table.IsEmpty && table.Leaving.IsEmpty)
         {
             Timers.Cancel(LookAtSpace.Instance);
         }
@@ -396,10 +397,16 @@ internal sealed class SpacesActor : ReceiveActor, IWithTimers
             return SpaceChanges.Sprout(planted, table.SeedOf(planted)!);
         }
 
+        var expired = marks.FindExpired(table, setup.Now());
         if (view.Leader != ThisNode)
         {
             placement.Forget();
             return null;
+        }
+
+        if (expired is { } mark)
+        {
+            return SpaceChanges.Expire(mark);
         }
 
         if (placement.Next(view, table, setup.Now()) is var (space, wanted))

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Keva.Store.Spaces;
 
 namespace Keva.Store;
 
@@ -9,8 +10,8 @@ public sealed class SpaceTable
 
     private readonly ImmutableArray<SpaceSeed> seeds;
 
-    private SpaceTable(ImmutableArray<Space> all, ImmutableArray<ulong> leaving, ImmutableArray<SpaceSeed> seeds) =>
-        (All, Leaving, this.seeds) = (all, leaving, seeds);
+    private SpaceTable(ImmutableArray<Space> all, ImmutableArray<LeavingMark> marks, ImmutableArray<SpaceSeed> seeds) =>
+        (All, Marks, Leaving, this.seeds) = (all, marks, [.. marks.Select(mark => mark.Node)], seeds);
 
     public ImmutableArray<Space> All { get; }
 
@@ -19,6 +20,9 @@ public sealed class SpaceTable
     /// other members.
     /// </summary>
     public ImmutableArray<ulong> Leaving { get; }
+
+    /// <summary>The records behind <see cref="Leaving"/>.</summary>
+    internal ImmutableArray<LeavingMark> Marks { get; }
 
     public bool IsEmpty => All.IsEmpty;
 
@@ -39,22 +43,24 @@ public sealed class SpaceTable
     public IEnumerable<Space> Overlapping(ReadOnlyMemory<byte> prefix) =>
         All.Where(space => space.Prefix.Span.StartsWith(prefix.Span) || prefix.Span.StartsWith(space.Prefix.Span));
 
-    internal SpaceTable With(Space space) => new(All.Insert(CountUpTo(space.Prefix.Span), space), Leaving, seeds);
+    internal SpaceTable With(Space space) => new(All.Insert(CountUpTo(space.Prefix.Span), space), Marks, seeds);
 
-    internal SpaceTable WithLeaving(ImmutableArray<ulong> leaving) => new(All, leaving, seeds);
+    internal SpaceTable With(LeavingMark mark) => new(All, Marks.Add(mark), seeds);
+
+    internal SpaceTable Without(LeavingMark mark) => new(All, Marks.Remove(mark), seeds);
 
     /// <summary>The seed of the space; null if the space does not wait for its data.</summary>
     internal SpaceSeed? SeedOf(Space space) => seeds.FirstOrDefault(seed => seed.Group == space.Group);
 
-    internal SpaceTable With(SpaceSeed seed) => new(All, Leaving, seeds.Add(seed));
+    internal SpaceTable With(SpaceSeed seed) => new(All, Marks, seeds.Add(seed));
 
-    internal SpaceTable Without(SpaceSeed seed) => new(All, Leaving, seeds.RemoveAll(other => other.Group == seed.Group));
+    internal SpaceTable Without(SpaceSeed seed) => new(All, Marks, seeds.RemoveAll(other => other.Group == seed.Group));
 
     internal SpaceTable Without(ReadOnlySpan<byte> prefix)
     {
         var at = CountUpTo(prefix) - 1;
         StoreInvariant.Check(at >= 0 && All[at].Prefix.Span.SequenceEqual(prefix), "a space that ends was there");
-        return new SpaceTable(All.RemoveAt(at), Leaving, seeds);
+        return new SpaceTable(All.RemoveAt(at), Marks, seeds);
     }
 
     /// <summary>How many spaces have a prefix that sorts at or before the key.</summary>

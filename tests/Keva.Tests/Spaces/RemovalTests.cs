@@ -104,6 +104,37 @@ public sealed class RemovalTests
         Assert.IsType<RemovalStep.Refuse>(removal.Next(new JudgedCluster(3).Without(1).View, table: null, TimeSpan.FromMinutes(1)));
     }
 
+    [Fact]
+    public void A_removal_whose_mark_has_expired_marks_its_member_again()
+    {
+        var cluster = new JudgedCluster(5).With("a/", 1, 2, 3).Without(4);
+        var removal = new Removal(Down(4), TimeSpan.Zero);
+        RemovalStep Next() => removal.Next(cluster.View, cluster.Table, TimeSpan.Zero);
+        cluster.Apply(Assert.IsType<RemovalStep.Write>(Next()).Change);
+
+        cluster.Apply(SpaceChanges.Unmark(Id(4)));
+
+        cluster.Apply(Assert.IsType<RemovalStep.Write>(Next()).Change);
+        Assert.IsType<RemovalStep.Remove>(Next());
+    }
+
+    [Fact]
+    public void A_mark_expires_two_minutes_after_its_last_renewal_in_monotonic_time()
+    {
+        var (cluster, expiry) = (new JudgedCluster(5).With("a/", 1, 2, 3), new MarkExpiry());
+        cluster.Apply(SpaceChanges.Mark(Id(4)));
+        Assert.Null(expiry.FindExpired(cluster.Table, TimeSpan.FromMinutes(10)));
+        var first = Assert.NotNull(expiry.FindExpired(cluster.Table, TimeSpan.FromMinutes(12)));
+
+        cluster.Apply(SpaceChanges.Mark(Id(4)));
+        cluster.Apply(SpaceChanges.Expire(first));
+
+        Assert.Null(expiry.FindExpired(cluster.Table, TimeSpan.FromMinutes(13)));
+        Assert.Null(expiry.FindExpired(cluster.Table, TimeSpan.FromMinutes(14)));
+        cluster.Apply(SpaceChanges.Expire(Assert.NotNull(expiry.FindExpired(cluster.Table, TimeSpan.FromMinutes(15)))));
+        Assert.Empty(cluster.Table.Leaving);
+    }
+
     private static RemoveMember Down(int number) => new($"host{number}", OnlyIfFailed: true, Force: false);
 
     /// <summary>Carries out the writes of a removal, and lets time pass, until the removal has decided.</summary>

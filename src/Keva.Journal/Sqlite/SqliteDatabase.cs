@@ -106,7 +106,7 @@ internal sealed class SqliteDatabase : IDisposable
     {
         const int hasMovedControl = 20; // SQLITE_FCNTL_HAS_MOVED
         if ((sqlite3_file_control(handle, name: 0, hasMovedControl, out var hasMoved) == raw.SQLITE_OK && hasMoved != 0)
-            || !File.Exists(walPath))
+            || !ExistsUnobserved(walPath))
         {
             throw new StorageException(StorageProblem.OfMissing(path));
         }
@@ -150,6 +150,13 @@ internal sealed class SqliteDatabase : IDisposable
             throw database.Failure(code, "open");
         }
     }
+
+    // File.Exists reads the file's times. From Linux 6.13 on, the next write must then store a finer time, which slows down its sync.
+    private static bool ExistsUnobserved(string file) => OperatingSystem.IsLinux() ? access(file, mode: 0) == 0 : File.Exists(file);
+
+    [DllImport("libc", CharSet = CharSet.Ansi, BestFitMapping = false, ThrowOnUnmappableChar = true)]
+    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
+    private static extern int access([MarshalAs(UnmanagedType.LPUTF8Str)] string path, int mode);
 
     // A name of zero stands for the main database.
     [DllImport("e_sqlite3", CallingConvention = CallingConvention.Cdecl)]

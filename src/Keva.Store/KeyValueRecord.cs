@@ -14,11 +14,13 @@ namespace Keva.Store;
 /// flags : byte | key length | key | value length | value | mod revision | mod revision - create revision | version | hash : 16 bytes
 /// </code>
 /// When a record is replaced or deleted, its <see cref="RecordHash"/> must be subtracted from the state hash. A long record stores its
-/// hash. A short record does not, because its hash is quick to compute and would take a large share of its memory.
+/// hash. A short record does not, because its hash is quick to compute and would take a large share of its memory. The exception is a
+/// key that is often overwritten: hashing each of its records twice would slow down writes.
 /// </remarks>
 public readonly struct KeyValueRecord : IEquatable<KeyValueRecord>
 {
     private const int HashSize = 16;
+    private const int FirstFrequentVersion = 8;
 
     // The two lowest flags say which parts of a lifetime precede the value.
     private const int LifetimeFlags = 3;
@@ -77,7 +79,14 @@ public readonly struct KeyValueRecord : IEquatable<KeyValueRecord>
     internal int ContentSize => KeySpan.Length + ValueSpan.Length;
 
     /// <summary>The size of the whole record, in bytes.</summary>
-    internal int Size => ReadNumbers().End - start + (StoresHash(ContentSize) ? HashSize : 0);
+    internal int Size
+    {
+        get
+        {
+            var (_, _, version, end) = ReadNumbers();
+            return end - start + (StoresHash(ContentSize, version) ? HashSize : 0);
+        }
+    }
 
     /// <summary>The array that contains the record, alone or with others.</summary>
     internal byte[] Memory => memory!;
@@ -88,8 +97,8 @@ public readonly struct KeyValueRecord : IEquatable<KeyValueRecord>
     internal bool IsReleased => (Flags & ReleasedFlag) != 0;
 
     /// <summary>The hash that this record adds to the hash of the state.</summary>
-    internal UInt128 ContentHash => StoresHash(ContentSize)
-        ? BinaryPrimitives.ReadUInt128LittleEndian(memory.AsSpan(ReadNumbers().End))
+    internal UInt128 ContentHash => ReadNumbers() is var (_, _, version, end) && StoresHash(ContentSize, version)
+        ? BinaryPrimitives.ReadUInt128LittleEndian(memory.AsSpan(end))
         : RecomputeContentHash();
 
     /// <summary>Whether this is a key without a value, revisions or version: see <see cref="KeyOnly(ReadOnlySpan{byte})"/>.</summary>
@@ -116,7 +125,7 @@ public readonly struct KeyValueRecord : IEquatable<KeyValueRecord>
         var content = checked(view.Key.Length + view.ValueLength);
         return checked(1 + Varint.SizeOf(view.Key.Length) + Varint.SizeOf(view.ValueLength) + content
             + Varint.SizeOf(view.ModRevision) + Varint.SizeOf(view.ModRevision - view.CreateRevision)
-            + Varint.SizeOf(Lifetime.VersionOf(view.Version)) + (StoresHash(content) ? HashSize : 0));
+            + Varint.SizeOf(Lifetime.VersionOf(view.Version)) + (StoresHash(content, view.Version) ? HashSize : 0));
     }
 
     /// <summary>
@@ -135,7 +144,7 @@ public readonly struct KeyValueRecord : IEquatable<KeyValueRecord>
         Varint.Write(bytes, ref at, view.ModRevision);
         Varint.Write(bytes, ref at, view.ModRevision - view.CreateRevision);
         Varint.Write(bytes, ref at, Lifetime.VersionOf(view.Version));
-        if (StoresHash(view.Key.Length + view.ValueLength))
+        if (StoresHash(view.Key.Length + view.ValueLength, view.Version))
         {
             BinaryPrimitives.WriteUInt128LittleEndian(bytes.AsSpan(at), RecomputeContentHash());
         }
@@ -158,7 +167,7 @@ public readonly struct KeyValueRecord : IEquatable<KeyValueRecord>
         // The value length, the two revisions and the version are zero, and take one byte each.
         const int Zeros = 4;
         var (length, at) = (beginning.Length + rest.Length, 0);
-        var bytes = new byte[1 + Varint.SizeOf(length) + length + Zeros + (StoresHash(length) ? HashSize : 0)];
+        var bytes = new byte[1 + Varint.SizeOf(length) + length + Zeros + (StoresHash(length, version: 0) ? HashSize : 0)];
         bytes[at++] = KeyOnlyFlag;
         Varint.Write(bytes, ref at, length);
         Append(bytes, ref at, beginning);
@@ -195,7 +204,8 @@ public readonly struct KeyValueRecord : IEquatable<KeyValueRecord>
 
     public static bool operator !=(KeyValueRecord left, KeyValueRecord right) => !left.Equals(right);
 
-    private static bool StoresHash(int contentSize) => contentSize >= RecordHash.ShortContent;
+    private static bool StoresHash(int contentSize, long version) =>
+        contentSize >= RecordHash.ShortContent || Lifetime.VersionOf(version) >= FirstFrequentVersion;
 
     private static void Append(byte[] bytes, ref int at, ReadOnlySpan<byte> part)
     {

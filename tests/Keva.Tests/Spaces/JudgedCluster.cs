@@ -58,8 +58,8 @@ internal sealed class JudgedCluster(int nodes)
         return Without(removed);
     }
 
-    public void Apply(Transaction transaction) =>
-        Assert.True(main.Apply(transaction.Encode(new ProposalOrigin(1, 1))).Transaction!.Succeeded);
+    public void Apply(Transaction transaction, bool succeeds = true) =>
+        Assert.Equal(succeeds, main.Apply(transaction.Encode(new ProposalOrigin(1, 1))).Transaction!.Succeeded);
 
     /// <summary>Whether the main Raft group and all spaces that serve now would still serve without these nodes.</summary>
     public bool SurvivesLossOf(params int[] lost) => Table.All

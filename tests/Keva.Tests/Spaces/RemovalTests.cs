@@ -127,7 +127,7 @@ public sealed class RemovalTests
         var first = Assert.NotNull(expiry.FindExpired(cluster.Table, TimeSpan.FromMinutes(12)));
 
         cluster.Apply(SpaceChanges.Mark(Id(4)));
-        cluster.Apply(SpaceChanges.Expire(first));
+        cluster.Apply(SpaceChanges.Expire(first), succeeds: false);
 
         Assert.Null(expiry.FindExpired(cluster.Table, TimeSpan.FromMinutes(13)));
         Assert.Null(expiry.FindExpired(cluster.Table, TimeSpan.FromMinutes(14)));

@@ -1,4 +1,5 @@
 using Keva.Store.Commands;
+using Keva.Store.Ranges;
 
 namespace Keva.Store;
 
@@ -46,6 +47,9 @@ public sealed record TransactionResult(bool Succeeded, IReadOnlyList<KeyValueRec
 
     /// <summary>Whether the transaction changed something and so increased the store's revision.</summary>
     internal bool HasChanged { get; init; }
+
+    /// <summary>The result of a <see cref="RangeTransaction"/>; null for any other transaction.</summary>
+    internal RangeResult? Ranges { get; init; }
 }
 
 /// <summary>Why the store refuses a transaction.</summary>

@@ -8,6 +8,7 @@ internal sealed class ChangeLog
 {
     private List<KeyChange>? changes;
     private long removedBytes;
+    private long previousBytes;
 
     // The positions of the two summaries in the list; -1 for none. A common summary of both would concern every watcher.
     private int summaryOfKeys;
@@ -16,12 +17,16 @@ internal sealed class ChangeLog
     /// <summary>The limit for the removals of one command, as measured by <see cref="KeyChange.Bytes"/>.</summary>
     public long MaxRemovedBytes { get; set; } = long.MaxValue;
 
+    /// <summary>Whether changes get <see cref="KeyChange.Previous"/>, up to <see cref="MaxRemovedBytes"/> for each command.</summary>
+    public bool KeepsPrevious { get; set; }
+
     /// <param name="list">The list to which the changes of the next command are added; null if they need not be recorded.</param>
-    public void Begin(List<KeyChange>? list) => (changes, removedBytes, summaryOfKeys, summaryOfQueues) = (list, 0, -1, -1);
+    public void Begin(List<KeyChange>? list) =>
+        (changes, removedBytes, previousBytes, summaryOfKeys, summaryOfQueues) = (list, 0, 0, -1, -1);
 
     public bool HasRoomFor(long bytesOfRemovals) => bytesOfRemovals <= MaxRemovedBytes - removedBytes;
 
-    public void Add(KeyChangeKind kind, long revision, KeyValueRecord record)
+    public void Add(KeyChangeKind kind, long revision, KeyValueRecord record, KeyValueRecord previous)
     {
         var key = record.KeySpan;
         if (changes is null || SystemKeys.IsInternal(key))
@@ -31,13 +36,13 @@ internal sealed class ChangeLog
 
         if (kind == KeyChangeKind.Set)
         {
-            changes.Add(new KeyChange(kind, revision, record));
+            changes.Add(new KeyChange(kind, revision, record) { Previous = Keep(previous) });
         }
         else if (HasRoomFor(KeyChange.Overhead + key.Length) || (SystemKeys.Contains(key) && !SystemKeys.IsQueue(key, out _)))
         {
             // Removals of tokens and of spaces are few, and the node itself must hear of each.
             removedBytes += KeyChange.Overhead + key.Length;
-            changes.Add(new KeyChange(kind, revision, KeyValueRecord.KeyOnly(key)));
+            changes.Add(new KeyChange(kind, revision, KeyValueRecord.KeyOnly(key)) { Previous = Keep(previous) });
         }
         else
         {
@@ -47,6 +52,17 @@ internal sealed class ChangeLog
 
     /// <summary>Records that the keys with this prefix were removed, without naming them.</summary>
     public void AddSummary(ReadOnlySpan<byte> prefix, long revision) => changes?.Add(SummaryOf(prefix, revision));
+
+    private KeyValueRecord Keep(KeyValueRecord previous)
+    {
+        if (!KeepsPrevious || previous.IsNone || previousBytes >= MaxRemovedBytes)
+        {
+            return default;
+        }
+
+        previousBytes += previous.Size;
+        return previous;
+    }
 
     private static KeyChange SummaryOf(ReadOnlySpan<byte> prefix, long revision) =>
         new(KeyChangeKind.Deleted, revision, KeyValueRecord.KeyOnly(prefix)) { IsSummary = true };

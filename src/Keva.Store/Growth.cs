@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Keva.Store.Commands;
+using Keva.Store.Ranges;
 
 namespace Keva.Store;
 
@@ -37,11 +38,13 @@ internal readonly record struct Growth(long Data, long Bookkeeping)
 
     /// <summary>Whether the command can create or replace a key. Deletions, renewals and expiry cannot.</summary>
     public static bool SetsKeys(ReadOnlyMemory<byte> payload) =>
-        CommandCodec.TryReadEnvelope(payload, out var envelope)
-        && (envelope.Kind == CommandKind.Set
-            || (CommandCodec.TryReadTransaction(envelope, out var transaction)
-                && transaction.Then.Concat(transaction.Else)
-                    .Any(step => step.Kind is StepKind.Set or StepKind.Increment or StepKind.Join or StepKind.CreateSpace)));
+        CommandCodec.TryReadCommand(payload, out var command) && command switch
+        {
+            Transaction transaction => transaction.Then.Concat(transaction.Else)
+                .Any(step => step.Kind is StepKind.Set or StepKind.Increment or StepKind.Join or StepKind.CreateSpace),
+            RangeTransaction ranges => ranges.AllSteps.Any(step => step is RangeStep.Put),
+            _ => command is SetCommand,
+        };
 
     /// <summary>
     /// Returns the growth if the command were applied to this state. Other commands may come first, so the result is the larger of a
@@ -66,9 +69,30 @@ internal readonly record struct Growth(long Data, long Bookkeeping)
                     IsForCoordination = transaction.Then.Concat(transaction.Else).Any(
                         step => step.Session != UInt128.Zero || SystemKeys.Contains(step.Key.Span) || step.Form.Target == StepTarget.Space),
                 };
+            case RangeTransaction ranges:
+                return Of(ranges, state);
             default:
                 return default;
         }
+    }
+
+    // Adds up the puts of all branches, because nested transactions can combine their branches in many ways.
+    private static Growth Of(RangeTransaction transaction, StateMachine state)
+    {
+        var sum = default(Growth);
+        foreach (var put in transaction.AllSteps.OfType<RangeStep.Put>())
+        {
+            var exists = state.TryGet(put.Key.Span, out var old);
+            var session = exists && put.KeepsLifetime ? old.Lifetime.Session : Leases.SessionOf(put.Lease);
+            var set = TransactionStep.Set(put.Key, exists && put.KeepsValue ? old.Value : put.Value) with { Session = session };
+            var (data, bookkeeping) = OfSet(set, state);
+            sum = new Growth(sum.Data + data, sum.Bookkeeping + bookkeeping)
+            {
+                IsForCoordination = sum.IsForCoordination || session != UInt128.Zero,
+            };
+        }
+
+        return sum;
     }
 
     private static bool IsRetry(Transaction transaction, StateMachine state) =>

@@ -20,11 +20,31 @@ public readonly record struct KeyChange(KeyChangeKind Kind, long Revision, KeyVa
     /// <summary>The memory that a change needs besides its key and its value.</summary>
     internal const int Overhead = 64;
 
+    private readonly byte[]? previous;
+
+    /// <summary>
+    /// The record that this change replaced or removed; none if the key was new, or if the record was not kept. It is a copy, because a
+    /// reference would keep a whole segment of old records alive.
+    /// </summary>
+    internal KeyValueRecord Previous
+    {
+        get => previous is null ? default : KeyValueRecord.At(previous, 0);
+        init => previous = value.IsNone ? null
+            : value.Size == value.Memory.Length ? value.Memory
+            : value.CopyTo(new byte[value.Size], 0).Memory;
+    }
+
+    /// <summary>Whether the change came from a node of a release that sends 1 as the version of every record.</summary>
+    internal bool LacksVersion { get; init; }
+
+    /// <summary>Whether <see cref="Previous"/> is true: either the record was kept, or the key was new.</summary>
+    internal bool KnowsPrevious => previous is not null || (Kind == KeyChangeKind.Set && Record.Version == 1 && !LacksVersion);
+
     /// <summary>
     /// Whether this change stands for the removal of too many keys to list. The record's key is then a prefix of all these keys. Only a
     /// state machine with <see cref="StateMachine.SummarizeRemovalsAbove"/> reports such a change, and no watcher ever receives one.
     /// </summary>
     internal bool IsSummary { get; init; }
 
-    internal long Bytes => Overhead + Record.Key.Length + Record.Value.Length;
+    internal long Bytes => Overhead + Record.Key.Length + Record.Value.Length + (previous is null ? 0 : (Overhead / 2) + previous.Length);
 }

@@ -11,6 +11,9 @@ public sealed class KeyValueMap
     private TreeNode root;
     private readonly Leaf first;
 
+    // Whether branches may remember how many records they have. A map that nobody counts need not keep these numbers true.
+    private bool isCounted;
+
     public KeyValueMap()
         : this(new Leaf())
     {
@@ -79,6 +82,7 @@ public sealed class KeyValueMap
         }
 
         Count++;
+        ForgetCountsAbove(record.KeySpan);
         if (slot.Leaf.IsFull)
         {
             InsertWithSplit(record);
@@ -92,6 +96,7 @@ public sealed class KeyValueMap
     /// <returns>The removed record, or none.</returns>
     public KeyValueRecord Remove(ReadOnlySpan<byte> key)
     {
+        ForgetCountsAbove(key);
         var removed = Remove(root, key);
         if (removed.IsNone)
         {
@@ -126,8 +131,51 @@ public sealed class KeyValueMap
         return found.MoveNext() && found.Current.KeySpan.StartsWith(prefix) ? found.Current : default;
     }
 
+    /// <summary>The records of the interval, in order.</summary>
+    internal IEnumerable<KeyValueRecord> In(KeyInterval keys) =>
+        keys.IsEmpty ? [] : From(keys.Start.Span).TakeWhile(record => keys.EndsAfter(record.KeySpan));
+
+    /// <summary>The first record of the interval; none if the interval has no record.</summary>
+    internal KeyValueRecord FirstIn(KeyInterval keys)
+    {
+        var found = From(keys.Start.Span).GetEnumerator();
+        return found.MoveNext() && keys.EndsAfter(found.Current.KeySpan) ? found.Current : default;
+    }
+
+    internal void RemoveAll(KeyInterval keys)
+    {
+        while (FirstIn(keys) is { IsNone: false } record)
+        {
+            Remove(record.KeySpan);
+        }
+    }
+
+    /// <summary>Reads only two paths of the tree, and the branches that have gained or lost a record since the last count.</summary>
+    internal int CountOf(KeyInterval keys) => keys.IsEmpty ? 0 : CountBelow(keys.End.Span) - CountBelow(keys.Start.Span);
+
     /// <summary>Throws <see cref="StoreInvariantException"/> if a rule of the tree is violated. Reads the whole tree.</summary>
     public void CheckInvariants() => TreeChecks.Check(root, first, Count, ContentBytes);
+
+    private int CountBelow(ReadOnlySpan<byte> key)
+    {
+        isCounted = true;
+        var (node, count) = (root, 0);
+        while (node is Branch branch)
+        {
+            var index = branch.ChildIndex(key);
+            (node, count) = (branch.Child(index), count + branch.RecordsBefore(index));
+        }
+
+        return count + node.Find(key, out _);
+    }
+
+    private void ForgetCountsAbove(ReadOnlySpan<byte> key)
+    {
+        for (var node = root; isCounted && node is Branch branch; node = branch.Child(branch.ChildIndex(key)))
+        {
+            branch.ForgetRecordCount();
+        }
+    }
 
     private Leaf LeafFor(ReadOnlySpan<byte> key)
     {

@@ -20,7 +20,7 @@ internal sealed class RecordTable(KeyValueMap records, RecordMemory memory, Deri
 
     public ChangeLog Changes { get; } = new();
 
-    /// <summary>Whether a delta may name a prefix instead of its keys (<see cref="CheckpointDelta.DeletedPrefixes"/>).</summary>
+    /// <summary>Whether a delta may name an interval instead of its keys (<see cref="CheckpointDelta.DeletedRanges"/>).</summary>
     public bool MayDeleteRanges { get; set; }
 
     /// <summary>Sets the value of the key.</summary>
@@ -36,7 +36,7 @@ internal sealed class RecordTable(KeyValueMap records, RecordMemory memory, Deri
         var keptVersion = lifetime.Write(ref front, version);
         record = memory.Add(new RecordView(key, value, created, revision, keptVersion) { Front = front });
         Replace(slot, previous, record);
-        Changes.Add(KeyChangeKind.Set, revision, record);
+        Changes.Add(KeyChangeKind.Set, revision, record, previous);
         return slot.Found;
     }
 
@@ -69,7 +69,7 @@ internal sealed class RecordTable(KeyValueMap records, RecordMemory memory, Deri
         Dirty.Deleted(key);
         Drop(removed);
         CleanIfSparse();
-        Changes.Add(kind, revision, removed);
+        Changes.Add(kind, revision, removed, removed);
         if (SystemKeys.IsSession(removed.KeySpan, out var session))
         {
             foreach (var owned in derived.Lifetimes.Of(session))
@@ -82,20 +82,44 @@ internal sealed class RecordTable(KeyValueMap records, RecordMemory memory, Deri
     }
 
     /// <summary>Removes all keys with the prefix, and returns their number.</summary>
-    public int RemovePrefix(ReadOnlySpan<byte> prefix, long revision)
+    public int RemovePrefix(ReadOnlyMemory<byte> prefix, long revision)
     {
-        var (count, changeBytes) = Measure(prefix);
-        var mayBeRange = MayDeleteRanges && count > 0 && !SystemKeys.Contains(prefix);
+        if (!SystemKeys.Contains(prefix.Span))
+        {
+            return RemoveAll(KeyInterval.OfPrefix(prefix), revision);
+        }
+
+        // Removing one of the store's own records can remove others with it.
+        var count = records.From(prefix.Span).TakeWhile(record => record.KeySpan.StartsWith(prefix.Span)).Count();
+        while (FirstOf(prefix.Span) is { IsNone: false } first)
+        {
+            Remove(first.KeySpan, KeyChangeKind.Deleted, revision);
+        }
+
+        return count;
+    }
+
+    /// <summary>Removes an interval of users' keys, and returns their number.</summary>
+    public int RemoveAll(KeyInterval keys, long revision)
+    {
+        var (count, changeBytes) = (0, 0L);
+        foreach (var record in records.In(keys))
+        {
+            count++;
+            changeBytes += KeyChange.Overhead + record.KeySpan.Length;
+        }
+
+        var mayBeRange = MayDeleteRanges && count > 0;
         var isSummary = mayBeRange && !Changes.HasRoomFor(changeBytes);
         if (isSummary || (mayBeRange && count > MaxListedKeys))
         {
-            RemoveRange(prefix, count, revision, isSummary);
+            RemoveRange(keys, count, revision, isSummary);
             return count;
         }
 
-        for (var left = count; left > 0 && FirstOf(prefix) is { IsNone: false } first; left--)
+        for (var left = count; left > 0; left--)
         {
-            Remove(first.KeySpan, KeyChangeKind.Deleted, revision);
+            Remove(records.FirstIn(keys).KeySpan, KeyChangeKind.Deleted, revision);
         }
 
         return count;
@@ -104,38 +128,25 @@ internal sealed class RecordTable(KeyValueMap records, RecordMemory memory, Deri
     /// <inheritdoc cref="KeyValueMap.FirstOf"/>
     public KeyValueRecord FirstOf(ReadOnlySpan<byte> prefix) => records.FirstOf(prefix);
 
-    private (int Count, long ChangeBytes) Measure(ReadOnlySpan<byte> prefix)
+    /// <summary>The records that belong to the session, in the order of their keys.</summary>
+    public IEnumerable<KeyValueRecord> RecordsOf(UInt128 session) =>
+        derived.Lifetimes.Of(session).Select(key => records.Locate(key.Span).Record);
+
+    private void RemoveRange(KeyInterval keys, int count, long revision, bool isSummary)
     {
-        var (count, changeBytes) = (0, 0L);
-        foreach (var record in records.From(prefix))
-        {
-            if (!record.KeySpan.StartsWith(prefix))
-            {
-                break;
-            }
-
-            count++;
-            changeBytes += KeyChange.Overhead + record.KeySpan.Length;
-        }
-
-        return (count, changeBytes);
-    }
-
-    private void RemoveRange(ReadOnlySpan<byte> prefix, int count, long revision, bool isSummary)
-    {
-        Dirty.DeletedPrefix(prefix);
+        Dirty.DeletedRange(keys);
         if (isSummary)
         {
-            Changes.AddSummary(prefix, revision);
+            Changes.AddSummary(keys.CommonPrefix.Span, revision);
         }
 
         for (var left = count; left > 0; left--)
         {
-            var removed = records.Remove(FirstOf(prefix).KeySpan);
+            var removed = records.Remove(records.FirstIn(keys).KeySpan);
             Drop(removed);
             if (!isSummary)
             {
-                Changes.Add(KeyChangeKind.Deleted, revision, removed);
+                Changes.Add(KeyChangeKind.Deleted, revision, removed, removed);
             }
         }
 

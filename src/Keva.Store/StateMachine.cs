@@ -1,5 +1,6 @@
 using Keva.Store.Checkpoints;
 using Keva.Store.Commands;
+using Keva.Store.Ranges;
 
 namespace Keva.Store;
 
@@ -192,6 +193,8 @@ public sealed class StateMachine
                     Transaction = result,
                     Time = transaction.Time,
                 };
+            case CommandKinds.RangeTransaction when CommandCodec.ReadRanges(envelope.Body, out var time) is { } ranges:
+                return ApplyRanges(envelope.Origin, ranges, time, index, term);
             case CommandKind.EndDue when CommandCodec.TryReadEndDue(envelope.Body, out var due):
                 Sessions.BeginTerm(table, due.Time, term, Revision);
                 Revision += DueRecords.End(table, due.Time, term, checked(Revision + 1)) ? 1 : 0;
@@ -264,7 +267,7 @@ public sealed class StateMachine
 
     /// <summary>
     /// Bounds the memory that a command needs to remove many keys. From now on, the caller must understand
-    /// <see cref="KeyChange.IsSummary"/> and <see cref="CheckpointDelta.DeletedPrefixes"/>. The state itself does not depend on this call.
+    /// <see cref="KeyChange.IsSummary"/> and <see cref="CheckpointDelta.DeletedRanges"/>. The state itself does not depend on this call.
     /// </summary>
     /// <param name="bytes">The limit for the removals that one command lists, as measured by <see cref="KeyChange.Bytes"/>.</param>
     internal void SummarizeRemovalsAbove(long bytes) => (table.Changes.MaxRemovedBytes, table.MayDeleteRanges) = (bytes, true);
@@ -277,6 +280,33 @@ public sealed class StateMachine
     {
         table.Derived.DiscardIndexes();
         table = new RecordTable(new KeyValueMap(), new RecordMemory(), table.Derived, AppliedIndex);
+    }
+
+    /// <summary>From now on, each change comes with a copy of the record that it replaces (<see cref="KeyChange.Previous"/>).</summary>
+    internal void KeepPreviousRecords() => table.Changes.KeepsPrevious = true;
+
+    /// <summary>Answers a transaction that only reads.</summary>
+    internal RangeResult Read(RangeTransaction transaction, ChangesSince history) =>
+        new RangeTransactionRun(table, transaction, Revision, history).Evaluate();
+
+    /// <inheritdoc cref="RecordOverlay.Before"/>
+    internal RecordOverlay? Before(KeyInterval keys, IReadOnlyList<KeyChange> changes) =>
+        RecordOverlay.Before(table.Records, keys, changes);
+
+    internal int CountOf(KeyInterval keys) => table.Records.CountOf(keys);
+
+    private ApplyResult ApplyRanges(ProposalOrigin origin, RangeTransaction transaction, long time, long index, long term)
+    {
+        Sessions.BeginTerm(table, time, term, Revision);
+        var run = new RangeTransactionRun(table, transaction, Revision);
+        var result = run.Evaluate();
+        Revision += run.Commit() ? 1 : 0;
+        Advance(index, term);
+        return new ApplyResult(origin, transaction.Kind, Revision, Existed: false, Previous: default)
+        {
+            Transaction = new TransactionResult(result.Succeeded, [], 0) { Ranges = result },
+            Time = time,
+        };
     }
 
     /// <summary>Refuses a change of a key that another Raft group holds.</summary>

@@ -26,7 +26,7 @@ internal readonly struct TransactionRun(RecordTable table, Transaction transacti
             return new TransactionResult(false, [], 0) { Refusal = TransactionRefusal.Elsewhere };
         }
 
-        var succeeded = transaction.If.All(Holds);
+        var succeeded = transaction.If.All(new ConditionCheck(table).Holds);
         var steps = succeeded ? transaction.Then : transaction.Else;
         foreach (var step in steps)
         {
@@ -67,18 +67,6 @@ internal readonly struct TransactionRun(RecordTable table, Transaction transacti
             StepTarget.Space => false,
             StepTarget.Prefix => spaces.Overlapping(step.Key).Any(),
             _ => spaces.Find(step.Key.Span) is not null,
-        };
-    }
-
-    private bool Holds(Condition condition)
-    {
-        var found = table.Records.TryGet(condition.Key.Span, out var record);
-        return condition.Kind switch
-        {
-            ConditionKind.RevisionIs => condition.Revision == (found ? record.ModRevision : 0),
-            ConditionKind.Exists => found,
-            ConditionKind.IsFirst => found && table.FirstOf(SystemKeys.QueueOf(condition.Key.Span)) == record,
-            _ => found && record.Value.Span.SequenceEqual(condition.Value.Span),
         };
     }
 
@@ -125,7 +113,7 @@ internal readonly struct TransactionRun(RecordTable table, Transaction transacti
                 return !result.IsNone;
             case StepKind.DeletePrefix:
                 var before = deleted;
-                deleted += table.RemovePrefix(key, revision);
+                deleted += table.RemovePrefix(step.Key, revision);
                 return deleted > before;
             case StepKind.Touch:
                 result = Touch(step);

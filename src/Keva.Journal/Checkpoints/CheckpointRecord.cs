@@ -30,14 +30,6 @@ public readonly record struct CheckpointChange(ReadOnlyMemory<byte> Key, Checkpo
     /// a delta, and take effect before the others.
     /// </summary>
     internal byte[]? RangeEnd { get; init; }
-
-    /// <param name="prefix">Its first byte must be below 0xff.</param>
-    internal static CheckpointChange DeletePrefix(byte[] prefix)
-    {
-        var end = prefix[..(prefix.AsSpan().LastIndexOfAnyExcept(byte.MaxValue) + 1)];
-        end[^1]++;
-        return new CheckpointChange(prefix, null) { RangeEnd = end };
-    }
 }
 
 /// <summary>Describes the state that a checkpoint contains.</summary>

@@ -32,10 +32,10 @@ public sealed class CheckpointDelta : IReadOnlyCollection<RecordChange>
     public long ContentBytes => changes.ContentBytes;
 
     /// <summary>
-    /// The checkpoint must delete all keys with these prefixes before it takes the other changes. Empty unless
+    /// The checkpoint must delete all keys in these intervals before it takes the other changes. Empty unless
     /// <see cref="StateMachine.SummarizeRemovalsAbove"/> was called.
     /// </summary>
-    internal IReadOnlyList<byte[]> DeletedPrefixes { get; init; } = [];
+    internal IReadOnlyList<KeyInterval> DeletedRanges { get; init; } = [];
 
     internal DirtyRecords Owner { get; }
 

@@ -8,7 +8,7 @@ namespace Keva.Store.Checkpoints;
 internal sealed class DirtyRecords(long baseIndex)
 {
     private KeyValueMap entries = new();
-    private List<byte[]> deletedPrefixes = [];
+    private List<KeyInterval> deletedRanges = [];
     private long baseIndex = baseIndex;
     private DeltaLink next = new();
 
@@ -20,20 +20,17 @@ internal sealed class DirtyRecords(long baseIndex)
 
     public void Deleted(ReadOnlySpan<byte> key) => entries.Put(KeyValueRecord.KeyOnly(key));
 
-    public void DeletedPrefix(ReadOnlySpan<byte> prefix)
+    public void DeletedRange(KeyInterval keys)
     {
-        deletedPrefixes.Add(prefix.ToArray());
-        while (entries.FirstOf(prefix) is { IsNone: false } first)
-        {
-            entries.Remove(first.KeySpan);
-        }
+        deletedRanges.Add(keys.Copy());
+        entries.RemoveAll(keys);
     }
 
     public CheckpointDelta Take(StoreMetadata metadata)
     {
-        var delta = new CheckpointDelta(this, baseIndex, metadata, entries) { DeletedPrefixes = deletedPrefixes };
+        var delta = new CheckpointDelta(this, baseIndex, metadata, entries) { DeletedRanges = deletedRanges };
         entries = new KeyValueMap();
-        deletedPrefixes = [];
+        deletedRanges = [];
         baseIndex = metadata.AppliedIndex;
         next.Delta = delta;
         next = delta.Successor;
@@ -58,8 +55,8 @@ internal sealed class DirtyRecords(long baseIndex)
                 lost.IsReturned = true;
                 baseIndex = Math.Min(baseIndex, lost.BaseIndex);
 
-                // A key that exists under one of these prefixes was set after the deletion, so it is marked as changed, too.
-                deletedPrefixes.AddRange(lost.DeletedPrefixes);
+                // A key that exists in one of these intervals was set after the deletion, so it is marked as changed, too.
+                deletedRanges.AddRange(lost.DeletedRanges);
                 MarkDirty(lost, current);
             }
         }

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Diagnostics.CodeAnalysis;
+using Keva.Store.Ranges;
 
 namespace Keva.Store.Commands;
 
@@ -12,7 +13,8 @@ namespace Keva.Store.Commands;
 /// body of Transaction (3)   in the form of <see cref="TransactionCodec"/>
 /// body of TimedTransaction (4)   time : int64 | in the form of <see cref="TransactionCodec"/>
 /// body of EndDue (5)   time : int64
-/// body of TokenTransaction (6) and of all later kinds   like TimedTransaction
+/// body of TokenTransaction (6) and of later kinds   like TimedTransaction
+/// body of RangeTransaction (11)   time : int64 | in the form of <see cref="RangeTransactionCodec"/>
 /// </code>
 /// These bytes may stay in a journal indefinitely. So each new command gets a new kind number. If the encoding of an existing command
 /// changes, the new encoding gets a new version, and the old version must remain readable. A node cannot apply a kind that it does not
@@ -86,6 +88,19 @@ public static class CommandCodec
         BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(EnvelopeSize), command.Time);
         return bytes;
     }
+
+    internal static byte[] Encode(ProposalOrigin origin, RangeTransaction command)
+    {
+        var bytes = Begin(origin, command.Kind, checked(TimeSize + (int)RangeTransactionCodec.SizeOf(command)));
+        bytes.AsSpan(EnvelopeSize, TimeSize).Clear();
+        var body = bytes.AsSpan(EnvelopeSize + TimeSize);
+        RangeTransactionCodec.Write(ref body, command);
+        return bytes;
+    }
+
+    /// <summary>Reads the body of a <see cref="CommandKinds.RangeTransaction"/>; null if the body is malformed.</summary>
+    internal static RangeTransaction? ReadRanges(ReadOnlyMemory<byte> body, out long time) =>
+        TryReadTime(body, out time) ? RangeTransactionCodec.Read(body[TimeSize..]) : null;
 
     /// <summary>Whether the leader must write the current time into the command when the command enters the log.</summary>
     public static bool DependsOnTime(ReadOnlyMemory<byte> payload) =>
@@ -211,6 +226,7 @@ public static class CommandCodec
             {
                 CommandKind.Set => TryReadSet(envelope.Body, out var set) ? set : null,
                 CommandKind.Delete => TryReadDelete(envelope.Body, out var delete) ? delete : null,
+                CommandKinds.RangeTransaction => ReadRanges(envelope.Body, out _),
                 _ => TryReadTransaction(envelope, out var transaction) ? transaction : null,
             };
         }
@@ -225,6 +241,7 @@ public static class CommandCodec
             CommandKind.Set => TryReadSet(envelope.Body, out _),
             CommandKind.Delete => TryReadDelete(envelope.Body, out _),
             CommandKind.EndDue => TryReadEndDue(envelope.Body, out _),
+            CommandKinds.RangeTransaction => ReadRanges(envelope.Body, out _) is not null,
             _ => TryReadTransaction(envelope, out _),
         };
 

@@ -45,11 +45,15 @@ public enum CommandKind : byte
 
 internal static class CommandKinds
 {
+    /// <inheritdoc cref="Ranges.RangeTransaction"/>
+    public const CommandKind RangeTransaction = (CommandKind)11;
+
     /// <summary>
     /// Whether the command is a <see cref="Transaction"/>. For all kinds after <see cref="CommandKind.Transaction"/>, the body begins with
     /// a timestamp.
     /// </summary>
-    public static bool IsTransaction(this CommandKind kind) => kind is >= CommandKind.Transaction and not CommandKind.EndDue;
+    public static bool IsTransaction(this CommandKind kind) =>
+        kind is >= CommandKind.Transaction and not (CommandKind.EndDue or RangeTransaction);
 
     /// <summary>Whether this release can read commands of this kind.</summary>
     public static bool IsKnown(this CommandKind kind) => kind >= CommandKind.Set && CommandVersions.Of(kind) <= CommandVersions.Latest;

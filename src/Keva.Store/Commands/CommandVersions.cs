@@ -13,11 +13,17 @@ public static class CommandVersions
     /// <summary>The highest version with which a cluster is formed, so that a new cluster can go back to the previous release.</summary>
     internal const int OfNewCluster = 6;
 
+    /// <summary>The opt-in version that has <see cref="ConditionKind.Compare"/>.</summary>
+    internal const int Comparisons = 8;
+
+    /// <summary>The opt-in version that has <see cref="CommandKinds.RangeTransaction"/>.</summary>
+    internal const int Ranges = 9;
+
     // From version 4 on, each version adds exactly one kind of command: a transaction whose CommandKind is the version plus this offset.
     private const int KindOffset = 2;
 
     /// <summary>The highest version that this release can read.</summary>
-    public static int Latest { get; } = StepForm.All.Max(step => step.Version);
+    public static int Latest { get; } = Math.Max(Ranges, StepForm.All.Max(step => step.Version));
 
     /// <summary>
     /// The version to which a cluster moves automatically once all its members can read it. A cluster moves to a later version only when

@@ -16,16 +16,24 @@ public enum ConditionKind : byte
     /// The key names a session's place in a lock queue (<see cref="StepKind.Join"/>), and this place exists and is the first in its queue.
     /// </summary>
     IsFirst = 4,
+
+    /// <summary>A number or the value of the key is equal to, less than or greater than a given one.</summary>
+    Compare = 5,
 }
 
 /// <summary>A condition that a transaction checks for one key.</summary>
-/// <param name="Revision">For <see cref="ConditionKind.RevisionIs"/>; otherwise 0.</param>
-/// <param name="Value">For <see cref="ConditionKind.ValueIs"/>; otherwise empty.</param>
+/// <param name="Revision">For <see cref="ConditionKind.RevisionIs"/>, and for a comparison of numbers; otherwise 0.</param>
+/// <param name="Value">For <see cref="ConditionKind.ValueIs"/>, and for a comparison of values; otherwise empty.</param>
 public readonly record struct Condition(ConditionKind Kind, ReadOnlyMemory<byte> Key, long Revision, ReadOnlyMemory<byte> Value)
 {
+    internal CompareTarget Target { get; init; }
+
+    internal CompareOperator Operator { get; init; }
+
     /// <summary>The oldest kind of transaction that can contain this condition.</summary>
     internal CommandKind Needs =>
-        SystemKeys.IsToken(Key.Span) ? CommandKind.TokenTransaction
+        Kind == ConditionKind.Compare ? CommandVersions.TransactionOf(CommandVersions.Comparisons)
+        : SystemKeys.IsToken(Key.Span) ? CommandKind.TokenTransaction
         : Kind > ConditionKind.ValueIs ? CommandKind.TimedTransaction
         : CommandKind.Transaction;
 
@@ -36,4 +44,8 @@ public readonly record struct Condition(ConditionKind Kind, ReadOnlyMemory<byte>
     public static Condition ValueIs(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value) => new(ConditionKind.ValueIs, key, 0, value);
 
     public static Condition IsFirst(ReadOnlyMemory<byte> place) => new(ConditionKind.IsFirst, place, 0, default);
+
+    internal static Condition Compare(
+        ReadOnlyMemory<byte> key, CompareTarget target, CompareOperator relation, long number, ReadOnlyMemory<byte> value = default) =>
+        new(ConditionKind.Compare, key, number, value) { Target = target, Operator = relation };
 }

@@ -8,7 +8,7 @@ namespace Keva.Store.Commands;
 /// The body of a <see cref="Transaction"/> in the log, without its time. Little endian:
 /// <code>
 /// [idempotency key] | conditions | steps if they hold | steps if not; each list: count : uint16 | its parts
-/// condition   kind : byte | revision : int64 | key | value
+/// condition   kind : byte | revision : int64 | key | value | only in a comparison: target : byte | operator : byte
 /// step        kind : byte | [time to live : int64 | session : 16 bytes] | key | value
 /// </code>
 /// Keys and values are <c>length : uint32 | bytes</c>. A <see cref="CommandKind.Transaction"/> lacks the parts in
@@ -19,11 +19,12 @@ internal static class TransactionCodec
     private const int CountSize = sizeof(ushort);
     private const int LengthSize = sizeof(uint);
     private const int SessionSize = 16;
+    private const int ComparisonSize = 2;
     private const int LeastConditionSize = 1 + sizeof(long) + 2 * LengthSize;
 
     public static int SizeOf(Transaction transaction, bool isTimed) => checked((int)(
         (isTimed ? LengthSize + transaction.IdempotencyKey.Length : 0) + 3 * CountSize
-        + transaction.If.Length * LeastConditionSize
+        + OverheadOf(transaction.If)
         + (transaction.Then.Length + transaction.Else.Length) * LeastStepSize(isTimed) + transaction.ContentBytes));
 
     public static void Write(Span<byte> body, Transaction transaction, bool isTimed)
@@ -33,19 +34,32 @@ internal static class TransactionCodec
             WriteBytes(ref body, transaction.IdempotencyKey);
         }
 
-        BinaryPrimitives.WriteUInt16LittleEndian(body, checked((ushort)transaction.If.Length));
+        WriteConditions(ref body, transaction.If);
+        WriteSteps(ref body, transaction.Then, isTimed);
+        WriteSteps(ref body, transaction.Else, isTimed);
+    }
+
+    /// <summary>The size of the conditions without their count, their keys and their values.</summary>
+    public static int OverheadOf(ImmutableArray<Condition> conditions) =>
+        conditions.Sum(static condition => LeastConditionSize + (condition.Kind == ConditionKind.Compare ? ComparisonSize : 0));
+
+    public static void WriteConditions(ref Span<byte> body, ImmutableArray<Condition> conditions)
+    {
+        BinaryPrimitives.WriteUInt16LittleEndian(body, checked((ushort)conditions.Length));
         body = body[CountSize..];
-        foreach (var condition in transaction.If)
+        foreach (var condition in conditions)
         {
             body[0] = (byte)condition.Kind;
             BinaryPrimitives.WriteInt64LittleEndian(body[1..], condition.Revision);
             body = body[(1 + sizeof(long))..];
             WriteBytes(ref body, condition.Key);
             WriteBytes(ref body, condition.Value);
+            if (condition.Kind == ConditionKind.Compare)
+            {
+                (body[0], body[1]) = ((byte)condition.Target, (byte)condition.Operator);
+                body = body[ComparisonSize..];
+            }
         }
-
-        WriteSteps(ref body, transaction.Then, isTimed);
-        WriteSteps(ref body, transaction.Else, isTimed);
     }
 
     /// <summary>
@@ -94,7 +108,7 @@ internal static class TransactionCodec
         }
     }
 
-    private static bool TryReadConditions(ref ReadOnlyMemory<byte> body, out ImmutableArray<Condition> conditions)
+    public static bool TryReadConditions(ref ReadOnlyMemory<byte> body, out ImmutableArray<Condition> conditions)
     {
         conditions = [];
         if (!TryReadCount(ref body, LeastConditionSize, out var count))
@@ -118,7 +132,20 @@ internal static class TransactionCodec
                 return false;
             }
 
-            read.Add(new Condition(kind, key, revision, value));
+            if (kind != ConditionKind.Compare)
+            {
+                read.Add(new Condition(kind, key, revision, value));
+            }
+            else if (body.Span is [var target, var relation, ..]
+                && Enum.IsDefined((CompareTarget)target) && Enum.IsDefined((CompareOperator)relation))
+            {
+                read.Add(Condition.Compare(key, (CompareTarget)target, (CompareOperator)relation, revision, value));
+                body = body[ComparisonSize..];
+            }
+            else
+            {
+                return false;
+            }
         }
 
         conditions = read.MoveToImmutable();
@@ -166,7 +193,7 @@ internal static class TransactionCodec
     }
 
     // Checks that the body is long enough for this many parts before the caller allocates memory for them.
-    private static bool TryReadCount(ref ReadOnlyMemory<byte> body, int leastSize, out int count)
+    public static bool TryReadCount(ref ReadOnlyMemory<byte> body, int leastSize, out int count)
     {
         count = 0;
         if (body.Length < CountSize)
@@ -179,14 +206,14 @@ internal static class TransactionCodec
         return (long)count * leastSize <= body.Length;
     }
 
-    private static void WriteBytes(ref Span<byte> body, ReadOnlyMemory<byte> bytes)
+    public static void WriteBytes(ref Span<byte> body, ReadOnlyMemory<byte> bytes)
     {
         BinaryPrimitives.WriteUInt32LittleEndian(body, (uint)bytes.Length);
         bytes.Span.CopyTo(body[LengthSize..]);
         body = body[(LengthSize + bytes.Length)..];
     }
 
-    private static bool TryReadBytes(ref ReadOnlyMemory<byte> body, out ReadOnlyMemory<byte> bytes)
+    public static bool TryReadBytes(ref ReadOnlyMemory<byte> body, out ReadOnlyMemory<byte> bytes)
     {
         bytes = default;
         if (body.Length < LengthSize)

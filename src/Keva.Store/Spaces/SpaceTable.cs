@@ -43,6 +43,11 @@ public sealed class SpaceTable
     public IEnumerable<Space> Overlapping(ReadOnlyMemory<byte> prefix) =>
         All.Where(space => space.Prefix.Span.StartsWith(prefix.Span) || prefix.Span.StartsWith(space.Prefix.Span));
 
+    /// <summary>Whether a key of the interval could belong to a space.</summary>
+    internal bool Overlaps(KeyInterval keys) => !keys.IsEmpty
+        && (Find(keys.Start.Span) is not null
+            || (CountUpTo(keys.Start.Span) is var next && next < All.Length && keys.EndsAfter(All[next].Prefix.Span)));
+
     internal SpaceTable With(Space space) => new(All.Insert(CountUpTo(space.Prefix.Span), space), Marks, seeds);
 
     internal SpaceTable With(LeavingMark mark) => new(All, Marks.Add(mark), seeds);

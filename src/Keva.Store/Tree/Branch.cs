@@ -11,9 +11,26 @@ internal sealed class Branch : TreeNode
 {
     private ChildLine children;
 
+    // The number of records below this branch; 0 if they must be counted again.
+    private int recordCount;
+
     public Branch(TreeNode first) => children[0] = first;
 
     public TreeNode Child(int index) => children[index];
+
+    /// <summary>The number of records below the children that come before this index.</summary>
+    public int RecordsBefore(int index)
+    {
+        var count = 0;
+        for (var i = 0; i < index; i++)
+        {
+            count += children[i] is Branch branch ? branch.CountRecords() : children[i].Count;
+        }
+
+        return count;
+    }
+
+    public void ForgetRecordCount() => recordCount = 0;
 
     public int ChildIndex(ReadOnlySpan<byte> key)
     {
@@ -62,6 +79,8 @@ internal sealed class Branch : TreeNode
 
         Balance(index > 0 ? index - 1 : index);
     }
+
+    private int CountRecords() => recordCount > 0 ? recordCount : recordCount = RecordsBefore(Count + 1);
 
     private bool TryMerge(int index)
     {
@@ -115,6 +134,7 @@ internal sealed class Branch : TreeNode
 
     private void Merge(KeyValueRecord separator, Branch right)
     {
+        ForgetRecordCount();
         Insert(Count, separator, right.children[0]);
         right.MoveWithChildren(0, right.Count, this);
     }
@@ -122,6 +142,9 @@ internal sealed class Branch : TreeNode
     /// <summary>Makes this branch and the next one about equally full. Returns the new separator between them.</summary>
     private KeyValueRecord Balance(KeyValueRecord separator, Branch right)
     {
+        ForgetRecordCount();
+        right.ForgetRecordCount();
+
         // Moves one child at a time, and replaces the separator between the two branches each time. That is fast enough, because balancing
         // is rare and moves at most half a node's children.
         while (right.Count > Count + 1)

@@ -26,7 +26,8 @@ public sealed class LargeDeletionTests
 
         Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 16 * Keys);
         Assert.True(Assert.Single(changes).IsSummary);
-        Assert.Equal([Bytes("big/")], store.State.TakeDelta().DeletedPrefixes);
+        var (start, end) = Assert.Single(store.State.TakeDelta().DeletedRanges);
+        Assert.Equal([Bytes("big/"), Bytes("big0")], [start.ToArray(), end.ToArray()]);
     }
 
     [Fact]

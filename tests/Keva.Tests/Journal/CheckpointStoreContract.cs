@@ -1,6 +1,7 @@
 using System.Text;
 using Keva.Journal;
 using Keva.Journal.Checkpoints;
+using Keva.Store;
 using Keva.Tests.Journal.Support;
 using static Keva.Tests.Journal.Support.Samples;
 
@@ -69,7 +70,8 @@ public abstract class CheckpointStoreContract
         string[] keys = [.. Enumerable.Range(0, 3000).Select(i => $"{(i < 2900 ? 'a' : 'b')}{i:d4}"), "0", "d"];
         Assert.Null(harness.Write(At(1), [.. keys.Select(key => Put(key, new string('v', 50)))]));
 
-        Assert.Null(harness.Write(At(2), CheckpointChange.DeletePrefix(Encoding.UTF8.GetBytes(prefix)), Put(prefix + "new", "1")));
+        var (start, end) = KeyInterval.OfPrefix(Encoding.UTF8.GetBytes(prefix));
+        Assert.Null(harness.Write(At(2), new CheckpointChange(start, null) { RangeEnd = end.ToArray() }, Put(prefix + "new", "1")));
 
         harness.Reopen();
         Assert.Equal(

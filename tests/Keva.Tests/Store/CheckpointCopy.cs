@@ -19,7 +19,7 @@ internal sealed class CheckpointCopy
             return false;
         }
 
-        foreach (var key in rows.Keys.Where(key => delta.DeletedPrefixes.Any(prefix => key.AsSpan().StartsWith(prefix))).ToArray())
+        foreach (var key in rows.Keys.Where(key => delta.DeletedRanges.Any(keys => keys.Contains(key))).ToArray())
         {
             rows.Remove(key);
         }

@@ -7,6 +7,7 @@ using Keva.Raft.Driver;
 using Keva.Store;
 using Keva.Store.Checkpoints;
 using Keva.Store.Commands;
+using Keva.Store.Ranges;
 using Keva.Store.Snapshots;
 using Keva.Tests.Fuzzing.Engine;
 using Keva.Tests.Store;
@@ -30,7 +31,8 @@ internal static class StoreTargets
             Covers =
             [
                 "CommandCodec.TryReadEnvelope", "CommandCodec.TryReadSet", "CommandCodec.TryReadDelete", "CommandCodec.TryReadTransaction",
-                "CommandCodec.TryReadEndDue", "TransactionCodec.TryRead", "CommandCodec.IsWellFormed",
+                "CommandCodec.TryReadEndDue", "TransactionCodec.TryRead", "CommandCodec.IsWellFormed", "CommandCodec.ReadRanges",
+                "RangeTransactionCodec.Read",
             ],
             Tries = 20_000,
         },
@@ -103,6 +105,14 @@ internal static class StoreTargets
         new Transaction([], [TransactionStep.Set("n"u8.ToArray(), "-7"u8.ToArray()), TransactionStep.Increment("n"u8.ToArray(), 1)], [])
             .Encode(new ProposalOrigin(5, 6)),
         new EndDueCommand(5).Encode(default),
+        new RangeTransaction(
+            [Condition.Compare("a"u8.ToArray(), CompareTarget.Version, CompareOperator.Less, 1)],
+            [
+                new RangeStep.Put("a"u8.ToArray(), "v"u8.ToArray()),
+                new RangeStep.Get(KeyInterval.OfPrefix("a"u8.ToArray())) { SortBy = SortTarget.Value, Limit = 1 },
+                new RangeStep.Nested(RangeTransaction.Of(new RangeStep.Delete(KeyInterval.OfKey("a"u8.ToArray()), ReturnsPrevious: true))),
+            ],
+            [new RangeStep.KeysOfLease(1)]).Encode(new ProposalOrigin(5, 7)),
     ];
 
     private static FuzzOutcome ReadCommand(byte[] input, FuzzMeter meter)
@@ -130,6 +140,10 @@ internal static class StoreTargets
         {
             FuzzCheck.That(CommandCodec.TryReadTransaction(envelope, out var transaction), "what is well-formed can be read");
             again = transaction!.Encode(envelope.Origin);
+        }
+        else if (envelope.Kind == CommandKinds.RangeTransaction)
+        {
+            again = CommandCodec.WithTime(CommandCodec.ReadRanges(envelope.Body, out var time)!.Encode(envelope.Origin), time).ToArray();
         }
         else if (envelope.Kind == CommandKind.EndDue)
         {

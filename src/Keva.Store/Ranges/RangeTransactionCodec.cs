@@ -1,0 +1,179 @@
+using System.Buffers.Binary;
+using System.Collections.Immutable;
+using static Keva.Store.Commands.TransactionCodec;
+
+namespace Keva.Store.Ranges;
+
+/// <summary>
+/// The body of a <see cref="RangeTransaction"/> in the log, without its time. Conditions, lists, keys and values have the form of
+/// <see cref="Commands.TransactionCodec"/>. Numbers are int64, little endian.
+/// <code>
+/// transaction    limit of the answer | conditions | steps if they hold | steps if not
+/// step           kind : byte | flags : byte | the rest, by kind:
+/// 1 get          start | end | limit | sort target | min and max mod revision | min and max create revision
+///                flags: 1 descending, 2 omits values, 4 only counts
+/// 2 put          key | value | lease. Flags: 1 returns the previous record, 2 keeps the value, 4 keeps the lifetime
+/// 3 delete       start | end. Flags: 1 returns the previous records
+/// 4 lease's keys lease
+/// 5 nested       transaction
+/// </code>
+/// No step can name one of the store's own records, and no step can read the past, because replicas keep different histories.
+/// </summary>
+internal static class RangeTransactionCodec
+{
+    private const byte Get = 1;
+    private const byte Put = 2;
+    private const byte Delete = 3;
+    private const byte KeysOfLease = 4;
+    private const byte Nested = 5;
+    private const int HeadSize = 2;
+    private const int LengthsSize = 2 * sizeof(uint);
+    private const int NumbersOfGet = 6;
+
+    public static long SizeOf(RangeTransaction transaction) =>
+        sizeof(long) + (3 * sizeof(ushort)) + OverheadOf(transaction.If)
+        + transaction.If.Sum(static condition => (long)condition.Key.Length + condition.Value.Length)
+        + transaction.Then.Sum(SizeOf) + transaction.Else.Sum(SizeOf);
+
+    public static void Write(ref Span<byte> body, RangeTransaction transaction)
+    {
+        WriteNumbers(ref body, transaction.MaxAnswerBytes);
+        WriteConditions(ref body, transaction.If);
+        foreach (var steps in (ReadOnlySpan<ImmutableArray<RangeStep>>)[transaction.Then, transaction.Else])
+        {
+            BinaryPrimitives.WriteUInt16LittleEndian(body, checked((ushort)steps.Length));
+            body = body[sizeof(ushort)..];
+            foreach (var step in steps)
+            {
+                Write(ref body, step);
+            }
+        }
+    }
+
+    /// <summary>Keys and values point into the body. Returns null unless the body is exactly one transaction.</summary>
+    public static RangeTransaction? Read(ReadOnlyMemory<byte> body) => Read(ref body, depth: 1) is { } read && body.IsEmpty ? read : null;
+
+    private static long SizeOf(RangeStep step) => HeadSize + step switch
+    {
+        RangeStep.Get get => LengthsSize + get.Keys.Start.Length + get.Keys.End.Length + (NumbersOfGet * sizeof(long)),
+        RangeStep.Put put => LengthsSize + put.Key.Length + put.Value.Length + sizeof(long),
+        RangeStep.Delete delete => LengthsSize + delete.Keys.Start.Length + delete.Keys.End.Length,
+        RangeStep.Nested nested => SizeOf(nested.Transaction),
+        _ => sizeof(long),
+    };
+
+    private static void Write(ref Span<byte> body, RangeStep step)
+    {
+        switch (step)
+        {
+            case RangeStep.Get get:
+                WriteHead(ref body, Get, get.IsDescending, get.OmitsValues, get.OnlyCounts);
+                WriteBytes(ref body, get.Keys.Start);
+                WriteBytes(ref body, get.Keys.End);
+                WriteNumbers(ref body, get.Limit, (long)get.SortBy, get.Modified.Min, get.Modified.Max, get.Created.Min, get.Created.Max);
+                break;
+            case RangeStep.Put put:
+                WriteHead(ref body, Put, put.ReturnsPrevious, put.KeepsValue, put.KeepsLifetime);
+                WriteBytes(ref body, put.Key);
+                WriteBytes(ref body, put.Value);
+                WriteNumbers(ref body, put.Lease);
+                break;
+            case RangeStep.Delete delete:
+                WriteHead(ref body, Delete, delete.ReturnsPrevious);
+                WriteBytes(ref body, delete.Keys.Start);
+                WriteBytes(ref body, delete.Keys.End);
+                break;
+            case RangeStep.KeysOfLease keys:
+                WriteHead(ref body, KeysOfLease);
+                WriteNumbers(ref body, keys.Lease);
+                break;
+            case RangeStep.Nested nested:
+                WriteHead(ref body, Nested);
+                Write(ref body, nested.Transaction);
+                break;
+        }
+    }
+
+    private static void WriteHead(ref Span<byte> body, byte kind, bool one = false, bool two = false, bool four = false)
+    {
+        (body[0], body[1]) = (kind, (byte)((one ? 1 : 0) | (two ? 2 : 0) | (four ? 4 : 0)));
+        body = body[HeadSize..];
+    }
+
+    private static void WriteNumbers(ref Span<byte> body, params ReadOnlySpan<long> numbers)
+    {
+        foreach (var number in numbers)
+        {
+            BinaryPrimitives.WriteInt64LittleEndian(body, number);
+            body = body[sizeof(long)..];
+        }
+    }
+
+    private static RangeTransaction? Read(ref ReadOnlyMemory<byte> body, int depth) =>
+        depth <= RangeTransaction.MaxDepth && TryReadNumber(ref body, out var maxAnswerBytes) && maxAnswerBytes >= 0
+        && TryReadConditions(ref body, out var conditions)
+        && ReadSteps(ref body, depth) is { } then && ReadSteps(ref body, depth) is { } otherwise
+            ? new RangeTransaction(conditions, then, otherwise) { MaxAnswerBytes = maxAnswerBytes }
+            : null;
+
+    private static ImmutableArray<RangeStep>? ReadSteps(ref ReadOnlyMemory<byte> body, int depth)
+    {
+        if (!TryReadCount(ref body, HeadSize + sizeof(long), out var count))
+        {
+            return null;
+        }
+
+        var steps = ImmutableArray.CreateBuilder<RangeStep>(count);
+        while (steps.Count < count && ReadStep(ref body, depth) is { } step)
+        {
+            steps.Add(step);
+        }
+
+        return steps.Count == count ? steps.MoveToImmutable() : null;
+    }
+
+    private static RangeStep? ReadStep(ref ReadOnlyMemory<byte> body, int depth)
+    {
+        if (body.Span is not [var kind, var flags, ..])
+        {
+            return null;
+        }
+
+        body = body[HeadSize..];
+        var (one, two, four) = ((flags & 1) != 0, (flags & 2) != 0, (flags & 4) != 0);
+        return (kind, flags) switch
+        {
+            (Get, < 8) when ReadGet(ref body) is { } get => get with { IsDescending = one, OmitsValues = two, OnlyCounts = four },
+            (Put, < 8) when TryReadBytes(ref body, out var key) && !key.IsEmpty && !SystemKeys.Contains(key.Span)
+                && TryReadBytes(ref body, out var value) && TryReadNumber(ref body, out var lease) =>
+                new RangeStep.Put(key, value, lease) { ReturnsPrevious = one, KeepsValue = two, KeepsLifetime = four },
+            (Delete, < 2) when ReadInterval(ref body) is { } keys => new RangeStep.Delete(keys, one),
+            (KeysOfLease, 0) when TryReadNumber(ref body, out var lease) => new RangeStep.KeysOfLease(lease),
+            (Nested, 0) when Read(ref body, depth + 1) is { } inner => new RangeStep.Nested(inner),
+            _ => null,
+        };
+    }
+
+    private static RangeStep.Get? ReadGet(ref ReadOnlyMemory<byte> body) =>
+        ReadInterval(ref body) is { } keys && TryReadNumber(ref body, out var limit)
+        && TryReadNumber(ref body, out var sortBy) && sortBy is >= 0 and <= (long)SortTarget.Value
+        && ReadFilter(ref body) is { } modified && ReadFilter(ref body) is { } created
+            ? new RangeStep.Get(keys) { Limit = limit, SortBy = (SortTarget)sortBy, Modified = modified, Created = created }
+            : null;
+
+    private static KeyInterval? ReadInterval(ref ReadOnlyMemory<byte> body) =>
+        TryReadBytes(ref body, out var start) && TryReadBytes(ref body, out var end)
+        && new KeyInterval(start, end) is { Start.IsEmpty: false, HasOnlyUserKeys: true } keys
+            ? keys
+            : null;
+
+    private static RevisionFilter? ReadFilter(ref ReadOnlyMemory<byte> body) =>
+        TryReadNumber(ref body, out var min) && TryReadNumber(ref body, out var max) ? new RevisionFilter(min, max) : null;
+
+    private static bool TryReadNumber(ref ReadOnlyMemory<byte> body, out long number)
+    {
+        var isRead = BinaryPrimitives.TryReadInt64LittleEndian(body.Span, out number);
+        body = isRead ? body[sizeof(long)..] : body;
+        return isRead;
+    }
+}

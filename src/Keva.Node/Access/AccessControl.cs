@@ -28,6 +28,12 @@ internal sealed class AccessControl : IAsyncDisposable
 
     public AccessGuard Guard { get; }
 
+    /// <summary>The tokens as this node knows them now.</summary>
+    public Tokens Tokens => book.Current;
+
+    /// <summary>Counts the requests without a token.</summary>
+    public AnonymousClients Anonymous => clients;
+
     public IReadOnlyList<HttpRoute> Routes { get; }
 
     /// <summary>What requests without a token may do, and which clients send such requests.</summary>

@@ -10,14 +10,13 @@ using Keva.Store.Commands;
 namespace Keva.Node.Access;
 
 /// <summary>
-/// Wraps the store, and allows only what the rights of one token permit. All of the node's APIs read and write keys through this class, so
-/// that only this class decides which keys a token may read and write. To use a lock, a token needs the rights for the key that has the
-/// lock's name.
+/// Wraps the store, and allows only what the rights of one token permit. Only this class and <see cref="GuardedRanges"/> decide which keys
+/// a token may read and write. To use a lock, a token needs the rights for the key that has the lock's name.
 /// </summary>
 internal sealed class GuardedStore(IKeyValueStore store, AccessToken token) : IKeyValueStore
 {
-    private const string Read = "read";
-    private const string Write = "write";
+    public const string Read = "read";
+    public const string Write = "write";
     private const int MaxShown = 100;
 
     private readonly AccessRights rights = token.Rights;
@@ -107,7 +106,7 @@ internal sealed class GuardedStore(IKeyValueStore store, AccessToken token) : IK
 
     private KevaFailure Missing(string kind, ReadOnlySpan<byte> key, string end = "") => Missing(token, kind, key, end);
 
-    private static KevaFailure Missing(AccessToken token, string kind, ReadOnlySpan<byte> key, string end)
+    public static KevaFailure Missing(AccessToken token, string kind, ReadOnlySpan<byte> key, string end)
     {
         var text = Encoding.UTF8.GetString(key);
         return AccessGuard.LacksRight(token, $"{kind}:{WholeCharacters.First(text, MaxShown)}{end}");

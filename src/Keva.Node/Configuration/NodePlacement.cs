@@ -18,4 +18,8 @@ internal sealed record NodePlacement(
     ImmutableArray<InitialMember> InitialMembers,
     ImmutableArray<HostAndPort> JoinAddresses,
     SettingValue? WaitTime,
-    ImmutableArray<EffectiveValue> Values);
+    ImmutableArray<EffectiveValue> Values)
+{
+    /// <inheritdoc cref="NodeSettings.EtcdEndpoint"/>
+    public HostAndPort? EtcdEndpoint { get; init; }
+}

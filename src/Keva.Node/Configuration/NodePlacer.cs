@@ -46,6 +46,7 @@ internal sealed class NodePlacer
         }
 
         var placement = file is null ? placer.PlaceWithoutFile() : placer.PlaceWithFile(file);
+        placement = placement is null ? null : placer.AddEtcd(placement, file?.Nodes.FirstOrDefault(node => node.Member == placement.Self));
         return problems.Count > before ? null : placement;
     }
 
@@ -76,6 +77,27 @@ internal sealed class NodePlacer
         {
             Report("--join", "a node that joins needs a name of its own: --node-identity NAME");
         }
+    }
+
+    private NodePlacement AddEtcd(NodePlacement placement, ConfiguredNode? listed)
+    {
+        const string Name = "--etcd-address";
+        var given = ParseAddress(Name, options.EtcdAddress);
+        if (given is not null && listed?.Etcd is not null)
+        {
+            Report(Name, $"{listed.Origin} has an etcd_port already; leave out {Name}, or change the file");
+        }
+
+        if (given?.SocketName == placement.Self.PeerEndpoint.SocketName || given?.SocketName == placement.Self.HttpEndpoint.SocketName)
+        {
+            Report(Name, $"the node uses {given} already; etcd's clients need a port of their own");
+        }
+
+        return (given ?? listed?.Etcd) is not { } endpoint ? placement : placement with
+        {
+            EtcdEndpoint = endpoint,
+            Values = placement.Values.Add(new("node.etcd-address", endpoint.ToString(), given is null ? listed!.Origin : Option(Name))),
+        };
     }
 
     private NodePlacement? PlaceWithFile(KevaTomlFile file)

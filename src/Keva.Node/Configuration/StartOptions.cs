@@ -45,5 +45,8 @@ public sealed record StartOptions
         init => environment = value;
     }
 
+    /// <summary><c>--etcd-address</c>, <c>host:port</c>. Only the keva program serves etcd's protocol.</summary>
+    internal string? EtcdAddress { get; init; }
+
     internal bool HasEnvironment => environment is not null;
 }

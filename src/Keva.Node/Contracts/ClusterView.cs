@@ -63,6 +63,9 @@ public sealed record MemberView(
     /// <summary>The member's zone; empty if it has none, or if gossip does not know the member.</summary>
     internal string Zone { get; init; } = "";
 
+    /// <summary>The URL at which the node serves etcd's protocol; empty if it does not.</summary>
+    internal string EtcdUrl { get; init; } = "";
+
     /// <summary>The member's use and limit; null if they are unknown, or if the member runs a release without a limit.</summary>
     internal NodeCapacity? Capacity { get; init; }
 }

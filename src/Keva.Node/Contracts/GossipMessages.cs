@@ -86,6 +86,9 @@ public sealed record GossipPeer(
 
     /// <summary>The node's zone; empty for none.</summary>
     internal string Zone { get; init; } = "";
+
+    /// <summary>The URL at which the node serves etcd's protocol; empty if it does not.</summary>
+    internal string EtcdUrl { get; init; } = "";
 }
 
 /// <summary>

@@ -29,4 +29,10 @@ public sealed record KeyRange
 
     /// <summary>Whether a page over several Raft groups leaves out the spaces that do not serve, instead of failing.</summary>
     internal bool SkipsUnavailable { get; init; }
+
+    /// <summary>Whether the answer says how many keys have the prefix, on all pages together.</summary>
+    internal bool WithCount { get; init; }
+
+    /// <summary>The revision at which the keys are listed; 0 for now.</summary>
+    internal long Revision { get; init; }
 }

@@ -25,6 +25,9 @@ public sealed record ListOutcome
 
     /// <summary>The spaces that the page leaves out because of <see cref="KeyRange.SkipsUnavailable"/>.</summary>
     internal IReadOnlyList<string> Skipped { get; init; } = [];
+
+    /// <summary>The answer to <see cref="KeyRange.WithCount"/>; null if the client did not ask.</summary>
+    internal long? Count { get; init; }
 }
 
 /// <summary>A key on a page.</summary>

@@ -5,6 +5,7 @@ using Keva.Raft.Driver;
 using Keva.Raft.Log;
 using Keva.Raft.Membership;
 using Keva.Store;
+using Keva.Store.Ranges;
 
 namespace Keva.Node.State;
 
@@ -22,6 +23,9 @@ public sealed record ReadKeys(long BatchId, LogIndex NotBefore, IReadOnlyList<Re
     /// <summary>Key ranges to list at the same revision at which <see cref="Keys"/> are read; null for none.</summary>
     public IReadOnlyList<KeyRange>? Ranges { get; init; }
 
+    /// <summary>Transactions that only read, for the same revision; null for none.</summary>
+    internal IReadOnlyList<RangeTransaction>? Transactions { get; init; }
+
     /// <summary>How far the leader's time is ahead of this node's clock; null if this node does not know it.</summary>
     public TimeSpan? ClockIsBehindBy { get; init; }
 }
@@ -34,6 +38,9 @@ public sealed record KeysRead(long BatchId, IReadOnlyList<KeyValueRecord> Record
 {
     /// <summary>The pages, in the order of the ranges; null if none were requested.</summary>
     public IReadOnlyList<ListOutcome>? Pages { get; init; }
+
+    /// <summary>The results, in the order of the transactions; null if there were none.</summary>
+    internal IReadOnlyList<RangeResult>? Results { get; init; }
 
     /// <summary>How far the leader's time is ahead of this node's clock.</summary>
     public TimeSpan ClockIsBehindBy { get; init; }

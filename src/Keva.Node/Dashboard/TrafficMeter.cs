@@ -59,6 +59,8 @@ internal sealed class TrafficMeter : IDisposable
         {
             StorageEndpoint.Route => method is "GET" or "HEAD" ? reads : writes,
             "/" when method == "POST" => writes,
+            "/etcdserverpb.KV/Range" => reads,
+            "/etcdserverpb.KV/Put" or "/etcdserverpb.KV/DeleteRange" or "/etcdserverpb.KV/Txn" => writes,
             _ => null,
         };
         if (counted is not null)

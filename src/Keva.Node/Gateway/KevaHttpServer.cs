@@ -1,4 +1,3 @@
-using System.Net;
 using System.Net.Sockets;
 using Keva.Node.Access;
 using Keva.Node.Base;
@@ -59,10 +58,11 @@ public sealed class KevaHttpServer : IAsyncDisposable
         var router = new HttpRouter(options, service, moreRoutes ?? [], guard);
         Served = [.. router.Served];
         locks = router.Locks;
+        RequestBytes = new ByteQuota(options.Settings.MaxQueuedBytes);
         application = new KevaHttpApplication(
             router,
             new NodeHeaders(service, connections),
-            new ByteQuota(options.Settings.MaxQueuedBytes),
+            RequestBytes,
             new BodySender(options.UnreadAnswerBytes ?? options.Settings.MaxQueuedBytes),
             metrics,
             requests ?? new RequestsUnderWay(),
@@ -76,6 +76,11 @@ public sealed class KevaHttpServer : IAsyncDisposable
     /// <summary>All paths that the server serves, and their methods.</summary>
     internal IReadOnlyList<(string Path, string Allow)> Served { get; }
 
+    internal UserConnections Connections => connections;
+
+    /// <summary>Limits the requests that are in memory.</summary>
+    internal ByteQuota RequestBytes { get; }
+
     /// <summary>Binds the addresses and starts to serve requests.</summary>
     /// <exception cref="IOException">An address cannot be bound. The message names the address and the reason.</exception>
     /// <exception cref="ObjectDisposedException">The server has already been stopped.</exception>
@@ -85,7 +90,7 @@ public sealed class KevaHttpServer : IAsyncDisposable
         try
         {
             ObjectDisposedException.ThrowIf(hasEnded, this);
-            await AddEndPointsAsync(cancellation);
+            await EndPoints.AddAsync(kestrelOptions, options, cancellation);
             KeepFiles();
             await kestrel.StartAsync(application, cancellation);
             var addresses = kestrel.Features.Get<IServerAddressesFeature>()!.Addresses.Select(UrlOf).ToList();
@@ -178,33 +183,6 @@ public sealed class KevaHttpServer : IAsyncDisposable
         if (OpenFiles.Limit is { } limit && connections.KeepFiles(OpenFiles.NextNumber) is { } room)
         {
             HttpLog.FewFiles(logger, room, options.Settings.MaxConnections, limit);
-        }
-    }
-
-    private async Task AddEndPointsAsync(CancellationToken cancellation)
-    {
-        if (IPAddress.TryParse(options.Host.Trim('[', ']'), out var address))
-        {
-            kestrelOptions.Listen(address, options.Port);
-        }
-        else if (options.Port == 0)
-        {
-            throw new IOException("a port of 0 needs an IP address, because every address would get a port of its own");
-        }
-        else if (options.Host == KevaHttpOptions.Everywhere)
-        {
-            kestrelOptions.ListenAnyIP(options.Port);
-        }
-        else if (string.Equals(options.Host, "localhost", StringComparison.OrdinalIgnoreCase))
-        {
-            kestrelOptions.ListenLocalhost(options.Port);
-        }
-        else
-        {
-            foreach (var resolved in await Task.Run(() => ListeningAddresses.Of(options.Host), cancellation))
-            {
-                kestrelOptions.Listen(resolved, options.Port);
-            }
         }
     }
 }

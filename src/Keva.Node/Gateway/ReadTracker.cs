@@ -1,6 +1,8 @@
 using System.Diagnostics;
+using Keva.Node.Contracts;
 using Keva.Raft;
 using Keva.Store;
+using Keva.Store.Ranges;
 
 namespace Keva.Node.Gateway;
 
@@ -11,11 +13,15 @@ internal readonly record struct ReadIndexWanted(long BatchId, bool Lease);
 /// <param name="Ranges">The ranges of keys to list; null for none.</param>
 /// <param name="Arrived">When the first read of the batch arrived.</param>
 internal readonly record struct StoreRead(
-    long BatchId, LogIndex NotBefore, IReadOnlyList<ReadOnlyMemory<byte>> Keys, IReadOnlyList<KeyRange>? Ranges, TimeSpan Arrived);
+    long BatchId, LogIndex NotBefore, IReadOnlyList<ReadOnlyMemory<byte>> Keys, IReadOnlyList<KeyRange>? Ranges, TimeSpan Arrived)
+{
+    public IReadOnlyList<RangeTransaction>? Transactions { get; init; }
+}
 
 /// <summary>An answer for a client.</summary>
 /// <param name="Outcome">
-/// A <see cref="ReadOutcome"/> for one key, a <see cref="SeveralOutcome"/> for several keys, or a <see cref="ListOutcome"/> for a listing.
+/// A <see cref="ReadOutcome"/> for one key, a <see cref="SeveralOutcome"/> for several keys, a <see cref="ListOutcome"/> for a listing,
+/// or a <see cref="RangeOutcome"/> for a transaction.
 /// </param>
 /// <param name="Failure">The error that the statistics count; null for none.</param>
 internal readonly record struct ReadAnswer<TClient>(TClient Client, object Outcome, KevaFailure? Failure);
@@ -61,6 +67,13 @@ internal sealed class ReadTracker<TClient>(GatewayOptions options)
         listings.Clients.Add(client);
     }
 
+    public void AddTransaction(ClientRangeRead read, TClient client, TimeSpan now)
+    {
+        var transactions = Join(read.Consistency, read.Trace, now).Transactions ??= new Transactions();
+        transactions.Wanted.Add(read.Transaction);
+        transactions.Clients.Add(client);
+    }
+
     /// <summary>
     /// Returns the batches that need a read index now. Reads that arrive while a request for a read index is in flight form the next batch.
     /// One read index serves all reads of a batch, so getting it costs the same for a hundred reads as for one.
@@ -96,7 +109,7 @@ internal sealed class ReadTracker<TClient>(GatewayOptions options)
 
         stale = null;
         batch.Confirmed = true;
-        return new StoreRead(batch.Id, LogIndex.Zero, batch.AllKeys, batch.Listings?.Ranges, batch.Arrived);
+        return batch.ToStoreRead(LogIndex.Zero);
     }
 
     /// <summary>
@@ -113,7 +126,7 @@ internal sealed class ReadTracker<TClient>(GatewayOptions options)
         batch.Confirmed = true;
         ForgetQuestion(batch);
         batch.Traces?.ForEach(static trace => trace.AddEvent(new ActivityEvent("read index confirmed")));
-        return new StoreRead(batchId, readIndex, batch.AllKeys, batch.Listings?.Ranges, batch.Arrived);
+        return batch.ToStoreRead(readIndex);
     }
 
     public List<ReadAnswer<TClient>> OnRead(
@@ -122,7 +135,8 @@ internal sealed class ReadTracker<TClient>(GatewayOptions options)
         IReadOnlyList<ListOutcome>? pages,
         long revision,
         TimeSpan? age,
-        TimeSpan clockIsBehindBy = default)
+        TimeSpan clockIsBehindBy = default,
+        IReadOnlyList<RangeResult>? results = null)
     {
         if (!batches.Remove(batchId, out var batch))
         {
@@ -158,29 +172,18 @@ internal sealed class ReadTracker<TClient>(GatewayOptions options)
             answers.Add(new ReadAnswer<TClient>(batch.Clients[i], outcome, null));
         }
 
-        if (batch.Several is { } several)
-        {
-            var at = batch.Clients.Count;
-            foreach (var (client, count) in several.Clients)
-            {
-                var isElsewhere = !spaces.IsEmpty
-                    && several.Keys.Skip(at - batch.Clients.Count).Take(count).Any(key => spaces.Find(key.Span) is not null);
-                answers.Add(new ReadAnswer<TClient>(
-                    client,
-                    isElsewhere
-                        ? new SeveralOutcome(TransactionRefusals.Elsewhere, [], 0)
-                        : new SeveralOutcome(null, [.. records.Skip(at).Take(count)], revision),
-                    null));
-                at += count;
-            }
-        }
-
+        AnswerSeveral(batch, records, revision, spaces, answers);
         for (var i = 0; i < pages?.Count; i++)
         {
             var isElsewhere = !spaces.IsEmpty && (options.IsOfSpace || spaces.Find(batch.Listings!.Ranges[i].Prefix.Span) is not null);
             var page = isElsewhere ? new ListOutcome { Error = TransactionRefusals.Elsewhere } : pages[i];
             answers.Add(
                 new ReadAnswer<TClient>(batch.Listings!.Clients[i], page with { Served = batch.Consistency, Age = ageToTell }, null));
+        }
+
+        for (var i = 0; i < results?.Count; i++)
+        {
+            answers.Add(new ReadAnswer<TClient>(batch.Transactions!.Clients[i], RangeRefusals.OutcomeOf(results[i], revision), null));
         }
 
         return answers;
@@ -241,6 +244,27 @@ internal sealed class ReadTracker<TClient>(GatewayOptions options)
         return answers;
     }
 
+    private static void AnswerSeveral(
+        Batch batch, IReadOnlyList<KeyValueRecord> records, long revision, SpaceTable spaces, List<ReadAnswer<TClient>> answers)
+    {
+        if (batch.Several is { } several)
+        {
+            var at = batch.Clients.Count;
+            foreach (var (client, count) in several.Clients)
+            {
+                var isElsewhere = !spaces.IsEmpty
+                    && several.Keys.Skip(at - batch.Clients.Count).Take(count).Any(key => spaces.Find(key.Span) is not null);
+                answers.Add(new ReadAnswer<TClient>(
+                    client,
+                    isElsewhere
+                        ? new SeveralOutcome(TransactionRefusals.Elsewhere, [], 0)
+                        : new SeveralOutcome(null, [.. records.Skip(at).Take(count)], revision),
+                    null));
+                at += count;
+            }
+        }
+    }
+
     /// <summary>Adds a read to the batch that is collecting reads of the given consistency level, and returns that batch.</summary>
     private Batch Join(ReadConsistency consistency, Activity? trace, TimeSpan now)
     {
@@ -277,6 +301,12 @@ internal sealed class ReadTracker<TClient>(GatewayOptions options)
         {
             outcome = new SeveralOutcome(failure, [], 0);
             answers.AddRange(several.Clients.Select(client => new ReadAnswer<TClient>(client.Client, outcome, failure)));
+        }
+
+        if (batch.Transactions is { } transactions)
+        {
+            outcome = new RangeOutcome(failure);
+            answers.AddRange(transactions.Clients.Select(client => new ReadAnswer<TClient>(client, outcome, failure)));
         }
 
         if (batch.Listings is { } listings)
@@ -339,8 +369,12 @@ internal sealed class ReadTracker<TClient>(GatewayOptions options)
         /// <summary>The reads that list pages of keys; null if there are none, which is nearly always.</summary>
         public Listings? Listings { get; set; }
 
+        /// <summary>The transactions that only read; null if there are none.</summary>
+        public Transactions? Transactions { get; set; }
+
         /// <summary>The number of reads in the batch.</summary>
-        public int Count => Clients.Count + (Several?.Clients.Count ?? 0) + (Listings?.Clients.Count ?? 0);
+        public int Count =>
+            Clients.Count + (Several?.Clients.Count ?? 0) + (Listings?.Clients.Count ?? 0) + (Transactions?.Clients.Count ?? 0);
 
         /// <summary>The tracing spans of the reads; null if there are none.</summary>
         public List<Activity>? Traces { get; set; }
@@ -350,6 +384,16 @@ internal sealed class ReadTracker<TClient>(GatewayOptions options)
 
         /// <summary>Whether the batch was sent to the store.</summary>
         public bool Confirmed { get; set; }
+
+        public StoreRead ToStoreRead(LogIndex notBefore) =>
+            new(Id, notBefore, AllKeys, Listings?.Ranges, Arrived) { Transactions = Transactions?.Wanted };
+    }
+
+    private sealed class Transactions
+    {
+        public List<RangeTransaction> Wanted { get; } = [];
+
+        public List<TClient> Clients { get; } = [];
     }
 
     private sealed class Several

@@ -4,6 +4,7 @@ using System.Text.Unicode;
 using Keva.Node.Http;
 using Keva.Store;
 using Keva.Store.Commands;
+using Keva.Store.Ranges;
 
 namespace Keva.Node.Gateway;
 
@@ -60,13 +61,39 @@ internal sealed class RequestRules(int maxKeyBytes, int maxValueBytes)
         }
 
         return Check(transaction.If) ?? Check(transaction.Then) ?? Check(transaction.Else)
-            ?? (transaction.ContentBytes + (parts * BytesPerPart) > maxRequestBytes
-                ? new KevaFailure(
-                    KevaError.ValueTooLarge,
-                    $"The transaction is longer than the {maxRequestBytes} bytes that are allowed.",
-                    maxRequestBytes)
-                : null);
+            ?? CheckSize(transaction.ContentBytes + (parts * BytesPerPart));
     }
+
+    public KevaFailure? CheckRanges(RangeTransaction transaction)
+    {
+        var failure = transaction.Depth > RangeTransaction.MaxDepth
+            ? Invalid($"More than {RangeTransaction.MaxDepth} transactions are inside each other.")
+            : null;
+        foreach (var condition in transaction.AllConditions)
+        {
+            failure ??= CheckUserKey(condition.Key.Span);
+        }
+
+        var onlyReads = transaction.OnlyReads;
+        foreach (var step in transaction.AllSteps)
+        {
+            failure ??= step switch
+            {
+                RangeStep.Put put => CheckSet(put.Key.Span, put.Value.Span),
+                RangeStep.Get { Revision: > 0 } when !onlyReads => Invalid("A transaction that writes cannot read a past revision."),
+                RangeStep.Get get => CheckInterval(get.Keys),
+                RangeStep.Delete delete => CheckInterval(delete.Keys),
+                _ => null,
+            };
+        }
+
+        return failure ?? CheckSize(transaction.ContentBytes);
+    }
+
+    // The page after the longest key begins one byte further.
+    public KevaFailure? CheckInterval(KeyInterval keys) => keys.IsOneKey || keys.Start.IsEmpty ? CheckUserKey(keys.Start.Span)
+        : !keys.HasOnlyUserKeys ? NoText
+        : KeyRules.CheckLength(Math.Max(1, Math.Max(keys.Start.Length, keys.End.Length) - 1), maxKeyBytes);
 
     private static KevaFailure Invalid(string message) => new(KevaError.BadRequest, message);
 
@@ -90,6 +117,14 @@ internal sealed class RequestRules(int maxKeyBytes, int maxValueBytes)
 
     private static bool IsTimeToLive(ReadOnlySpan<byte> value) =>
         value.Length == sizeof(long) && BinaryPrimitives.ReadInt64LittleEndian(value) is > 0 and <= Lifetime.Longest;
+
+    private KevaFailure? CheckSize(long bytes) => bytes > maxRequestBytes
+        ? new KevaFailure(
+            KevaError.ValueTooLarge, $"The transaction is longer than the {maxRequestBytes} bytes that are allowed.", maxRequestBytes)
+        : null;
+
+    private KevaFailure? CheckUserKey(ReadOnlySpan<byte> key) =>
+        SystemKeys.Contains(key) ? NoText : KeyRules.CheckLength(key.Length, maxKeyBytes);
 
     private KevaFailure? CheckExistingKey(ReadOnlySpan<byte> key) =>
         key.IsEmpty || key.Length > maxRequestBytes ? KeyRules.CheckLength(key.Length, maxKeyBytes) : null;

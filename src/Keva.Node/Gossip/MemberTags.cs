@@ -13,7 +13,7 @@ namespace Keva.Node.Gossip;
 /// The tags with which a node describes itself. <c>role=keva</c> marks a Keva node. <c>cluster=NAME/ID</c> names the node's cluster; the id
 /// is left out while the node is in no cluster. <c>id</c>, <c>vsn</c> and <c>zone</c> give the node's id, software version and zone.
 /// <c>keva</c> and <c>http</c> give its addresses for other nodes and for users. <c>status=joining</c> is present while the node is
-/// joining. <c>akka=ID/RUN</c> names the process that founded the node's Akka cluster.
+/// joining. <c>akka=ID/RUN</c> names the process that founded the node's Akka cluster. <c>etcd</c> is the URL for etcd's clients.
 /// </summary>
 internal static class MemberTags
 {
@@ -25,6 +25,7 @@ internal static class MemberTags
     private const string AddressOfHttp = "http";
     private const string Version = "vsn";
     private const string Zone = "zone";
+    private const string Etcd = "etcd";
     private const string Status = "status";
     private const string Joining = "joining";
     private const string ActorSeed = "akka";
@@ -36,7 +37,14 @@ internal static class MemberTags
 
     public static SortedDictionary<string, string> Of(SerfActorSetup setup, ClusterId cluster, bool isJoining, NodeRun actorSeed = default)
     {
-        var tags = Of(setup.ClusterName, cluster, setup.Node, setup.PeerAddress, setup.HttpAddress, setup.Version, setup.Zone, actorSeed);
+        var tags = Of(
+            setup.ClusterName,
+            cluster,
+            setup.Node,
+            (setup.PeerAddress, setup.HttpAddress, setup.EtcdUrl),
+            setup.Version,
+            setup.Zone,
+            actorSeed);
         if (isJoining)
         {
             tags[Status] = Joining;
@@ -58,7 +66,7 @@ internal static class MemberTags
     }
 
     /// <summary>By how many bytes this node's tags will exceed gossip's size limit once the node is a member; 0 if they fit.</summary>
-    public static int ExcessOf(string clusterName, HostAndPort peerEndpoint, HostAndPort httpEndpoint, string zone)
+    public static int ExcessOf(string clusterName, HostAndPort peerEndpoint, HostAndPort httpEndpoint, string zone, string etcdUrl)
     {
         // Any id will do, because all ids have the same length.
         var node = new NodeId(1);
@@ -66,8 +74,7 @@ internal static class MemberTags
             clusterName,
             new ClusterId(1),
             node,
-            peerEndpoint.ToString(),
-            httpEndpoint.ToString(),
+            (peerEndpoint.ToString(), httpEndpoint.ToString(), etcdUrl),
             ShortVersion,
             zone,
             new NodeRun(node, 1)));
@@ -123,6 +130,7 @@ internal static class MemberTags
         {
             ActorSeed = actorSeed,
             Zone = Tag(tags, Zone),
+            EtcdUrl = Tag(tags, Etcd),
         };
     }
 
@@ -130,8 +138,7 @@ internal static class MemberTags
         string clusterName,
         ClusterId cluster,
         NodeId node,
-        string peerAddress,
-        string httpAddress,
+        (string Peer, string Http, string Etcd) addresses,
         string version,
         string zone,
         NodeRun actorSeed)
@@ -141,13 +148,18 @@ internal static class MemberTags
             [Role] = RoleOfNodes,
             [Cluster] = cluster.IsNone ? clusterName : $"{clusterName}/{cluster}",
             [Id] = node.ToString(),
-            [AddressOfPeer] = peerAddress,
-            [AddressOfHttp] = httpAddress,
+            [AddressOfPeer] = addresses.Peer,
+            [AddressOfHttp] = addresses.Http,
             [Version] = version,
         };
         if (zone.Length > 0)
         {
             tags[Zone] = zone;
+        }
+
+        if (addresses.Etcd.Length > 0)
+        {
+            tags[Etcd] = addresses.Etcd;
         }
 
         if (!actorSeed.IsNone)

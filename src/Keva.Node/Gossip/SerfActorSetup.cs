@@ -45,6 +45,9 @@ public sealed record SerfActorSetup(
 
     /// <summary>The node's zone; empty for none.</summary>
     public string Zone { get; init; } = "";
+
+    /// <summary>The URL at which the node serves etcd's protocol; empty if it does not.</summary>
+    internal string EtcdUrl { get; init; } = "";
 }
 
 /// <summary>What gossip needs for encryption: keys that are stored on the disk, and nonces.</summary>

@@ -26,6 +26,11 @@ internal sealed record ServiceLayer(
 {
     public ClusterUpgrade Upgrade { get; } = new(new KeyValueService(Gateway, Views, AnswerTimeout), Clock);
 
+    private RequestRules Rules { get; } = new(Settings.Store.MaxKeyBytes, Settings.Store.MaxValueBytes);
+
+    public RangeStore OpenRanges() =>
+        new(new KeyValueService(Gateway, Views, AnswerTimeout) { Backlog = Backlog }, Rules, () => Spaces.Table);
+
     /// <param name="requests">See <see cref="KeyValueService"/>.</param>
     public CheckedStore Open(RequestsUnderWay? requests)
     {
@@ -40,6 +45,6 @@ internal sealed record ServiceLayer(
                 Backlog = Backlog,
                 MaxUnread = space.Replica is null ? RemoteWatchesActor.MaxUnread : KeyValueService.DefaultMaxUnread,
             });
-        return new CheckedStore(router, new RequestRules(Settings.Store.MaxKeyBytes, Settings.Store.MaxValueBytes)) { Upgrade = Upgrade };
+        return new CheckedStore(router, Rules) { Upgrade = Upgrade };
     }
 }

@@ -49,6 +49,9 @@ public sealed record KevaHttpOptions
     /// <summary>The limit on the answers that clients have not read yet; null for <see cref="HttpSettings.MaxQueuedBytes"/>.</summary>
     internal long? UnreadAnswerBytes { get; init; }
 
+    /// <summary>Whether watches can report previous values.</summary>
+    internal bool KeepsPreviousValues { get; init; }
+
     /// <summary>The certificate for HTTPS; null for HTTP without TLS.</summary>
     internal CertificateStore? Certificates { get; init; }
 

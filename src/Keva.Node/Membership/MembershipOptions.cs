@@ -34,4 +34,7 @@ public sealed record MembershipOptions(
 
     /// <summary>The version that the node reports to other nodes.</summary>
     public string Version { get; init; } = NodeVersion.Text;
+
+    /// <summary>The URL at which the node serves etcd's protocol; empty if it does not.</summary>
+    internal string EtcdUrl { get; init; } = "";
 }

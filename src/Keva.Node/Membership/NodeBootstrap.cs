@@ -164,10 +164,11 @@ internal sealed class NodeBootstrap(
 
     private void AdoptClusterName(string name)
     {
-        if (MemberTags.ExcessOf(name, options.PeerEndpoint, options.HttpEndpoint, options.Rules.Zone) is > 0 and var excess)
+        var excess = MemberTags.ExcessOf(name, options.PeerEndpoint, options.HttpEndpoint, options.Rules.Zone, options.EtcdUrl);
+        if (excess > 0)
         {
             throw new NodeStartException(
-                $"the node's two addresses and the cluster's name '{name}' are {excess} bytes too long together for gossip: "
+                $"the node's addresses and the cluster's name '{name}' are {excess} bytes too long together for gossip: "
                 + "give the node shorter addresses");
         }
 

@@ -29,6 +29,9 @@ internal sealed class KeyRouter(
     private static readonly KevaFailure StillLoading = new(
         KevaError.Joining, "this node is still loading the space of these keys; nothing was done, ask another node");
 
+    private static readonly KevaFailure NoCommonRevision = new(
+        KevaError.BadRequest, "These keys are in several Raft groups, which have no common revision. List the spaces one by one.");
+
     private readonly ConditionalWeakTable<SpaceRoute, IKeyValueStore> spaces = [];
     private readonly IdempotentWrites idempotent = new(clock);
 
@@ -241,11 +244,16 @@ internal sealed class KeyRouter(
 
     private async Task<ListOutcome> ListSeveralAsync(SpaceTable table, KeyRange range, ReadConsistency consistency)
     {
+        if (range.Revision > 0)
+        {
+            return new ListOutcome { Error = NoCommonRevision, Served = consistency };
+        }
+
         var page = await cluster.ListAsync(range, consistency);
         var stopped = range.SkipsUnavailable ? cluster.View.JudgeSpaces().Where(space => space.HasMajority == false).ToArray() : [];
-        foreach (var space in table.Overlapping(range.Prefix).Where(space => SpacePages.MayHaveKeys(space, range)))
+        foreach (var space in table.Overlapping(range.Prefix).Where(space => range.WithCount || SpacePages.MayHaveKeys(space, range)))
         {
-            if (page.Error is not null || (page.Next is { } end && end.Span.SequenceCompareTo(space.Prefix.Span) < 0))
+            if (page.Error is not null || (!range.WithCount && page.Next is { } end && end.Span.SequenceCompareTo(space.Prefix.Span) < 0))
             {
                 break;
             }

@@ -43,6 +43,7 @@ internal static class SpacePages
             Keys = [.. page.Where(entry => entry.Key is not null).Select(entry => entry.Key!.Value)],
             Prefixes = [.. page.Where(entry => entry.Key is null).Select(entry => entry.Name)],
             Next = names.Count > limit ? page[^1].Name : end,
+            Count = one.Count + other.Count,
             StoreRevision = Math.Max(one.StoreRevision, other.StoreRevision),
         };
     }

@@ -5,13 +5,24 @@ using Keva.Node.Remoting;
 
 namespace Keva.Node.Spaces;
 
-/// <summary>Asks all nodes whether a new space would end watches for good. Leaves out silent nodes and older releases.</summary>
-internal sealed class WatchSurvey(IReadOnlyActorRegistry actors, ClusterViewHolder views)
+/// <summary>
+/// Finds out whether a new space would end watches for good, or take keys from etcd's clients. Leaves out silent nodes and older releases.
+/// </summary>
+/// <param name="servesEtcd">Whether this node has an etcd port.</param>
+internal sealed class WatchSurvey(IReadOnlyActorRegistry actors, ClusterViewHolder views, bool servesEtcd = false)
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
 
     public async Task<KevaFailure?> WhyNotCreateAsync(byte[] prefix)
     {
+        if (servesEtcd || views.Current.Members.Any(member => member.EtcdUrl.Length > 0))
+        {
+            return new KevaFailure(
+                KevaError.PreconditionFailed,
+                "The cluster serves etcd's clients, and they would lose these keys and every range that overlaps them. Nothing was done. "
+                + "To create the space anyway, add --force (in HTTP: ?force=true).");
+        }
+
         if (!actors.TryGet<SpacesActor>(out var spaces))
         {
             return null;

@@ -47,7 +47,7 @@ public sealed class PlacementTests
     public void A_host_name_that_gossip_has_no_room_for_is_refused_where_it_was_given()
     {
         var host = string.Concat(Enumerable.Repeat("abcdefghi.", 20)) + "example";
-        var expected = "the node's two addresses and the cluster's name are 31 bytes too long together for gossip; "
+        var expected = "the node's addresses and the cluster's name are 31 bytes too long together for gossip; "
             + "shorten the host, or cluster.name";
 
         Assert.Equal(

@@ -141,8 +141,8 @@ public sealed class ReferenceTests
             }
         }
 
-        // The 18 settings without a range: five switches, three choices, three names, a key, two addresses, three files and a list.
-        Assert.Equal(Defaults().Count - 18, checkedRanges);
+        // The 19 settings without a range: six switches, three choices, three names, a key, two addresses, three files and a list.
+        Assert.Equal(Defaults().Count - 19, checkedRanges);
     }
 
     [Fact]

@@ -17,4 +17,5 @@ internal sealed record KevaTomlFile(string Name, IReadOnlyList<ConfiguredNode> N
 /// <param name="Member">The name and the addresses of the node.</param>
 /// <param name="WaitTime">The node's own election timeout; null if the table has none.</param>
 /// <param name="Origin">The line with <c>[[node]]</c>.</param>
-internal sealed record ConfiguredNode(InitialMember Member, SettingValue? WaitTime, ConfigurationOrigin Origin);
+/// <param name="Etcd">The address for etcd's clients; null if the table has none.</param>
+internal sealed record ConfiguredNode(InitialMember Member, SettingValue? WaitTime, ConfigurationOrigin Origin, HostAndPort? Etcd);

@@ -17,6 +17,10 @@ internal sealed class NodeConflicts(Action<ConfigurationOrigin, string> report)
 
             CheckSocket(sockets, node, member.PeerEndpoint, "keva_port");
             CheckSocket(sockets, node, member.HttpEndpoint, "user_port");
+            if (node.Etcd is { } etcd)
+            {
+                CheckSocket(sockets, node, etcd, "etcd_port");
+            }
         }
     }
 

@@ -9,7 +9,7 @@ namespace Keva.Node.Configuration.KevaToml;
 /// <summary>Reads one <c>[[node]]</c> table.</summary>
 internal sealed class NodeTableReader(TomlTable table, Action<SourcePosition, string> report)
 {
-    private static readonly string[] Keys = ["identity", "address", "keva_port", "user_port", "wait_time"];
+    private static readonly string[] Keys = ["identity", "address", "keva_port", "user_port", "etcd_port", "wait_time"];
 
     /// <summary>Reads the table. If a required value is missing or wrong, reports this and returns null.</summary>
     public ConfiguredNode? Read()
@@ -23,6 +23,7 @@ internal sealed class NodeTableReader(TomlTable table, Action<SourcePosition, st
         var address = ReadText("address", HostAndPort.ProblemWithHost);
         var kevaPort = ReadPort("keva_port");
         var userPort = ReadPort("user_port");
+        var etcdPort = table.TryGet("etcd_port", out _) ? ReadPort("etcd_port") : null;
         var waitTime = ReadWaitTime();
         var origin = new ConfigurationOrigin(OriginKind.Toml, table.Position.ToString());
         if (identity is null || address is null || kevaPort is null || userPort is null)
@@ -31,7 +32,7 @@ internal sealed class NodeTableReader(TomlTable table, Action<SourcePosition, st
         }
 
         var member = new InitialMember(identity, new HostAndPort(address, kevaPort.Value), new HostAndPort(address, userPort.Value));
-        return new ConfiguredNode(member, waitTime, origin);
+        return new ConfiguredNode(member, waitTime, origin, etcdPort is { } port ? new HostAndPort(address, port) : null);
     }
 
     private string? ReadText(string key, Func<string, string?> findProblem)

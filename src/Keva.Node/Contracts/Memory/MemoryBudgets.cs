@@ -25,6 +25,12 @@ internal sealed record MemoryBudgets
     /// <summary>If one revision removes more keys than fit into this size, their watchers are ended instead of being told.</summary>
     public long MaxRevisionBytes { get; init; } = NoLimit;
 
+    /// <summary>How much of the history in memory goes into a checkpoint.</summary>
+    public long SavedHistoryBytes { get; init; } = NoLimit;
+
+    /// <summary>Whether the history also holds the records that its changes replaced.</summary>
+    public bool KeepsPreviousValues { get; init; }
+
     /// <summary>The limit on the changes that watchers have not read yet.</summary>
     public long UnreadChangeBytes { get; init; } = NoLimit;
 

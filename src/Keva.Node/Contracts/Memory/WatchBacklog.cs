@@ -44,6 +44,7 @@ internal sealed class WatchBacklog(long maxBytes)
             foreach (var change in batch.Changes)
             {
                 records.Hold(change.Record.Key);
+                records.Hold(change.Previous.IsNone ? default : change.Previous.Key);
             }
         }
     }
@@ -58,6 +59,7 @@ internal sealed class WatchBacklog(long maxBytes)
             foreach (var change in batch.Changes)
             {
                 records.Release(change.Record.Key);
+                records.Release(change.Previous.IsNone ? default : change.Previous.Key);
             }
         }
     }

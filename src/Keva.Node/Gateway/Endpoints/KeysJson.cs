@@ -26,6 +26,11 @@ internal static class KeysJson
     {
         json.WriteStartObject();
         json.WriteNumber("revision"u8, outcome.StoreRevision);
+        if (outcome.Count is { } count)
+        {
+            json.WriteNumber("count"u8, count);
+        }
+
         json.WriteStartArray("keys"u8);
         foreach (var key in outcome.Keys)
         {

@@ -12,7 +12,9 @@ internal sealed class ListParameters
     private byte[]? after;
     private byte[]? delimiter;
     private int? limit;
+    private long? revision;
     private bool? values;
+    private bool? count;
     private bool? skipsUnavailable;
     private ReadConsistency? consistency;
 
@@ -43,6 +45,8 @@ internal sealed class ListParameters
             Delimiter = given.delimiter,
             Limit = given.limit ?? KeyRange.MaxLimit,
             WithValues = given.values ?? false,
+            WithCount = given.count ?? false,
+            Revision = given.revision ?? 0,
             SkipsUnavailable = given.skipsUnavailable ?? false,
         };
         return failure is null;
@@ -57,12 +61,15 @@ internal sealed class ListParameters
         "delimiter" => SetText("delimiter", value, ref delimiter),
         "limit" => SetLimit(value),
         "values" => SetSwitch("values", value, ref values),
+        "count" => SetSwitch("count", value, ref count),
+        "revision" => SetRevision(value),
         "skip-unavailable" => SetSwitch("skip-unavailable", value, ref skipsUnavailable),
         "consistency" => ReadParameters.SetConsistency(value, ref consistency),
         _ => new KevaFailure(
             KevaError.BadRequest,
             $"There is no query parameter '{ReadParameters.Shorten(name)}'; "
-            + "a listing takes 'prefix', 'after', 'limit', 'values', 'delimiter', 'consistency' and 'skip-unavailable'."),
+            + "a listing takes 'prefix', 'after', 'limit', 'values', 'delimiter', 'count', 'revision', 'consistency' "
+            + "and 'skip-unavailable'."),
     };
 
     private KevaFailure? SetText(string name, ReadOnlySpan<char> value, ref byte[]? text)
@@ -92,7 +99,21 @@ internal sealed class ListParameters
                 KevaError.BadRequest, $"'{ReadParameters.Shorten(value)}' is not a limit; it is a number from 1 to {KeyRange.MaxLimit}.");
     }
 
-    private static KevaFailure? SetSwitch(string name, ReadOnlySpan<char> value, ref bool? isOn)
+    private KevaFailure? SetRevision(ReadOnlySpan<char> value)
+    {
+        if (revision is not null)
+        {
+            return ReadParameters.GivenTwice("revision");
+        }
+
+        revision = long.TryParse(value, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : 0;
+        return revision > 0
+            ? null
+            : new KevaFailure(
+                KevaError.BadRequest, $"'{ReadParameters.Shorten(value)}' is not a revision; use the revision of the first page.");
+    }
+
+    public static KevaFailure? SetSwitch(string name, ReadOnlySpan<char> value, ref bool? isOn)
     {
         if (isOn is not null)
         {

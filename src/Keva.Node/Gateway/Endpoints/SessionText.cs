@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Globalization;
 using System.Security.Cryptography;
 using Keva.Node.Gateway.Http;
+using Keva.Store;
 
 namespace Keva.Node.Gateway.Endpoints;
 
@@ -23,11 +24,12 @@ internal static class SessionText
         return Convert.ToHexStringLower(SHA256.HashData(bytes).AsSpan(0, bytes.Length));
     }
 
+    /// <summary>Refuses the ids of leases: everybody can know them, so they prove no right to end the session.</summary>
     /// <returns>An error, or null.</returns>
     public static KevaFailure? Read(ReadOnlySpan<char> text, out UInt128 session) =>
         text.Length == Digits
         && UInt128.TryParse(text, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out session)
-        && session != UInt128.Zero
+        && session != UInt128.Zero && !Leases.IsLease(session)
             ? null
             : RefuseAndClear(text, out session);
 

@@ -153,23 +153,55 @@ internal sealed class TransactionParser
 
             Func<ReadOnlyMemory<byte>, Condition> next = property switch
             {
+                { Name: "revision" or "val" or "val64", Value.ValueKind: JsonValueKind.Object } or { Name: "created" or "version" } =>
+                    ReadComparison(property),
                 { Name: "revision", Value.ValueKind: JsonValueKind.Number }
                     when property.Value.TryGetInt64(out var revision) && revision >= 0 => name => Condition.RevisionIs(name, revision),
                 { Name: "revision" } => throw Refuse("'revision' must be a whole number, 0 for no such key"),
                 { Name: "exists", Value.ValueKind: JsonValueKind.True } => Condition.Exists,
                 { Name: "exists", Value.ValueKind: JsonValueKind.False } => name => Condition.RevisionIs(name, 0),
                 { Name: "exists" } => throw Refuse("'exists' must be true or false"),
-                { Name: "val" or "val64" } when ReadValue(property) is var value => name => Condition.ValueIs(name, value),
+                { Name: "val" or "val64" } when ReadValue(property.Name, property) is var value => name => Condition.ValueIs(name, value),
                 _ => throw Refuse(
                     $"has no property '{OneLineOf(property.Name)}'; "
-                    + "a condition has 'key', and one of 'revision', 'exists', 'val' and 'val64'"),
+                    + "a condition has 'key', and one of 'revision', 'created', 'version', 'exists', 'val' and 'val64'"),
             };
             make = make is null ? next : throw Refuse("checks the key in two ways: write a condition for each");
         }
 
         return make is null
-            ? throw Refuse("needs one of 'revision', 'exists', 'val' and 'val64'")
+            ? throw Refuse("needs one of 'revision', 'created', 'version', 'exists', 'val' and 'val64'")
             : make(key ?? throw Refuse("needs a 'key'"));
+    }
+
+    /// <summary>Reads <c>"version":3</c>, or <c>"version":{"&lt;":3}</c>.</summary>
+    private Func<ReadOnlyMemory<byte>, Condition> ReadComparison(JsonProperty property)
+    {
+        var (relation, operand) = property.Value.ValueKind != JsonValueKind.Object
+            ? (CompareOperator.Equal, property)
+            : property.Value.EnumerateObject().Take(2).ToArray() switch
+            {
+                [{ Name: "<" } only] => (CompareOperator.Less, only),
+                [{ Name: ">" } only] => (CompareOperator.Greater, only),
+                [{ Name: "!=" } only] => (CompareOperator.NotEqual, only),
+                _ => throw Refuse($"'{property.Name}' must have exactly one of '<', '>' and '!='"),
+            };
+        var target = property.Name switch
+        {
+            "revision" => CompareTarget.ModRevision,
+            "created" => CompareTarget.CreateRevision,
+            "version" => CompareTarget.Version,
+            _ => CompareTarget.Value,
+        };
+        if (target == CompareTarget.Value)
+        {
+            var value = ReadValue(property.Name, operand);
+            return key => Condition.Compare(key, target, relation, 0, value);
+        }
+
+        return operand.Value.ValueKind == JsonValueKind.Number && operand.Value.TryGetInt64(out var number) && number >= 0
+            ? key => Condition.Compare(key, target, relation, number)
+            : throw Refuse($"'{property.Name}' must be compared with a whole number, 0 for no such key");
     }
 
     /// <summary>Reads a command, which has the same form as in <c>POST /</c>.</summary>
@@ -193,7 +225,7 @@ internal sealed class TransactionParser
             : key;
     }
 
-    private ReadOnlyMemory<byte> ReadValue(JsonProperty property)
+    private ReadOnlyMemory<byte> ReadValue(string form, JsonProperty property)
     {
         if (property.Value.ValueKind != JsonValueKind.String)
         {
@@ -201,7 +233,7 @@ internal sealed class TransactionParser
         }
 
         byte[]? value;
-        if (property.Name == "val")
+        if (form == "val")
         {
             value = Encoding.UTF8.GetBytes(TextOf(property));
         }

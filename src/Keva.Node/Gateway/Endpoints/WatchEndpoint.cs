@@ -18,6 +18,14 @@ internal sealed class WatchEndpoint(KevaHttpOptions options)
 {
     public const string Path = "/v1/storage/watch";
 
+    private static readonly KevaFailure KeepsNoPrevious = new(
+        KevaError.BadRequest, "This node keeps no previous values. Start all nodes with store.previous-values = on.");
+
+    private static readonly KevaFailure LacksPrevious = new(
+        KevaError.Compacted,
+        "This node does not know the previous values of some of these changes; "
+        + "list the keys again, and watch from the revision of that list.");
+
     public HttpRoute Route => new(Path, RouteAccess.Keys, ("GET", HandleAsync));
 
     private static string NameOf(KeyChangeKind kind) => kind switch
@@ -30,7 +38,7 @@ internal sealed class WatchEndpoint(KevaHttpOptions options)
 
     private async ValueTask<KevaFailure?> HandleAsync(HttpExchange exchange)
     {
-        if (Read(exchange, out var prefix, out var since, out var followsAllGroups) is { } failure)
+        if (Read(exchange, out var prefix, out var since, out var followsAllGroups, out var withPrevious) is { } failure)
         {
             return failure;
         }
@@ -49,6 +57,11 @@ internal sealed class WatchEndpoint(KevaHttpOptions options)
             return error;
         }
 
+        if (withPrevious && watch.Parts.Any(part => part.Watch.Missed.Changes.Any(change => !change.KnowsPrevious)))
+        {
+            return LacksPrevious;
+        }
+
         if (followsAllGroups)
         {
             exchange.ResponseHeaders[KevaHeaders.Cursor] = watch.Cursor;
@@ -58,7 +71,7 @@ internal sealed class WatchEndpoint(KevaHttpOptions options)
         using var tooSlow = CancellationTokenSource.CreateLinkedTokenSource([.. watch.Parts.Select(part => part.Watch.TooSlow)]);
         await using var closing = tooSlow.Token.UnsafeRegister(static slow => ((HttpExchange)slow!).Abort(), exchange);
         var stream = new ServerSentEvents(exchange);
-        while (await TrySendAsync(stream, watch) || await watch.WaitToReadAsync(exchange.Aborted))
+        while (await TrySendAsync(stream, watch, withPrevious) is { } hasSent && (hasSent || await watch.WaitToReadAsync(exchange.Aborted)))
         {
             // Sending is a method of its own, so that no changes stay in memory during the wait.
         }
@@ -66,17 +79,23 @@ internal sealed class WatchEndpoint(KevaHttpOptions options)
         return null;
     }
 
-    private static async ValueTask<bool> TrySendAsync(ServerSentEvents stream, MergedWatch watch)
+    /// <summary>Returns whether there was something to send; null if the watch must end, because a previous value is unknown.</summary>
+    private static async ValueTask<bool?> TrySendAsync(ServerSentEvents stream, MergedWatch watch, bool withPrevious)
     {
         if (watch.TryRead() is not var (part, (changes, revision), wereMissed))
         {
             return false;
         }
 
+        if (withPrevious && changes.Any(change => change.Revision > part.Sent && !change.KnowsPrevious))
+        {
+            return null;
+        }
+
         for (var i = 0; i < changes.Count; i++)
         {
             // This node may lag behind the node that served the client's previous watch. Skip what the client has got from that node.
-            var change = changes[i];
+            var change = withPrevious ? changes[i] : changes[i] with { Previous = default };
             if (change.Revision > part.Sent)
             {
                 var isLast = change.Revision <= revision && (i + 1 == changes.Count || changes[i + 1].Revision > change.Revision);
@@ -110,15 +129,25 @@ internal sealed class WatchEndpoint(KevaHttpOptions options)
         {
             body.WriteStoredValue(change.Record.Value);
         }
+
+        if (change.Previous is { IsNone: false } previous)
+        {
+            json.WriteStartObject("previous"u8);
+            json.WriteNumber("revision"u8, previous.ModRevision);
+            body.WriteStoredValue(previous.Value);
+            json.WriteEndObject();
+        }
     }
 
     // When a browser reconnects, it sends the last revision that it knows in a header. The header takes precedence over the URL, because
     // the browser repeats the URL of its first request.
-    private KevaFailure? Read(HttpExchange exchange, out byte[] prefix, out WatchCursor? since, out bool followsAllGroups)
+    private KevaFailure? Read(
+        HttpExchange exchange, out byte[] prefix, out WatchCursor? since, out bool followsAllGroups, out bool withPrevious)
     {
         since = null;
         string? groups = null;
         byte[]? begin = null;
+        bool? previous = null;
         var query = exchange.Target.Query;
         KevaFailure? failure = null;
         while (failure is null && ReadParameters.TryTake(ref query, out var name, out var value))
@@ -139,15 +168,20 @@ internal sealed class WatchEndpoint(KevaHttpOptions options)
                 case "groups":
                     groups = value.ToString();
                     break;
+                case "previous":
+                    failure = ListParameters.SetSwitch("previous", value, ref previous);
+                    break;
                 default:
                     failure = new KevaFailure(
                         KevaError.BadRequest,
-                        $"There is no query parameter '{ReadParameters.Shorten(name)}'; a watch takes 'prefix', 'since' and 'groups'.");
+                        $"There is no query parameter '{ReadParameters.Shorten(name)}'; "
+                        + "a watch takes 'prefix', 'since', 'groups' and 'previous'.");
                     break;
             }
         }
 
-        prefix = begin ?? [];
+        (prefix, withPrevious) = (begin ?? [], previous ?? false);
+        failure ??= withPrevious && !options.KeepsPreviousValues ? KeepsNoPrevious : null;
         var last = exchange.RequestHeaders["Last-Event-ID"];
         failure ??= last.Count > 0 ? ReadCursor(last.ToString(), out since) : null;
         groups ??= exchange.RequestHeaders[KevaHeaders.Groups];

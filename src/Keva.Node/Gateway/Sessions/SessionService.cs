@@ -14,14 +14,22 @@ internal readonly record struct SessionOutcome(KevaFailure? Error, UInt128 Sessi
 internal sealed class SessionService(IKeyValueStore store, WriteRouting routing)
 {
     public static readonly TimeSpan MaxTimeToLive = TimeSpan.FromDays(1);
+    public static readonly TimeSpan MinTimeToLive = TimeSpan.FromSeconds(2);
 
-    private static readonly TimeSpan MinTimeToLive = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan DefaultTimeToLive = TimeSpan.FromSeconds(15);
     private static readonly KevaFailure NoSuchSession = new(KevaError.NotFound, "There is no such session, or it has ended.");
 
     private static readonly KevaFailure OutOfRange = new(
         KevaError.BadRequest,
         "The 'ttl' of a session must be at least 2s, so that the session outlasts a change of leadership, and at most a day.");
+
+    /// <summary>The step that creates a session with this time to live.</summary>
+    public static TransactionStep Creation(UInt128 session, long milliseconds)
+    {
+        var value = new byte[sizeof(long)];
+        BinaryPrimitives.WriteInt64LittleEndian(value, milliseconds);
+        return TransactionStep.Set(SystemKeys.Session(session), value) with { TimeToLive = milliseconds };
+    }
 
     public async Task<SessionOutcome> CreateAsync(TimeSpan? timeToLive)
     {
@@ -32,9 +40,7 @@ internal sealed class SessionService(IKeyValueStore store, WriteRouting routing)
 
         var session = BinaryPrimitives.ReadUInt128LittleEndian(RandomNumberGenerator.GetBytes(16));
         var milliseconds = (long)(timeToLive ?? DefaultTimeToLive).TotalMilliseconds;
-        var value = new byte[sizeof(long)];
-        BinaryPrimitives.WriteInt64LittleEndian(value, milliseconds);
-        var outcome = await RunAsync(TransactionStep.Set(SystemKeys.Session(session), value) with { TimeToLive = milliseconds });
+        var outcome = await RunAsync(Creation(session, milliseconds));
         return new SessionOutcome(outcome.Error, session, milliseconds);
     }
 

@@ -242,6 +242,7 @@ internal sealed class ClusterViewSource(ClusterIdentity identity, RaftCore core,
         var standing = health.Members.FirstOrDefault(known => known.Id == member.Id)?.Standing ?? MemberStanding.Unknown;
         var status = isSelf || standing != MemberStanding.Silent ? MemberStatus.Up : MemberStatus.Failed;
         var mark = isSelf ? driver.LatestMark : follower?.StateHash ?? StateHashMark.None;
+        var gossiped = candidates.FirstOrDefault(peer => peer.Node == member.Id);
         return new MemberView(
             member.Id,
             member.Name,
@@ -260,7 +261,8 @@ internal sealed class ClusterViewSource(ClusterIdentity identity, RaftCore core,
             Standing = standing,
             HasConfiguration = follower?.MatchIndex >= core.ConfigurationIndex,
             IsClockOff = core.IsLastChoice(member.Id),
-            Zone = candidates.FirstOrDefault(peer => peer.Node == member.Id)?.Zone ?? "",
+            Zone = gossiped?.Zone ?? "",
+            EtcdUrl = gossiped?.EtcdUrl ?? "",
             Tls = isSelf ? identity.Tls : connected.GetValueOrDefault(member.Id)?.Tls,
             Abilities = isSelf ? OwnAbilities.All : connected.GetValueOrDefault(member.Id)?.Abilities,
             Capacity = Capacity?.CapacityOf(member.Id),

@@ -10,7 +10,8 @@ namespace Keva.Node.Group.State;
 /// has received a snapshot. A checkpoint is taken between two entries of the log, so it contains either all changes of a revision or none.
 /// </summary>
 /// <param name="maxBytes">How many bytes of changes are kept in memory.</param>
-internal sealed class CheckpointHistory(long maxBytes)
+/// <param name="maxSavedBytes">How many of these bytes a checkpoint gets.</param>
+internal sealed class CheckpointHistory(long maxBytes, long maxSavedBytes)
 {
     private readonly KeyHistory history = new(maxBytes, remembersKeys: false);
 
@@ -30,13 +31,17 @@ internal sealed class CheckpointHistory(long maxBytes)
     /// <inheritdoc cref="KeyHistory.Add"/>
     public void Add(IReadOnlyList<KeyChange> changes, long revision, long share) => history.Add(changes, revision, share);
 
+    /// <inheritdoc cref="KeyHistory.Since"/>
+    public IReadOnlyList<KeyChange>? Since(long revision, ReadOnlyMemory<byte> prefix) => history.Since(revision, prefix);
+
     /// <summary>Returns the past changes to add to the next checkpoint, and those to remove from it.</summary>
     public HistoryDelta Take()
     {
-        var added = history.After(kept?.Last ?? 0);
-        var staying = kept is var (first, last) && last > history.From ? (Math.Max(first, history.From + 1), last) : default((long, long)?);
+        var from = history.FromWithin(maxSavedBytes);
+        var added = history.After(Math.Max(from, kept?.Last ?? 0));
+        var staying = kept is var (first, last) && last > from ? (Math.Max(first, from + 1), last) : default((long, long)?);
         keptAfterWrite = added.Count > 0 ? (staying?.Item1 ?? added[0].Revision, added[^1].Revision) : staying;
-        return new HistoryDelta(kept?.First <= history.From ? history.From : null, added);
+        return new HistoryDelta(kept?.First <= from ? from : null, added);
     }
 
     /// <summary>Like <see cref="Take"/>, but leaves the checkpoint without past changes, so that it needs less of a full disk.</summary>

@@ -1,6 +1,7 @@
 using Keva.Node.Gateway;
 using Keva.Node.Group.State;
 using Keva.Store;
+using Keva.Store.Ranges;
 
 namespace Keva.Node.State;
 
@@ -21,7 +22,31 @@ public static class KeyListing
     /// <param name="state">The state.</param>
     /// <param name="range">The keys.</param>
     /// <param name="clockIsBehindBy">How far the leader's time is ahead of this node's clock.</param>
-    public static ListOutcome Of(StateMachine state, KeyRange range, TimeSpan clockIsBehindBy = default)
+    public static ListOutcome Of(StateMachine state, KeyRange range, TimeSpan clockIsBehindBy = default) =>
+        PageOf(state, range, clockIsBehindBy, past: null);
+
+    /// <summary>Also serves <see cref="KeyRange.Revision"/> and <see cref="KeyRange.WithCount"/>.</summary>
+    internal static ListOutcome Of(StateMachine state, KeyRange range, TimeSpan clockIsBehindBy, ChangesSince history)
+    {
+        var keys = KeyInterval.OfPrefix(range.Prefix);
+        if (range.Revision == 0 || range.Revision == state.Revision)
+        {
+            return Of(state, range, clockIsBehindBy) with { Count = range.WithCount ? state.CountOf(keys) : null };
+        }
+
+        var changes = range.Revision < state.Revision ? history(range.Revision, range.Prefix) : null;
+        if (changes is not null && state.Before(keys, changes) is { } past)
+        {
+            var page = PageOf(state, range, clockIsBehindBy, past);
+            return page with { StoreRevision = range.Revision, Count = range.WithCount ? past.CountOf(keys) : null };
+        }
+
+        var message = $"This node does not know these keys at revision {range.Revision}; begin the list again, without 'revision'."
+            + (changes is null ? "" : " With store.previous-values = on, a node can also list keys that have changed since.");
+        return new ListOutcome { Error = new KevaFailure(KevaError.Compacted, message) { Revision = state.Revision } };
+    }
+
+    private static ListOutcome PageOf(StateMachine state, KeyRange range, TimeSpan clockIsBehindBy, RecordOverlay? past)
     {
         var limit = Math.Clamp(range.Limit, 1, MaxLimit);
         var keys = new List<ListedKey>();
@@ -29,7 +54,7 @@ public static class KeyListing
         ReadOnlyMemory<byte> last = default;
         ReadOnlyMemory<byte>? next = null;
         var pageBytes = 0L;
-        var walk = new KeyWalk(state, range.Prefix.Span, range.After.Span, range.Delimiter.Span);
+        var walk = new KeyWalk(state, past, range.Prefix.Span, range.After.Span, range.Delimiter.Span);
         while (walk.MoveNext())
         {
             pageBytes += walk.Name.Length + (range.WithValues && !walk.IsFolded ? walk.Record.Value.Length : 0);

@@ -1,4 +1,5 @@
 using Keva.Store;
+using Keva.Store.Ranges;
 
 namespace Keva.Node.Group.State;
 
@@ -10,22 +11,26 @@ namespace Keva.Node.Group.State;
 internal ref struct KeyWalk
 {
     private readonly StateMachine state;
+    private readonly RecordOverlay? past;
     private readonly ReadOnlySpan<byte> prefix;
     private readonly ReadOnlySpan<byte> after;
     private readonly ReadOnlySpan<byte> delimiter;
-    private RecordRange.Enumerator records;
+    private IEnumerator<KeyValueRecord>? records;
     private int foldedLength;
     private bool isOver;
 
     /// <param name="state">The state. It must not change during the walk.</param>
+    /// <param name="past">The keys at an earlier revision; null for the present keys.</param>
     /// <param name="prefix">The prefix that the keys must have; empty for all keys.</param>
     /// <param name="after">The walk begins with the first name after this one; empty to begin with the first name.</param>
     /// <param name="delimiter">
     /// If a key contains this delimiter after the prefix, its folded name ends with the first such delimiter. Empty for no folding.
     /// </param>
-    public KeyWalk(StateMachine state, ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> after, ReadOnlySpan<byte> delimiter)
+    public KeyWalk(
+        StateMachine state, RecordOverlay? past, ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> after, ReadOnlySpan<byte> delimiter)
     {
         this.state = state;
+        this.past = past;
         this.prefix = prefix;
         this.after = after;
         this.delimiter = delimiter;
@@ -37,7 +42,7 @@ internal ref struct KeyWalk
         }
         else
         {
-            records = state.From(after.SequenceCompareTo(prefix) > 0 ? after : prefix).GetEnumerator();
+            records = From(after.SequenceCompareTo(prefix) > 0 ? after : prefix);
         }
     }
 
@@ -56,7 +61,7 @@ internal ref struct KeyWalk
             GoBehind(Name.Span);
         }
 
-        while (!isOver && records.MoveNext())
+        while (!isOver && records!.MoveNext())
         {
             Record = records.Current;
             var key = Record.Key.Span;
@@ -77,6 +82,9 @@ internal ref struct KeyWalk
         return false;
     }
 
+    private readonly IEnumerator<KeyValueRecord> From(ReadOnlySpan<byte> key) =>
+        (past?.In(KeyInterval.UserKeys with { Start = key.ToArray() }) ?? state.From(key)).GetEnumerator();
+
     private readonly int FoldedLengthOf(ReadOnlySpan<byte> key)
     {
         var at = delimiter.IsEmpty ? -1 : key[prefix.Length..].IndexOf(delimiter);
@@ -95,6 +103,6 @@ internal ref struct KeyWalk
 
         var behind = name[..(last + 1)].ToArray();
         behind[last]++;
-        records = state.From(behind).GetEnumerator();
+        records = From(behind);
     }
 }

@@ -16,6 +16,7 @@ using Keva.Raft.Messages;
 using Keva.Store;
 using Keva.Store.Checkpoints;
 using Keva.Store.Commands;
+using Keva.Store.Ranges;
 using Microsoft.Extensions.Logging;
 
 namespace Keva.Node.State;
@@ -76,6 +77,7 @@ public sealed class StoreActor : UntypedActor, IWithTimers
     private readonly DueExpiries expiries = new();
     private readonly TimeOfTerm time;
     private readonly CheckpointHistory history;
+    private readonly ChangesSince changesSince;
     private readonly CheckpointWaits waits = new();
     private readonly CheckpointLag lag;
     private readonly NodeMemory.Account memory;
@@ -116,7 +118,8 @@ public sealed class StoreActor : UntypedActor, IWithTimers
         memory = setup.Memory;
         candidates = new EvictionCandidates(memory.Node.Budgets.EvictPrefixes);
         ShowStatistics();
-        history = new CheckpointHistory(setup.HistoryBytes);
+        history = new CheckpointHistory(setup.HistoryBytes, memory.Node.Budgets.SavedHistoryBytes);
+        changesSince = history.Since;
         BeginHistory();
     }
 
@@ -249,6 +252,11 @@ public sealed class StoreActor : UntypedActor, IWithTimers
     private void BeginHistory()
     {
         state.SummarizeRemovalsAbove(memory.Node.Budgets.MaxRevisionBytes);
+        if (memory.Node.Budgets.KeepsPreviousValues)
+        {
+            state.KeepPreviousRecords();
+        }
+
         var before = state.TakeChangesBefore();
         publishedRevision = state.Revision;
         history.Begin(state.Revision, before);
@@ -324,7 +332,8 @@ public sealed class StoreActor : UntypedActor, IWithTimers
         var behind = ClockIsBehindBy(message);
         reader.Tell(new KeysRead(message.BatchId, records, state.Revision)
         {
-            Pages = message.Ranges is { } ranges ? Array.ConvertAll([.. ranges], range => KeyListing.Of(state, range, behind)) : null,
+            Pages = message.Ranges is { } ranges ? [.. ranges.Select(range => KeyListing.Of(state, range, behind, changesSince))] : null,
+            Results = message.Transactions is { } reads ? [.. reads.Select(read => state.Read(read, changesSince))] : null,
             ClockIsBehindBy = behind,
         });
     }

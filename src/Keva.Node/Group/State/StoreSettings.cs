@@ -15,6 +15,9 @@ public sealed record StoreSettings
     /// <summary>How many bytes of recent key changes the store keeps for watchers that reconnect. 0 B to 1 GiB.</summary>
     public required long HistoryBytes { get; init; }
 
+    /// <summary>Whether the history also keeps the values that changes have replaced.</summary>
+    public bool PreviousValues { get; init; }
+
     /// <summary>The limit on the data of a node, in bytes; null for a limit that follows the node's memory. 1 MiB to 65,536 GiB.</summary>
     public long? MaxBytes { get; init; }
 
@@ -26,6 +29,7 @@ public sealed record StoreSettings
         MaxKeyBytes = (int)section.ByteSize("max-key-bytes", "1B", "64KiB"),
         MaxValueBytes = (int)section.ByteSize("max-value-bytes", "1B", "32MiB"),
         HistoryBytes = section.ByteSize("history-bytes", "0B", "1GiB"),
+        PreviousValues = section.Switch("previous-values"),
         MaxBytes = section.ByteSizeOrAuto("max-bytes", "1MiB", "65536GiB"),
         EvictPrefixes = section.Prefixes("evict-prefixes"),
     };

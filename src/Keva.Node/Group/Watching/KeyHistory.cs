@@ -114,6 +114,21 @@ internal sealed class KeyHistory(long maxBytes, bool remembersKeys = true)
     /// </summary>
     public IReadOnlyList<KeyChange> After(long revision) => changes[FirstAfter(revision)..];
 
+    /// <summary>What <see cref="From"/> would be if the history could hold only this many bytes.</summary>
+    public long FromWithin(long bytes)
+    {
+        var left = bytes;
+        for (var i = changes.Count - 1; Bytes > bytes && i >= dropped; i--)
+        {
+            if ((left -= changes[i].Bytes) < 0)
+            {
+                return changes[i].Revision;
+            }
+        }
+
+        return From;
+    }
+
     private void DropOldestRevision()
     {
         From = changes[dropped].Revision;

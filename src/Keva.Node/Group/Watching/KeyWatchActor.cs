@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Keva.Node.Contracts;
 using Keva.Node.Contracts.Memory;
 using Keva.Node.Gateway;
 using Keva.Node.Group.Watching;
@@ -57,6 +58,7 @@ public sealed class KeyWatchActor : UntypedActor, IWithTimers
             case KeysChanged message: OnKeysChanged(message); break;
             case WatchKeys message: OnWatch(message); break;
             case UnwatchKeys message: OnUnwatch(message); break;
+            case AskWatchProgress: Sender.Tell(new RangeOutcome(null, Revision: history.Revision)); break;
             case SilenceIsLong: TellRevision(); break;
             case PauseIsOver: TellRevisionIfHistoryMoves(); break;
             default: Unhandled(received); break;

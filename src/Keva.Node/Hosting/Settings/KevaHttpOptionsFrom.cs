@@ -16,6 +16,7 @@ internal static class KevaHttpOptionsFrom
         MaxKeyBytes = settings.Store.MaxKeyBytes,
         MaxValueBytes = settings.Store.MaxValueBytes,
         Settings = settings.Http,
+        KeepsPreviousValues = settings.KeepsPreviousValues,
         Certificates = certificates,
     };
 }

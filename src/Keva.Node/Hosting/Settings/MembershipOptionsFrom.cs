@@ -19,5 +19,6 @@ internal static class MembershipOptionsFrom
         settings.Transport)
     {
         AdoptsClusterName = settings.AdoptsClusterName,
+        EtcdUrl = settings.EtcdUrl,
     };
 }

@@ -25,6 +25,9 @@ internal sealed class MemoryPlan
 
     private const int BytesPerConnection = 64 * 1024;
     private const long MaxUnreadChangeBytes = 64 << 20;
+
+    // etcd's clients read the pages of a list at a past revision, and expect that past to last for a while.
+    private const long HistoryBytesForEtcd = 64 << 20;
     private const long Mebibyte = 1 << 20;
 
     private readonly List<string> lowered = [];
@@ -51,6 +54,8 @@ internal sealed class MemoryPlan
             MaxRevisionBytes = Math.Max(Settings.Store.HistoryBytes, Mebibyte),
             UnreadChangeBytes = Math.Max(Math.Min(queue, MaxUnreadChangeBytes), twoWrites),
             UnreadAnswerBytes = queue,
+            SavedHistoryBytes = settings.Store.HistoryBytes,
+            KeepsPreviousValues = settings.KeepsPreviousValues,
             EvictPrefixes = Outermost(settings.Store.EvictPrefixes),
         };
     }
@@ -88,6 +93,7 @@ internal sealed class MemoryPlan
         }
 
         var (http, journal, raft, store) = (settings.Http, settings.Journal, settings.Raft, settings.Store);
+        var history = Math.Max(store.HistoryBytes, settings.EtcdEndpoint is null ? 0 : Math.Min(HistoryBytesForEtcd, queue / 2));
         return settings with
         {
             Http = http with { MaxConnections = connections, MaxQueuedBytes = AtMost(queue, "http.max-queued-bytes", http.MaxQueuedBytes) },
@@ -100,7 +106,7 @@ internal sealed class MemoryPlan
                 MaxUncommittedBytes = AtMost(queue, "raft.max-uncommitted-bytes", raft.MaxUncommittedBytes),
                 RetainedLogBytes = AtMost(queue / 2, "raft.retained-log-bytes", raft.RetainedLogBytes),
             },
-            Store = store with { HistoryBytes = AtMost(queue / 2, "store.history-bytes", store.HistoryBytes) },
+            Store = store with { HistoryBytes = AtMost(queue / 2, "store.history-bytes", history) },
         };
     }
 

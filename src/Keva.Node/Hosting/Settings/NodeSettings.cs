@@ -46,6 +46,14 @@ public sealed record NodeSettings
     /// <summary>The address at which users reach this node, and on which it listens for them (<c>user_port</c>).</summary>
     public required HostAndPort HttpEndpoint { get; init; }
 
+    /// <summary>The address on which the node serves etcd's protocol (<c>etcd_port</c>); null if it does not.</summary>
+    internal HostAndPort? EtcdEndpoint { get; init; }
+
+    /// <summary>The URL that etcd's clients get for this node; empty if the node does not serve them.</summary>
+    internal string EtcdUrl => EtcdEndpoint is null ? "" : $"{(Security.Certificate.Length == 0 ? "http" : "https")}://{EtcdEndpoint}";
+
+    internal bool KeepsPreviousValues => Store.PreviousValues || EtcdEndpoint is not null;
+
     /// <summary>
     /// The initial members of a new cluster, including this node, ordered by name. Empty if the node joins an existing cluster
     /// (<see cref="JoinAddresses"/>). Only used while the working directory is empty.

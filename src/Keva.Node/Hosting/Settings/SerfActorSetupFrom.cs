@@ -26,5 +26,6 @@ internal static class SerfActorSetupFrom
     {
         Tls = settings.Security.Mode,
         Zone = settings.Membership.Zone,
+        EtcdUrl = settings.EtcdUrl,
     };
 }

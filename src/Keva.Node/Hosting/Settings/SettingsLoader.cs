@@ -120,6 +120,7 @@ public static class SettingsLoader
             AdoptsClusterName = binder.Take("cluster.name").Origin.Kind == OriginKind.Reference,
             PeerEndpoint = placement.Self.PeerEndpoint,
             HttpEndpoint = placement.Self.HttpEndpoint,
+            EtcdEndpoint = placement.EtcdEndpoint,
             InitialMembers = placement.InitialMembers,
             JoinAddresses = placement.JoinAddresses,
             Raft = raft,

@@ -139,11 +139,12 @@ internal sealed class SettingsRules(Func<string, ConfigurationOrigin> originOf, 
     private void CheckTags(NodeSettings settings)
     {
         var zone = settings.Membership.Zone;
-        if (MemberTags.ExcessOf(settings.ClusterName, settings.PeerEndpoint, settings.HttpEndpoint, zone) is > 0 and var excess)
+        var excess = MemberTags.ExcessOf(settings.ClusterName, settings.PeerEndpoint, settings.HttpEndpoint, zone, settings.EtcdUrl);
+        if (excess > 0)
         {
             Report(
                 "node.keva-address",
-                $"the node's two addresses and the cluster's name are {excess} bytes too long together for gossip; "
+                $"the node's addresses and the cluster's name are {excess} bytes too long together for gossip; "
                 + (zone.Length == 0 ? "shorten the host, or cluster.name" : "shorten the host, cluster.name, or membership.zone"));
         }
     }
@@ -173,6 +174,12 @@ internal sealed class SettingsRules(Func<string, ConfigurationOrigin> originOf, 
         ])
         {
             RequireRoom(size, path, largestWrite, "store.max-value-bytes", "store.max-key-bytes and store.max-value-bytes together");
+        }
+
+        // A watch of a space gets a value and the previous value in one frame.
+        if (settings.KeepsPreviousValues)
+        {
+            RequireRoom(frame, "transport.max-frame-bytes", 2 * largestWrite, "store.max-value-bytes", "two keys with their values");
         }
     }
 

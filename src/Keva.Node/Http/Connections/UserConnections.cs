@@ -93,7 +93,11 @@ internal sealed class UserConnections : IConnectionListenerFactory, IDisposable
         return left - kept < most ? left - kept : null;
     }
 
-    public ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken = default)
+    public ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken = default) =>
+        BindAsync(endpoint, factory);
+
+    /// <param name="contexts">Decides how the connections of this port buffer and schedule their work.</param>
+    public ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, SocketConnectionContextFactory contexts)
     {
         var options = new SocketTransportOptions();
         Socket? socket = null;
@@ -101,7 +105,7 @@ internal sealed class UserConnections : IConnectionListenerFactory, IDisposable
         {
             socket = options.CreateBoundListenSocket(endpoint);
             socket.Listen(options.Backlog);
-            return ValueTask.FromResult<IConnectionListener>(new UserListener(socket, this));
+            return ValueTask.FromResult<IConnectionListener>(new UserListener(socket, this, contexts));
         }
         catch (SocketException exception) when (exception.SocketErrorCode == SocketError.AddressAlreadyInUse)
         {
@@ -118,7 +122,7 @@ internal sealed class UserConnections : IConnectionListenerFactory, IDisposable
     public void Dispose() => factory.Dispose();
 
     /// <summary>Accepts a connection. If there are too many, closes it and returns null.</summary>
-    internal ConnectionContext? Admit(Socket socket)
+    internal ConnectionContext? Admit(Socket socket, SocketConnectionContextFactory contexts)
     {
         // The operating system gives each new socket the lowest free file descriptor. So a high descriptor number means that few
         // descriptors are left.
@@ -127,7 +131,7 @@ internal sealed class UserConnections : IConnectionListenerFactory, IDisposable
         if (users <= most && (file < firstKeptFile || users <= FewestUsers))
         {
             socket.NoDelay = true;
-            return new UserConnection(factory.Create(socket), this);
+            return new UserConnection(contexts.Create(socket), this);
         }
 
         Interlocked.Decrement(ref open);

@@ -1,13 +1,15 @@
 using System.Net;
 using System.Net.Sockets;
 using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 
 namespace Keva.Node.Http.Connections;
 
 /// <summary>Listens for users on one address.</summary>
 /// <param name="socket">The listening socket.</param>
 /// <param name="connections">Decides which connections are accepted.</param>
-internal sealed class UserListener(Socket socket, UserConnections connections) : IConnectionListener
+internal sealed class UserListener(Socket socket, UserConnections connections, SocketConnectionContextFactory contexts)
+    : IConnectionListener
 {
     // If the process has no free file descriptors, retrying at once would only waste processor time.
     private static readonly TimeSpan PauseAfterError = TimeSpan.FromMilliseconds(100);
@@ -23,7 +25,7 @@ internal sealed class UserListener(Socket socket, UserConnections connections) :
         {
             try
             {
-                if (connections.Admit(await socket.AcceptAsync(cancellationToken)) is { } connection)
+                if (connections.Admit(await socket.AcceptAsync(cancellationToken), contexts) is { } connection)
                 {
                     return connection;
                 }

@@ -32,6 +32,11 @@ internal sealed class UserTls(CertificateStore certificates, Action<ConnectionCo
     private static readonly TimeSpan HandshakeTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan FarewellTimeout = TimeSpan.FromSeconds(1);
 
+    /// <summary>Changes the options of each handshake, for a port that needs other protocols or the clients' certificates.</summary>
+    public Action<SslServerAuthenticationOptions>? BeforeHandshake { get; init; }
+
+    public Action<ConnectionContext, SslStream>? AfterHandshake { get; init; }
+
     /// <summary>Makes each connection pass through this class before <paramref name="next"/> gets it.</summary>
     public ConnectionDelegate Before(ConnectionDelegate next) => connection => ServeAsync(connection, next);
 
@@ -92,6 +97,7 @@ internal sealed class UserTls(CertificateStore certificates, Action<ConnectionCo
         var secured = new SecuredPipes(stream);
         connection.Transport = secured;
         connection.Features.Set<ITlsConnectionFeature>(Anonymous.Instance);
+        AfterHandshake?.Invoke(connection, stream);
         try
         {
             await next(connection);
@@ -109,14 +115,14 @@ internal sealed class UserTls(CertificateStore certificates, Action<ConnectionCo
     {
         try
         {
-            await stream.AuthenticateAsServerAsync(
-                new SslServerAuthenticationOptions
-                {
-                    ServerCertificateContext = certificates.Current.Context,
-                    EnabledSslProtocols = SslProtocols.Tls12 | SslProtocols.Tls13,
-                    ApplicationProtocols = [SslApplicationProtocol.Http11],
-                },
-                deadline.Token);
+            var options = new SslServerAuthenticationOptions
+            {
+                ServerCertificateContext = certificates.Current.Context,
+                EnabledSslProtocols = SslProtocols.Tls12 | SslProtocols.Tls13,
+                ApplicationProtocols = [SslApplicationProtocol.Http11],
+            };
+            BeforeHandshake?.Invoke(options);
+            await stream.AuthenticateAsServerAsync(options, deadline.Token);
 
             // The handshake is complete, so the connection may now stay open as long as the client likes.
             deadline.CancelAfter(Timeout.InfiniteTimeSpan);

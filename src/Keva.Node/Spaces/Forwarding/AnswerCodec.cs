@@ -127,6 +127,11 @@ internal static class AnswerCodec
             },
         };
         SetAge(answer, list.Age);
+        if (list.Count is { } count)
+        {
+            answer.Count = count;
+        }
+
         if (list.Next is { } next)
         {
             answer.Next = Bytes(next);
@@ -138,7 +143,8 @@ internal static class AnswerCodec
     public static ListOutcome ToList(ClientListing listing, Wire.Answer wire, DateTimeOffset now) =>
         new()
         {
-            Error = ToFailure(wire),
+            Error = ToFailure(wire) ?? WhyIgnored(listing.Range, wire),
+            Count = wire.HasCount ? wire.Count : null,
             StoreRevision = wire.Revision,
             Served = listing.Consistency,
             Age = AgeIn(wire),
@@ -248,4 +254,9 @@ internal static class AnswerCodec
 
     // No copy: nobody changes the bytes of a request or of a record.
     public static ByteString Bytes(ReadOnlyMemory<byte> bytes) => UnsafeByteOperations.UnsafeWrap(bytes);
+
+    private static KevaFailure? WhyIgnored(KeyRange range, Wire.Answer wire) =>
+        (range.WithCount && !wire.HasCount) || (range.Revision > 0 && range.Revision != wire.Revision)
+            ? new KevaFailure(KevaError.UpgradeNeeded, "A member of the space runs an older release, which has no 'count' and 'revision'.")
+            : null;
 }

@@ -149,10 +149,12 @@ internal static class SpaceRequests
         Consistency = (uint)listing.Consistency,
         Limit = (uint)Math.Clamp(listing.Range.Limit, 1, KeyRange.MaxLimit),
         WithValues = listing.Range.WithValues,
+        WithCount = listing.Range.WithCount,
+        Revision = listing.Range.Revision,
     };
 
     private static ClientListing? DecodeListing(Wire.Request wire) =>
-        wire is { Keys: [var prefix, var after, var delimiter], Limit: >= 1 and <= KeyRange.MaxLimit }
+        wire is { Keys: [var prefix, var after, var delimiter], Limit: >= 1 and <= KeyRange.MaxLimit, Revision: >= 0 }
             ? new ClientListing(
                 new KeyRange
                 {
@@ -161,6 +163,8 @@ internal static class SpaceRequests
                     Delimiter = delimiter.Memory,
                     Limit = (int)wire.Limit,
                     WithValues = wire.WithValues,
+                    WithCount = wire.WithCount,
+                    Revision = wire.Revision,
                 },
                 (ReadConsistency)wire.Consistency)
             : null;

@@ -45,6 +45,10 @@ internal static class WatchCodec
                 Value = Bytes(change.Record.Value),
                 Changed = change.Revision,
                 Change = (uint)change.Kind + 1,
+                Version = change.LacksVersion ? 0 : change.Record.Version,
+                Previous = change.Previous is { IsNone: false } old
+                    ? new() { Value = Bytes(old.Value), Created = old.CreateRevision, Changed = old.ModRevision, Version = old.Version }
+                    : null,
             }),
         },
     };
@@ -61,19 +65,27 @@ internal static class WatchCodec
         for (var i = 0; i < changes.Length; i++)
         {
             var record = wire.Records[i];
-            var view = new RecordView(record.Key.Span, record.Value.Span, record.Changed, record.Changed, version: 1);
+            var view = new RecordView(record.Key.Span, record.Value.Span, record.Changed, record.Changed, Math.Max(1, record.Version));
+            var old = record.Previous;
+            var previous = old is null ? view : new RecordView(record.Key.Span, old.Value.Span, old.Created, old.Changed, old.Version);
             var kind = (KeyChangeKind)(record.Change - 1);
-            if (!view.IsWellFormed || !Enum.IsDefined(kind) || record.Changed < before)
+            if (!IsPlain(view) || !IsPlain(previous) || !Enum.IsDefined(kind) || record.Changed < before)
             {
                 return null;
             }
 
             before = record.Changed;
-            changes[i] = new KeyChange(kind, record.Changed, KeyValueRecord.Create(view));
+            changes[i] = new KeyChange(kind, record.Changed, KeyValueRecord.Create(view))
+            {
+                LacksVersion = record.Version <= 0,
+                Previous = old is null ? default : KeyValueRecord.Create(previous),
+            };
         }
 
         return new WatchPage(null, changes, wire.Revision);
     }
+
+    private static bool IsPlain(RecordView view) => view.IsWellFormed && Lifetime.SizeOf(view.Version) == 0;
 
     // No copy: nobody changes the bytes of a request or of a record.
     private static ByteString Bytes(ReadOnlyMemory<byte> bytes) => UnsafeByteOperations.UnsafeWrap(bytes);

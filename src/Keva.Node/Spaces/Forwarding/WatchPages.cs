@@ -51,7 +51,7 @@ internal sealed record WatchPage(KevaFailure? Error, IReadOnlyList<KeyChange> Ch
         var bytes = 0L;
         foreach (var change in next)
         {
-            bytes += change.Record.Key.Length + change.Record.Value.Length;
+            bytes += change.Record.Key.Length + change.Record.Value.Length + (change.Previous.IsNone ? 0 : change.Previous.Value.Length);
             if (page.Count > 0 && bytes > maxBytes)
             {
                 var last = page[^1].Revision;

@@ -1,0 +1,37 @@
+using Keva.Node.Access;
+using Keva.Node.Configuration;
+using Keva.Node.Contracts;
+using Keva.Node.Gateway;
+using Keva.Node.Gateway.Http;
+using Keva.Node.Http.Connections;
+using Keva.Node.State;
+using Microsoft.Extensions.Logging;
+
+namespace Keva.Node.Hosting;
+
+/// <summary>The server of another protocol. The node starts and stops it together with its HTTP server.</summary>
+internal interface IFront : IAsyncDisposable
+{
+    /// <exception cref="IOException">The port cannot be used.</exception>
+    Task StartAsync(CancellationToken cancellation);
+
+    /// <summary>Ends all streams. Other requests may finish until the cancellation.</summary>
+    Task StopAsync(CancellationToken cancellation);
+}
+
+/// <summary>What a node gives to an <see cref="IFront"/>. The stores check the rules and limits, but no rights.</summary>
+/// <param name="Http">The limits and the certificate of the HTTP server.</param>
+/// <param name="Connections">The limit on connections, which all ports of the node share.</param>
+/// <param name="RequestBytes">The limit on the requests in memory, which all ports of the node share.</param>
+internal sealed record FrontSetup(
+    NodeSettings Settings,
+    KevaHttpOptions Http,
+    IKeyValueStore Store,
+    IRangeStore Ranges,
+    ClusterUpgrade Upgrade,
+    AccessControl Access,
+    UserConnections Connections,
+    ByteQuota RequestBytes,
+    StoreStatistics Statistics,
+    RequestMetrics? Metrics,
+    ILoggerFactory Loggers);

@@ -52,10 +52,11 @@ internal static class DevCommand
             Arity = ArgumentArity.ZeroOrOne,
         };
         verify.Validators.Add(VerifyCommand.CheckTime);
-        var command = new Command("dev", Description) { nodes, directory, basePort, verify };
+        var etcd = new Option<bool>("--etcd") { Description = "also serve etcd's clients, at ports 100 above the HTTP ports" };
+        var command = new Command("dev", Description) { nodes, directory, basePort, etcd, verify };
         command.SetAction(async (parsed, cancellation) =>
         {
-            var place = new DevPlace(Path.GetFullPath(parsed.GetValue(directory)!));
+            var place = new DevPlace(Path.GetFullPath(parsed.GetValue(directory)!)) { ServesEtcd = parsed.GetValue(etcd) };
             var count = parsed.GetResult(nodes) is { Implicit: false }
                 ? parsed.GetValue(nodes)
                 : place.KnownNodes ?? parsed.GetValue(nodes);
@@ -66,9 +67,10 @@ internal static class DevCommand
                 return ExitCode.Usage;
             }
 
-            if (port is < 1 or > 65535 - 100 - MaxNodes)
+            var maxPort = 65535 - (place.ServesEtcd ? 200 : 100) - MaxNodes;
+            if (port < 1 || port > maxPort)
             {
-                Terminal.Error($"--base-port must be from 1 to {65535 - 100 - MaxNodes}, not {port}");
+                Terminal.Error($"--base-port must be from 1 to {maxPort}, not {port}");
                 return ExitCode.Usage;
             }
 

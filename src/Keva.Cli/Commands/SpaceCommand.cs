@@ -66,7 +66,10 @@ internal static class SpaceCommand
 
     private static Command CreateCreate()
     {
-        var force = new Option<bool>("--force") { Description = "create the space even if that ends watches of a shorter prefix" };
+        var force = new Option<bool>("--force")
+        {
+            Description = "create the space even if that ends watches of a shorter prefix, or takes keys from etcd's clients",
+        };
         return OfOne("create", CreateDescription, [force], async (parsed, prefix, connection, output, cancellation) =>
         {
             var space = await connection.Keys.Operations.CreateSpaceAsync(prefix, parsed.GetValue(force), cancellation);

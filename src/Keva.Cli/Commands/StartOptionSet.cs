@@ -33,6 +33,11 @@ internal sealed class StartOptionSet
         HelpName = "host:port",
         Description = "host:port at which clients reach this node by HTTP, if no configuration file lists this node",
     };
+    private readonly Option<string?> etcdAddress = new("--etcd-address")
+    {
+        HelpName = "host:port",
+        Description = "host:port at which etcd's clients reach this node; without it, or etcd_port, the node does not serve them",
+    };
     private readonly Option<string[]> join = new("--join")
     {
         HelpName = "host:port",
@@ -58,7 +63,8 @@ internal sealed class StartOptionSet
 
     public void AddTo(Command command)
     {
-        foreach (var option in new Option[] { configFile, identity, directory, kevaAddress, userAddress, join, expect, hocon, set })
+        Option[] options = [configFile, identity, directory, kevaAddress, userAddress, etcdAddress, join, expect, hocon, set];
+        foreach (var option in options)
         {
             command.Options.Add(option);
         }
@@ -86,6 +92,7 @@ internal sealed class StartOptionSet
         WorkingDirectory = parsed.GetValue(directory),
         KevaAddress = parsed.GetValue(kevaAddress),
         UserAddress = parsed.GetValue(userAddress),
+        EtcdAddress = parsed.GetValue(etcdAddress),
         Join = parsed.GetValue(join) ?? [],
         Hocon = parsed.GetValue(hocon) ?? [],
         Set = parsed.GetValue(set) ?? [],

@@ -31,7 +31,10 @@ internal sealed class DevCluster : IDisposable
         this.place = place;
         nodes = [.. Enumerable.Range(0, count)
             .Select(i => $"host{i + 1}")
-            .Select((name, i) => new DevNode(name, basePort + i, basePort + 100 + i, Path.Combine(place.Directory, name)))];
+            .Select((name, i) => new DevNode(name, basePort + i, basePort + 100 + i, Path.Combine(place.Directory, name))
+            {
+                EtcdPort = place.ServesEtcd ? basePort + 200 + i : null,
+            })];
     }
 
     public IReadOnlyList<DevNode> Nodes => nodes;
@@ -212,6 +215,12 @@ internal sealed class DevCluster : IDisposable
     {
         Terminal.Line($"Try:        curl -d hello {nodes[0].Url}/v1/storage/key/greeting");
         Terminal.Line($"            curl {nodes[^1].Url}/v1/storage/key/greeting");
+        if (place.ServesEtcd)
+        {
+            var endpoints = nodes.Select(node => FormattableString.Invariant($"127.0.0.1:{node.EtcdPort}"));
+            Terminal.Line($"            etcdctl --endpoints {string.Join(',', endpoints)} get greeting");
+        }
+
         Terminal.Line($"Dashboard:  {nodes[0].Url}/");
         if (nodes.Length >= FewestToSurvive)
         {

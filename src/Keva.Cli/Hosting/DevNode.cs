@@ -28,6 +28,9 @@ internal sealed class DevNode(string name, int peerPort, int userPort, string di
 
     public int UserPort => userPort;
 
+    /// <summary>The port for etcd's clients; null if the node does not serve them.</summary>
+    public int? EtcdPort { get; init; }
+
     public string Url => string.Create(CultureInfo.InvariantCulture, $"http://127.0.0.1:{userPort}");
 
     public string LogFile => directory + ".log";

@@ -22,6 +22,8 @@ internal sealed class DevPlace(string directory)
 
     public string Directory => directory;
 
+    public bool ServesEtcd { get; init; }
+
     public string ConfigFile => Path.Combine(directory, "keva.toml");
 
     /// <summary>How many nodes the cluster in this directory has; null if the directory contains no cluster.</summary>
@@ -97,7 +99,7 @@ internal sealed class DevPlace(string directory)
 
         // Check that the ports are free before any node starts. If another cluster used these ports, its nodes would answer instead of
         // ours.
-        int[] ports = [.. nodes.SelectMany(node => new[] { node.PeerPort, node.UserPort })];
+        int[] ports = [.. nodes.SelectMany(node => new[] { node.PeerPort, node.UserPort, node.EtcdPort }).OfType<int>()];
         if (ports.Where(port => !IsFree(port)).Select(port => (int?)port).FirstOrDefault() is not { } taken)
         {
             return null;
@@ -135,6 +137,10 @@ internal sealed class DevPlace(string directory)
                 CultureInfo.InvariantCulture,
                 $"\n{NodeHeading}\nidentity = '{node.Name}'\naddress = '127.0.0.1'\nkeva_port = {node.PeerPort}\n"
                 + $"user_port = {node.UserPort}\n");
+            if (node.EtcdPort is { } port)
+            {
+                text.Append(CultureInfo.InvariantCulture, $"etcd_port = {port}\n");
+            }
         }
 
         return text.ToString();

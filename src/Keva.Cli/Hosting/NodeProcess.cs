@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Keva.Etcd.Transport;
 using Keva.Journal.Directories;
 using Keva.Node.Configuration;
 using Keva.Node.Hosting;
@@ -41,6 +42,7 @@ internal static class NodeProcess
         var logger = host.Services.GetRequiredService<ILoggerFactory>().CreateLogger("Keva");
         using var hangUp = PosixSignalRegistration.Create(PosixSignal.SIGHUP, OnHangUp);
         host.Services.GetRequiredService<KevaNode>().CollectGarbage = HeapControl.CollectInBackground;
+        host.Services.GetRequiredService<KevaNode>().CreateEtcdFront = setup => new EtcdServer(setup);
         ExplainOutOfMemory();
         try
         {

@@ -77,7 +77,7 @@ internal sealed class BenchContext(BenchOptions options, GeneratorProcess genera
     /// <summary>Writes the progress to the standard error, so that the standard output contains only the report.</summary>
     public static void Progress(FormattableString text) => Console.Error.WriteLine(FormattableString.Invariant(text));
 
-    private async Task<ServerCluster> StartAsync(ServerCluster cluster)
+    public async Task<ServerCluster> StartAsync(ServerCluster cluster)
     {
         try
         {

@@ -75,7 +75,7 @@ internal sealed class LoadMeasurement(BenchContext context)
             {
                 Dialect = cluster.Dialect,
                 Kind = LoadKind.Fill,
-                Ports = [leader.Port],
+                Ports = [cluster.PortOf(leader)],
                 Connections = FillConnections,
                 Threads = GeneratorProcess.ThreadsFor(FillConnections),
                 Keys = keys,
@@ -176,7 +176,7 @@ internal sealed class LoadMeasurement(BenchContext context)
                 DiskCounters = DiskUsage.CountersOf(context.Options.Directory),
             },
             context.Cancellation);
-        var system = workload.IsUnshared ? EtcdCluster.UnsharedName : cluster.Name;
+        var system = workload.IsUnshared && cluster is EtcdCluster ? EtcdCluster.UnsharedName : cluster.Name;
         Record(workload, system, result);
         var speed = FormattableString.Invariant(
             $"{result.Requests / result.Seconds:#,0}/s, p50 {result.P50 / 1000:0.000} ms, p99 {result.P99 / 1000:0.000} ms");

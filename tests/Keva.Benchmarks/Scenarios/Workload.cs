@@ -58,8 +58,8 @@ internal sealed record Workload(string Name, double WriteShare, Target Target, i
 
     public int[] PortsOf(ServerCluster cluster, ServerNode leader) => Target switch
     {
-        Target.Leader => [leader.Port],
-        Target.Follower => [cluster.Nodes.First(node => node != leader).Port],
-        _ => [.. cluster.Nodes.Select(node => node.Port)],
+        Target.Leader => [cluster.PortOf(leader)],
+        Target.Follower => [cluster.PortOf(cluster.Nodes.First(node => node != leader))],
+        _ => [.. cluster.Nodes.Select(cluster.PortOf)],
     };
 }

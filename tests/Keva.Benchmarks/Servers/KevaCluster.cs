@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using Keva.LoadGenerator.Jobs;
+using Keva.Tests;
 
 namespace Keva.Benchmarks.Servers;
 
@@ -17,8 +18,10 @@ internal sealed class KevaCluster : ServerCluster
 
     private readonly KevaBuild build;
     private readonly string configFile;
+    private readonly Dictionary<ServerNode, int> etcdPorts = [];
 
-    public KevaCluster(KevaBuild build, string parentDirectory, int size = 3)
+    /// <param name="speaksEtcd">Whether the load uses etcd's gRPC instead of HTTP.</param>
+    public KevaCluster(KevaBuild build, string parentDirectory, int size = 3, bool speaksEtcd = false)
         : base(build.SystemName, KevaBuild.Name, size, parentDirectory)
     {
         this.build = build;
@@ -27,14 +30,20 @@ internal sealed class KevaCluster : ServerCluster
         {
             text.Append(
                 CultureInfo.InvariantCulture,
-                $"[[node]]\nidentity='{node.Name}'\naddress='127.0.0.1'\nkeva_port={node.PeerPort}\nuser_port={node.Port}\n\n");
+                $"[[node]]\nidentity='{node.Name}'\naddress='127.0.0.1'\nkeva_port={node.PeerPort}\nuser_port={node.Port}\n");
+            if (speaksEtcd)
+            {
+                text.Append(CultureInfo.InvariantCulture, $"etcd_port={etcdPorts[node] = FreePorts.Next()}\n");
+            }
         }
 
         configFile = Path.Combine(ClusterDirectory, "keva.toml");
         File.WriteAllText(configFile, text.ToString());
     }
 
-    public override DialectName Dialect => DialectName.Keva;
+    public override DialectName Dialect => etcdPorts.Count > 0 ? DialectName.Etcd : DialectName.Keva;
+
+    public override int PortOf(ServerNode node) => etcdPorts.GetValueOrDefault(node, node.Port);
 
     public override void Start(ServerNode node) => node.Start(
         build.Program,
@@ -107,7 +116,8 @@ internal sealed class KevaCluster : ServerCluster
             return false;
         }
 
-        using var read = await Client.GetAsync($"{node.Url}/v1/storage/key/none", cancellation);
+        var path = etcdPorts.Count > 0 ? "health" : "v1/storage/key/none";
+        using var read = await Client.GetAsync(FormattableString.Invariant($"http://127.0.0.1:{PortOf(node)}/{path}"), cancellation);
         return read.IsSuccessStatusCode;
     }
 

@@ -39,6 +39,9 @@ internal abstract class ServerCluster : IAsyncDisposable
 
     protected HttpClient Client { get; } = new() { Timeout = TimeSpan.FromSeconds(5) };
 
+    /// <summary>The port that gets the load.</summary>
+    public virtual int PortOf(ServerNode node) => node.Port;
+
     public abstract void Start(ServerNode node);
 
     public async Task StartAllAsync(CancellationToken cancellation)

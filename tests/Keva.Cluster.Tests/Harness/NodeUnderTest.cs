@@ -47,6 +47,9 @@ internal sealed class NodeUnderTest(string name, string? configFile, string dire
     /// <summary>Where it keeps its data.</summary>
     public string DataDirectory { get; } = directory;
 
+    /// <summary>Where the next process serves etcd's clients; null if it does not.</summary>
+    public string? EtcdAddress { get; set; }
+
     public string Url => string.Create(CultureInfo.InvariantCulture, $"http://127.0.0.1:{UserPort}");
 
     public NodeClient Client => client ??= new NodeClient(Url);
@@ -71,9 +74,10 @@ internal sealed class NodeUnderTest(string name, string? configFile, string dire
             ? ["--config-file", file]
             : ["--keva-address", PeerAddress, "--user-address", string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{UserPort}")];
         string[] seeds = Seeds.Count > 0 ? ["--join", string.Join(',', Seeds)] : [];
+        string[] etcd = EtcdAddress is { } address ? ["--etcd-address", address] : [];
         process = KevaProcess.Start(
             [
-                "start", "--node-identity", Name, "--working-directory", DataDirectory, .. place, .. seeds,
+                "start", "--node-identity", Name, "--working-directory", DataDirectory, .. place, .. seeds, .. etcd,
                 .. SmallFiles.Concat(settings).Concat(moreSettings).SelectMany(setting => new[] { "--set", setting }),
             ],
             openFiles: OpenFiles,

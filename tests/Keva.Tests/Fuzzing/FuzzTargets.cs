@@ -15,6 +15,7 @@ internal static class FuzzTargets
         .. SpaceTargets.All(),
         .. StoreTargets.All(),
         .. HttpTargets.All(),
+        .. EtcdTargets.All(),
         .. JournalTargets.All(),
         .. WorkingDirectoryTargets.All(),
         .. AddressTargets.All(),

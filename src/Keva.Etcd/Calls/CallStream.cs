@@ -1,0 +1,10 @@
+using Grpc.Core;
+
+namespace Keva.Etcd.Calls;
+
+/// <summary>The two directions of a streaming call.</summary>
+/// <param name="SendAsync">Only one message at a time may be under way.</param>
+/// <param name="End">Ends the stream with an error. Any thread may call it; the first error counts.</param>
+/// <param name="Ended">Cancelled when the stream must end.</param>
+internal sealed record CallStream<TRequest, TAnswer>(
+    IAsyncEnumerable<TRequest> Requests, Func<TAnswer, Task> SendAsync, Action<Status> End, CancellationToken Ended);

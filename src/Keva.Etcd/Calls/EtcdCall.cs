@@ -1,0 +1,166 @@
+using System.Globalization;
+using Keva.Etcd.Wire;
+using Keva.Node.Access;
+using Keva.Node.Contracts;
+using Keva.Node.Gateway;
+using Keva.Node.Hosting;
+using Keva.Node.Security;
+using Keva.Store.Ranges;
+using static Keva.Etcd.Calls.EtcdErrors;
+
+namespace Keva.Etcd.Calls;
+
+/// <summary>One call of a client, over gRPC or JSON: its rights, and its share of the node's memory.</summary>
+/// <param name="cost">How many bytes of memory the encoding needs for each byte of a message.</param>
+/// <param name="abort">Ends the call without an answer.</param>
+internal sealed class EtcdCall(FrontSetup node, AnswerBudget budget, int cost, Action abort) : IDisposable
+{
+    private const long UsualAnswerBytes = 1 << 20;
+    private const int AnswerGrowth = 8;
+    private const long MinBytesPerSecond = 1 << 20;
+
+    // Protobuf's messages and .NET's strings end at 2 GiB.
+    private const long MaxEncodedBytes = 1 << 30;
+
+    private static readonly TimeSpan MaxStall = TimeSpan.FromMinutes(1);
+
+    private long requestBytes;
+    private long answerBytes;
+    private ITimer? stall;
+
+    public FrontSetup Node => node;
+
+    /// <summary>The token whose rights the call has; null if the cluster has no tokens, or if the method needs none.</summary>
+    public AccessToken? Token { get; set; }
+
+    public IKeyValueStore Store => Token is null ? node.Store : new GuardedStore(node.Store, Token);
+
+    public IRangeStore Ranges => Token is null ? node.Ranges : new GuardedRanges(node.Ranges, Token);
+
+    /// <summary>Whether the call must last until the client has read the answer.</summary>
+    public bool HasLongAnswer => answerBytes > 0;
+
+    public Header HeaderAt(long revision)
+    {
+        var view = node.Store.View;
+        return new Header
+        {
+            ClusterId = ulong.Parse(view.ClusterId ?? "0", NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture),
+            MemberId = view.Self.Value,
+            Revision = revision,
+            RaftTerm = view.Term.Value,
+        };
+    }
+
+    /// <summary>The header of an answer that reads no keys.</summary>
+    public Header Header() => HeaderAt(node.Statistics.Revision);
+
+    /// <summary>Counts a request that has grown to this size.</summary>
+    public void HoldRequest(long bytes)
+    {
+        if (bytes > AnswerBudget.FreeBytes)
+        {
+            var held = Math.Min(bytes * cost, node.Http.Settings.MaxQueuedBytes);
+            ThrowIf(!node.RequestBytes.TryTake(held - requestBytes), Busy);
+            requestBytes = held;
+            stall ??= AbortIfStalled();
+        }
+    }
+
+    /// <summary>Call this once the requests of a stream are read, because a stream may last for days.</summary>
+    public void ReleaseRequest()
+    {
+        stall?.Dispose();
+        node.RequestBytes.GiveBack(requestBytes);
+        (stall, requestBytes) = (null, 0);
+    }
+
+    /// <summary>
+    /// Runs a transaction with room for a usual answer. If the answer is larger, the store has changed nothing, so the call takes more room
+    /// and tries again.
+    /// </summary>
+    public async ValueTask<(Header Header, RangeResult Result)> RunAsync(RangeTransaction transaction, bool isSerializable = false)
+    {
+        var largestRecord = (long)node.Http.MaxKeyBytes + node.Http.MaxValueBytes + RangeSelection.BytesPerRecord;
+        var max = Math.Max(Math.Min(budget.MaxBytes, MaxEncodedBytes) / cost, largestRecord);
+        var hasMuchRoom = budget.Answers.Taken + (UsualAnswerBytes * cost) <= budget.MaxBytes / 4;
+        var room = hasMuchRoom && TryHoldAnswer(UsualAnswerBytes) ? UsualAnswerBytes : AnswerBudget.FreeBytes;
+        var consistency = isSerializable ? ReadConsistency.Stale : ReadConsistency.Linearizable;
+        while (true)
+        {
+            var (error, result, revision) = await Ranges.RunAsync(transaction with { MaxAnswerBytes = room }, consistency);
+            if (result?.Refusal != RangeRefusal.AnswerTooLarge || room >= max)
+            {
+                TryHoldAnswer(result?.AnswerBytes ?? 0);
+                ThrowIf(result?.Refusal == RangeRefusal.FutureRevision, FutureRevision);
+                ThrowIf(error);
+                stall ??= HasLongAnswer ? AbortIfStalled() : null;
+                return (HeaderAt(revision), result!);
+            }
+
+            room = HoldMoreThan(room, Math.Min(room * AnswerGrowth, max));
+        }
+    }
+
+    /// <summary>Counts an answer that the store has not built.</summary>
+    public void HoldAnswer(long bytes)
+    {
+        ThrowIf(!TryHoldAnswer(bytes), Busy);
+        stall ??= HasLongAnswer ? AbortIfStalled() : null;
+    }
+
+    /// <summary>
+    /// Sends events of this size as soon as the node has room for them. If the client is slow while other streams wait for that room, the
+    /// call ends, and the client resumes its watches.
+    /// </summary>
+    public async Task SendEventsAsync(long bytes, Func<Task> send, CancellationToken cancellation)
+    {
+        using var room = bytes > AnswerBudget.FreeBytes ? await budget.WaitForEventsAsync(bytes * cost, cancellation) : null;
+        var sending = send();
+        var allowed = TimeSpan.FromSeconds(1 + (bytes / MinBytesPerSecond));
+        while (room is not null && !sending.IsCompleted)
+        {
+            await sending.WaitAsync(allowed, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (!sending.IsCompleted && budget.AreEventsWaiting)
+            {
+                abort();
+            }
+        }
+
+        await sending;
+    }
+
+    public void Dispose()
+    {
+        ReleaseRequest();
+        TryHoldAnswer(0);
+    }
+
+    private ITimer AbortIfStalled() => TimeProvider.System.CreateTimer(_ => abort(), state: null, MaxStall, Timeout.InfiniteTimeSpan);
+
+    private long HoldMoreThan(long room, long wanted)
+    {
+        for (; !TryHoldAnswer(wanted); wanted -= wanted / 4)
+        {
+            ThrowIf(wanted - (wanted / 4) <= room, Busy);
+        }
+
+        return wanted;
+    }
+
+    private bool TryHoldAnswer(long bytes)
+    {
+        var held = bytes <= AnswerBudget.FreeBytes ? 0 : Math.Min(bytes * cost, budget.MaxBytes);
+        if (held < answerBytes)
+        {
+            budget.Answers.GiveBack(answerBytes - held);
+        }
+        else if (held > answerBytes && !budget.Answers.TryTake(held - answerBytes))
+        {
+            return false;
+        }
+
+        answerBytes = held;
+        return true;
+    }
+}

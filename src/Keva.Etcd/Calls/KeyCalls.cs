@@ -1,0 +1,41 @@
+using Keva.Etcd.Wire;
+using Keva.Store.Ranges;
+
+namespace Keva.Etcd.Calls;
+
+/// <summary>The service <c>KV</c>.</summary>
+internal static class KeyCalls
+{
+    public static async Task<RangeAnswer> RangeAsync(EtcdCall call, RangeRequest request)
+    {
+        var (header, result) = await call.RunAsync(RangeTransaction.Of(Requests.StepOf(request)), request.Serializable);
+        return Answers.OfRange(header, result.Steps[0], request.KeysOnly);
+    }
+
+    public static async Task<PutAnswer> PutAsync(EtcdCall call, PutRequest request)
+    {
+        var (header, result) = await call.RunAsync(RangeTransaction.Of(Requests.StepOf(request)));
+        return Answers.OfPut(header, result.Steps[0]);
+    }
+
+    public static async Task<DeleteAnswer> DeleteAsync(EtcdCall call, DeleteRequest request)
+    {
+        var (header, result) = await call.RunAsync(RangeTransaction.Of(Requests.StepOf(request)));
+        return Answers.OfDelete(header, result.Steps[0]);
+    }
+
+    public static async Task<TxnAnswer> TransactAsync(EtcdCall call, TxnRequest request)
+    {
+        var transaction = Requests.TransactionOf(request);
+        var (header, result) = await call.RunAsync(transaction, Requests.IsSerializable(request));
+        return Answers.OfTransaction(header, transaction, result);
+    }
+
+    /// <summary>Changes nothing, because each node drops its history by size.</summary>
+    public static async Task<BareAnswer> CompactAsync(EtcdCall call, CompactRequest request)
+    {
+        var (header, _) = await call.RunAsync(new RangeTransaction([], [], []));
+        EtcdErrors.ThrowIf(request.Revision > header.Revision, EtcdErrors.FutureRevision);
+        return new BareAnswer { Header = header };
+    }
+}

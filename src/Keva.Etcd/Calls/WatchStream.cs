@@ -1,0 +1,230 @@
+using Google.Protobuf;
+using Grpc.Core;
+using Keva.Etcd.Wire;
+using Keva.Node.Gateway;
+using Keva.Node.Watching;
+using static Keva.Etcd.Calls.EtcdErrors;
+
+namespace Keva.Etcd.Calls;
+
+/// <summary>
+/// The service <c>Watch</c>: one stream with many watches. Each request and each batch of changes takes its turn, so a watch's events
+/// follow its creation, and precede any progress beyond them. A client resumes from the last revision that it was told. So no message may
+/// name a revision below the start of a watch, or below an event that the watch has reported.
+/// </summary>
+internal sealed class WatchStream : IDisposable
+{
+    // The id in answers that concern all watches, or a watch that was not created.
+    private const long NoWatch = -1;
+
+    private static readonly ByteString FirstKey = ByteString.CopyFrom(0);
+
+    private static readonly Status Interrupted =
+        Own(StatusCode.Unavailable, "This node cannot go on with a watch; resume all watches from their last revisions.");
+
+    private readonly EtcdCall call;
+    private readonly CallStream<WatchRequest, WatchAnswer> stream;
+    private readonly SemaphoreSlim turn = new(1);
+    private readonly Dictionary<long, Watch> watches = [];
+    private readonly List<Task> followers = [];
+    private long nextId;
+
+    private WatchStream(EtcdCall call, CallStream<WatchRequest, WatchAnswer> stream) => (this.call, this.stream) = (call, stream);
+
+    public static async Task ServeAsync(EtcdCall call, CallStream<WatchRequest, WatchAnswer> stream)
+    {
+        using var self = new WatchStream(call, stream);
+        var requests = self.EndOnErrorAsync(self.ReadRequestsAsync);
+        await requests.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+        // The watches outlive the end of the client's requests.
+        await Task.WhenAll([requests, .. self.followers]);
+        await Task.Delay(Timeout.InfiniteTimeSpan, TimeProvider.System, stream.Ended);
+    }
+
+    public void Dispose()
+    {
+        foreach (var watch in watches.Values)
+        {
+            watch.Source.Dispose();
+        }
+
+        turn.Dispose();
+    }
+
+    private async Task EndOnErrorAsync(Func<Task> work)
+    {
+        try
+        {
+            await work();
+        }
+        catch (Exception exception)
+        {
+            stream.End(exception is RpcException refusal ? refusal.Status : Interrupted);
+            throw;
+        }
+    }
+
+    private async Task InTurnAsync(Func<Task> work)
+    {
+        await turn.WaitAsync(stream.Ended);
+        try
+        {
+            // After a failed turn, events may be missing. So the stream must end before the next turn can report progress.
+            stream.Ended.ThrowIfCancellationRequested();
+            await EndOnErrorAsync(work);
+        }
+        finally
+        {
+            turn.Release();
+        }
+    }
+
+    private async Task ReadRequestsAsync()
+    {
+        await foreach (var request in stream.Requests.WithCancellation(stream.Ended))
+        {
+            await InTurnAsync(() => request switch
+            {
+                { CreateRequest: { } creation } => CreateAsync(creation),
+                { CancelRequest.WatchId: var id } => watches.TryGetValue(id, out var watch) ? CancelAsync(watch, 0) : Task.CompletedTask,
+                { ProgressRequest: not null } => ReportProgressAsync(),
+                _ => throw new RpcException(Invalid("A request of the stream neither creates nor cancels a watch, nor asks for progress.")),
+            });
+        }
+    }
+
+    private async Task CreateAsync(WatchCreation request)
+    {
+        var keys = Requests.IntervalOf(request.Key.IsEmpty ? FirstKey : request.Key, request.RangeEnd);
+        if ((keys.IsEmpty ? "mvcc: watcher range is empty" : WhyInvalid(request)) is { } reason)
+        {
+            await RefuseAsync(reason);
+            return;
+        }
+
+        long? since = request.StartRevision > 0 ? request.StartRevision - 1 : null;
+        var source = await call.Ranges.WatchAsync(keys, since, stream.Ended);
+        if (source.Error is { Error: not KevaError.Compacted } failure)
+        {
+            // Another node may serve the whole stream.
+            ThrowIf(Of(failure).StatusCode == StatusCode.Unavailable, Of(failure));
+            await RefuseAsync(Of(failure).Detail);
+            return;
+        }
+
+        var watch = new Watch(IdFor(request), source, new WatchFilter(request, keys, since ?? source.Missed.Revision));
+        watches.Add(watch.Id, watch);
+        var header = since is null ? call.HeaderAt(watch.Filter.Since) : call.Header();
+        await stream.SendAsync(new WatchAnswer { Header = header, WatchId = watch.Id, Created = true });
+        if (source.Error is { } compacted)
+        {
+            // If a space has had the keys in between, the history begins early enough, but only the present is certain.
+            await CancelAsync(watch, (compacted.Revision > since ? compacted.Revision.Value : header.Revision) + 1);
+            return;
+        }
+
+        await ReportAsync(watch, source.Missed);
+        source.ForgetMissed();
+        followers.RemoveAll(follower => follower.IsCompletedSuccessfully);
+        followers.Add(EndOnErrorAsync(() => FollowAsync(watch)));
+    }
+
+    private string? WhyInvalid(WatchCreation request) =>
+        request.WatchId != 0 && watches.ContainsKey(request.WatchId) ? "mvcc: duplicate watch ID provided on the WatchStream"
+        : request.WatchId < 0 || request.StartRevision < 0 ? "keva: watch_id and start_revision cannot be negative."
+        : request.Filters.All(Enum.IsDefined) ? null
+        : "keva: There is no such filter.";
+
+    private long IdFor(WatchCreation request)
+    {
+        while (request.WatchId == 0 && watches.ContainsKey(nextId))
+        {
+            nextId++;
+        }
+
+        return request.WatchId == 0 ? nextId++ : request.WatchId;
+    }
+
+    private Task RefuseAsync(string reason) => stream.SendAsync(
+        new WatchAnswer { Header = call.Header(), WatchId = NoWatch, Created = true, Canceled = true, CancelReason = reason });
+
+    /// <param name="firstKnown">The first revision that the client could watch; 0 if the client has asked for the end.</param>
+    private Task CancelAsync(Watch watch, long firstKnown)
+    {
+        watches.Remove(watch.Id);
+        watch.IsCanceled = true;
+        watch.Source.Dispose();
+        return stream.SendAsync(
+            new WatchAnswer { Header = call.Header(), WatchId = watch.Id, Canceled = true, CompactRevision = firstKnown });
+    }
+
+    private async Task FollowAsync(Watch watch)
+    {
+        await using var tooSlow = watch.Source.TooSlow.Register(() => stream.End(Interrupted));
+        var changes = watch.Source.Changes;
+        while (await changes.WaitToReadAsync(stream.Ended))
+        {
+            await InTurnAsync(() => ReportQueuedAsync(watch, long.MaxValue));
+        }
+
+        ThrowIf(!watch.IsCanceled, Interrupted);
+    }
+
+    private async Task ReportQueuedAsync(Watch watch, long lastRevision)
+    {
+        // Later batches wait for the next turn, so that a busy watch does not hold up the others.
+        var changes = watch.Source.Changes;
+        for (var left = changes.Count; left > 0 && changes.TryPeek(out var next) && next.Revision <= lastRevision; left--)
+        {
+            ThrowIf(!changes.TryRead(out _), Interrupted);
+            await (next.Changes.Count == 0 && watch.Filter.WantsProgress && next.Revision >= watch.Filter.Since
+                ? stream.SendAsync(new WatchAnswer { Header = call.HeaderAt(next.Revision), WatchId = watch.Id })
+                : ReportAsync(watch, next));
+        }
+    }
+
+    private async Task ReportAsync(Watch watch, KeyChanges batch)
+    {
+        if (watch.Filter.LastIncompleteIn(batch) is > 0 and var incomplete)
+        {
+            await CancelAsync(watch, incomplete + 1);
+            return;
+        }
+
+        foreach (var (events, bytes) in watch.Filter.MessagesOf(batch))
+        {
+            await call.SendEventsAsync(bytes, () => SendAsync(watch, events), stream.Ended);
+        }
+    }
+
+    // Some clients resume from the revision in the header. So that revision must not be ahead of events that are still to come.
+    private Task SendAsync(Watch watch, IEnumerable<WatchEvent> events)
+    {
+        var answer = new WatchAnswer { WatchId = watch.Id, Events = { events } };
+        answer.Header = call.HeaderAt(answer.Events[^1].Kv.ModRevision);
+        return stream.SendAsync(answer);
+    }
+
+    private async Task ReportProgressAsync()
+    {
+        var (error, _, revision) = await call.Ranges.GetWatchProgressAsync();
+        ThrowIf(error);
+        foreach (var watch in watches.Values.ToArray())
+        {
+            await ReportQueuedAsync(watch, revision);
+            ThrowIf(!watch.IsCanceled && watch.Source.Changes.Completion.IsCompleted, Interrupted);
+        }
+
+        // A client that comes from a node that is further ahead gets no answer, and asks again.
+        if (watches.Values.All(watch => watch.Filter.Since <= revision))
+        {
+            await stream.SendAsync(new WatchAnswer { Header = call.HeaderAt(revision), WatchId = NoWatch });
+        }
+    }
+
+    private sealed record Watch(long Id, KeyWatch Source, WatchFilter Filter)
+    {
+        public bool IsCanceled { get; set; }
+    }
+}

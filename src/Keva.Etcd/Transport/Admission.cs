@@ -1,0 +1,93 @@
+using System.Net;
+using Grpc.Core;
+using Keva.Node.Access;
+using Keva.Node.Gateway;
+using Keva.Node.Hosting;
+using Keva.Node.Security;
+using Keva.Store.Commands;
+using static Keva.Etcd.Calls.EtcdErrors;
+
+namespace Keva.Etcd.Transport;
+
+/// <summary>Decides whether the node serves a call, and with which token's rights.</summary>
+internal sealed class Admission(FrontSetup node)
+{
+    private static readonly TimeSpan BetweenLooks = TimeSpan.FromMilliseconds(100);
+
+    private readonly TaskCompletionSource opened = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private volatile KevaFailure whyClosed = new(KevaError.NoLeader, "This node has not heard from a leader since its start.");
+
+    /// <summary>Why the node serves no calls yet; null once it does.</summary>
+    public KevaFailure? WhyClosed => opened.Task.IsCompleted ? null : whyClosed;
+
+    /// <summary>
+    /// Waits until the node has caught up, and raises the cluster's command version. That takes a write, so even an empty store has a
+    /// revision above 0, as Kubernetes requires.
+    /// </summary>
+    /// <param name="report">Called with each new reason for which the version cannot be raised.</param>
+    public async Task OpenAsync(Action<string> report, CancellationToken stopping)
+    {
+        for (; !stopping.IsCancellationRequested; await Task.Delay(BetweenLooks, TimeProvider.System, CancellationToken.None))
+        {
+            if (!node.Store.View.IsReady || !node.Access.Tokens.AreCertain)
+            {
+                continue;
+            }
+
+            if (await node.Upgrade.RaiseAsync(CommandVersions.Ranges) is not { } failure)
+            {
+                opened.SetResult();
+                return;
+            }
+
+            if (failure != whyClosed)
+            {
+                whyClosed = failure;
+                report(failure.Message);
+            }
+        }
+    }
+
+    /// <exception cref="RpcException">The call is refused.</exception>
+    public async ValueTask AdmitAsync(Exchange exchange)
+    {
+        if (WhyClosed is { Error: not KevaError.UpgradeNeeded })
+        {
+            // etcd's clients use a node as soon as it accepts their connection, and they repeat no write. So wait instead of refusing.
+            await opened.Task.WaitAsync(node.Http.Settings.LeaderWait, exchange.Stopping)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        ThrowIf(WhyClosed);
+        ThrowIf(node.Store.View.Leader.IsNone && exchange.RequiresLeader, NoLeader);
+        var tokens = node.Access.Tokens;
+        if (tokens.AreAsked && exchange.Method!.NeedsToken)
+        {
+            var token = exchange.Call.Token = TokenOf(exchange, tokens);
+            ThrowIf(token.Rights.IsClient ? null : AccessGuard.LacksRight(token, "read:…"));
+        }
+
+        // The rights of a cluster without tokens end with its first token.
+        exchange.Revoked = (exchange.Call.Token ?? tokens.Anonymous)?.Revoked ?? CancellationToken.None;
+    }
+
+    private AccessToken TokenOf(Exchange exchange, Tokens tokens)
+    {
+        var headers = exchange.Http.Request.Headers;
+        if (((string?)headers["token"] ?? headers.Authorization) is { Length: > 0 } header)
+        {
+            var secret = TokenSecret.TryRead(header, out var withScheme) ? withScheme : header;
+            return tokens.ByHash.GetValueOrDefault(TokenSecret.HashOf(secret)) ?? throw new RpcException(WrongToken);
+        }
+
+        if (exchange.Http.Features.Get<ClientName>() is { } certified)
+        {
+            return tokens.ByHash.Values.FirstOrDefault(token => token.Name == certified.Name) ?? throw new RpcException(PermissionDenied);
+        }
+
+        ThrowIf(tokens.Anonymous is null, NoToken);
+        var address = exchange.Http.Connection.RemoteIpAddress ?? IPAddress.None;
+        node.Access.Anonymous.Note(address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address);
+        return tokens.Anonymous!;
+    }
+}

@@ -1,0 +1,144 @@
+using System.Buffers;
+using System.Buffers.Binary;
+using System.Text.Json.Nodes;
+using Grpc.Core;
+using Keva.Etcd.Calls;
+using Keva.Node.Hosting;
+using Keva.Node.Http;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Logging;
+using static Keva.Etcd.Calls.EtcdErrors;
+
+namespace Keva.Etcd.Transport;
+
+/// <summary>Every request on the port passes through this class: its limits, its admission, and then gRPC or the JSON gateway.</summary>
+internal sealed class CallPipeline(FrontSetup node, Admission admission, AnswerBudget budget, ILogger logger, CancellationToken stopping)
+{
+    // A gRPC message begins with a flag and its length.
+    private const int PrefixBytes = 5;
+
+    private static readonly Status NotServed = Unimplemented(
+        "Keva does not serve this call. It serves KV, Watch, Lease, the member list, the status and Authenticate. "
+        + "For members, tokens and backups, use the keva command.");
+
+    private static readonly Status NotPost = Unimplemented("A call needs the method POST.");
+
+    private int calls;
+
+    /// <summary>Somewhat above the longest transaction that the store takes.</summary>
+    public int MaxRequestBytes { get; } = node.Http.MaxValueBytes + (3 * node.Http.MaxKeyBytes) + (64 * 1024);
+
+    /// <summary>A request in a stream has at most two keys.</summary>
+    public int MaxStreamedBytes { get; } = (2 * node.Http.MaxKeyBytes) + 1024;
+
+    /// <param name="grpc">Serves a call of gRPC.</param>
+    public async Task ServeAsync(HttpContext http, RequestDelegate grpc)
+    {
+        using var exchange = new Exchange(http, node, budget, stopping);
+        try
+        {
+            // A call needs about as much memory as a connection of HTTP/1.1, but one connection can have many calls.
+            ThrowIf(Interlocked.Increment(ref calls) > node.Http.Settings.MaxConnections, Busy);
+            if (exchange.Method is not { } method)
+            {
+                await ServePageAsync(exchange);
+                return;
+            }
+
+            ThrowIf(!HttpMethods.IsPost(http.Request.Method), NotPost);
+            ThrowIf(CrossOriginGuard.Check(http.Request.Headers, static _ => false));
+            await admission.AdmitAsync(exchange);
+            await (exchange.IsGrpc ? ServeGrpcAsync(exchange, grpc) : method.ServeJsonAsync(exchange, await ReadJsonAsync(exchange)));
+        }
+        catch (RpcException refusal)
+        {
+            await exchange.SendErrorAsync(refusal.Status);
+        }
+        catch (Exception exception)
+        {
+            Report(exchange, exception);
+            exchange.Abort();
+        }
+        finally
+        {
+            Interlocked.Decrement(ref calls);
+        }
+    }
+
+    private static long LengthIn(ReadOnlySequence<byte> start)
+    {
+        Span<byte> prefix = stackalloc byte[PrefixBytes];
+        start.Slice(0, Math.Min(start.Length, PrefixBytes)).CopyTo(prefix);
+        return BinaryPrimitives.ReadUInt32BigEndian(prefix[1..]);
+    }
+
+    private async Task ServeGrpcAsync(Exchange exchange, RequestDelegate grpc)
+    {
+        var http = exchange.Http;
+        if (!exchange.Method!.IsStream)
+        {
+            var start = (await http.Request.BodyReader.ReadAtLeastAsync(PrefixBytes, CancellationToken.None)).Buffer;
+            var length = LengthIn(start);
+            http.Request.BodyReader.AdvanceTo(start.Start);
+            ThrowIf(length > MaxRequestBytes, RequestTooLarge);
+            exchange.Call.HoldRequest(length);
+        }
+
+        await grpc(http);
+        var status = exchange.GrpcStatus;
+        var isAbandoned = status is { StatusCode: StatusCode.Unknown, DebugException: { } exception } && !Report(exchange, exception);
+        exchange.Count(isAbandoned || status.StatusCode == StatusCode.DeadlineExceeded ? StatusCode.Cancelled : status.StatusCode);
+        if (exchange.Call.HasLongAnswer && status.StatusCode == StatusCode.OK)
+        {
+            await http.Response.BodyWriter.FlushAsync(CancellationToken.None);
+        }
+    }
+
+    private async Task<byte[]> ReadJsonAsync(Exchange exchange)
+    {
+        // Base 64 needs a third more. The rest is for names and white space.
+        var max = 2L * (exchange.Method!.IsStream ? MaxStreamedBytes : MaxRequestBytes);
+        var reader = exchange.Http.Request.BodyReader;
+        ThrowIf(exchange.Http.Request.ContentLength > max, RequestTooLarge);
+        while (true)
+        {
+            var read = await reader.ReadAsync(CancellationToken.None);
+            var (length, whole) = (read.Buffer.Length, read.IsCompleted ? read.Buffer.ToArray() : null);
+            reader.AdvanceTo(read.IsCompleted ? read.Buffer.End : read.Buffer.Start, read.Buffer.End);
+            ThrowIf(length > max, RequestTooLarge);
+            exchange.Call.HoldRequest(length);
+            if (whole is not null)
+            {
+                return whole;
+            }
+        }
+    }
+
+    private Task ServePageAsync(Exchange exchange)
+    {
+        switch (exchange.Http.Request.Path.Value)
+        {
+            case "/version":
+                return exchange.SendJsonAsync($$"""{"etcdserver":"{{ClusterCalls.Version}}","etcdcluster":"3.5.0"}""");
+            case "/health":
+                var reason = node.Store.View.NotReadyReason ?? admission.WhyClosed?.Message;
+                var health = new JsonObject { ["health"] = reason is null ? "true" : "false", ["reason"] = reason ?? "" };
+                return exchange.SendJsonAsync(health.ToJsonString(), reason is null ? StatusCode.OK : StatusCode.Unavailable);
+            default:
+                return exchange.SendErrorAsync(NotServed);
+        }
+    }
+
+    /// <summary>Logs an exception, unless the client has only left or has broken its connection. Returns whether it has logged.</summary>
+    private bool Report(Exchange exchange, Exception exception)
+    {
+        if (exception is IOException or OperationCanceledException || exchange.Http.RequestAborted.IsCancellationRequested)
+        {
+            return false;
+        }
+
+        exchange.Count(StatusCode.Internal);
+        EtcdLog.CallFailed(logger, exception, exchange.Method?.GrpcPath);
+        return true;
+    }
+}

@@ -1,0 +1,145 @@
+using System.Diagnostics;
+using System.Globalization;
+using System.Text;
+using System.Text.Json.Nodes;
+using Grpc.AspNetCore.Server;
+using Grpc.Core;
+using Keva.Etcd.Calls;
+using Keva.Node.Contracts.Tracing;
+using Keva.Node.Gateway.Http;
+using Keva.Node.Hosting;
+using Keva.Node.Telemetry.Tracing;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+
+namespace Keva.Etcd.Transport;
+
+/// <summary>The HTTP side of one call: its method, its errors, its metrics and its span.</summary>
+internal sealed class Exchange : IDisposable
+{
+    private const string GrpcType = "application/grpc";
+    private const string JsonType = "application/json";
+
+    // A message is in memory as objects and as bytes. JSON also has it in base 64, in several strings of UTF-16.
+    private const int CostOfGrpc = 2;
+    private const int CostOfJson = 8;
+
+    private readonly long began = Stopwatch.GetTimestamp();
+    private readonly Activity? trace;
+    private readonly Lock gate = new();
+    private bool isCounted;
+    private bool isOver;
+
+    public Exchange(HttpContext http, FrontSetup node, AnswerBudget budget, CancellationToken stopping)
+    {
+        (Http, Stopping) = (http, stopping);
+        IsGrpc = http.Request.ContentType?.StartsWith(GrpcType, StringComparison.OrdinalIgnoreCase) == true;
+        Method = (IsGrpc ? MethodTable.ByGrpcPath : MethodTable.ByJsonPath).GetValueOrDefault(http.Request.Path.Value ?? "");
+        Call = new EtcdCall(node, budget, IsGrpc ? CostOfGrpc : CostOfJson, Abort);
+        trace = KevaActivity.HasListeners ? RequestTrace.Begin(http.Request.Method, http.Request.Headers) : null;
+        http.Features.Set(this);
+        node.Metrics?.Began();
+    }
+
+    public HttpContext Http { get; }
+
+    public EtcdCall Call { get; }
+
+    /// <summary>Null if Keva serves no call at this path.</summary>
+    public EtcdMethod? Method { get; }
+
+    public bool IsGrpc { get; }
+
+    /// <summary>Cancelled when the node stops.</summary>
+    public CancellationToken Stopping { get; }
+
+    /// <summary>Cancelled when the rights with which the call was admitted end.</summary>
+    public CancellationToken Revoked { get; set; }
+
+    /// <summary>Whether the client prefers an error to a node without a leader.</summary>
+    public bool RequiresLeader => Http.Request.Headers[IsGrpc ? "hasleader" : "Grpc-Metadata-hasleader"] == "true";
+
+    /// <summary>The status with which gRPC has ended the call.</summary>
+    public Status GrpcStatus => Http.Features.Get<IServerCallContextFeature>()?.ServerCallContext.Status
+        ?? EtcdErrors.Invalid("The request is not a call of gRPC.");
+
+    public static Exchange Of(ServerCallContext context) => context.GetHttpContext().Features.GetRequiredFeature<Exchange>();
+
+    /// <summary>Counts the call once. A stream counts when it begins.</summary>
+    public void Count(StatusCode code)
+    {
+        if (!isCounted)
+        {
+            isCounted = true;
+            var (route, status) = (Method?.GrpcPath ?? RequestMetrics.NoRoute, EtcdErrors.HttpStatusOf(code));
+            Call.Node.Metrics?.Answered(Http.Request.Method, route, status, began);
+            if (trace is not null)
+            {
+                RequestTrace.Answered(trace, Http.Request.Method, route, status);
+            }
+        }
+    }
+
+    public Task SendJsonAsync(string json, StatusCode code = StatusCode.OK)
+    {
+        Count(code);
+        Http.Response.StatusCode = EtcdErrors.HttpStatusOf(code);
+        Http.Response.ContentType = JsonType;
+        Http.Response.ContentLength = Encoding.UTF8.GetByteCount(json);
+        return Http.Response.WriteAsync(json, CancellationToken.None);
+    }
+
+    /// <summary>Some clients parse each chunk of HTTP by itself. So a message of a stream must be one write.</summary>
+    public Task SendJsonLineAsync(string name, string json)
+    {
+        Http.Response.ContentType ??= JsonType;
+        return Http.Response.Body.WriteAsync(Encoding.UTF8.GetBytes($"{{\"{name}\":{json}}}\n"), CancellationToken.None).AsTask();
+    }
+
+    public Task SendErrorAsync(Status status)
+    {
+        Count(status.StatusCode);
+        var (code, text) = ((int)status.StatusCode, status.Detail);
+        if (IsGrpc)
+        {
+            Http.Response.ContentType = GrpcType;
+            Http.Response.Headers.GrpcStatus = code.ToString(CultureInfo.InvariantCulture);
+            Http.Response.Headers.GrpcMessage = Uri.EscapeDataString(text).Replace("%20", " ", StringComparison.Ordinal);
+            return Task.CompletedTask;
+        }
+
+        var error = new JsonObject { ["error"] = text, ["message"] = text, ["code"] = code };
+        if (!Http.Response.HasStarted)
+        {
+            return SendJsonAsync(error.ToJsonString(), status.StatusCode);
+        }
+
+        (error["grpc_code"], error["http_code"]) = (code, EtcdErrors.HttpStatusOf(status.StatusCode));
+        return SendJsonLineAsync("error", error.ToJsonString());
+    }
+
+    /// <summary>Any thread may call this. After the call, Kestrel uses the same context for another client's request.</summary>
+    public void Abort()
+    {
+        lock (gate)
+        {
+            if (!isOver)
+            {
+                Http.Abort();
+            }
+        }
+    }
+
+    public void Dispose()
+    {
+        lock (gate)
+        {
+            isOver = true;
+        }
+
+        Count(StatusCode.Cancelled);
+        Call.Dispose();
+        Call.Node.Metrics?.Ended();
+        trace?.Dispose();
+    }
+}

@@ -1,0 +1,70 @@
+using Grpc.Core;
+using Keva.Etcd.Calls;
+
+namespace Keva.Etcd.Transport;
+
+/// <summary>Ends a stream when its client leaves, its token is revoked, the node stops, or a leader that it requires is missing.</summary>
+internal sealed class StreamLifetime : IAsyncDisposable
+{
+    // An ordinary election is over before the node has missed a leader this many times in a row.
+    private const int MaxLooksWithoutLeader = 3;
+
+    private static readonly TimeSpan BetweenLooks = TimeSpan.FromSeconds(1);
+
+    private readonly Exchange exchange;
+    private readonly CancellationTokenSource ended = new();
+    private readonly CancellationTokenRegistration[] causes;
+    private readonly ITimer timer;
+    private object? reason;
+    private int looksWithoutLeader;
+
+    public StreamLifetime(Exchange exchange)
+    {
+        this.exchange = exchange;
+        var period = exchange.RequiresLeader ? BetweenLooks : Timeout.InfiniteTimeSpan;
+        timer = TimeProvider.System.CreateTimer(_ => Look(), state: null, period, period);
+        causes =
+        [
+            exchange.Http.RequestAborted.Register(() => End(Status.DefaultCancelled)),
+            exchange.Stopping.Register(() => End(EtcdErrors.Stopping)),
+            exchange.Revoked.Register(() => End(EtcdErrors.WrongToken)),
+        ];
+    }
+
+    public CancellationToken Ended => ended.Token;
+
+    public Status? Reason => (Status?)Volatile.Read(ref reason);
+
+    public void End(Status status)
+    {
+        if (Interlocked.CompareExchange(ref reason, status, comparand: null) is null)
+        {
+            timer.Change(BetweenLooks, Timeout.InfiniteTimeSpan);
+            _ = ended.CancelAsync();
+        }
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        foreach (var cause in causes)
+        {
+            await cause.DisposeAsync();
+        }
+
+        await timer.DisposeAsync();
+    }
+
+    private void Look()
+    {
+        looksWithoutLeader = exchange.Call.Node.Store.View.Leader.IsNone ? looksWithoutLeader + 1 : 0;
+        if (Reason is not null)
+        {
+            // The stream is still sending to a client that does not read.
+            exchange.Abort();
+        }
+        else if (looksWithoutLeader >= MaxLooksWithoutLeader)
+        {
+            End(EtcdErrors.NoLeader);
+        }
+    }
+}

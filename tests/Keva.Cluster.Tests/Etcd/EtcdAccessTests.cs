@@ -1,0 +1,97 @@
+using Etcdserverpb;
+using Grpc.Core;
+using Keva.Cluster.Tests.Harness;
+using Xunit.Abstractions;
+using static Keva.Cluster.Tests.Etcd.EtcdConnection;
+
+namespace Keva.Cluster.Tests.Etcd;
+
+/// <summary>Tokens, rights and certificates on the port for etcd's clients.</summary>
+public sealed class EtcdAccessTests(ITestOutputHelper output)
+{
+    [Fact]
+    public async Task A_token_reaches_only_its_keys_through_ranges_transactions_watches_and_leases()
+    {
+        await using var cluster = await StartClusterAsync(output, size: 1);
+        var node = cluster.Nodes[0];
+        using var stranger = new EtcdConnection(node.EtcdAddress);
+        var (secret, readable, own) = (await stranger.GrantAsync(), await stranger.GrantAsync(), await stranger.GrantAsync());
+        await stranger.PutAsync("secret", lease: secret);
+        await stranger.PutAsync("news", lease: readable);
+        using var early = await stranger.WatchAsync("secret");
+        var file = Path.Combine(cluster.Place, "admin");
+        await File.WriteAllTextAsync(
+            file,
+            await node.DoAsync("token", "create", "root", "--allow", "admin", "--bootstrap", "--working-directory", node.DataDirectory));
+        var password = await node.DoAsync("token", "create", "app", "--allow", "write:app/*", "--allow", "read:news", "--token-file", file);
+        var auth = new Auth.AuthClient(stranger.Calls);
+        var token = (await auth.AuthenticateAsync(new() { Name = "app", Password = password.Trim() })).Token;
+        using var app = new EtcdConnection(node.EtcdAddress, ("token", token));
+
+        Assert.Equal(StatusCode.Unauthenticated, (await RefusalOfAsync(early.NextAsync())).StatusCode);
+        Assert.Equal("etcdserver: user name is empty", (await RefusalOfAsync(stranger.GetAsync("news"))).Detail);
+        Assert.Equal(StatusCode.InvalidArgument, (await RefusalOfAsync(auth.AuthenticateAsync(new() { Password = "guess" }))).StatusCode);
+        await app.PutAsync("app/a", lease: own);
+        Assert.Single((await app.GetAsync("app/", "app0")).Kvs);
+        await app.Leases.LeaseRevokeAsync(new() { ID = own });
+        var peek = new RequestOp { RequestTxn = new() { Compare = { new Compare { Key = Bytes("secret") } } } };
+        Task[] forbidden =
+        [
+            app.GetAsync("secret"), app.GetAsync("app/", "app1"), app.GetAsync("app/", "\0"), app.GetAsync("news", "newt"),
+            app.PutAsync("news"), app.DeleteAsync("news"), app.DeleteAsync("app", "app0"),
+            app.Keys.TxnAsync(new() { Failure = { peek } }).ResponseAsync,
+            app.Leases.LeaseRevokeAsync(new() { ID = readable }).ResponseAsync,
+            app.Leases.LeaseTimeToLiveAsync(new() { ID = secret, Keys = true }).ResponseAsync,
+        ];
+        await Assert.AllAsync(forbidden, async call => Assert.Equal(StatusCode.PermissionDenied, (await RefusalOfAsync(call)).StatusCode));
+        using var watch = await app.WatchAsync("news");
+        Assert.False(watch.Created.Canceled);
+        await watch.CreateAsync(new() { Key = Bytes("secret") });
+        Assert.True(watch.Created.Canceled);
+
+        await node.DoAsync("token", "revoke", "app", "--token-file", file);
+
+        Assert.Equal(StatusCode.Unauthenticated, (await RefusalOfAsync(watch.NextAsync())).StatusCode);
+        Assert.Equal(StatusCode.Unauthenticated, (await RefusalOfAsync(app.GetAsync("news"))).StatusCode);
+    }
+
+    [FactIfProgram("etcdctl")]
+    public async Task A_certificate_made_as_the_manual_says_has_the_rights_of_its_token_and_a_forged_one_has_none()
+    {
+        await using var cluster = new ClusterUnderTest(output, size: 1);
+        var node = cluster.Nodes[0];
+        var environment = new Dictionary<string, string>
+        {
+            ["KEVA_ADDRESS"] = FormattableString.Invariant($"https://127.0.0.1:{node.UserPort}"),
+            ["KEVA_CA"] = "certs/ca.pem",
+            ["ETCDCTL_ENDPOINTS"] = $"https://{node.EtcdAddress = NewAddress()}",
+            ["ETCDCTL_CACERT"] = "certs/ca.pem",
+            ["ETCDCTL_COMMAND_TIMEOUT"] = "60s",
+            ["ETCDCTL_DIAL_TIMEOUT"] = "60s",
+        };
+        Task<ProgramResult> RunAsync(string script) => BashCommand.RunAsync("set -e\n" + script, cluster.Place, environment);
+        await RunAsync("keva cert create certs --config-file keva.toml; cat certs/security.toml >> keva.toml");
+        node.Start();
+        await Eventually.BecomesTrueAsync(
+            async () => (await RunAsync("curl -sf --cacert certs/ca.pem $ETCDCTL_ENDPOINTS/health")).ExitCode == 0,
+            "the port is healthy",
+            pause: Eventually.BetweenPrograms);
+        var manual = (await File.ReadAllTextAsync(Repository.PathOf("docs", "ETCD.md"))).Split("```")
+            .Single(block => block.StartsWith("sh\n", StringComparison.Ordinal) && block.Contains("openssl", StringComparison.Ordinal));
+
+        var result = await RunAsync($$"""
+            export KEVA_TOKEN=$(keva token create root --allow admin --bootstrap --working-directory '{{node.DataDirectory}}')
+            { {{manual["sh".Length..]}} } >/dev/null
+            etcdctl --cert kube.pem --key kube.key put /registry/a 1
+            etcdctl --user "root:$KEVA_TOKEN" get /registry/a --print-value-only
+            openssl req -x509 -key kube.key -subj /CN=root -out forged.pem
+            for name in kube forged; do
+              curl -s -o /dev/null -w '%{http_code}\n' --cacert certs/ca.pem --cert $name.pem --key kube.key \
+                $ETCDCTL_ENDPOINTS/v3/kv/range -d '{"key":"YQ=="}' || true
+            done
+            """);
+
+        Assert.True(result.ExitCode == 0, result.Errors);
+        Assert.Equal("OK\n1\n403\n000\n", result.Output);
+    }
+}

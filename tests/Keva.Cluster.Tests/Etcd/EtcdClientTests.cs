@@ -1,0 +1,173 @@
+using System.Net;
+using System.Text;
+using dotnet_etcd;
+using Etcdserverpb;
+using Grpc.Core;
+using Keva.Cluster.Tests.Harness;
+using Xunit.Abstractions;
+using static Keva.Cluster.Tests.Etcd.EtcdConnection;
+
+namespace Keva.Cluster.Tests.Etcd;
+
+/// <summary>What etcd's clients see of one node.</summary>
+public sealed class EtcdClientTests(EtcdClientTests.OneNode shared) : IClassFixture<EtcdClientTests.OneNode>, IDisposable
+{
+    private readonly NodeUnderTest node = shared.Cluster.Nodes[0];
+    private readonly EtcdConnection etcd = new(shared.Cluster.Nodes[0].EtcdAddress);
+    private readonly NodeClient gateway = new($"http://{shared.Cluster.Nodes[0].EtcdAddress}");
+
+    public void Dispose()
+    {
+        etcd.Dispose();
+        gateway.Dispose();
+    }
+
+    [Fact]
+    public async Task Both_protocols_see_the_same_keys_and_revisions_and_the_metrics_count_the_calls()
+    {
+        using var client = new EtcdClient(
+            $"http://{node.EtcdAddress}", configureChannelOptions: options => options.Credentials = ChannelCredentials.Insecure);
+
+        var written = await client.PutAsync("both/a", "from gRPC");
+        await node.Client.SetAsync("both/b", "from HTTP");
+
+        var read = await node.Client.GetAsync("both/a");
+        Assert.Equal(("from gRPC", written.Header.Revision), (read.Text, read.TaggedRevision));
+        Assert.Equal(["from gRPC", "from HTTP"], (await client.GetRangeValAsync("both/")).Values);
+        Assert.Contains("/etcdserverpb.KV/Put", (await node.Client.SendAsync(HttpMethod.Get, "/metrics")).Text, StringComparison.Ordinal);
+    }
+
+    [FactIfProgram("etcdctl")]
+    public async Task Etcdctl_reads_writes_locks_and_shows_the_cluster()
+    {
+        var result = await BashCommand.RunAsync(
+            "set -e; etcdctl put ctl/a 1; etcdctl lock ctl/lock etcdctl get ctl/a; etcdctl member list; etcdctl endpoint status; "
+            + "etcdctl endpoint health; etcdctl compact 1; etcdctl defrag; etcdctl alarm list; ! etcdctl user list",
+            shared.Cluster.Place,
+            new Dictionary<string, string> { ["ETCDCTL_ENDPOINTS"] = node.EtcdAddress!, ["ETCDCTL_COMMAND_TIMEOUT"] = "60s" });
+
+        Assert.True(result.ExitCode == 0, result.Errors);
+        Assert.StartsWith("OK\nctl/a\n1\n", result.Output, StringComparison.Ordinal);
+        Assert.Contains($"host1, keva://{node.PeerAddress}, http://{node.EtcdAddress}", result.Output, StringComparison.Ordinal);
+        Assert.Contains("Unimplemented", result.Errors, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Progress_comes_after_all_events_up_to_its_revision_and_never_goes_back()
+    {
+        const int Writes = 300;
+        using var watch = await etcd.WatchAsync("progress/0");
+        await watch.CreateAsync(new WatchCreateRequest { Key = Bytes("progress/1") });
+        var writing = Task.WhenAll(Enumerable.Range(0, Writes).Select(async i =>
+        {
+            await etcd.GetAsync("progress/");
+            return (await etcd.PutAsync(i % 2 == 0 ? "progress/0" : "progress/1")).Header.Revision;
+        }));
+        var (seen, progress) = (new List<long>(), 0L);
+
+        while (seen.Count < Writes && !writing.IsFaulted)
+        {
+            var known = (await etcd.GetAsync("progress/")).Header.Revision;
+            await watch.SendAsync(new WatchRequest { ProgressRequest = new() });
+            WatchResponse answer;
+            while ((answer = await watch.NextAsync()).WatchId >= 0)
+            {
+                Assert.All(answer.Events, change => Assert.True(change.Kv.ModRevision > progress));
+                seen.AddRange(answer.Events.Select(change => change.Kv.ModRevision));
+            }
+
+            progress = answer.Header.Revision;
+            Assert.True(progress >= seen.Append(known).Max());
+        }
+
+        Assert.Equal((await writing).Order(), seen.Order());
+    }
+
+    [Fact]
+    public async Task A_stream_has_filters_chosen_ids_future_starts_and_cancellations()
+    {
+        using var watch = await etcd.WatchAsync("many/a", start: long.MaxValue);
+        var deletions = new WatchCreateRequest { Key = Bytes("many/a"), WatchId = 7 };
+        deletions.Filters.Add(WatchCreateRequest.Types.FilterType.Noput);
+        await watch.CreateAsync(deletions);
+        await watch.CreateAsync(deletions);
+        Assert.True(watch.Created.Canceled);
+
+        await etcd.PutAsync("many/a");
+        await etcd.PutAsync("many/ab");
+        await etcd.DeleteAsync("many/", "many0");
+
+        var answer = await watch.NextAsync();
+        Assert.Equal((7, Mvccpb.Event.Types.EventType.Delete), (answer.WatchId, Assert.Single(answer.Events).Type));
+        await watch.SendAsync(new WatchRequest { CancelRequest = new() { WatchId = 7 } });
+        Assert.True(await watch.NextAsync() is { WatchId: 7, Canceled: true });
+    }
+
+    [Fact]
+    public async Task A_lease_is_renewed_and_expires_and_no_protocol_reaches_the_sessions_of_the_other()
+    {
+        var (lasting, brief) = (await etcd.GrantAsync(), await etcd.GrantAsync(seconds: 1));
+        var session = (await node.Client.SendAsync(HttpMethod.Post, "/v1/sessions", """{"ttl":"1h"}"""u8.ToArray())).Json.GetProperty("id");
+        Assert.True((await node.Client.SendAsync(HttpMethod.Put, $"/v1/storage/key/native?session={session}", [1])).IsSuccess);
+
+        Assert.Equal(0, (await etcd.GetAsync("native")).Kvs[0].Lease);
+        Assert.Equal("bad_request", (await node.Client.SendAsync(HttpMethod.Delete, $"/v1/sessions/657463646c656173{lasting:x16}")).Code);
+        await Eventually.BecomesTrueAsync(
+            async () => (await etcd.Leases.LeaseLeasesAsync(new())).Leases.All(lease => lease.ID != brief), "the short lease expires");
+
+        // The ids are bare numbers that a double cannot hold.
+        var lines = (await PostAsync("/v3/lease/keepalive", $$"""{"ID":{{lasting}}} {"ID":{{brief}}}""")).Text.Split('\n');
+        Assert.Equal([true, false, false], lines.Select(line => line.Contains("\"TTL\": \"3600\"", StringComparison.Ordinal)));
+    }
+
+    [Theory]
+    [InlineData("/v3/kv/put", """{"key":"/w=="}""", 3)]
+    [InlineData("/v3/kv/put", """{"key":"gA=="}""", 3)]
+    [InlineData("/v3/kv/range", """{"key":"/2s="}""", 3)]
+    [InlineData("/v3/kv/deleterange", """{"key":"/2s="}""", 3)]
+    [InlineData("/v3/kv/txn", """{"compare":[{"key":"/2s="}]}""", 3)]
+    [InlineData("/v3/kv/range", """{"key":"YQ==","sortTarget":"SIZE"}""", 3)]
+    [InlineData("/v3/kv/range", """{"key":"YQ==","sort_order":9}""", 3)]
+    [InlineData("/v3/kv/range", "{", 3)]
+    [InlineData("/v3beta/kv/range", """{"key":"YQ==","revision":9e15}""", 11)]
+    [InlineData("/v3/kv/lease/grant", """{"TTL":9223372036854775807}""", 11)]
+    [InlineData("/v3/kv/txn", """{"compare":[{"key":"YQ==","range_end":"Yg=="}]}""", 12)]
+    [InlineData("/v3/kv/txn", """{"success":[{"requestPut":{"key":"YQ=="}},{"requestRange":{"key":"YQ==","revision":1}}]}""", 12)]
+    [InlineData("/v3/maintenance/alarm", """{"action":"DEACTIVATE"}""", 12)]
+    [InlineData("/v3/maintenance/snapshot", "", 12)]
+    public async Task The_gateway_refuses_with_a_code(string path, string body, int code) =>
+        Assert.Equal(code, (await PostAsync(path, body)).Json.GetProperty("code").GetInt32());
+
+    [Fact]
+    public async Task A_page_of_another_site_cannot_write() => Assert.Equal(
+        HttpStatusCode.Forbidden,
+        (await gateway.SendAsync(HttpMethod.Post, "/v3/kv/put", """{"key":"YQ=="}"""u8.ToArray(), header: ("Origin", "http://a.example")))
+            .Status);
+
+    [Fact]
+    public async Task A_space_needs_force_and_its_keys_are_then_refused_also_in_an_open_watch()
+    {
+        using var open = await etcd.WatchAsync("space/a");
+        Assert.Equal("precondition_failed", (await node.Client.SendAsync(HttpMethod.Put, "/v1/spaces/space/")).Code);
+
+        Assert.True((await node.Client.SendAsync(HttpMethod.Put, "/v1/spaces/space/?force=true")).IsSuccess);
+
+        Assert.Equal(StatusCode.Unavailable, (await RefusalOfAsync(open.NextAsync())).StatusCode);
+        using var resumed = await etcd.WatchAsync("space/a");
+        Assert.True(resumed.Created.Canceled);
+        Task[] calls = [etcd.PutAsync("space/a"), etcd.GetAsync("space/a"), etcd.GetAsync("s", "t"), etcd.DeleteAsync("s", "space/\0")];
+        await Assert.AllAsync(calls, async call => Assert.Equal(StatusCode.InvalidArgument, (await RefusalOfAsync(call)).StatusCode));
+        Assert.Equal(0, (await etcd.GetAsync("s", "space/")).Count);
+    }
+
+    private Task<Answer> PostAsync(string path, string body) => gateway.SendAsync(HttpMethod.Post, path, Encoding.UTF8.GetBytes(body));
+
+    public sealed class OneNode(IMessageSink sink) : IAsyncLifetime
+    {
+        internal ClusterUnderTest Cluster { get; private set; } = null!;
+
+        public async Task InitializeAsync() => Cluster = await StartClusterAsync(new SinkOutput(sink), size: 1);
+
+        public async Task DisposeAsync() => await Cluster.DisposeAsync();
+    }
+}

@@ -24,10 +24,10 @@ public sealed class PastAndCountTests(ITestOutputHelper output)
         {
             await node.Client.SetAsync(prefix + "a", "1");
             var before = (await node.Client.SetAsync(prefix + "b", "old")).Revision;
-            var change = $$$"""
-                {"if":[{"key":"{{{prefix}}}b","version":{"<":2}},{"key":"{{{prefix}}}b","val":{">":"a"}},
-                       {"key":"{{{prefix}}}c","created":0}],
-                 "then":[{"cmd":"set","key":"{{{prefix}}}b","val":"new"},{"cmd":"set","key":"{{{prefix}}}c","val":"3"}]}
+            var change = $$"""
+                {"if":[{"key":"{{prefix}}b","op":"<","version":2},{"key":"{{prefix}}b","op":">","val":"a"},
+                       {"key":"{{prefix}}c","created":0}],
+                 "then":[{"cmd":"set","key":"{{prefix}}b","val":"new"},{"cmd":"set","key":"{{prefix}}c","val":"3"}]}
                 """;
             Assert.True(await SucceedsAsync(node, change));
             Assert.False(await SucceedsAsync(node, change));

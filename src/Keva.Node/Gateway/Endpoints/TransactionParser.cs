@@ -143,7 +143,8 @@ internal sealed class TransactionParser
     {
         ReadOnlyMemory<byte>? key = null;
         Func<ReadOnlyMemory<byte>, Condition>? make = null;
-        foreach (var property in item.EnumerateObject())
+        var relation = ReadOperator(item);
+        foreach (var property in item.EnumerateObject().Where(property => property.Name != "op"))
         {
             if (property.Name == "key")
             {
@@ -153,18 +154,19 @@ internal sealed class TransactionParser
 
             Func<ReadOnlyMemory<byte>, Condition> next = property switch
             {
-                { Name: "revision" or "val" or "val64", Value.ValueKind: JsonValueKind.Object } or { Name: "created" or "version" } =>
-                    ReadComparison(property),
+                { Name: "created" or "version" } => ReadComparison(property, relation),
+                { Name: "revision" or "exists" or "val" or "val64" } when relation != CompareOperator.Equal =>
+                    ReadComparison(property, relation),
                 { Name: "revision", Value.ValueKind: JsonValueKind.Number }
                     when property.Value.TryGetInt64(out var revision) && revision >= 0 => name => Condition.RevisionIs(name, revision),
                 { Name: "revision" } => throw Refuse("'revision' must be a whole number, 0 for no such key"),
                 { Name: "exists", Value.ValueKind: JsonValueKind.True } => Condition.Exists,
                 { Name: "exists", Value.ValueKind: JsonValueKind.False } => name => Condition.RevisionIs(name, 0),
                 { Name: "exists" } => throw Refuse("'exists' must be true or false"),
-                { Name: "val" or "val64" } when ReadValue(property.Name, property) is var value => name => Condition.ValueIs(name, value),
+                { Name: "val" or "val64" } when ReadValue(property) is var value => name => Condition.ValueIs(name, value),
                 _ => throw Refuse(
                     $"has no property '{OneLineOf(property.Name)}'; "
-                    + "a condition has 'key', and one of 'revision', 'created', 'version', 'exists', 'val' and 'val64'"),
+                    + "a condition has 'key', perhaps 'op', and one of 'revision', 'created', 'version', 'exists', 'val' and 'val64'"),
             };
             make = make is null ? next : throw Refuse("checks the key in two ways: write a condition for each");
         }
@@ -174,34 +176,36 @@ internal sealed class TransactionParser
             : make(key ?? throw Refuse("needs a 'key'"));
     }
 
-    /// <summary>Reads <c>"version":3</c>, or <c>"version":{"&lt;":3}</c>.</summary>
-    private Func<ReadOnlyMemory<byte>, Condition> ReadComparison(JsonProperty property)
+    private CompareOperator ReadOperator(JsonElement item) => !item.TryGetProperty("op", out var given)
+        ? CompareOperator.Equal
+        : (given.ValueKind == JsonValueKind.String ? given.GetString() : null) switch
+        {
+            "=" => CompareOperator.Equal,
+            "!=" => CompareOperator.NotEqual,
+            "<" => CompareOperator.Less,
+            ">" => CompareOperator.Greater,
+            _ => throw Refuse("'op' must be '=', '!=', '<' or '>'"),
+        };
+
+    private Func<ReadOnlyMemory<byte>, Condition> ReadComparison(JsonProperty property, CompareOperator relation)
     {
-        var (relation, operand) = property.Value.ValueKind != JsonValueKind.Object
-            ? (CompareOperator.Equal, property)
-            : property.Value.EnumerateObject().Take(2).ToArray() switch
-            {
-                [{ Name: "<" } only] => (CompareOperator.Less, only),
-                [{ Name: ">" } only] => (CompareOperator.Greater, only),
-                [{ Name: "!=" } only] => (CompareOperator.NotEqual, only),
-                _ => throw Refuse($"'{property.Name}' must have exactly one of '<', '>' and '!='"),
-            };
         var target = property.Name switch
         {
             "revision" => CompareTarget.ModRevision,
             "created" => CompareTarget.CreateRevision,
             "version" => CompareTarget.Version,
+            "exists" => throw Refuse("'exists' takes no 'op'"),
             _ => CompareTarget.Value,
         };
         if (target == CompareTarget.Value)
         {
-            var value = ReadValue(property.Name, operand);
+            var value = ReadValue(property);
             return key => Condition.Compare(key, target, relation, 0, value);
         }
 
-        return operand.Value.ValueKind == JsonValueKind.Number && operand.Value.TryGetInt64(out var number) && number >= 0
+        return property.Value.ValueKind == JsonValueKind.Number && property.Value.TryGetInt64(out var number) && number >= 0
             ? key => Condition.Compare(key, target, relation, number)
-            : throw Refuse($"'{property.Name}' must be compared with a whole number, 0 for no such key");
+            : throw Refuse($"'{property.Name}' must be a whole number, 0 for no such key");
     }
 
     /// <summary>Reads a command, which has the same form as in <c>POST /</c>.</summary>
@@ -225,7 +229,7 @@ internal sealed class TransactionParser
             : key;
     }
 
-    private ReadOnlyMemory<byte> ReadValue(string form, JsonProperty property)
+    private ReadOnlyMemory<byte> ReadValue(JsonProperty property)
     {
         if (property.Value.ValueKind != JsonValueKind.String)
         {
@@ -233,7 +237,7 @@ internal sealed class TransactionParser
         }
 
         byte[]? value;
-        if (form == "val")
+        if (property.Name == "val")
         {
             value = Encoding.UTF8.GetBytes(TextOf(property));
         }

@@ -24,7 +24,7 @@ internal sealed class AnswerBudget(long maxBytes) : IDisposable
     public bool AreEventsWaiting => events.GetStatistics()!.CurrentQueuedCount > 0;
 
     /// <summary>An event cannot be refused, so its stream waits for room. An event above the limit waits until it is alone.</summary>
-    public async ValueTask<IDisposable?> WaitForEventsAsync(long bytes, CancellationToken cancellation) =>
+    public async ValueTask<IDisposable> WaitForEventsAsync(long bytes, CancellationToken cancellation) =>
         await events.AcquireAsync(PermitsOf(Math.Min(bytes, maxBytes / 2)), cancellation);
 
     public void Dispose() => events.Dispose();

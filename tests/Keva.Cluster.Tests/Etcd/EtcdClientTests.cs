@@ -44,7 +44,12 @@ public sealed class EtcdClientTests(EtcdClientTests.OneNode shared) : IClassFixt
             "set -e; etcdctl put ctl/a 1; etcdctl lock ctl/lock etcdctl get ctl/a; etcdctl member list; etcdctl endpoint status; "
             + "etcdctl endpoint health; etcdctl compact 1; etcdctl defrag; etcdctl alarm list; ! etcdctl user list",
             shared.Cluster.Place,
-            new Dictionary<string, string> { ["ETCDCTL_ENDPOINTS"] = node.EtcdAddress!, ["ETCDCTL_COMMAND_TIMEOUT"] = "60s" });
+            new Dictionary<string, string>
+            {
+                ["ETCDCTL_ENDPOINTS"] = node.EtcdAddress!,
+                ["ETCDCTL_COMMAND_TIMEOUT"] = "60s",
+                ["ETCDCTL_DIAL_TIMEOUT"] = "60s",
+            });
 
         Assert.True(result.ExitCode == 0, result.Errors);
         Assert.StartsWith("OK\nctl/a\n1\n", result.Output, StringComparison.Ordinal);

@@ -29,7 +29,7 @@ public sealed class EtcdFaultTests(ITestOutputHelper output)
         var start = (await first.PutAsync("held", lease: await first.GrantAsync())).Header.Revision;
         using var stop = new CancellationTokenSource(10 * Eventually.Deadline);
         var clients = Task.WhenAll(Enumerable.Range(0, 6).Select(client => WorkAsync(client, cluster.Nodes[client % 3], stop.Token)));
-        var watching = WatchUntilLastKeyAsync(cluster, start, stop.Token);
+        var watching = WatchUntilLastKeyAsync([await cluster.LeaderAsync(), .. cluster.Nodes], start, stop.Token);
 
         for (var round = 0; round < 3; round++)
         {
@@ -139,13 +139,14 @@ public sealed class EtcdFaultTests(ITestOutputHelper output)
     }
 
     /// <summary>Returns the revisions of all events. Like etcd's clients, it resumes at another node after an error.</summary>
-    private static async Task<List<long>> WatchUntilLastKeyAsync(ClusterUnderTest cluster, long start, CancellationToken stop)
+    private static async Task<List<long>> WatchUntilLastKeyAsync(NodeUnderTest[] nodes, long start, CancellationToken stop)
     {
         List<long> revisions = [start];
-        while (true)
+        using var pace = new PeriodicTimer(BetweenCalls);
+        for (var attempt = 0; ; attempt++)
         {
-            stop.ThrowIfCancellationRequested();
-            using var etcd = new EtcdConnection((await cluster.LeaderAsync()).EtcdAddress);
+            await pace.WaitForNextTickAsync(stop);
+            using var etcd = new EtcdConnection(nodes[attempt % nodes.Length].EtcdAddress);
             try
             {
                 using var watch = await etcd.WatchAsync("k", "m", revisions[^1] + 1);

@@ -3,7 +3,7 @@ using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using Grpc.Core;
 using Keva.Etcd.Calls;
-using Keva.Etcd.Wire;
+using Keva.Node.Remoting.Codec;
 
 namespace Keva.Etcd.Transport;
 
@@ -11,8 +11,10 @@ namespace Keva.Etcd.Transport;
 internal static class BinaryMessages<T>
     where T : IMessage<T>, new()
 {
-    private const int MinMessageBytes = 2;
+    private const int MaxDepth = 64;
 
+    private static readonly Status Malformed = EtcdErrors.Invalid("The request is not a protobuf message of this call.");
+    private static readonly MessageDescriptor Descriptor = new T().Descriptor;
     private static readonly MessageParser<T> Parser = new MessageParser<T>(() => new T()).WithDiscardUnknownFields(true);
 
     public static Marshaller<T> Marshaller { get; } = Marshallers.Create(Write, context => Parse(context.PayloadAsReadOnlySequence()));
@@ -20,41 +22,35 @@ internal static class BinaryMessages<T>
     /// <exception cref="RpcException">The bytes are not such a message.</exception>
     public static T Parse(ReadOnlySequence<byte> bytes)
     {
+        var (whole, parts) = (bytes.IsSingleSegment ? bytes.First : bytes.ToArray(), 0);
+        CheckParts(whole.Span, Descriptor, depth: 0, ref parts);
         try
         {
-            // Two bytes can stand for an object of a hundred bytes. So count the parts of a long transaction before building them.
-            if (typeof(T) == typeof(TxnRequest) && bytes.Length > MinMessageBytes * Requests.MaxMessages)
-            {
-                CheckParts(bytes.ToArray());
-            }
-
-            return Parser.ParseFrom(bytes);
+            return Parser.ParseFrom(whole.Span);
         }
-        catch (Exception exception) when (exception is InvalidProtocolBufferException or InvalidOperationException or ArgumentException)
+        catch (Exception exception) when (exception is InvalidProtocolBufferException or InvalidOperationException)
         {
-            throw new RpcException(EtcdErrors.Invalid("The request is not a protobuf message of this call."));
+            throw new RpcException(Malformed);
         }
     }
 
-    private static void CheckParts(byte[] bytes)
+    /// <summary>
+    /// Protobuf trusts the length of a nested message (<see cref="TailField.HasWholeFields"/>), and builds an object of a hundred bytes for
+    /// two bytes of input. So check the lengths and count the parts first.
+    /// </summary>
+    private static void CheckParts(ReadOnlySpan<byte> message, MessageDescriptor type, int depth, ref int parts)
     {
-        var rests = new Stack<(MessageDescriptor Type, int Start, int End)>([(TxnRequest.Descriptor, 0, bytes.Length)]);
-        for (var count = 1; rests.TryPop(out var rest);)
+        EtcdErrors.ThrowIf(++parts > Requests.MaxMessages || depth > MaxDepth, EtcdErrors.TooManyOperations);
+        for (var position = 0; position < message.Length;)
         {
-            using var input = new CodedInputStream(bytes, rest.Start, rest.End - rest.Start);
-            while (input.ReadTag() is not 0 and var tag)
+            if (!TailField.TrySkipField(message, ref position, out var tag, out var start) || tag > uint.MaxValue)
             {
-                if (WireFormat.GetTagWireType(tag) == WireFormat.WireType.LengthDelimited
-                    && rest.Type.FindFieldByNumber(WireFormat.GetTagFieldNumber(tag)) is { FieldType: FieldType.Message } field)
-                {
-                    EtcdErrors.ThrowIf(++count > Requests.MaxMessages, EtcdErrors.TooManyOperations);
-                    var (length, start) = (input.ReadLength(), (int)input.Position);
-                    rests.Push(rest with { Start = start + length });
-                    rests.Push((field.MessageType, start, start + length));
-                    break;
-                }
+                throw new RpcException(Malformed);
+            }
 
-                input.SkipLastField();
+            if (type.FindFieldByNumber(WireFormat.GetTagFieldNumber((uint)tag)) is { FieldType: FieldType.Message } field)
+            {
+                CheckParts(message[start..position], field.MessageType, depth + 1, ref parts);
             }
         }
     }

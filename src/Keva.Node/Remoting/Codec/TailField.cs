@@ -88,13 +88,21 @@ internal static class TailField
     {
         for (var position = 0; position < message.Length;)
         {
-            if (!TryReadVarint(message, ref position, out var tag) || !TrySkip(message, ref position, tag, out _))
+            if (!TrySkipField(message, ref position, out _, out _))
             {
                 return false;
             }
         }
 
         return true;
+    }
+
+    /// <summary>Moves the position to the end of the next field. Returns false unless that field ends within the message.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public static bool TrySkipField(ReadOnlySpan<byte> message, ref int position, out ulong tag, out int valueStart)
+    {
+        valueStart = position;
+        return TryReadVarint(message, ref position, out tag) && TrySkip(message, ref position, tag, out valueStart);
     }
 
     // This method and TryReadVarint run for each field of each message. If they are inlined, the read position stays in a register.

@@ -38,6 +38,9 @@ internal static class EtcdTargets
 
     private static IEnumerable<byte[]> Binary()
     {
+        // Inner messages that claim to be 2 GiB long, at two levels.
+        yield return [0x1a, 0xff, 0xff, 0xff, 0xff, 0x07];
+        yield return [0x12, 12, 0x12, 0xff, 0xff, 0xff, 0xff, 0x07, 0x0a, 0xff, 0xff, 0xff, 0xff, 0x03];
         var request = JsonMessages.Parse<TxnRequest>(Sample)[0];
         yield return request.ToByteArray();
         request.Success[0].RequestPut.Value = ByteString.CopyFrom(new byte[9000]);

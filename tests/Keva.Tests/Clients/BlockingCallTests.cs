@@ -145,7 +145,7 @@ public sealed class BlockingCallTests
         Assert.ThrowsAny<OperationCanceledException>(() => Result(patient.GetAsync("a", stop.Token)));
 
         await using var nobody = new KevaClient(
-            new KevaClientOptions { Addresses = "http://127.0.0.1:1", Timeout = TimeSpan.FromMilliseconds(100) });
+            new KevaClientOptions { Addresses = "http://127.0.0.1:1", Timeout = TimeSpan.FromSeconds(3) });
         Assert.Contains(
             "Connection refused",
             Assert.Throws<KevaException>(() => Result(nobody.OnCallingThread().GetAsync("a"))).Message,

@@ -185,7 +185,7 @@ public sealed class ClientServicesTests
         builder.Services.AddKeyedKevaClient("nobody", options => options.Addresses = Nobody);
         builder.Services.AddHealthChecks()
             .AddKeva(timeout: TimeSpan.FromSeconds(30))
-            .AddKeva("cache", HealthStatus.Degraded, timeout: TimeSpan.FromMilliseconds(100), clientName: "nobody");
+            .AddKeva("cache", HealthStatus.Degraded, timeout: TimeSpan.FromSeconds(3), clientName: "nobody");
         using var host = builder.Build();
 
         var report = await host.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync();

@@ -189,7 +189,10 @@ public sealed class ConfigurationErrorTests(ITestOutputHelper output)
         var group = await KevaProcess.RunAsync(["config", "show", "store", "--format", "json"]);
         using var settings = JsonDocument.Parse(group.Output);
         Assert.Equal(
-            ["store.evict-prefixes", "store.history-bytes", "store.max-bytes", "store.max-key-bytes", "store.max-value-bytes"],
+            [
+                "store.evict-prefixes", "store.history-bytes", "store.max-bytes", "store.max-key-bytes", "store.max-value-bytes",
+                "store.previous-values",
+            ],
             settings.RootElement.EnumerateArray().Select(setting => setting.GetProperty("path").GetString()));
         Assert.All(
             settings.RootElement.EnumerateArray(),

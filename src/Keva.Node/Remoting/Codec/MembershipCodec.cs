@@ -38,10 +38,10 @@ internal static class MembershipCodec
             wire.Put.Count <= MaxMembers && wire.Promote.Count <= MaxMembers && wire.Remove.Count <= MaxMembers,
             "it has too many members");
         checks.Require(wire.Put.Count + wire.Promote.Count + wire.Remove.Count > 0, "it changes nothing");
-        var put = ImmutableArray.CreateBuilder<RaftMember>(wire.Put.Count);
-        foreach (var member in wire.Put)
+        var put = ImmutableArray.CreateBuilder<RaftMember>();
+        for (var i = 0; i < wire.Put.Count && checks.Problem is null; i++)
         {
-            put.Add(FromWire(member, ref checks));
+            put.Add(FromWire(wire.Put[i], ref checks));
         }
 
         checks.Require(put.Select(member => member.Id).Distinct().Count() == put.Count, "a member is named twice");

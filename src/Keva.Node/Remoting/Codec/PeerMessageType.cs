@@ -61,9 +61,12 @@ internal abstract class PeerMessageType(byte number, byte firstVersion, Type rec
     private static T ParseExactly<T>(MessageParser<T> parser, ReadOnlySpan<byte> bytes, ref FieldChecks checks)
         where T : IMessage<T>
     {
-        var isWhole = TailField.HasWholeFields(bytes);
-        checks.Require(isWhole, "a part of it is longer than all of it");
-        var wire = parser.ParseFrom(isWhole ? bytes : []);
+        // A list of numbers is one packed field. Only a list of members has a field for each item, and each becomes an object.
+        const int MaxFields = MembershipCodec.MaxMembers + 16;
+        var fields = TailField.CountFields(bytes);
+        checks.Require(fields is not null, "a part of it is longer than all of it");
+        checks.Require(fields is not > MaxFields, "it has too many fields");
+        var wire = parser.ParseFrom(fields <= MaxFields ? bytes : []);
         checks.Require(IsWrittenAs(wire, bytes), "it has unknown, doubled or oddly written fields");
         return wire;
     }

@@ -84,17 +84,21 @@ internal static class TailField
     /// be nearly 2 GiB long, the protobuf library's sum of lengths overflows, and the library reads and allocates beyond the end of the
     /// input.
     /// </summary>
-    public static bool HasWholeFields(ReadOnlySpan<byte> message)
+    public static bool HasWholeFields(ReadOnlySpan<byte> message) => CountFields(message) is not null;
+
+    /// <summary>Returns null unless the message <see cref="HasWholeFields"/>.</summary>
+    public static int? CountFields(ReadOnlySpan<byte> message)
     {
-        for (var position = 0; position < message.Length;)
+        var count = 0;
+        for (var position = 0; position < message.Length; count++)
         {
             if (!TrySkipField(message, ref position, out _, out _))
             {
-                return false;
+                return null;
             }
         }
 
-        return true;
+        return count;
     }
 
     /// <summary>Moves the position to the end of the next field. Returns false unless that field ends within the message.</summary>

@@ -69,10 +69,14 @@ internal static class PeerMessageTargets
                 "PeerMessageSerializer.Read", "PeerMessageCodec.TryDecode", "PeerMessageType.Decode", "Plain`2.Decode", "WithTail`2.Decode",
                 "TailField.TrySplit", "EntryBatch.TryDecode",
             ],
-            Generate = random => ProtobufDamage.Do(random.Pick(corpus), random),
+            Generate = random => random.OneIn(50) ? EmptyFields(random) : ProtobufDamage.Do(random.Pick(corpus), random),
             Tries = 2_500,
         };
     }
+
+    // Two bytes are the shortest form of a nested message.
+    private static byte[] EmptyFields(FuzzRandom random) =>
+        [.. Enumerable.Repeat<byte[]>([(byte)((random.Between(1, 5) << 3) | 2), 0], random.Below(10_000)).SelectMany(field => field)];
 
     private static FuzzOutcome ReadGreeting(byte[] input, FuzzMeter meter)
     {

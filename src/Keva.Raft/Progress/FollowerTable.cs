@@ -112,7 +112,9 @@ internal sealed class FollowerTable(RaftState state)
 
         return best;
 
-        (bool, long) RankOf(NodeId id) => (!state.IsLastChoice(id), ByNode[id].MatchIndex.Value);
+        // A new leader counts all followers as active. So a follower that has acknowledged nothing in this term may be dead.
+        (bool, bool, long) RankOf(NodeId id) =>
+            (ByNode[id].MatchIndex > LogIndex.Zero, !state.IsLastChoice(id), ByNode[id].MatchIndex.Value);
     }
 
     /// <summary>

@@ -241,10 +241,16 @@ internal sealed class ServerUnderTest : IJournalPort, IPeerPort, IClientPort, IM
 
     private static string CommandOf(ProposalId id) => Encoding.UTF8.GetString(BitConverter.GetBytes(id.Sequence)).TrimEnd('\0');
 
+    /// <summary>The follower that should lead only if no other can.</summary>
+    public NodeId LastChoice { get; set; }
+
     private RaftDriver Start()
     {
         var recovered = Recovery.Combine(Disk.Recover(), Machine.Checkpoint, Configuration);
-        var core = new RaftCore(options, Id, recovered.HardState, recovered.Log, recovered.Configuration, new FixedRandom(electionDelay));
+        var core = new RaftCore(options, Id, recovered.HardState, recovered.Log, recovered.Configuration, new FixedRandom(electionDelay))
+        {
+            IsLastChoice = id => id == LastChoice,
+        };
         return new RaftDriver(GroupId.Zero, options, core, new RaftPorts(this, this, Machine, Machine, this, this), recovered.Reset);
     }
 

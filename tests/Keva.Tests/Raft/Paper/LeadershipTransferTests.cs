@@ -17,6 +17,26 @@ public sealed class LeadershipTransferTests
         Assert.NotNull(leader.TheOne<TimeoutNow>(to: 3));
     }
 
+    [Theory]
+    [InlineData(true, 3)]
+    [InlineData(false, 2)]
+    public void The_last_choice_takes_over_only_if_no_other_follower_has_answered_in_this_term(bool hasOtherAnswered, int successor)
+    {
+        var leader = Clusters.FollowerOf2(ServerSetup.InTerm(1));
+        leader.LastChoice = ServerUnderTest.Node(2);
+        leader.Receive(2, new TimeoutNow(new Term(1)));
+        leader.Receive(2, new VoteResponse(new Term(2), Granted: true));
+        leader.Receive(2, new AppendEntriesAccepted(new Term(2), leader.Core.Log.LastIndex));
+        if (hasOtherAnswered)
+        {
+            leader.Receive(3, new AppendEntriesAccepted(new Term(2), leader.Core.Log.LastIndex));
+        }
+
+        leader.Do(driver => driver.Core.TransferLeadership(target: null));
+
+        Assert.NotNull(leader.TheOne<TimeoutNow>(to: successor));
+    }
+
     [Fact]
     public void A_target_that_is_behind_gets_the_entries_first()
     {

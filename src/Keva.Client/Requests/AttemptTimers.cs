@@ -6,13 +6,13 @@ namespace Keva.Client.Requests;
 /// Provides the timers that cancel an attempt at a request when the attempt takes too long. There may be ten thousand requests per second,
 /// so timers that did not fire are reused.
 /// </summary>
-internal sealed class AttemptTimers
+internal sealed class AttemptTimers(TimeProvider clock)
 {
     private readonly ConcurrentQueue<CancellationTokenSource> idle = new();
 
     public CancellationTokenSource Begin(TimeSpan timeout)
     {
-        var timer = idle.TryDequeue(out var used) ? used : new CancellationTokenSource();
+        var timer = idle.TryDequeue(out var used) ? used : new CancellationTokenSource(Timeout.InfiniteTimeSpan, clock);
         timer.CancelAfter(timeout);
         return timer;
     }

@@ -35,7 +35,7 @@ internal sealed class Requester(
 
     private static readonly Action<object?> Cancel = static timer => ((CancellationTokenSource)timer!).Cancel();
 
-    private readonly AttemptTimers timers = new();
+    private readonly AttemptTimers timers = new(clock);
     private readonly Requester? background;
 
     // The first attempt gets only a part of the timeout, so that there is time left to ask another node.

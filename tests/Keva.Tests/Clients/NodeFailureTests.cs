@@ -5,6 +5,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text;
 using Keva.Client;
+using Keva.Client.Requests;
 using Keva.Tests.Gateway;
 
 namespace Keva.Tests.Clients;
@@ -16,6 +17,8 @@ public sealed class NodeFailureTests
 
     /// <summary>A timeout for clients that get no answer.</summary>
     private static readonly TimeSpan Short = TimeSpan.FromMilliseconds(500);
+
+    private static readonly TimeSpan Deadline = TimeSpan.FromMinutes(1);
 
     [Fact]
     public async Task It_goes_on_at_the_next_node()
@@ -104,10 +107,13 @@ public sealed class NodeFailureTests
     [Fact]
     public async Task A_node_that_says_nothing_leaves_time_to_ask_the_next()
     {
+        var time = new ManualTime();
+        var isAsked = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         using var nodes = new StandIn(async (request, cancellation) =>
         {
             if (request.RequestUri!.Host == "host1")
             {
+                isAsked.SetResult();
                 await Task.Delay(Timeout.Infinite, cancellation);
             }
 
@@ -115,9 +121,13 @@ public sealed class NodeFailureTests
         });
 
         // With a longer timeout, the first attempt would end after 3 s in any case.
-        await using var keva = nodes.CreateClient("http://host1:3800,http://host2:3800", timeout: TimeSpan.FromSeconds(3));
+        await using var keva = nodes.CreateClient("http://host1:3800,http://host2:3800", time, TimeSpan.FromSeconds(3));
+        var set = keva.SetAsync("a", "1");
+        await isAsked.Task.WaitAsync(Deadline);
 
-        Assert.Equal(1, await keva.SetAsync("a", "1"));
+        time.Jump(TimeSpan.FromSeconds(1));
+
+        Assert.Equal(1, await set.WaitAsync(Deadline));
     }
 
     [Fact]
@@ -167,8 +177,15 @@ public sealed class NodeFailureTests
     [Fact]
     public async Task An_error_names_the_node_and_the_reason()
     {
-        // The reason is known only if a real connection attempt ends before the timeout. On a busy machine, that can take a second.
-        await using var keva = new KevaClient(new KevaClientOptions { Addresses = Nobody, Timeout = TimeSpan.FromSeconds(8) });
+        // The reason is known only if a real connection attempt ends by itself. So the time runs out, but no timer fires.
+        var time = new ManualTime();
+        using var real = new HttpMessageInvoker(ClientSettings.Of(new KevaClientOptions { Addresses = Nobody }).CreateHandler());
+        using var network = new StandIn((request, cancellation) =>
+        {
+            time.Skip(Short);
+            return real.SendAsync(request, cancellation);
+        });
+        await using var keva = network.CreateClient(Nobody, time, Short);
 
         Assert.StartsWith(
             "No node answers at http://127.0.0.1:1/ (",
@@ -180,12 +197,18 @@ public sealed class NodeFailureTests
     [Fact]
     public async Task A_refusal_explains_a_failed_read_but_a_write_may_have_happened()
     {
-        using var nodes = new StandIn((request, _) => request.RequestUri!.Host == "host2"
-            ? throw new HttpRequestException("the connection broke")
-            : Task.FromResult(StandIn.Refusal(HttpStatusCode.ServiceUnavailable, "no_leader")));
+        var time = new ManualTime();
+        using var nodes = new StandIn((request, _) =>
+        {
+            // Each call has time for exactly two attempts.
+            time.Skip(Short / 2);
+            return request.RequestUri!.Host == "host2"
+                ? throw new HttpRequestException("the connection broke")
+                : Task.FromResult(StandIn.Refusal(HttpStatusCode.ServiceUnavailable, "no_leader"));
+        });
         foreach (var addresses in new[] { "http://host1:3800,http://host2:3800", "http://host2:3800,http://host1:3800" })
         {
-            await using var keva = nodes.CreateClient(addresses, timeout: Short);
+            await using var keva = nodes.CreateClient(addresses, time, Short);
 
             Assert.Equal("no_leader", (await Assert.ThrowsAsync<KevaException>(() => keva.ListPageAsync(new KevaRange()))).Code);
             Assert.Equal(KevaException.NoAnswer, (await Assert.ThrowsAsync<KevaException>(() => keva.SetAsync("a", "1"))).Code);

@@ -3,6 +3,7 @@ using System.Runtime.CompilerServices;
 using Keva.Client.Json;
 using Keva.Client.Operations;
 using Keva.Client.Requests;
+using Keva.Client.Routing;
 using Keva.Client.Telemetry;
 using Keva.Client.Watching;
 using Microsoft.Extensions.Logging;
@@ -31,8 +32,8 @@ public sealed class KevaClient : IKevaClient, IAsyncDisposable, IDisposable
     private readonly NodeConnections? connections;
     private readonly Requester requester;
     private readonly KeyRequests keys;
-    private readonly GatheredReads? reads;
-    private readonly GatheredWrites? writes;
+    private readonly ByGroup<GatheredReads>? reads;
+    private readonly ByGroup<GatheredWrites>? writes;
 
     /// <summary>
     /// Creates a client for the nodes in the environment variable <c>KEVA_ADDRESS</c>, or else for the node on this
@@ -67,8 +68,8 @@ public sealed class KevaClient : IKevaClient, IAsyncDisposable, IDisposable
         // must not delay its caller with that work, so it does not batch calls.
         if (!requester.IsOnCallingThread)
         {
-            reads = new GatheredReads(requester, keys);
-            writes = new GatheredWrites(requester, keys);
+            reads = new ByGroup<GatheredReads>(requester, group => new GatheredReads(requester, keys, group));
+            writes = new ByGroup<GatheredWrites>(requester, group => new GatheredWrites(requester, keys, group));
         }
 
         Operations = new KevaOperations(requester);
@@ -76,6 +77,9 @@ public sealed class KevaClient : IKevaClient, IAsyncDisposable, IDisposable
 
     /// <summary>The methods that administer the cluster: its members, tokens, warnings and backups.</summary>
     public KevaOperations Operations { get; }
+
+    /// <summary>The latest search for leaders. Calls never wait for it.</summary>
+    internal Task SearchForLeaders => requester.Leaders?.Search ?? Task.CompletedTask;
 
     /// <summary>
     /// Returns a client with a different <see cref="KevaClientOptions.Timeout"/>. It shares the connections of this client, so it works
@@ -107,7 +111,7 @@ public sealed class KevaClient : IKevaClient, IAsyncDisposable, IDisposable
 
     /// <summary>Reads a key. Returns null if it does not exist.</summary>
     public Task<KevaEntry?> GetAsync(string key, CancellationToken cancellationToken = default) =>
-        reads?.GetAsync(key, cancellationToken) ?? keys.GetAsync(key, KevaConsistency.Linearizable, cancellationToken);
+        reads?.For(key).GetAsync(key, cancellationToken) ?? keys.GetAsync(key, KevaConsistency.Linearizable, cancellationToken);
 
     /// <inheritdoc cref="GetAsync(string, CancellationToken)"/>
     public Task<KevaEntry?> GetAsync(string key, KevaConsistency consistency, CancellationToken cancellationToken = default) =>
@@ -134,7 +138,7 @@ public sealed class KevaClient : IKevaClient, IAsyncDisposable, IDisposable
     /// <inheritdoc cref="SetAsync(string, string, TimeSpan?, CancellationToken)"/>
     public Task<long> SetAsync(
         string key, ReadOnlyMemory<byte> value, TimeSpan? ttl = null, CancellationToken cancellationToken = default) =>
-        writes?.SetAsync(key, value, ttl, cancellationToken) ?? keys.SetAsync(key, value, ttl, cancellationToken);
+        writes?.For(key).SetAsync(key, value, ttl, cancellationToken) ?? keys.SetAsync(key, value, ttl, cancellationToken);
 
     /// <summary>Sets a key only if its revision is still <paramref name="ifRevision"/>.</summary>
     /// <param name="key">The key.</param>
@@ -231,6 +235,7 @@ public sealed class KevaClient : IKevaClient, IAsyncDisposable, IDisposable
         var body = KevaJson.Write(transaction.ToMessage(), KevaJson.Default.TransactionMessage);
         var request = new NodeRequest("transact", HttpMethod.Post, "/v1/storage/txn")
         {
+            Key = transaction.OnlyReads ? null : transaction.FirstKey,
             Body = body,
             IsJson = true,
             NeedsIdempotencyKey = !transaction.OnlyReads,
@@ -346,6 +351,10 @@ public sealed class KevaClient : IKevaClient, IAsyncDisposable, IDisposable
         var logger = (options.LoggerFactory ?? NullLoggerFactory.Instance).CreateLogger<KevaClient>();
         var nodes = new NodeRing(settings.Nodes) { Log = new FailoverLog(logger) };
         var members = new MemberSearch(nodes, connections, clock);
-        return new Requester(nodes, connections, new WriteNumbers(), settings.Timeout, clock, members) { Log = new SessionLog(logger) };
+        return new Requester(nodes, connections, new WriteNumbers(), settings.Timeout, clock, members)
+        {
+            Log = new SessionLog(logger),
+            Leaders = new LeaderSearch(nodes, members, connections, clock),
+        };
     }
 }

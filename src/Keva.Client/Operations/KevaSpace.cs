@@ -3,7 +3,10 @@ using System.Text.Json.Serialization;
 namespace Keva.Client.Operations;
 
 /// <summary>A space: a part of the key tree that has a Raft group of its own. The group runs on a subset of the nodes.</summary>
-/// <param name="Prefix">The prefix of all keys in the space, such as <c>cache/</c>.</param>
+/// <param name="Prefix">
+/// The prefix of all keys in the space, such as <c>cache/</c>. For a part of the spread keys: its name, such as <c>part:7</c>.
+/// Only the prefix of a space ends with a slash.
+/// </param>
 /// <param name="Members">The names of the nodes that have a replica.</param>
 public sealed record KevaSpace(string Prefix, IReadOnlyList<string> Members)
 {

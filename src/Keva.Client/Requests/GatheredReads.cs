@@ -3,6 +3,7 @@ using System.Collections.Concurrent;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using Keva.Client.Json;
+using Keva.Client.Routing;
 using Keva.Client.Telemetry;
 
 namespace Keva.Client.Requests;
@@ -27,19 +28,20 @@ internal sealed class GatheredReads
 
     private readonly Requester requester;
     private readonly KeyRequests keys;
+    private readonly KeyGroup? group;
     private readonly Gathering<WaitingRead> gathering;
     private int averageBytes = 1;
 
-    public GatheredReads(Requester requester, KeyRequests keys)
+    public GatheredReads(Requester requester, KeyRequests keys, KeyGroup? group)
     {
         this.requester = requester;
         this.keys = keys;
-        gathering = new Gathering<WaitingRead>(TakeWaiting, SendAsync, requester.Clock);
+        this.group = group;
+        gathering = new Gathering<WaitingRead>(TakeWaiting, SendAsync, requester.Clock, group);
     }
 
     public Task<KevaEntry?> GetAsync(string key, CancellationToken cancellation)
     {
-        KevaText.CheckKey(key);
         if (ClientTelemetry.IsTraced)
         {
             // Send a traced read on its own, because a batched read would not appear in its caller's trace.
@@ -88,12 +90,12 @@ internal sealed class GatheredReads
 
     /// <summary>
     /// A batch waits for all its spaces. So if a batch stalls, its reads are sent once more, with one request for each folder. The keys of
-    /// a folder are always in the same space. The first answer counts.
+    /// a folder are always in the same space. The first answer counts. A batch for one space or part is never divided.
     /// </summary>
     private async Task SendAsync(List<WaitingRead> reads)
     {
         var whole = SendOnceAsync(reads);
-        if (reads.Exists(read => !read.Folder.SequenceEqual(reads[0].Folder)))
+        if (group is null or { IsMain: true } && reads.Exists(read => !read.Folder.SequenceEqual(reads[0].Folder)))
         {
             await whole.WaitAsync(Gathering<WaitingRead>.StallTime, requester.Clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             foreach (var folder in reads.Where(read => !read.Task.IsCompleted).GroupBy(read => $"{read.Folder}", StringComparer.Ordinal))
@@ -112,6 +114,8 @@ internal sealed class GatheredReads
     {
         var request = new NodeRequest("get", HttpMethod.Post, "/v1/storage/txn")
         {
+            Key = reads[0].Key,
+            Group = group,
             Body = BodyFor(reads),
             IsJson = true,
             BatchSize = reads.Count,

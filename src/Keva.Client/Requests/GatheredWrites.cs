@@ -4,6 +4,7 @@ using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Unicode;
 using Keva.Client.Json;
+using Keva.Client.Routing;
 using Keva.Client.Telemetry;
 
 namespace Keva.Client.Requests;
@@ -25,7 +26,7 @@ internal sealed class GatheredWrites
     /// <summary>
     /// After the cluster has refused a transaction, batching is turned off for this long. The cluster refuses a transaction whose keys
     /// belong to different Raft groups (spaces). It also refuses transactions while a member runs a release that does not support them. In
-    /// both cases, the next transactions would probably be refused, too.
+    /// both cases, the next transactions would probably be refused, too. The pause concerns only the batches of one group.
     /// </summary>
     private static readonly TimeSpan PauseAfterRefusal = TimeSpan.FromSeconds(10);
 
@@ -37,22 +38,22 @@ internal sealed class GatheredWrites
 
     private readonly Requester requester;
     private readonly KeyRequests keys;
+    private readonly KeyGroup? group;
     private readonly Gathering<WaitingWrite> gathering;
     private long refused;
 
-    public GatheredWrites(Requester requester, KeyRequests keys)
+    public GatheredWrites(Requester requester, KeyRequests keys, KeyGroup? group)
     {
         this.requester = requester;
         this.keys = keys;
-        gathering = new Gathering<WaitingWrite>(TakeWaiting, SendAsync, requester.Clock);
+        this.group = group;
+        gathering = new Gathering<WaitingWrite>(TakeWaiting, SendAsync, requester.Clock, group);
     }
 
     private bool IsPaused => Volatile.Read(ref refused) is not 0 and var since && requester.Clock.GetElapsedTime(since) < PauseAfterRefusal;
 
     public Task<long> SetAsync(string key, ReadOnlyMemory<byte> value, TimeSpan? ttl, CancellationToken cancellation)
     {
-        KevaText.CheckKey(key);
-
         // A traced write is sent on its own, because a batched write would not appear in its caller's trace.
         if (value.Length > MaxValue || ClientTelemetry.IsTraced || IsPaused)
         {
@@ -120,14 +121,17 @@ internal sealed class GatheredWrites
 
     private async Task<long[]> SendTogetherAsync(List<WaitingWrite> writes)
     {
+        var firstKey = writes[0].Key;
         var request = new NodeRequest("set", HttpMethod.Post, "/v1/storage/txn")
         {
-            Body = BodyFor(writes),
+            Key = firstKey,
+            Group = group,
+            Body = BodyFor(writes, firstKey),
             IsJson = true,
             NeedsIdempotencyKey = true,
             BatchSize = writes.Count,
             Began = writes[0].Began,
-            WithoutCancelled = () => TakeOutCancelled(writes) ? BodyFor(writes) : default,
+            WithoutCancelled = () => TakeOutCancelled(writes) ? BodyFor(writes, firstKey) : default,
         };
         try
         {
@@ -150,12 +154,22 @@ internal sealed class GatheredWrites
 
     private Task<long> SendAloneAsync(WaitingWrite write) => keys.SetAsync(write.Key, write.Value, write.TimeToLive, write.Cancellation);
 
-    private static ReadOnlyMemory<byte> BodyFor(List<WaitingWrite> writes)
+    private ReadOnlyMemory<byte> BodyFor(List<WaitingWrite> writes, string firstKey)
     {
         var buffer = new ArrayBufferWriter<byte>(64 + writes.Sum(static write => 64 + write.Key.Length + write.Value.Length));
         using var json = new Utf8JsonWriter(buffer, AsItIs);
         json.WriteStartObject();
         json.WriteStartArray("then"u8);
+        if (group is not null && writes[0].Key != firstKey)
+        {
+            // The first write was cancelled. But the stored answer to an earlier attempt moves with the first key, and a node looks for
+            // that answer in the first key's group. So the retry still begins with that key, and only reads it.
+            json.WriteStartObject();
+            json.WriteString("cmd"u8, "get"u8);
+            json.WriteString("key"u8, firstKey);
+            json.WriteEndObject();
+        }
+
         foreach (var write in writes)
         {
             json.WriteStartObject();

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
+using Keva.Client.Routing;
 
 namespace Keva.Client.Requests;
 
@@ -10,12 +11,14 @@ namespace Keva.Client.Requests;
 /// <param name="take">Removes from the queue as many calls as the next request can contain.</param>
 /// <param name="send">Sends a request with these calls, and completes them. This function never throws.</param>
 /// <param name="clock">Measures how long no request has ended.</param>
-internal sealed class Gathering<T>(Func<ConcurrentQueue<T>, List<T>> take, Func<List<T>, Task> send, TimeProvider clock)
+/// <param name="group">The group of all calls; null if the client has no layout.</param>
+internal sealed class Gathering<T>(Func<ConcurrentQueue<T>, List<T>> take, Func<List<T>, Task> send, TimeProvider clock, KeyGroup? group)
 {
     /// <summary>A request that takes this long may be waiting for a space that has stopped. Other keys must not wait for it.</summary>
     public static readonly TimeSpan StallTime = TimeSpan.FromMilliseconds(500);
 
-    private const int MaxUnderWay = 4;
+    // An application's calls are divided among all parts. With four requests for each part, few calls would be left to share a request.
+    private readonly int maxUnderWay = group is { IsPart: true } ? 2 : 4;
 
     private readonly ConcurrentQueue<T> waiting = new();
     private int underWay;
@@ -28,7 +31,7 @@ internal sealed class Gathering<T>(Func<ConcurrentQueue<T>, List<T>> take, Func<
     public bool TryBegin()
     {
         var now = Volatile.Read(ref underWay);
-        while (now < MaxUnderWay)
+        while (now < maxUnderWay)
         {
             var before = Interlocked.CompareExchange(ref underWay, now + 1, now);
             if (before == now)
@@ -69,7 +72,7 @@ internal sealed class Gathering<T>(Func<ConcurrentQueue<T>, List<T>> take, Func<
         {
             var before = Volatile.Read(ref turns);
             await Task.Delay(StallTime, clock).ConfigureAwait(false);
-            for (var left = MaxUnderWay; left > 0 && before == Volatile.Read(ref turns) && take(waiting) is [_, ..] calls; left--)
+            for (var left = maxUnderWay; left > 0 && before == Volatile.Read(ref turns) && take(waiting) is [_, ..] calls; left--)
             {
                 _ = send(calls);
             }

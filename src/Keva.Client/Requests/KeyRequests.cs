@@ -21,8 +21,14 @@ internal sealed class KeyRequests(Requester requester, string also = "")
     public async Task<KevaEntry?> GetAsync(string key, KevaConsistency consistency, CancellationToken cancellation, long? began = null)
     {
         var path = consistency == KevaConsistency.Linearizable ? PathOf(key) : $"{PathOf(key)}?consistency={NameOf(consistency)}";
-        var answer = await requester.AskAsync(new NodeRequest("get", HttpMethod.Get, path) { Began = began }, cancellation)
-            .ConfigureAwait(false);
+
+        // A stale read needs no leader.
+        var request = new NodeRequest("get", HttpMethod.Get, path)
+        {
+            Key = consistency == KevaConsistency.Stale ? null : key,
+            Began = began,
+        };
+        var answer = await requester.AskAsync(request, cancellation).ConfigureAwait(false);
         return answer.Status == 200 ? new KevaEntry(key, answer.Body, answer.Revision) : null;
     }
 
@@ -62,7 +68,12 @@ internal sealed class KeyRequests(Requester requester, string also = "")
     /// <summary>Returns whether the key existed and had this revision.</summary>
     public async Task<bool> DeleteAsync(string key, long? ifRevision, CancellationToken cancellation)
     {
-        var request = new NodeRequest("delete", HttpMethod.Delete, PathOf(key)) { IfRevision = ifRevision, NeedsIdempotencyKey = true };
+        var request = new NodeRequest("delete", HttpMethod.Delete, PathOf(key))
+        {
+            Key = key,
+            IfRevision = ifRevision,
+            NeedsIdempotencyKey = true,
+        };
         return (await requester.AskAsync(request, cancellation, PreconditionFailed).ConfigureAwait(false)).Status == 200;
     }
 
@@ -71,6 +82,7 @@ internal sealed class KeyRequests(Requester requester, string also = "")
     {
         var request = new NodeRequest("touch", HttpMethod.Patch, $"{PathOf(key)}?ttl={KevaText.Of(ttl)}")
         {
+            Key = key,
             IfRevision = ifRevision,
             NeedsIdempotencyKey = true,
         };
@@ -84,6 +96,7 @@ internal sealed class KeyRequests(Requester requester, string also = "")
         var query = (ttl is { } time ? "&ttl=" + KevaText.Of(time) : "") + also;
         return new NodeRequest("set", HttpMethod.Put, PathOf(key) + (query.Length == 0 ? "" : "?" + query[1..]))
         {
+            Key = key,
             Body = value,
             NeedsIdempotencyKey = true,
         };

@@ -14,6 +14,9 @@ internal sealed class MemberSearch(NodeRing nodes, NodeConnections connections, 
     private int isUnderWay;
     private int hasEnded;
 
+    /// <summary>The id of the cluster whose members were found last; null if it is unknown.</summary>
+    public string? ClusterId { get; private set; }
+
     /// <summary>
     /// Call this when a node has answered a request. <paramref name="wasFirst"/> is true if the first attempt of the request succeeded, and
     /// false after a failover.
@@ -37,7 +40,8 @@ internal sealed class MemberSearch(NodeRing nodes, NodeConnections connections, 
                 .ConfigureAwait(false);
             var answer = await NodeConnections.ReadAsync(response, patience.Token).ConfigureAwait(false);
             Volatile.Write(ref hasEnded, 1);
-            var members = answer.Status == 200 ? KevaJson.Read(answer.Body.Span, OperationsJson.Default.KevaCluster).Members : null;
+            var cluster = answer.Status == 200 ? KevaJson.Read(answer.Body.Span, OperationsJson.Default.KevaCluster) : null;
+            var members = cluster?.Members;
             if (members is [])
             {
                 // The node is still loading its data. Keep the known members, and search again after the next answered request.
@@ -46,6 +50,7 @@ internal sealed class MemberSearch(NodeRing nodes, NodeConnections connections, 
             else if (members is not null)
             {
                 nodes.Learn(members.Select(member => UrlOf(node, member)).OfType<Uri>());
+                ClusterId = cluster?.ClusterId;
             }
         }
         catch (Exception exception)

@@ -153,6 +153,11 @@ internal sealed class NodeConnections : IDisposable
             headers.TryAddWithoutValidation("Keva-Groups", "all");
         }
 
+        if (request is { IsBatchOfWrites: true, Group: not null })
+        {
+            headers.TryAddWithoutValidation("Keva-Batch", "true");
+        }
+
         if (request.KeepsPlace)
         {
             headers.TryAddWithoutValidation("Keva-Lock-Place", "keep");

@@ -1,3 +1,5 @@
+using Keva.Client.Routing;
+
 namespace Keva.Client.Requests;
 
 /// <summary>A request. The client may send it to several nodes, one after the other.</summary>
@@ -7,6 +9,12 @@ namespace Keva.Client.Requests;
 internal sealed record NodeRequest(string Operation, HttpMethod Method, string Path)
 {
     public ReadOnlyMemory<byte>? Body { get; init; }
+
+    /// <summary>The key, or the first of several keys, if the leader of the key's group should get the request.</summary>
+    public string? Key { get; init; }
+
+    /// <summary>For a batch that was gathered by group: the group in which the client expects all keys.</summary>
+    public KeyGroup? Group { get; init; }
 
     /// <summary>Creates a body that is too large for memory. It is called for each attempt.</summary>
     public Func<HttpContent>? Upload { get; init; }
@@ -39,8 +47,11 @@ internal sealed record NodeRequest(string Operation, HttpMethod Method, string P
     /// <summary>Whether this is a write that must be applied only once.</summary>
     public bool NeedsIdempotencyKey { get; init; }
 
-    /// <summary>For a batch of reads, the number of keys in the batch; 0 for any other request.</summary>
+    /// <summary>For a batch, the number of its keys; 0 for any other request.</summary>
     public int BatchSize { get; init; }
+
+    /// <summary>Whether this is a transaction of unrelated writes, which need not be atomic.</summary>
+    public bool IsBatchOfWrites => BatchSize > 0 && NeedsIdempotencyKey;
 
     /// <summary>
     /// This function is set only if the request batches the writes of several callers. It is called before each retry, and returns the

@@ -14,6 +14,10 @@ internal sealed class NodeRing(IReadOnlyList<Uri> given)
 
     public int Count => Volatile.Read(ref place).Nodes.Length;
 
+    public IReadOnlyList<Uri> All => Volatile.Read(ref place).Nodes;
+
+    public bool WasGivenHttps => given.Any(node => node.Scheme == Uri.UriSchemeHttps);
+
     /// <summary>The node that gets the next request.</summary>
     public Uri Current => Volatile.Read(ref place).Node;
 

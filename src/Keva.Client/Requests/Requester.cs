@@ -1,4 +1,6 @@
+using System.Net;
 using System.Runtime.CompilerServices;
+using Keva.Client.Routing;
 using Keva.Client.Telemetry;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -27,6 +29,7 @@ internal sealed class Requester(
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan MaxPause = TimeSpan.FromMilliseconds(500);
     private const int MaxDoublings = 10;
+    private const int TooManyRequests = 429;
 
     private const string StoreFull = "store_full";
 
@@ -59,10 +62,19 @@ internal sealed class Requester(
     public Requester OnCallingThread =>
         IsOnCallingThread
             ? this
-            : new(nodes, connections.Blocking, numbers, timeout, clock, members) { AsksOnce = AsksOnce, Background = this, Log = Log };
+            : new(nodes, connections.Blocking, numbers, timeout, clock, members)
+            {
+                AsksOnce = AsksOnce,
+                Background = this,
+                Log = Log,
+                Leaders = Leaders,
+            };
 
     /// <summary>Whether this requester does its work on the calling thread.</summary>
     public bool IsOnCallingThread => background is not null;
+
+    /// <summary>Finds the leaders of spaces and parts; null if only the given nodes may be used.</summary>
+    public LeaderSearch? Leaders { get; init; }
 
     /// <summary>Logs lost sessions.</summary>
     public SessionLog Log { get; init; } = new(NullLogger.Instance);
@@ -84,7 +96,8 @@ internal sealed class Requester(
 
     /// <summary>Returns a requester that asks the same nodes, but has a different timeout.</summary>
     public Requester For(TimeSpan time) =>
-        background?.For(time).OnCallingThread ?? new(nodes, connections, numbers, time, clock, members) { AsksOnce = AsksOnce, Log = Log };
+        background?.For(time).OnCallingThread
+        ?? new(nodes, connections, numbers, time, clock, members) { AsksOnce = AsksOnce, Log = Log, Leaders = Leaders };
 
     /// <summary>Switches to another node for the following requests.</summary>
     public void PassOver() => nodes.PassOver(nodes.Current);
@@ -155,7 +168,7 @@ internal sealed class Requester(
         }
         finally
         {
-            ClientTelemetry.End(request, span, nodes.Current, clock.GetElapsedTime(began), error);
+            ClientTelemetry.End(request, span, GroupOf(request)?.Leader?.Address ?? nodes.Current, clock.GetElapsedTime(began), error);
         }
     }
 
@@ -166,29 +179,29 @@ internal sealed class Requester(
         Func<Uri, HttpResponseMessage, CancellationToken, ValueTask<T>> read,
         CancellationToken cancellation)
     {
-        request = request.NeedsIdempotencyKey ? request with { Number = numbers.Next() } : request;
+        var group = GroupOf(request);
+        var numbering = group is { IsMain: false } ? group.Numbers : numbers;
+        request = request.NeedsIdempotencyKey ? request with { Number = numbering.Next() } : request;
         var whole = request.Body;
         var end = timeout + request.Wait;
         var began = request.Began ?? clock.GetTimestamp();
         KevaException? reason = null;
         for (var attempt = 0; ; attempt++)
         {
-            var node = nodes.Current;
-            var left = end - clock.GetElapsedTime(began);
-            left = left > TimeSpan.Zero ? left : TimeSpan.Zero;
-            var patience = firstTimeout * (1 << Math.Min(attempt, MaxDoublings));
-            patience = request.Wait + (patience < MaxTimeout ? patience : MaxTimeout);
-            patience = AsksOnce ? end : left < patience ? left : patience;
-            var (answer, trouble) = await TryAsync(node, request, patience, expected, read, cancellation).ConfigureAwait(false);
+            // Only the first attempt goes to the leader. Retries go to the client's own nodes, which forward them.
+            var leader = attempt == 0 ? group?.Leader : null;
+            var direct = leader?.Address;
+            var node = direct ?? nodes.Current;
+            var patience = AsksOnce ? end : PatienceFor(request, attempt, end - clock.GetElapsedTime(began));
+            var (answer, trouble) = await TryAsync(node, request, group, patience, expected, read, cancellation).ConfigureAwait(false);
             if (trouble is null)
             {
                 if (attempt == 0 && request.Number is { } number)
                 {
-                    numbers.Forget(number);
+                    numbering.Forget(number);
                 }
 
-                nodes.Log.OnAnswer(node);
-                members?.OnAnswer(node, wasFirst: attempt == 0);
+                NoteAnswer(node, isLeader: direct is not null, attempt);
                 return answer!;
             }
 
@@ -203,7 +216,7 @@ internal sealed class Requester(
             }
 
             request = trouble.Code == "busy" && request.Number is { } refused
-                ? request with { Number = numbers.MakeRoom(refused) }
+                ? request with { Number = numbering.MakeRoom(refused) }
                 : request;
             reason = NodeFailure.MoreTelling(reason, trouble, request.NeedsIdempotencyKey);
             if (trouble.Code == StoreFull && reason == trouble)
@@ -212,12 +225,7 @@ internal sealed class Requester(
                 throw reason;
             }
 
-            if (patience >= ShortestJudgement || trouble.InnerException is not OperationCanceledException)
-            {
-                nodes.Log.OnFailure(node, trouble);
-            }
-
-            nodes.PassOver(node);
+            NoteFailure(node, direct is null ? null : leader, trouble, patience);
             if (AsksOnce ? attempt + 1 >= nodes.Count : clock.GetElapsedTime(began) >= end)
             {
                 throw reason;
@@ -234,6 +242,61 @@ internal sealed class Requester(
             {
                 request = rest() is { IsEmpty: false } body ? request with { Body = body } : throw reason;
             }
+        }
+    }
+
+    private KeyGroup? GroupOf(NodeRequest request) => request.Group ?? (request.Key is { } key ? Leaders?.GroupOf(key) : null);
+
+    private TimeSpan PatienceFor(NodeRequest request, int attempt, TimeSpan left)
+    {
+        var patience = firstTimeout * (1 << Math.Min(attempt, MaxDoublings));
+        patience = request.Wait + (patience < MaxTimeout ? patience : MaxTimeout);
+        return left < TimeSpan.Zero ? TimeSpan.Zero : left < patience ? left : patience;
+    }
+
+    private void NoteAnswer(Uri node, bool isLeader, int attempt)
+    {
+        // The log tells only of the client's current node. Otherwise it would get a line whenever another leader answers.
+        if (!isLeader)
+        {
+            nodes.Log.OnAnswer(node);
+            members?.OnAnswer(node, wasFirst: attempt == 0);
+        }
+    }
+
+    private void NoteFailure(Uri node, LeaderNode? leader, KevaException trouble, TimeSpan patience)
+    {
+        if (leader is not null)
+        {
+            // A leader that is only busy keeps its address, because every other node would forward the requests to that leader.
+            leader.Address = trouble.Status == TooManyRequests ? leader.Address : null;
+            var current = nodes.Current;
+            if (current != node)
+            {
+                return;
+            }
+
+            node = current;
+        }
+
+        if (patience >= ShortestJudgement || trouble.InnerException is not OperationCanceledException)
+        {
+            nodes.Log.OnFailure(node, trouble);
+        }
+
+        nodes.PassOver(node);
+    }
+
+    /// <summary>Lets the search for leaders see whether its layout is outdated.</summary>
+    private void CheckLayout(Uri node, NodeRequest request, KeyGroup? group, HttpResponseMessage response, bool isRefused)
+    {
+        if (!isRefused && request.Key is not null)
+        {
+            Leaders?.OnAnswer(node, group, response);
+        }
+        else if (request.IsBatchOfWrites && response.StatusCode == HttpStatusCode.BadRequest)
+        {
+            Leaders?.Begin(node);
         }
     }
 
@@ -258,6 +321,7 @@ internal sealed class Requester(
     private async ValueTask<(T? Answer, KevaException? Trouble)> TryAsync<T>(
         Uri node,
         NodeRequest request,
+        KeyGroup? group,
         TimeSpan patience,
         int expected,
         Func<Uri, HttpResponseMessage, CancellationToken, ValueTask<T>> read,
@@ -272,7 +336,9 @@ internal sealed class Requester(
         {
             var response = await connections.SendAsync(node, request, patience, timer.Token).ConfigureAwait(false);
             var status = (int)response.StatusCode;
-            if (status < 400 || status == expected)
+            var isRefused = status >= 400 && status != expected;
+            CheckLayout(node, request, group, response, isRefused);
+            if (!isRefused)
             {
                 return (await read(node, response, timer.Token).ConfigureAwait(false), null);
             }

@@ -1,0 +1,20 @@
+namespace Keva.Client.Routing;
+
+/// <summary>A node that leads one or more groups.</summary>
+/// <param name="name">The name of the node.</param>
+/// <param name="advertised">The URL that the node advertises; null if it is unknown.</param>
+internal sealed class LeaderNode(string name, string? advertised)
+{
+    private volatile Uri? address;
+
+    public string Name => name;
+
+    public string? Advertised => advertised;
+
+    /// <summary>Where the node has answered a probe. Null until then, and after a request has failed there.</summary>
+    public Uri? Address
+    {
+        get => address;
+        set => address = value;
+    }
+}

@@ -13,7 +13,7 @@ internal static class BenchRun
     [
         new RawDiskScenario(), new IdleScenario(), new LoadScenario(), new ClientScenario(),
         new FailoverScenario(), new WarmUpScenario(), new ThreeMillionScenario(), new GrowthScenario(), new ScaleScenario(),
-        new FootprintScenario(), new GrpcScenario(),
+        new ScaleScenario(isSpread: true), new FootprintScenario(), new GrpcScenario(),
     ];
 
     public static IScenario[] ScenariosFor(BenchOptions options) =>

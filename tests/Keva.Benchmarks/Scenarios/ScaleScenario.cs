@@ -9,7 +9,8 @@ namespace Keva.Benchmarks.Scenarios;
 /// Compares nine nodes with nine spaces to three nodes without spaces. A cgroup holds each node to a small share of a
 /// core, so that more nodes have more processor time, as they do on separate machines.
 /// </summary>
-internal sealed class ScaleScenario : IScenario
+/// <param name="isSpread">Whether the nine nodes have flat keys that are spread over parts, instead of nine spaces.</param>
+internal sealed class ScaleScenario(bool isSpread = false) : IScenario
 {
     public const string ThreeAtLeader = "3 at the leader";
     public const string ThreeAtAny = "3 at any node";
@@ -27,28 +28,37 @@ internal sealed class ScaleScenario : IScenario
     private const double WarmUpSeconds = UnlimitedSeconds + 1;
 
     // Both numbers are multiples of three and nine, so all nodes get the same number of connections.
-    private static readonly Load[] Loads =
+    private static readonly Load[] SpaceLoads =
     [
         new("scale-write-144", 1, 144), new("scale-write-864", 1, 864), new("scale-read-144", 0, 144), new("scale-read-864", 0, 864),
+    ];
+
+    private static readonly Load[] SpreadLoads =
+    [
+        new("spread-write-144", 1, 144, IsSpread: true), new("spread-write-864", 1, 864, IsSpread: true),
+        new("spread-client-144", 1, 144, IsSpread: true, UsesClient: true),
+        new("spread-client-864", 1, 864, IsSpread: true, UsesClient: true),
     ];
 
     public IReadOnlyList<(string Name, string Title)> Workloads => [.. Loads.Select(load => (load.Name, load.Title))];
 
     public bool IsInDefaultRun => false;
 
+    private Load[] Loads => isSpread ? SpreadLoads : SpaceLoads;
+
     /// <summary>Adds each arrangement's throughput relative to the arrangement of three nodes with the highest median.</summary>
     public static void AddRatios(FigureSet figures, string workload)
     {
-        var best = new[] { ThreeAtLeader, ThreeAtAny }.Select(Throughput).MaxBy(figure => figure.Median);
+        var best = new[] { ThreeAtLeader, ThreeAtAny }.Select(Throughput).MaxBy(figure => figure?.Median);
         foreach (var system in (string[])[ThreeAtLeader, ThreeAtAny, NineAtAny, NineAtLeaders])
         {
-            foreach (var ratio in Measurement.Ratio(Throughput(system), best)!.Rounds)
+            foreach (var ratio in Measurement.Ratio(Throughput(system), best)?.Rounds ?? [])
             {
                 figures.Add(workload, system, Metric.OverBestOfThree, ratio);
             }
         }
 
-        Figure Throughput(string system) => figures.Find(workload, system, Metric.Throughput)!;
+        Figure? Throughput(string system) => figures.Find(workload, system, Metric.Throughput);
     }
 
     public async Task RunAsync(BenchContext context)
@@ -70,9 +80,8 @@ internal sealed class ScaleScenario : IScenario
                 limit.Add(processId);
             }
 
-            var spaces = Enumerable.Range(1, Nine).Select(number => FormattableString.Invariant($"s{number}/")).ToArray();
-            await nine.CreateSpacesAsync(spaces, context.Cancellation);
-            await CompareAsync(context, new Side(three, [""], limits[..Three]), new Side(nine, spaces, limits[Three..]));
+            var prefixes = await DivideAsync(nine, context.Cancellation);
+            await CompareAsync(context, new Side(three, [""], limits[..Three]), new Side(nine, prefixes, limits[Three..]));
         }
         finally
         {
@@ -80,7 +89,21 @@ internal sealed class ScaleScenario : IScenario
         }
     }
 
-    private static async Task CompareAsync(BenchContext context, Side three, Side nine)
+    /// <summary>Divides the keys among Raft groups, and returns the prefixes of the keys.</summary>
+    private async Task<string[]> DivideAsync(KevaCluster nine, CancellationToken cancellation)
+    {
+        if (isSpread)
+        {
+            await nine.SpaceLeadersAsync(await nine.SpreadAsync(cancellation), cancellation);
+            return [""];
+        }
+
+        var spaces = Enumerable.Range(1, Nine).Select(number => FormattableString.Invariant($"s{number}/")).ToArray();
+        await nine.CreateSpacesAsync(spaces, cancellation);
+        return spaces;
+    }
+
+    private async Task CompareAsync(BenchContext context, Side three, Side nine)
     {
         await PrepareAsync(context, three);
         await PrepareAsync(context, nine);
@@ -93,7 +116,11 @@ internal sealed class ScaleScenario : IScenario
         foreach (var load in Loads.Where(load => context.IsWanted(load.Name)))
         {
             context.Figures.Describe(load.Name, load.Title);
-            await context.TakeTurnsAsync(arrangements, context.Options.Rounds, async (arrangement, round) =>
+
+            // With spread keys, only the .NET client finds the leaders. It does so from any one address.
+            var impossible = !isSpread ? null : load.UsesClient ? NineAtAny : NineAtLeaders;
+            Arrangement[] possible = [.. arrangements.Where(arrangement => arrangement.System != impossible)];
+            await context.TakeTurnsAsync(possible, context.Options.Rounds, async (arrangement, round) =>
             {
                 await measurement.WaitUntilQuietAsync([three.Cluster, nine.Cluster]);
                 await MeasureAsync(context, load, arrangement, round);
@@ -103,7 +130,7 @@ internal sealed class ScaleScenario : IScenario
     }
 
     /// <summary>Writes the keys and warms up the nodes, without a limit. More nodes need longer, because they share the cores.</summary>
-    private static async Task PrepareAsync(BenchContext context, Side side)
+    private async Task PrepareAsync(BenchContext context, Side side)
     {
         var job = await JobAsync(context, side, isAtLeaders: false, new Load("warm-up", 0.5, 144));
         foreach (var prefix in side.Prefixes)
@@ -117,16 +144,23 @@ internal sealed class ScaleScenario : IScenario
 
         var seconds = context.Options.ClusterWarmUpSeconds * side.Cluster.Nodes.Count / Three;
         var warm = await context.Generator.RunAsync(job with { Seconds = seconds }, context.Cancellation);
-        var leaders = (await LeadersAsync(context, side)).Distinct().Count();
-        BenchContext.Progress(
-            $"{side.Cluster.Nodes.Count} nodes are warm, and {leaders} of them lead; {warm.Errors} errors {warm.FirstError}");
+        if (Array.Exists(Loads, load => load.UsesClient && context.IsWanted(load.Name)))
+        {
+            // The client's batches run other code on the nodes than single writes do.
+            await ClientLoad.WriteAsync(job with { Seconds = seconds }, context.Cancellation);
+        }
+
+        var leaders = isSpread ? "" : $", and {(await LeadersAsync(context, side)).Distinct().Count()} of them lead";
+        BenchContext.Progress($"{side.Cluster.Nodes.Count} nodes are warm{leaders}; {warm.Errors} errors {warm.FirstError}");
     }
 
     private static async Task MeasureAsync(BenchContext context, Load load, Arrangement arrangement, int round)
     {
         var (system, side, isAtLeaders) = arrangement;
         var job = await JobAsync(context, side, isAtLeaders, load) with { WarmUpSeconds = WarmUpSeconds, Seed = round + 1 };
-        var running = context.Generator.RunAsync(job, context.Cancellation);
+        var running = load.UsesClient
+            ? ClientLoad.WriteAsync(job, context.Cancellation)
+            : context.Generator.RunAsync(job, context.Cancellation);
         await Task.Delay(TimeSpan.FromSeconds(UnlimitedSeconds), context.Cancellation);
         side.Limits.ForEach(limit => limit.Set(ShareOfCore));
         var result = await running;
@@ -141,8 +175,12 @@ internal sealed class ScaleScenario : IScenario
         var perSecond = result.Requests / result.Seconds;
         Add(Metric.Throughput, perSecond);
         Add(Metric.Errors, result.Errors);
-        Add(Metric.ProcessorPerRequest, result.ServerProcessorSeconds / result.Requests * 1e6);
-        Add(Metric.Processor, result.ServerProcessorSeconds / result.Seconds / side.Cluster.Nodes.Count * 100);
+        if (!load.UsesClient)
+        {
+            Add(Metric.ProcessorPerRequest, result.ServerProcessorSeconds / result.Requests * 1e6);
+            Add(Metric.Processor, result.ServerProcessorSeconds / result.Seconds / side.Cluster.Nodes.Count * 100);
+        }
+
         BenchContext.Progress($"{load.Name} round {round + 1} {system}: {perSecond:#,0}/s, {result.Errors} errors {result.FirstError}");
 
         void Add(Metric metric, double value) => context.Figures.Add(load.Name, system, metric, value);
@@ -171,10 +209,14 @@ internal sealed class ScaleScenario : IScenario
         ? [await side.Cluster.LeaderAsync(context.Cancellation)]
         : await side.Cluster.SpaceLeadersAsync(side.Prefixes, context.Cancellation);
 
-    private sealed record Load(string Name, double WriteShare, int Connections)
+    private sealed record Load(string Name, double WriteShare, int Connections, bool IsSpread = false, bool UsesClient = false)
     {
         public string Title => (WriteShare > 0 ? "durable writes" : "linearizable reads") + FormattableString.Invariant(
-            $", {Connections} connections: 9 nodes with 9 spaces against 3 nodes, each node held to {ShareOfCore * 100:0}% of a core");
+            $", {Connections} {Callers}: 9 nodes with {Division} against 3 nodes, each node held to {ShareOfCore * 100:0}% of a core");
+
+        private string Callers => UsesClient ? "callers of the .NET client" : "connections";
+
+        private string Division => IsSpread ? "spread keys" : "9 spaces";
     }
 
     /// <param name="Prefixes">The cluster's spaces, or only the empty prefix.</param>

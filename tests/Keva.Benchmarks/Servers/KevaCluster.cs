@@ -91,6 +91,32 @@ internal sealed class KevaCluster : ServerCluster
         }
     }
 
+    /// <summary>Spreads all keys, and returns the names of the parts once the move has ended.</summary>
+    public async Task<string[]> SpreadAsync(CancellationToken cancellation)
+    {
+        var url = $"{Nodes[0].Url}/v1/spread";
+        await WaitForAsync(
+            async () =>
+            {
+                using var everything = new StringContent("{}", Encoding.UTF8, "application/json");
+                using var answer = await Client.PutAsync(url, everything, cancellation);
+                return answer.IsSuccessStatusCode ? url : null;
+            },
+            $"{Name} does not spread its keys",
+            cancellation);
+        return await WaitForAsync(
+            async () =>
+            {
+                using var layout = JsonDocument.Parse(await Client.GetStringAsync(url, cancellation));
+                var parts = Enumerable.Range(0, layout.RootElement.GetProperty("parts").GetInt32())
+                    .Select(number => FormattableString.Invariant($"part:{number}"))
+                    .ToArray();
+                return parts.Length == 0 || layout.RootElement.TryGetProperty("move", out _) ? null : parts;
+            },
+            $"the keys of {Name} keep moving",
+            cancellation);
+    }
+
     /// <summary>Returns the leader of each space, once all spaces have a leader and no replica is moving.</summary>
     public Task<ServerNode[]> SpaceLeadersAsync(string[] prefixes, CancellationToken cancellation) => WaitForAsync(
         async () =>

@@ -88,4 +88,13 @@ public enum TransactionRefusal
 
     /// <summary>The result of an increment would not fit in a 64-bit integer.</summary>
     Overflow,
+
+    /// <summary>The request was made for another distribution of keys among the Raft groups.</summary>
+    LayoutChanged,
+
+    /// <summary>The keys of the transaction are not together in one Raft group.</summary>
+    NotTogether,
+
+    /// <summary>A key that should move to another Raft group belongs to a session.</summary>
+    KeyOfSession,
 }

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Keva.Store.Layouts;
 using Keva.Store.Spaces;
 
 namespace Keva.Store;
@@ -25,6 +26,9 @@ internal sealed class DerivedState
 
     /// <summary>The total size in bytes of the answers that are kept for retries (<see cref="KeptAnswers"/>).</summary>
     public long AnswerBytes { get; private set; }
+
+    /// <summary>How many kept answers do not name a key, and so cannot move to another group.</summary>
+    public int KeylessAnswerCount { get; private set; }
 
     /// <summary>The spaces, which are key prefixes that have a Raft group of their own.</summary>
     public SpaceTable Spaces { get; private set; } = SpaceTable.Empty;
@@ -78,6 +82,7 @@ internal sealed class DerivedState
         if (SystemKeys.IsAnswer(key))
         {
             AnswerCount += change;
+            KeylessAnswerCount += KeptAnswers.RoutingKeyOf(record).IsEmpty ? change : 0;
             AnswerBytes += change * (long)record.ContentSize;
         }
         else if (key.SequenceEqual(SystemKeys.Spaces.Span))
@@ -91,6 +96,16 @@ internal sealed class DerivedState
         else if (SystemKeys.IsSpace(key))
         {
             Spaces = change > 0 ? Spaces.With(Space.Of(record)) : Spaces.Without(SystemKeys.PrefixOfSpace(key));
+        }
+        else if (key.SequenceEqual(SystemKeys.Layout.Span))
+        {
+            var stored = change > 0 ? LayoutCodec.DecodeRecord(record.Value) : null;
+            StoreInvariant.Check(change < 0 || stored is not null, "the record of the layout can be read");
+            Spaces = Spaces.With(stored?.Group ?? "", stored?.Layout, record.ModRevision);
+        }
+        else if (SystemKeys.IsMoveHold(key))
+        {
+            Spaces = Spaces.WithHolds(change);
         }
         else if (SystemKeys.IsSeed(key))
         {

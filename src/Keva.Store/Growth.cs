@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Keva.Store.Commands;
+using Keva.Store.Layouts;
 using Keva.Store.Ranges;
 
 namespace Keva.Store;
@@ -41,7 +42,8 @@ internal readonly record struct Growth(long Data, long Bookkeeping)
         CommandCodec.TryReadCommand(payload, out var command) && command switch
         {
             Transaction transaction => transaction.Then.Concat(transaction.Else)
-                .Any(step => step.Kind is StepKind.Set or StepKind.Increment or StepKind.Join or StepKind.CreateSpace),
+                .Any(step => step.Kind is StepKind.Set or StepKind.Increment or StepKind.Join or StepKind.CreateSpace
+                    || (step.Kind == StepKind.ChangeLayout && LayoutCodec.ClosingRevisionOf(step.Value) is not null)),
             RangeTransaction ranges => ranges.AllSteps.Any(step => step is RangeStep.Put),
             _ => command is SetCommand,
         };
@@ -124,6 +126,10 @@ internal readonly record struct Growth(long Data, long Bookkeeping)
     private static Growth OfStep(in TransactionStep step, KeyValueRecord record, StateMachine state) => step.Kind switch
     {
         StepKind.Set => OfSet(step, state),
+
+        // Every node has group 0. So keys that leave group 0 free at least the memory that they need, and may move on full nodes.
+        StepKind.ChangeLayout when LayoutCodec.Decode(step.Value) is LayoutChange.Install { Layout.Slice: { } slice } install
+            && (slice.IsRestore || slice.From != Home.Main) => new Growth(install.Records.Sum(moved => RecordCharge.Of(moved)), 0),
 
         // An existing counter grows by a few digits at most, so it goes on counting in a full store.
         StepKind.Increment => record.IsNone

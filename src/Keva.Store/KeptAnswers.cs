@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Collections.Immutable;
 using System.Security.Cryptography;
 using Keva.Store.Commands;
+using Keva.Store.Layouts;
 using Keva.Store.Snapshots;
 
 namespace Keva.Store;
@@ -11,6 +12,7 @@ namespace Keva.Store;
 /// does not apply the transaction a second time. Each result is stored as a record that expires, with this layout:
 /// <code>
 /// hash of the transaction : 16 bytes | term in which the expiry was set : int64 | flags : byte | deleted : int32 | revision : int64
+/// | only with flag 4: length : int32 | the transaction's first key
 /// | for each step: 1 and its record, or 0 for none
 /// </code>
 /// The steps' records use the same format as records in snapshots. If a step wrote a record, that record is kept without its value, because
@@ -18,6 +20,10 @@ namespace Keva.Store;
 /// the cluster holds the kept results in memory and may have to send them in a snapshot. So for a
 /// <see cref="CommandKind.RepeatableTransaction"/>, the store saves space by keeping only those values that are sent to the client. If the
 /// remaining values total more than <see cref="MostValueBytes"/>, the store keeps none of them.
+/// <para>
+/// In a group with a <see cref="Layout"/>, an answer has flag 4, and moves with its key. Flag 8 means that the transaction was refused
+/// (<see cref="StepKind.Refuse"/>).
+/// </para>
 /// </summary>
 public static class KeptAnswers
 {
@@ -30,8 +36,13 @@ public static class KeptAnswers
     /// <summary>The limit for the total size of the values in one answer, in bytes.</summary>
     public const long MostValueBytes = 1 << 20;
 
+    /// <summary>The keys of all answers.</summary>
+    internal static readonly KeyInterval Keys = KeyInterval.OfPrefix(SystemKeys.Answer([]));
+
     private const byte Succeeded = 1;
     private const byte HasNoValues = 2;
+    private const byte HasKey = 4;
+    private const byte IsRefusal = 8;
 
     private const int HashSize = 16;
     private const int TermAt = HashSize;
@@ -63,10 +74,12 @@ public static class KeptAnswers
 
         revision = BinaryPrimitives.ReadInt64LittleEndian(answer[RevisionAt..]);
         var flags = answer[FlagsAt];
+        var steps = answer[(HeaderSize + (RoutingKeyOf(record).Length is > 0 and var length ? sizeof(int) + length : 0))..];
         return new TransactionResult(
-            (flags & Succeeded) != 0, ReadSteps(answer[HeaderSize..]), BinaryPrimitives.ReadInt32LittleEndian(answer[DeletedAt..]))
+            (flags & Succeeded) != 0, ReadSteps(steps), BinaryPrimitives.ReadInt32LittleEndian(answer[DeletedAt..]))
         {
             LacksValues = (flags & HasNoValues) != 0,
+            Refusal = (flags & IsRefusal) != 0 ? TransactionRefusal.NotTogether : TransactionRefusal.None,
         };
     }
 
@@ -83,10 +96,20 @@ public static class KeptAnswers
             parts[i] = StepBytes(result.Steps[i], withValue: IsRead(steps, i, isBrief) && !lacksValues);
         }
 
+        var isRefusal = result.Refusal != TransactionRefusal.None;
+        var key = table.Derived.Spaces.Layout is not null || isRefusal ? transaction.FirstKey : default;
+        if (!key.IsEmpty)
+        {
+            var length = new byte[sizeof(int)];
+            BinaryPrimitives.WriteInt32LittleEndian(length, key.Length);
+            parts = [length, key, .. parts];
+        }
+
         var answer = new byte[HeaderSize + parts.Sum(part => part.Length)];
         HashOf(transaction).CopyTo(answer);
         BinaryPrimitives.WriteInt64LittleEndian(answer.AsSpan(TermAt), term);
-        answer[FlagsAt] = (byte)((result.Succeeded ? Succeeded : 0) | (lacksValues ? HasNoValues : 0));
+        answer[FlagsAt] = (byte)((result.Succeeded ? Succeeded : 0) | (lacksValues ? HasNoValues : 0)
+            | (key.IsEmpty ? 0 : HasKey) | (isRefusal ? IsRefusal : 0));
         BinaryPrimitives.WriteInt32LittleEndian(answer.AsSpan(DeletedAt), result.Deleted);
         BinaryPrimitives.WriteInt64LittleEndian(answer.AsSpan(RevisionAt), revision);
         var at = HeaderSize;
@@ -124,6 +147,42 @@ public static class KeptAnswers
         return true;
     }
 
+    /// <summary>The key with which a record moves to another group: its own, or the one that an answer names. Empty for none.</summary>
+    internal static ReadOnlyMemory<byte> RoutingKeyOf(KeyValueRecord record)
+    {
+        if (!SystemKeys.IsAnswer(record.KeySpan))
+        {
+            return record.Key;
+        }
+
+        var answer = record.Value;
+        var length = answer.Length >= HeaderSize + sizeof(int) && (answer.Span[FlagsAt] & HasKey) != 0
+            ? BinaryPrimitives.ReadInt32LittleEndian(answer.Span[HeaderSize..])
+            : 0;
+        return length > 0 && length <= answer.Length - HeaderSize - sizeof(int) ? answer.Slice(HeaderSize + sizeof(int), length) : default;
+    }
+
+    /// <summary>Stores an answer from another group, unless this group has one for the same idempotency key.</summary>
+    internal static void Install(RecordTable table, KeyValueRecord moved)
+    {
+        if (!table.Records.TryGet(moved.KeySpan, out _))
+        {
+            // Another leader's clock has set the deadline. No group has term 0, so TryProlong renews the answer once.
+            var answer = moved.Value.ToArray();
+            BinaryPrimitives.WriteInt64LittleEndian(answer.AsSpan(TermAt), 0);
+            table.Set(moved.KeySpan, answer, moved.Lifetime, moved.ModRevision, out _);
+        }
+    }
+
+    /// <summary>The transaction that refuses this one for good, unless this one was already carried out.</summary>
+    internal static Transaction RefusalOf(Transaction transaction)
+    {
+        var payload = (transaction with { IsKeptInBrief = true }).Encode(default);
+        StoreInvariant.Check(CommandCodec.TryReadCommand(payload, out var logged), "an encoded transaction can be read");
+        var refusal = new TransactionStep(StepKind.Refuse, transaction.FirstKey, HashOf((Transaction)logged!).ToArray());
+        return Transaction.Of(refusal) with { IdempotencyKey = transaction.IdempotencyKey };
+    }
+
     // A client that deletes one key may get the deleted value in its answer. A client that deletes several keys gets none of the values.
     private static bool IsRead(ImmutableArray<TransactionStep> steps, int i, bool isBrief) => steps[i].Form.Answer switch
     {
@@ -132,7 +191,10 @@ public static class KeptAnswers
         _ => false,
     };
 
-    private static ReadOnlySpan<byte> HashOf(Transaction transaction) => SHA256.HashData(transaction.Content.Span).AsSpan(0, HashSize);
+    private static ReadOnlySpan<byte> HashOf(Transaction transaction) =>
+        transaction.Then is [{ Kind: StepKind.Refuse, Value: { Length: HashSize } hash }]
+            ? hash.Span
+            : SHA256.HashData(transaction.Content.Span).AsSpan(0, HashSize);
 
     private static byte[] StepBytes(KeyValueRecord record, bool withValue)
     {

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Keva.Store.Layouts;
 
 namespace Keva.Store;
 
@@ -71,7 +72,12 @@ internal sealed class LifetimeIndex
     /// <summary>
     /// Returns up to <paramref name="most"/> keys that have expired by the given time. The key that expired first comes first.
     /// </summary>
-    public List<ReadOnlyMemory<byte>> DueAt(long time, int most) => [.. byEnd.DueAt(time).Take(most).Select(record => record.Key)];
+    /// <param name="layout">Keys that this layout has closed are left out.</param>
+    public List<ReadOnlyMemory<byte>> DueAt(long time, int most, Layout? layout = null) =>
+        [.. byEnd.DueAt(time).Where(record => layout?.IsClosed(record.KeySpan) != true).Take(most).Select(record => record.Key)];
+
+    /// <summary>The keys of all sessions, including their places in lock queues.</summary>
+    public IEnumerable<ReadOnlyMemory<byte>> OfSessions() => bySession.All().Select(entry => entry.Key[SessionSize..]);
 
     /// <summary>The keys that belong to the session and begin with the prefix.</summary>
     public List<ReadOnlyMemory<byte>> Of(UInt128 session, ReadOnlySpan<byte> prefix = default)

@@ -81,6 +81,21 @@ internal sealed class RecordTable(KeyValueMap records, RecordMemory memory, Deri
         return removed;
     }
 
+    /// <summary>Stores a record from another group as it is. The key has not changed, so no watcher hears of it.</summary>
+    public void PutSilently(RecordView moved)
+    {
+        var slot = records.Locate(moved.Key);
+        Replace(slot, slot.Record, memory.Add(moved));
+    }
+
+    /// <summary>Removes an existing key that now belongs to another group. No watcher hears of it.</summary>
+    public void RemoveSilently(ReadOnlySpan<byte> key)
+    {
+        Dirty.Deleted(key);
+        Drop(records.Remove(key));
+        CleanIfSparse();
+    }
+
     /// <summary>Removes all keys with the prefix, and returns their number.</summary>
     public int RemovePrefix(ReadOnlyMemory<byte> prefix, long revision)
     {

@@ -1,5 +1,6 @@
 using Keva.Store.Checkpoints;
 using Keva.Store.Commands;
+using Keva.Store.Layouts;
 using Keva.Store.Ranges;
 
 namespace Keva.Store;
@@ -152,7 +153,7 @@ public sealed class StateMachine
         switch (envelope.Kind)
         {
             case CommandKind.Set when CommandCodec.TryReadSet(envelope.Body, out var set):
-                if (Spaces.Find(set.Key.Span) is not null)
+                if (!Spaces.Serves(set.Key.Span))
                 {
                     return RefuseElsewhere(envelope, index, term);
                 }
@@ -163,7 +164,7 @@ public sealed class StateMachine
                 Advance(index, term);
                 return new ApplyResult(envelope.Origin, CommandKind.Set, Revision, existed, Previous: default);
             case CommandKind.Delete when CommandCodec.TryReadDelete(envelope.Body, out var delete):
-                if (Spaces.Find(delete.Key.Span) is not null)
+                if (!Spaces.Serves(delete.Key.Span))
                 {
                     return RefuseElsewhere(envelope, index, term);
                 }
@@ -295,6 +296,20 @@ public sealed class StateMachine
 
     internal int CountOf(KeyInterval keys) => table.Records.CountOf(keys);
 
+    /// <inheritdoc cref="LifetimeIndex.OfSessions"/>
+    internal IEnumerable<ReadOnlyMemory<byte>> KeysOfSessions() => table.Derived.Lifetimes.OfSessions();
+
+    /// <summary>
+    /// Only for a state from which a new group begins: gives the state this layout, and removes the keys that the group does not own.
+    /// </summary>
+    internal void Reset(string group, Layout layout)
+    {
+        table.Changes.Begin(null);
+        Revision++;
+        new LayoutRun(table, default).RemoveForeignKeys(KeyInterval.UserKeys, group, layout);
+        table.Set(SystemKeys.Layout.Span, LayoutCodec.Encode(group, layout), default, Revision, out _);
+    }
+
     private ApplyResult ApplyRanges(ProposalOrigin origin, RangeTransaction transaction, long time, long index, long term)
     {
         Sessions.BeginTerm(table, time, term, Revision);
@@ -327,7 +342,7 @@ public sealed class StateMachine
 
         var result = new TransactionRun(table, transaction, index, term, next).Execute();
         revisionAfter = result.HasChanged ? next : Revision;
-        if (isRepeatable && result.Refusal == TransactionRefusal.None)
+        if (isRepeatable && result.Refusal is TransactionRefusal.None or TransactionRefusal.NotTogether)
         {
             // The result that is kept for retries is stored as a record, and a record's revision must be between 1 and the store's
             // revision. So the store's revision must be at least 1.

@@ -13,12 +13,15 @@ namespace Keva.Store;
 /// ff 'q' | name length : uint32 | name | revision : int64    a session's place in a lock queue; no value
 /// ff 'a' | idempotency key                                   the kept result of a transaction, as <see cref="KeptAnswers"/> describes
 /// ff 'h' | …                                                 only in checkpoints: a <see cref="Checkpoints.ChangeRecord"/>
+/// ff 'i'                                                     only among changes of keys: a <see cref="Layouts.SliceEvent"/>
+/// ff 'l'                                                     the group's name and its layout (<see cref="Layouts.LayoutCodec"/>)
 /// ff 'm' | node : uint64                                     a member that is about to leave, and gets no replicas of spaces; no value
 /// ff 'k' | name                                              a token, as the gateway writes it; an empty name means tokens are required
 /// ff 'o' | prefix                                            a <see cref="SpaceSeed"/>: where the data of a space comes from
 /// ff 'p' | prefix                                            a <see cref="Space"/>; with no prefix: the last group number used, uint32
 /// ff 't'                                                     the last term, int64, in which the store renewed all sessions
 /// ff 'v'                                                     the command version that a user has just asked for, uint16
+/// ff 'w' | node : uint64                                     a backup on that node keeps the next slice from beginning; no value
 /// </code>
 /// Numbers in keys are big endian, so that the order of the keys is the order of the numbers.
 /// </remarks>
@@ -43,8 +46,12 @@ public static class SystemKeys
     public static readonly ReadOnlyMemory<byte> Spaces = new byte[] { Mark, (byte)'p' };
 
     internal static readonly ReadOnlyMemory<byte> WantedVersion = new byte[] { Mark, (byte)'v' };
+    internal static readonly ReadOnlyMemory<byte> Layout = new byte[] { Mark, (byte)'l' };
+
     internal static readonly ReadOnlyMemory<byte> Changes = new byte[] { Mark, (byte)'h' };
     internal static readonly ReadOnlyMemory<byte> Sessions = new byte[] { Mark, (byte)'s' };
+
+    internal static ReadOnlySpan<byte> SliceEvent => [Mark, (byte)'i'];
 
     public static bool Contains(ReadOnlySpan<byte> key) => !key.IsEmpty && key[0] == Mark;
 
@@ -96,6 +103,12 @@ public static class SystemKeys
         return isMember;
     }
 
+    internal static byte[] MoveHold(ulong node) => [Mark, (byte)'w', .. LeavingMember(node).AsSpan(PrefixSize)];
+
+    internal static bool IsMoveHold(ReadOnlySpan<byte> key) => key is [Mark, (byte)'w', ..];
+
+    internal static bool IsSliceEvent(ReadOnlySpan<byte> key) => key is [Mark, (byte)'i'];
+
     internal static byte[] Seed(ReadOnlySpan<byte> prefix) => [Mark, (byte)'o', .. prefix];
 
     internal static bool IsSeed(ReadOnlySpan<byte> key) => key is [Mark, (byte)'o', _, ..];
@@ -118,9 +131,9 @@ public static class SystemKeys
 
     /// <summary>
     /// Whether changes of this key are hidden from watches. The store's own records are hidden, except tokens, spaces, and places in lock
-    /// queues. Changes of spaces are reported because a watch must end if its keys move to another Raft group.
+    /// queues. Spaces and slices are reported because a watch must end if its keys move to another Raft group.
     /// </summary>
-    internal static bool IsInternal(ReadOnlySpan<byte> key) => key is [Mark, not ((byte)'q' or (byte)'k' or (byte)'p'), ..];
+    internal static bool IsInternal(ReadOnlySpan<byte> key) => key is [Mark, not ((byte)'q' or (byte)'k' or (byte)'p' or (byte)'i'), ..];
 
     public static byte[] Answer(ReadOnlySpan<byte> idempotencyKey) => [Mark, (byte)'a', .. idempotencyKey];
 

@@ -1,5 +1,7 @@
 using System.Buffers.Binary;
+using System.Text;
 using Keva.Store.Commands;
+using Keva.Store.Layouts;
 
 namespace Keva.Store;
 
@@ -9,15 +11,32 @@ namespace Keva.Store;
 /// <param name="revision">The revision that the changes get, if there are any.</param>
 internal readonly struct TransactionRun(RecordTable table, Transaction transaction, long index, long term, long revision)
 {
+    private LayoutRun Layouts => new(table, new SpaceStart(index, term, revision));
+
     /// <summary>
-    /// If the transaction removes spaces, returns the highest revision that any of those spaces has reached. The transaction's own revision
-    /// must be higher than that.
+    /// If the transaction takes over keys from other groups, returns the highest revision that those keys have reached. The transaction's
+    /// own revision must be higher than that.
     /// </summary>
     public static long RevisionBefore(Transaction transaction) => transaction.Then
-        .Where(step => step.Kind == StepKind.DropSpace && step.Value.Length == sizeof(long))
-        .Select(step => BinaryPrimitives.ReadInt64LittleEndian(step.Value.Span))
+        .Select(step => step.Kind switch
+        {
+            StepKind.DropSpace when step.Value.Length == sizeof(long) => BinaryPrimitives.ReadInt64LittleEndian(step.Value.Span),
+            StepKind.ChangeLayout => LayoutCodec.ClosingRevisionOf(step.Value) ?? 0,
+            _ => 0,
+        })
         .DefaultIfEmpty()
         .Max();
+
+    /// <summary>Takes a number that no Raft group has had.</summary>
+    public static uint NextGroup(RecordTable table, long revision)
+    {
+        var counter = SystemKeys.Spaces.Span;
+        var group = table.Records.TryGet(counter, out var last) ? checked(BinaryPrimitives.ReadUInt32LittleEndian(last.Value.Span) + 1) : 1;
+        Span<byte> number = stackalloc byte[sizeof(uint)];
+        BinaryPrimitives.WriteUInt32LittleEndian(number, group);
+        table.Set(counter, number, default, revision, out _);
+        return group;
+    }
 
     public TransactionResult Execute()
     {
@@ -41,6 +60,11 @@ internal readonly struct TransactionRun(RecordTable table, Transaction transacti
             return new TransactionResult(false, [], 0) { Refusal = ofCounter };
         }
 
+        if (steps is [{ Kind: StepKind.ChangeLayout } only])
+        {
+            return Layouts.Execute(LayoutCodec.Decode(only.Value));
+        }
+
         var results = new KeyValueRecord[steps.Length];
         var deleted = 0;
         var hasChanged = false;
@@ -52,26 +76,53 @@ internal readonly struct TransactionRun(RecordTable table, Transaction transacti
         return new TransactionResult(succeeded, results, deleted) { HasChanged = hasChanged };
     }
 
-    /// <summary>
-    /// Whether the transaction needs keys that are in a space. Those keys are in the space's own Raft group, not in this state.
-    /// </summary>
+    /// <summary>Whether the transaction needs keys that are in another Raft group, or on their way to one.</summary>
     private bool IsElsewhere()
     {
         var spaces = table.Derived.Spaces;
-        return !spaces.IsEmpty
-            && (transaction.If.Any(condition => spaces.Find(condition.Key.Span) is not null)
+        return spaces is not { IsEmpty: true, Layout: null }
+            && (transaction.If.Any(condition => !spaces.Serves(condition.Key.Span))
                 || transaction.Then.Concat(transaction.Else).Any(IsStepElsewhere));
 
         bool IsStepElsewhere(TransactionStep step) => step.Form.Target switch
         {
             StepTarget.Space => false,
-            StepTarget.Prefix => spaces.Overlapping(step.Key).Any(),
-            _ => spaces.Find(step.Key.Span) is not null,
+            StepTarget.Prefix => !spaces.ServesAll(step.Key),
+            _ => !spaces.Serves(step.Key.Span),
         };
+    }
+
+    /// <summary>A new space must lie where group 0 has the keys and keeps them. A part must not end while it has keys.</summary>
+    private bool FitsLayout(in TransactionStep step) => table.Derived.Spaces.Layout is not { } layout || step.Kind switch
+    {
+        StepKind.CreateSpace => !layout.IsInDoubt && KeyInterval.OfPrefix(step.Key) is var keys
+            && layout.Homes.IsAll(keys, Home.Main) && layout.Rules.Map.IsAll(keys, Home.Main),
+        StepKind.DropSpace => !layout.IsInDoubt
+            && !(Home.IsPartName(step.Key.Span) && layout.Groups.Contains(Encoding.UTF8.GetString(step.Key.Span), StringComparer.Ordinal)),
+        _ => true,
+    };
+
+    private bool DropSpace(in TransactionStep step, out KeyValueRecord result)
+    {
+        var name = Encoding.UTF8.GetString(step.Key.Span);
+        result = table.Remove(SystemKeys.Space(step.Key.Span), KeyChangeKind.Deleted, revision);
+        if (!result.IsNone && table.Derived.Spaces.Layout is { } layout && layout.Groups.Contains(name, StringComparer.Ordinal))
+        {
+            // Reopen first. Otherwise group 0 would keep the copies of a slice that was on its way from the space.
+            Layouts.Adopt("", layout.Reopened());
+            Layouts.Adopt("", layout.Reopened().WithoutSpace(name));
+        }
+
+        return !result.IsNone;
     }
 
     private TransactionRefusal RefusalOf(in TransactionStep step, int steps)
     {
+        if (step.Kind == StepKind.Refuse || !FitsLayout(step))
+        {
+            return step.Kind == StepKind.Refuse ? TransactionRefusal.NotTogether : TransactionRefusal.LayoutChanged;
+        }
+
         if (step.Kind == StepKind.CreateSpace)
         {
             return table.Derived.Spaces.Overlapping(step.Key).Any() ? TransactionRefusal.SpaceOverlaps
@@ -125,8 +176,9 @@ internal readonly struct TransactionRun(RecordTable table, Transaction transacti
                 CreateSpace(step, out result);
                 return true;
             case StepKind.DropSpace:
-                result = table.Remove(SystemKeys.Space(key), KeyChangeKind.Deleted, revision);
-                return !result.IsNone;
+                return DropSpace(step, out result);
+            case StepKind.ChangeLayout:
+                return Layouts.Execute(LayoutCodec.Decode(step.Value)).HasChanged;
             case StepKind.Join:
                 result = PlaceOf(step);
                 if (!result.IsNone)
@@ -153,13 +205,13 @@ internal readonly struct TransactionRun(RecordTable table, Transaction transacti
 
     private void CreateSpace(in TransactionStep step, out KeyValueRecord result)
     {
-        var counter = SystemKeys.Spaces.Span;
-        var group = table.Records.TryGet(counter, out var last) ? checked(BinaryPrimitives.ReadUInt32LittleEndian(last.Value.Span) + 1) : 1;
-        Span<byte> number = stackalloc byte[sizeof(uint)];
-        BinaryPrimitives.WriteUInt32LittleEndian(number, group);
-        table.Set(counter, number, default, revision, out _);
+        var group = NextGroup(table, revision);
         var space = new Space(step.Key, group, new SpaceStart(index, term, revision), step.Value, step.Value);
         table.Set(SystemKeys.Space(step.Key.Span), space.Encode(), default, revision, out result);
+        if (table.Derived.Spaces.Layout is { } layout)
+        {
+            Layouts.Adopt("", layout.WithSpace(space.Name));
+        }
     }
 
     private KeyValueRecord Increment(in TransactionStep step)

@@ -103,6 +103,10 @@ public readonly record struct ReadOutcome(
 /// <param name="Limit">If something is too large, or the store is full: the limit in bytes.</param>
 public sealed record KevaFailure(KevaError Error, string Message, long? Limit = null)
 {
+    /// <summary>The keys are in another Raft group, or on their way to one. The router then repeats the request.</summary>
+    internal static KevaFailure Elsewhere { get; } =
+        new(KevaError.NotReady, "The keys are moving to another Raft group; nothing was done, try again.") { IsElsewhere = true };
+
     /// <summary>For <see cref="KevaError.StoreFull"/>: how many bytes the fullest node uses.</summary>
     internal long? Used { get; init; }
 

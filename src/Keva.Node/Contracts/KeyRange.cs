@@ -1,3 +1,5 @@
+using Keva.Store.Layouts;
+
 namespace Keva.Node.Gateway;
 
 /// <summary>The range of keys for a page.</summary>
@@ -35,4 +37,10 @@ public sealed record KeyRange
 
     /// <summary>The revision at which the keys are listed; 0 for now.</summary>
     internal long Revision { get; init; }
+
+    /// <summary>If set, only these keys are listed, and the group refuses unless its own layout gives them this home.</summary>
+    internal HomeRange? Within { get; init; }
+
+    /// <summary>Whether the group answers with the keys that it has <see cref="Within"/>, even if they are moving.</summary>
+    internal bool IsEstimate { get; init; }
 }

@@ -11,16 +11,27 @@ public sealed record KeysChanged(IReadOnlyList<KeyChange> Changes, long Revision
 {
     /// <summary>The group's share of the node's memory for history.</summary>
     internal long HistoryShare { get; init; } = long.MaxValue;
+
+    /// <summary>The group's table after these changes.</summary>
+    internal SpaceTable Spaces { get; init; } = SpaceTable.Empty;
 }
 
 /// <summary>Sent by the store: the store has started at this revision, or a snapshot has moved the store to this revision.</summary>
 /// <param name="Before">The most recent changes that led up to this revision, without gaps.</param>
-public sealed record HistoryBegins(long Revision, IReadOnlyList<KeyChange> Before);
+public sealed record HistoryBegins(long Revision, IReadOnlyList<KeyChange> Before)
+{
+    /// <summary>The group's table at this revision.</summary>
+    internal SpaceTable Spaces { get; init; } = SpaceTable.Empty;
+}
 
 /// <summary>Report changes of all keys with this prefix. The answer is <see cref="KeysWatched"/>.</summary>
 /// <param name="Since">The last revision whose changes the watcher knows; null to get only new changes.</param>
 /// <param name="Watcher">Receives the changes. Only the actor that gets this message may write to the channel.</param>
-public sealed record WatchKeys(ReadOnlyMemory<byte> Prefix, long? Since, ChannelWriter<KeyChanges> Watcher);
+public sealed record WatchKeys(ReadOnlyMemory<byte> Prefix, long? Since, ChannelWriter<KeyChanges> Watcher)
+{
+    /// <summary>Whether the watcher needs only the key that equals the prefix, so that longer keys may be in other groups.</summary>
+    internal bool IsOfKey { get; init; }
+}
 
 /// <param name="Missed">The changes since the given revision; null if they are not available.</param>
 /// <param name="Failure">Why the missed changes are not available.</param>

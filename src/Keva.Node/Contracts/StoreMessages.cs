@@ -39,6 +39,9 @@ public sealed record KeysRead(long BatchId, IReadOnlyList<KeyValueRecord> Record
     /// <summary>The pages, in the order of the ranges; null if none were requested.</summary>
     public IReadOnlyList<ListOutcome>? Pages { get; init; }
 
+    /// <summary>The table in the very state that was read. It says whether the group had the keys; null if that is unknown.</summary>
+    internal SpaceTable? Spaces { get; init; }
+
     /// <summary>The results, in the order of the transactions; null if there were none.</summary>
     internal IReadOnlyList<RangeResult>? Results { get; init; }
 
@@ -133,3 +136,13 @@ internal sealed record CheckpointWritten(StorageProblem? Problem);
 
 /// <summary>The checkpoint has failed permanently, so the node must stop. The message says what to do.</summary>
 public sealed class CheckpointFailedException(string message) : Exception(message);
+
+/// <summary>Asks for users' keys that belong to sessions. The answer is <see cref="SessionKeys"/>.</summary>
+internal sealed record FindSessionKeys
+{
+    public const int MaxCount = 10_000;
+
+    public static readonly FindSessionKeys Instance = new();
+}
+
+internal sealed record SessionKeys(IReadOnlyList<ReadOnlyMemory<byte>> Keys);

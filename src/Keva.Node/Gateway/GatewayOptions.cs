@@ -17,4 +17,7 @@ public sealed record GatewayOptions(TimeSpan RequestTimeout, TimeSpan LeaderWait
     /// <see cref="Spaces"/>, the space has been deleted, and its key prefix now belongs to another Raft group.
     /// </summary>
     public bool IsOfSpace { get; init; }
+
+    /// <summary>Whether the group gets its keys from other groups, so that it has none before it has a layout.</summary>
+    internal bool NeedsLayout { get; init; }
 }

@@ -136,7 +136,8 @@ internal sealed class ReadTracker<TClient>(GatewayOptions options)
         long revision,
         TimeSpan? age,
         TimeSpan clockIsBehindBy = default,
-        IReadOnlyList<RangeResult>? results = null)
+        IReadOnlyList<RangeResult>? results = null,
+        SpaceTable? table = null)
     {
         if (!batches.Remove(batchId, out var batch))
         {
@@ -146,10 +147,10 @@ internal sealed class ReadTracker<TClient>(GatewayOptions options)
         Count -= batch.Count;
         var answers = new List<ReadAnswer<TClient>>(batch.Count);
         var ageToTell = batch.Consistency == ReadConsistency.Stale ? age : null;
-        var spaces = options.Spaces();
+        var spaces = new ServedKeys(table ?? options.Spaces(), options);
         for (var i = 0; i < batch.Clients.Count; i++)
         {
-            if (spaces.Find(batch.Keys[i].Span) is not null)
+            if (!spaces.Contain(batch.Keys[i].Span))
             {
                 answers.Add(new ReadAnswer<TClient>(
                     batch.Clients[i], new ReadOutcome(TransactionRefusals.Elsewhere, false, default, 0, 0, batch.Consistency, null), null));
@@ -175,8 +176,7 @@ internal sealed class ReadTracker<TClient>(GatewayOptions options)
         AnswerSeveral(batch, records, revision, spaces, answers);
         for (var i = 0; i < pages?.Count; i++)
         {
-            var isElsewhere = !spaces.IsEmpty && (options.IsOfSpace || spaces.Find(batch.Listings!.Ranges[i].Prefix.Span) is not null);
-            var page = isElsewhere ? new ListOutcome { Error = TransactionRefusals.Elsewhere } : pages[i];
+            var page = spaces.Contain(batch.Listings!.Ranges[i], pages[i]) ? pages[i] : new ListOutcome { Error = KevaFailure.Elsewhere };
             answers.Add(
                 new ReadAnswer<TClient>(batch.Listings!.Clients[i], page with { Served = batch.Consistency, Age = ageToTell }, null));
         }
@@ -245,15 +245,14 @@ internal sealed class ReadTracker<TClient>(GatewayOptions options)
     }
 
     private static void AnswerSeveral(
-        Batch batch, IReadOnlyList<KeyValueRecord> records, long revision, SpaceTable spaces, List<ReadAnswer<TClient>> answers)
+        Batch batch, IReadOnlyList<KeyValueRecord> records, long revision, ServedKeys spaces, List<ReadAnswer<TClient>> answers)
     {
         if (batch.Several is { } several)
         {
             var at = batch.Clients.Count;
             foreach (var (client, count) in several.Clients)
             {
-                var isElsewhere = !spaces.IsEmpty
-                    && several.Keys.Skip(at - batch.Clients.Count).Take(count).Any(key => spaces.Find(key.Span) is not null);
+                var isElsewhere = several.Keys.Skip(at - batch.Clients.Count).Take(count).Any(key => !spaces.Contain(key.Span));
                 answers.Add(new ReadAnswer<TClient>(
                     client,
                     isElsewhere

@@ -14,12 +14,15 @@ internal static class TransactionRefusals
             KevaError.AnswerTooLarge,
             "This request was carried out when it arrived first, but its answer is too large to be repeated. Read the keys again.");
 
-    /// <summary>
-    /// Returned when the keys belong to a space (a key prefix with its own Raft group) that this node did not know about yet. The caller
-    /// then sends the request to that space's group.
-    /// </summary>
-    public static KevaFailure Elsewhere { get; } =
-        new(KevaError.NotReady, "The keys have just got a Raft group of their own; nothing was done, try again.") { IsElsewhere = true };
+    /// <inheritdoc cref="KevaFailure.Elsewhere"/>
+    public static KevaFailure Elsewhere => KevaFailure.Elsewhere;
+
+    public static KevaFailure SpaceOverlaps { get; } =
+        new(KevaError.PreconditionFailed, "Another space contains some of these keys already; nothing was done.");
+
+    public static KevaFailure SpaceHasKeys { get; } = new(
+        KevaError.PreconditionFailed,
+        "Keys with this prefix exist already; nothing was done. To move them into the space, add --move-keys (in HTTP: ?move-keys=true).");
 
     public static KevaFailure? FailureOf(TransactionResult? result) => result?.Refusal switch
     {
@@ -38,12 +41,14 @@ internal static class TransactionRefusals
             KevaError.IdempotencyKeyReused,
             "The idempotency key was used for another request within the last ten minutes; nothing was done."),
         TransactionRefusal.Elsewhere => Elsewhere,
-        TransactionRefusal.SpaceOverlaps =>
-            new KevaFailure(KevaError.PreconditionFailed, "Another space contains some of these keys already; nothing was done."),
-        TransactionRefusal.SpaceHasKeys => new KevaFailure(
-            KevaError.PreconditionFailed,
-            "Keys with this prefix exist already, and a new space must be empty; nothing was done. "
-            + "Export these keys, delete them, create the space, and import them."),
+        TransactionRefusal.SpaceOverlaps => SpaceOverlaps,
+        TransactionRefusal.SpaceHasKeys => SpaceHasKeys,
+        TransactionRefusal.LayoutChanged => new KevaFailure(
+            KevaError.ChangeUnderWay, "The places of the keys have just changed, or keys are moving; nothing was done, try again."),
+        TransactionRefusal.NotTogether => new KevaFailure(
+            KevaError.BadRequest, "The keys were not together when this request arrived first, so it was refused; nothing was done."),
+        TransactionRefusal.KeyOfSession => new KevaFailure(
+            KevaError.PreconditionFailed, "A key belongs to a session, so it cannot leave the main Raft group; nothing was done."),
         TransactionRefusal.NotAnInteger => new KevaFailure(
             KevaError.NotAnInteger,
             "The value to increment is not a 64-bit integer such as 42 or -7, without spaces or a line break; nothing was done."),

@@ -31,6 +31,14 @@ internal sealed record ServiceLayer(
     public RangeStore OpenRanges() =>
         new(new KeyValueService(Gateway, Views, AnswerTimeout) { Backlog = Backlog }, Rules, () => Spaces.Table);
 
+    /// <summary>The Raft groups one by one, past the rules and the router. Only for the node's own work.</summary>
+    public GroupStores OpenGroups() => new(
+        new KeyValueService(Gateway, Views, AnswerTimeout),
+        Spaces,
+        Settings.Http.LeaderWait,
+        Clock,
+        space => new KeyValueService(space.Gateway, space.Views, AnswerTimeout));
+
     /// <param name="requests">See <see cref="KeyValueService"/>.</param>
     public CheckedStore Open(RequestsUnderWay? requests)
     {

@@ -240,6 +240,7 @@ public sealed class HttpExchange
         if (!leader.IsNone && (spaceLeader = Store.View.FindMember(leader)) is { } member)
         {
             ResponseHeaders[KevaHeaders.Leader] = NodeHeaders.Printable(member.Name);
+            ResponseHeaders[KevaHeaders.Routed] = "true";
         }
     }
 

@@ -47,6 +47,12 @@ public static class KevaHeaders
     /// <summary>In a request for a watch: the same as the parameter <c>groups</c>, which earlier releases would refuse.</summary>
     internal const string Groups = "Keva-Groups";
 
+    /// <summary>In a request for a transaction: the keys may be in several stems, provided that one Raft group has them all.</summary>
+    internal const string Batch = "Keva-Batch";
+
+    /// <summary>In an answer: the key is in a space or a part, so the client can gain from <c>GET /v1/spread</c>.</summary>
+    internal const string Routed = "Keva-Routed";
+
     /// <summary>In the answer to a watch of all groups: the cursor at which the watch begins.</summary>
     internal const string Cursor = "Keva-Cursor";
 

@@ -1,8 +1,10 @@
 using System.Text;
 using Keva.Node.Base;
 using Keva.Node.Gateway;
+using Keva.Node.Spaces.Spreading;
 using Keva.Store;
 using Keva.Store.Commands;
+using Keva.Store.Layouts;
 
 namespace Keva.Node.Spaces;
 
@@ -15,11 +17,21 @@ internal readonly struct KeyGroups(SpaceTable table)
 {
     private const int MaxShown = 100;
 
-    /// <summary>The space that has the key; null if group 0 has it.</summary>
-    public Space? Find(ReadOnlyMemory<byte> key) => table.Find(key.Span);
+    /// <summary>The space or part that has the key; null if group 0 has it.</summary>
+    public Space? Find(ReadOnlyMemory<byte> key) => table.OwnerOf(key.Span);
+
+    public Layout? Layout => table.Layout;
 
     /// <summary>The spaces that may contain keys with this prefix.</summary>
-    public IEnumerable<Space> Overlapping(ReadOnlyMemory<byte> prefix) => table.Overlapping(prefix);
+    public IEnumerable<Space> Overlapping(ReadOnlyMemory<byte> prefix) => Layout is not { } layout
+        ? table.Overlapping(prefix)
+        : layout.Homes.In(KeyInterval.OfPrefix(prefix)).SelectMany(range => range.Home.Groups).Distinct(StringComparer.Ordinal)
+            .Select(table.Named).OfType<Space>();
+
+    /// <summary>Whether both tables put the keys with the prefix into the same groups.</summary>
+    public bool AgreesWith(KeyGroups other, ReadOnlyMemory<byte> prefix) =>
+        Overlapping(prefix).Select(one => one.Group).SequenceEqual(other.Overlapping(prefix).Select(one => one.Group))
+        && IsInOneGroup(prefix, out _) == other.IsInOneGroup(prefix, out _);
 
     /// <summary>
     /// Whether all keys with this prefix are in one group. If so, sets <paramref name="space"/> to their space, or to null if the keys are
@@ -27,6 +39,13 @@ internal readonly struct KeyGroups(SpaceTable table)
     /// </summary>
     public bool IsInOneGroup(ReadOnlyMemory<byte> prefix, out Space? space)
     {
+        if (Layout is { } layout)
+        {
+            var owner = layout.OwnerOfAll(prefix);
+            space = table.Named(owner ?? "");
+            return owner is not null;
+        }
+
         var overlapping = table.Overlapping(prefix).Take(2).ToArray();
         space = overlapping.FirstOrDefault();
         return overlapping.Length == 0 || prefix.Span.StartsWith(space!.Prefix.Span);
@@ -35,11 +54,16 @@ internal readonly struct KeyGroups(SpaceTable table)
     /// <summary>
     /// The space whose Raft group must run the transaction; null for group 0. Call this only if <see cref="WhyNot"/> returns null.
     /// </summary>
-    public Space? SpaceOf(Transaction transaction) => KeysOf(transaction).Select(Find).FirstOrDefault();
+    public Space? SpaceOf(Transaction transaction) => Find(transaction.FirstKey);
 
     /// <summary>Why no single group can run the transaction; null if one group can.</summary>
     public KevaFailure? WhyNot(Transaction transaction)
     {
+        if (Layout is { } layout)
+        {
+            return StemRules.WhyNot(layout, transaction);
+        }
+
         var keys = KeysOf(transaction).ToArray();
         var first = keys.Length == 0 ? null : Find(keys[0]);
         foreach (var key in keys)

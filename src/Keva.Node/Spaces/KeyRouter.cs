@@ -1,7 +1,7 @@
-using System.Runtime.CompilerServices;
 using System.Text;
 using Keva.Node.Contracts;
 using Keva.Node.Gateway;
+using Keva.Node.Spaces.Spreading;
 using Keva.Node.Watching;
 using Keva.Store;
 using Keva.Store.Commands;
@@ -26,18 +26,15 @@ internal sealed class KeyRouter(
     TimeProvider clock,
     Func<SpaceRoute, IKeyValueStore> open) : IKeyValueStore
 {
-    private static readonly KevaFailure StillLoading = new(
-        KevaError.Joining, "this node is still loading the space of these keys; nothing was done, ask another node");
+    // A group hears of a new layout without any change in this node's table.
+    private static readonly TimeSpan BetweenAttempts = TimeSpan.FromMilliseconds(5);
 
-    private static readonly KevaFailure NoCommonRevision = new(
-        KevaError.BadRequest, "These keys are in several Raft groups, which have no common revision. List the spaces one by one.");
-
-    private readonly ConditionalWeakTable<SpaceRoute, IKeyValueStore> spaces = [];
+    private readonly GroupStores stores = new(cluster, directory, timeout, clock, open);
     private readonly IdempotentWrites idempotent = new(clock);
 
     private KeyGroups Groups => new(directory.Table);
 
-    private WatchRouter Watches => new(directory, StoreOfAsync, StillLoading);
+    private WatchRouter Watches => new(directory, stores.OfAsync, GroupStores.StillLoading);
 
     public ClusterView View => readiness.AddTo(cluster.View);
 
@@ -50,11 +47,16 @@ internal sealed class KeyRouter(
     public Task<ReadOutcome> GetAsync(ReadOnlyMemory<byte> key, ReadConsistency consistency = ReadConsistency.Linearizable) =>
         directory.Table.IsEmpty ? cluster.GetAsync(key, consistency) : ReadAsync(key, consistency);
 
-    public Task<WriteOutcome> TransactAsync(Transaction transaction, WriteRouting routing = WriteRouting.Forward) =>
-        directory.Table.IsEmpty ? cluster.TransactAsync(transaction, routing) : TransactInGroupAsync(transaction, routing);
+    public Task<WriteOutcome> TransactAsync(Transaction transaction, WriteRouting routing = WriteRouting.Forward)
+    {
+        directory.Use.Note(transaction);
+        return directory.Table.IsEmpty ? cluster.TransactAsync(transaction, routing) : TransactInGroupAsync(transaction, routing);
+    }
 
     public Task<ListOutcome> ListAsync(KeyRange range, ReadConsistency consistency = ReadConsistency.Linearizable) =>
-        directory.Table.IsEmpty ? cluster.ListAsync(range, consistency) : ListEachAsync(range, consistency);
+        directory.Table.IsEmpty || SystemKeys.Contains(range.Prefix.Span)
+            ? cluster.ListAsync(range, consistency)
+            : ListEachAsync(range, consistency);
 
     public Task<KeyWatch> WatchAsync(ReadOnlyMemory<byte> prefix, long? since = null, CancellationToken cancellation = default) =>
         SystemKeys.Contains(prefix.Span)
@@ -65,38 +67,21 @@ internal sealed class KeyRouter(
         RepeatAsync(() => Watches.WatchGroupsAsync(prefix, since, cancellation), watch => watch.Error);
 
     Task<KeyWatch> IKeyValueStore.WatchKeyAsync(ReadOnlyMemory<byte> key, long since, CancellationToken cancellation) => RepeatAsync(
-        async () => await StoreOfAsync(Groups.Find(key)) is { } store
-            ? await store.WatchAsync(key, since, cancellation)
-            : KeyWatch.Refused(StillLoading),
+        async () => await stores.OfAsync(Groups.Find(key)) is { } store
+            ? await store.WatchKeyAsync(key, since, cancellation)
+            : KeyWatch.Refused(GroupStores.StillLoading),
         watch => watch.Error);
 
     private static WriteOutcome Refused(KevaFailure failure) => new(failure, 0, false, default);
 
-    private static KevaFailure Needing(string space, KevaFailure failure) => failure with
-    {
-        Message = $"The list needs the space '{space}': {failure.Message.TrimEnd('.')}. "
-            + "To list the other keys, add --skip-unavailable (in HTTP: skip-unavailable=true).",
-    };
-
-    /// <summary>
-    /// Returns the store of the space, or the store of group 0 if the space is null. Returns null if the wait for a route to the space
-    /// times out.
-    /// </summary>
-    private async ValueTask<IKeyValueStore?> StoreOfAsync(Space? space)
-    {
-        if (space is null)
-        {
-            return cluster;
-        }
-
-        var route = directory.Find(space) ?? await directory.WaitForRouteAsync(space, timeout, clock);
-        return route is null ? null : spaces.GetOrAdd(route, open);
-    }
-
     private Task<WriteOutcome> TransactInGroupAsync(Transaction transaction, WriteRouting routing) =>
-        IdempotentWrites.OnlyForgets(transaction)
-            ? ForgetAsync(transaction)
-            : RepeatAsync(() => AttemptAsync(transaction, routing), outcome => outcome.Error);
+        IdempotentWrites.OnlyForgets(transaction) ? ForgetAsync(transaction)
+        : transaction is { IsBatch: true, If: [], Then: [{ Kind: StepKind.DeletePrefix } step], IdempotencyKey.IsEmpty: true }
+            && directory.Table.Layout is not null ? DeleteEachAsync(new PrefixDeletion(stores, step.Key))
+        : RepeatAsync(() => AttemptAsync(transaction, routing), outcome => outcome.Error);
+
+    private async Task<WriteOutcome> DeleteEachAsync(PrefixDeletion deletion) =>
+        deletion.Conclude(await RepeatAsync(() => deletion.AttemptAsync(directory.Table), outcome => outcome.Error));
 
     private async Task<WriteOutcome> AttemptAsync(Transaction transaction, WriteRouting routing)
     {
@@ -106,7 +91,7 @@ internal sealed class KeyRouter(
             // The keys may have been in one group when the client first sent this transaction.
             return transaction.OnlyReads
                 ? await ReadEachAsync(groups, transaction)
-                : await FindDoneInGroupZeroAsync(transaction, routing) ?? Refused(refusal);
+                : await FindDoneInGroupZeroAsync(transaction, routing) ?? await RefuseAsync(groups, transaction, refusal);
         }
 
         var space = groups.SpaceOf(transaction);
@@ -117,7 +102,24 @@ internal sealed class KeyRouter(
 
         var mayBeDone = space is not null && !transaction.IdempotencyKey.IsEmpty && idempotent.Note(space);
         return (mayBeDone ? await FindDoneInGroupZeroAsync(transaction, routing) : null)
-            ?? (await StoreOfAsync(space) is { } store ? await store.TransactAsync(transaction, routing) : Refused(StillLoading));
+            ?? await stores.TransactAsync(space, transaction, routing);
+    }
+
+    /// <summary>
+    /// With a layout, only the group of the first key may refuse a transaction with an idempotency key. That group has the answer if the
+    /// transaction was done. Otherwise it keeps the refusal, so that a late copy of the request cannot take effect.
+    /// </summary>
+    private async Task<WriteOutcome> RefuseAsync(KeyGroups groups, Transaction transaction, KevaFailure refusal)
+    {
+        if (groups.Layout is null || transaction.IdempotencyKey.IsEmpty || refusal.IsElsewhere)
+        {
+            return Refused(refusal);
+        }
+
+        var space = groups.SpaceOf(transaction);
+        idempotent.Remember(transaction.IdempotencyKey.Span, space?.Group ?? 0);
+        var outcome = await stores.TransactAsync(space, KeptAnswers.RefusalOf(transaction));
+        return outcome.Error is { Error: KevaError.BadRequest } ? Refused(refusal) : outcome;
     }
 
     /// <summary>
@@ -151,16 +153,16 @@ internal sealed class KeyRouter(
     {
         var byGroup = deletion.Then.ToLookup(step => idempotent.GroupOf(step.Key.Span));
         var recent = idempotent.Groups.ToHashSet();
-        var asked = directory.Table.All.Where(space => recent.Contains(space.Group)).Prepend(null);
+        var asked = directory.Table.All.Where(space => space.IsPart || recent.Contains(space.Group)).Prepend(null);
         var outcomes = await Task.WhenAll(asked.Select(space => ForgetInAsync(space, byGroup[space?.Group ?? 0], [.. byGroup[null]])));
         return outcomes.FirstOrDefault(outcome => outcome.Error is not null, outcomes[0]);
     }
 
     private async Task<WriteOutcome> ForgetInAsync(Space? space, IEnumerable<TransactionStep> certain, TransactionStep[] possible)
     {
-        if (await StoreOfAsync(space) is not { } store)
+        if (await stores.OfAsync(space) is not { } store)
         {
-            return Refused(StillLoading);
+            return Refused(GroupStores.StillLoading);
         }
 
         var search = new Transaction([], [.. possible.Select(step => TransactionStep.Get(step.Key))], []);
@@ -170,26 +172,33 @@ internal sealed class KeyRouter(
     }
 
     private Task<WriteOutcome> WriteAsync(ReadOnlyMemory<byte> key, Func<IKeyValueStore, Task<WriteOutcome>> ask) => RepeatAsync(
-        async () => await StoreOfAsync(Groups.Find(key)) is { } store ? await ask(store) : Refused(StillLoading), outcome => outcome.Error);
+        async () => await stores.OfAsync(Groups.Find(key)) is { } store ? await ask(store) : Refused(GroupStores.StillLoading),
+        outcome => outcome.Error);
 
     private Task<ReadOutcome> ReadAsync(ReadOnlyMemory<byte> key, ReadConsistency consistency) => RepeatAsync(
-        async () => await StoreOfAsync(Groups.Find(key)) is { } store
+        async () => await stores.OfAsync(Groups.Find(key)) is { } store
             ? await store.GetAsync(key, consistency)
-            : new ReadOutcome(StillLoading, false, default, 0, 0, consistency, null),
+            : new ReadOutcome(GroupStores.StillLoading, false, default, 0, 0, consistency, null),
         outcome => outcome.Error);
 
     /// <summary>
-    /// Retries a request if a space for its keys was created or deleted while the request was under way. Retrying is safe because the first
-    /// attempt changed nothing in that case. The table of spaces soon shows which group has the keys now.
+    /// Retries a request if its keys have changed their Raft group, or are about to. Retrying is safe because the attempt changed nothing
+    /// in that case. The table of spaces soon shows which group has the keys now.
     /// </summary>
     private async Task<T> RepeatAsync<T>(Func<Task<T>> attempt, Func<T, KevaFailure?> errorOf)
     {
+        long? refusedAt = null;
         while (true)
         {
             var table = directory.Table;
             var outcome = await attempt();
-            if (errorOf(outcome) is not { IsElsewhere: true }
-                || !await directory.WaitUntilAsync(() => !ReferenceEquals(table, directory.Table), timeout, clock))
+            if (errorOf(outcome) is not { IsElsewhere: true } || clock.GetElapsedTime(refusedAt ??= clock.GetTimestamp()) > timeout)
+            {
+                return outcome;
+            }
+
+            var wait = table.Layout is null ? timeout : BetweenAttempts;
+            if (!await directory.WaitUntilAsync(() => !ReferenceEquals(table, directory.Table), wait, clock) && table.Layout is null)
             {
                 return outcome;
             }
@@ -228,8 +237,13 @@ internal sealed class KeyRouter(
         async () =>
         {
             var table = directory.Table;
+            if (table.Layout is not null)
+            {
+                return await new LayoutLists(stores, table, consistency).ListAsync(range);
+            }
+
             var listed = new KeyGroups(table).IsInOneGroup(range.Prefix, out var only)
-                ? await ListAsync(only, range, consistency)
+                ? await stores.ListAsync(only, range, consistency)
                 : await ListSeveralAsync(table, range, consistency);
             return listed.Error is not null || ReferenceEquals(table, directory.Table)
                 ? listed
@@ -237,16 +251,11 @@ internal sealed class KeyRouter(
         },
         listed => listed.Error);
 
-    private async Task<ListOutcome> ListAsync(Space? space, KeyRange range, ReadConsistency consistency) =>
-        await StoreOfAsync(space) is { } store
-            ? await store.ListAsync(range, consistency)
-            : new ListOutcome { Error = StillLoading, Served = consistency };
-
     private async Task<ListOutcome> ListSeveralAsync(SpaceTable table, KeyRange range, ReadConsistency consistency)
     {
         if (range.Revision > 0)
         {
-            return new ListOutcome { Error = NoCommonRevision, Served = consistency };
+            return new ListOutcome { Error = SpacePages.NoCommonRevision, Served = consistency };
         }
 
         var page = await cluster.ListAsync(range, consistency);
@@ -259,12 +268,12 @@ internal sealed class KeyRouter(
             }
 
             var name = Encoding.UTF8.GetString(space.Prefix.Span);
-            var more = stopped.Any(one => one.Group == space.Group) ? null : await ListAsync(space, range, consistency);
+            var more = stopped.Any(one => one.Group == space.Group) ? null : await stores.ListAsync(space, range, consistency);
             page = more switch
             {
                 { Error: null } => SpacePages.Merge(page, more, Math.Clamp(range.Limit, 1, KeyRange.MaxLimit)),
                 { Error.IsElsewhere: true } => more,
-                { Error: { } error } when !range.SkipsUnavailable => more with { Error = Needing(name, error) },
+                { Error: { } error } when !range.SkipsUnavailable => more with { Error = SpacePages.Needing(name, error) },
                 _ => page with { Skipped = [.. page.Skipped, name] },
             };
         }

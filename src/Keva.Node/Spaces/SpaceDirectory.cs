@@ -4,6 +4,7 @@ using Akka.Actor;
 using Keva.Journal.Checkpoints;
 using Keva.Node.Contracts;
 using Keva.Node.Gateway;
+using Keva.Node.Spaces.Spreading;
 using Keva.Node.State;
 using Keva.Raft;
 using Keva.Store;
@@ -52,6 +53,8 @@ internal sealed class SpaceDirectory
     }
 
     public OneGroupWatches Watches { get; } = new();
+
+    public KeyUse Use { get; } = new();
 
     /// <summary>The route to the space; null if the space is so new that this node has not set up a route yet.</summary>
     public SpaceRoute? Find(Space space) => routes.GetValueOrDefault(space.Group);

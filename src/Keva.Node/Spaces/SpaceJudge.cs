@@ -38,7 +38,7 @@ internal sealed class SpaceJudge(SpaceDirectory directory, Func<TimeSpan> now)
         {
             Planned = seed is null ? Planned(SpaceMembers.Wanted(space), replicas, view) : null,
             Removed = [.. replicas.Members.Where(member => member.IsVoter && IsRemoved(member.Id, view))],
-            WantedReplicas = Math.Min(SpaceMembers.MaxReplicas, view.Health.Members.Count),
+            WantedReplicas = Math.Min(space.Replicas, view.Health.Members.Count),
             IsRestoring = seed is not null,
             Leader = reported?.Leader,
             Keys = isUpToDate ? reported!.Keys : null,

@@ -8,9 +8,6 @@ namespace Keva.Node.Spaces;
 /// <summary>Reads from the table of spaces which nodes have a replica of a space, and which nodes should have one.</summary>
 internal static class SpaceMembers
 {
-    /// <summary>The maximum number of replicas of a space. With three, the space survives the loss of one node.</summary>
-    public const int MaxReplicas = 3;
-
     // The periodic checks ask for these several times a second for each space. A changed record is a new object.
     private static readonly ConditionalWeakTable<Space, ClusterConfiguration> DecodedKnown = [];
 

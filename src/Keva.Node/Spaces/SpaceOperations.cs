@@ -2,10 +2,12 @@ using System.Text;
 using Keva.Node.Backups;
 using Keva.Node.Base;
 using Keva.Node.Gateway;
+using Keva.Node.Spaces.Spreading;
 using Keva.Raft;
 using Keva.Raft.Membership;
 using Keva.Store;
 using Keva.Store.Commands;
+using Keva.Store.Layouts;
 
 namespace Keva.Node.Spaces;
 
@@ -22,11 +24,6 @@ internal sealed class SpaceOperations(IKeyValueStore cluster, IKeyValueStore sto
 
     public static readonly KevaFailure NoSuchSpace = new(KevaError.NotFound, "There is no such space. GET /v1/spaces lists them.");
 
-    private static readonly KevaFailure TooFewMembers = new(
-        KevaError.NotReady,
-        $"A space needs {SpaceMembers.MaxReplicas} running members; in a smaller cluster, all members must run. "
-        + "Nothing was done: see keva cluster status.");
-
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
 
     // The first read may time out while the members start their replicas, so this leaves time for more reads.
@@ -38,15 +35,36 @@ internal sealed class SpaceOperations(IKeyValueStore cluster, IKeyValueStore sto
     // session.
     private static readonly byte[] Leases = Encoding.UTF8.GetBytes("akka-lease/");
 
+    public required GroupStores Groups { get; init; }
+
+    /// <summary>Moves existing keys into new spaces.</summary>
+    public required LayoutOperations Layouts { get; init; }
+
+    public static KevaFailure TooFewMembers(int replicas) => new(
+        KevaError.NotReady,
+        $"A space needs {replicas} running members; in a smaller cluster, all members must run. "
+        + "Nothing was done: see keva cluster status.");
+
     /// <summary>
     /// Creates the space if it does not exist, and waits until it serves requests. Returns null on success; otherwise the error.
     /// </summary>
     /// <param name="watches">Finds watches that the space would end; null to end them.</param>
-    public async Task<KevaFailure?> CreateAsync(byte[] prefix, WatchSurvey? watches)
+    /// <param name="movesKeys">Whether existing keys move into the space. The move goes on after this method has returned.</param>
+    public async Task<KevaFailure?> CreateAsync(byte[] prefix, WatchSurvey? watches, bool movesKeys, int replicas)
     {
-        if (FindExactly(prefix) is { IsEnding: false })
+        var (name, layout) = (Encoding.UTF8.GetString(prefix), directory.Table.LayoutOrDefault);
+        if (layout.Rules.RuleOf(name)?.Home.Group == name && FindExactly(prefix) is { IsEnding: false })
         {
             return null;
+        }
+
+        var keys = KeyInterval.OfPrefix(prefix);
+        var isInSpace = directory.Table.Overlapping(prefix).Any(space => space.Name != name || space.IsEnding);
+        if (movesKeys || replicas != Space.DefaultReplicas
+            || (!isInSpace && !(layout.Homes.IsAll(keys, Home.Main) && layout.Rules.Map.IsAll(keys, Home.Main))))
+        {
+            return WhyNot(prefix) ?? (watches is null ? null : await watches.WhyNotCreateAsync(prefix))
+                ?? await CreateByMoveAsync(prefix, movesKeys, replicas);
         }
 
         if ((WhyNot(prefix) ?? (watches is null ? null : await watches.WhyNotCreateAsync(prefix)) ?? await UseCommandsAsync())
@@ -60,7 +78,7 @@ internal sealed class SpaceOperations(IKeyValueStore cluster, IKeyValueStore sto
             var view = cluster.View;
             return view.Members.FirstOrDefault(member => !SpaceRoom.Fits(view, directory.Table, null, member.Id)) is { } full
                 ? FullStore.On(full.Name, full.Capacity!.Value)
-                : TooFewMembers;
+                : TooFewMembers(Space.DefaultReplicas);
         }
 
         var outcome = await cluster.TransactAsync(
@@ -82,6 +100,11 @@ internal sealed class SpaceOperations(IKeyValueStore cluster, IKeyValueStore sto
         if (FindExactly(prefix) is not { } space)
         {
             return NoSuchSpace;
+        }
+
+        if (WhyNotDelete(space, isLost: false) is { } refusal)
+        {
+            return refusal;
         }
 
         if (directory.Table.SeedOf(space) is not null)
@@ -111,13 +134,41 @@ internal sealed class SpaceOperations(IKeyValueStore cluster, IKeyValueStore sto
             return NoSuchSpace;
         }
 
-        if ((await store.GetAsync(prefix)).Error is null)
+        if (WhyNotDelete(space, isLost: true) is { } refusal)
+        {
+            return refusal;
+        }
+
+        if (await Groups.OfAsync(space) is { } group
+            && (await group.GetAsync(directory.Table.Layout is null ? prefix : SystemKeys.Layout)).Error is null)
         {
             return new KevaFailure(KevaError.BadRequest, "The space still serves, so it needs no force. Nothing was done.");
         }
 
         return await DropAsync(space);
     }
+
+    private async Task<KevaFailure?> CreateByMoveAsync(byte[] prefix, bool movesKeys, int replicas)
+    {
+        var name = Encoding.UTF8.GetString(prefix);
+        var page = movesKeys ? null : await store.ListAsync(new KeyRange { Prefix = prefix, Limit = 1 });
+        return page?.Error ?? (page?.Keys.Count > 0 ? TransactionRefusals.SpaceHasKeys : null)
+            ?? await Layouts.MoveIntoSpaceAsync(name, replicas)
+            ?? (movesKeys ? null : await WaitAsync(
+                () => Task.FromResult(directory.Table.Layout?.OwnerOfAll(prefix) == name ? null : new KevaFailure(
+                    KevaError.OutcomeUnknown, "The space exists, and takes over its prefix soon. See keva spread --status.")),
+                FirstElection));
+    }
+
+    /// <summary>Deleting a group that has only some keys of a prefix would leave the others behind.</summary>
+    private KevaFailure? WhyNotDelete(Space space, bool isLost) =>
+        directory.Table.Layout is not { } layout || !layout.Groups.Contains(space.Name, StringComparer.Ordinal) ? null
+        : space.IsPart ? new KevaFailure(
+            KevaError.BadRequest,
+            "A part with keys cannot be deleted. Use keva unspread, or keva space rebuild if the part is lost. Nothing was done.")
+        : !isLost && layout.Pending.Any(pending => pending.Groups.Contains(space.Name, StringComparer.Ordinal)) ? new KevaFailure(
+            KevaError.ChangeUnderWay, "Keys are moving into or out of the space; see keva spread --status. Nothing was done.")
+        : null;
 
     private async Task<KevaFailure?> DropAsync(Space space)
     {
@@ -181,8 +232,7 @@ internal sealed class SpaceOperations(IKeyValueStore cluster, IKeyValueStore sto
         ? new KevaFailure(KevaError.ChangeUnderWay, "Somebody else has just changed the space; nothing was done, try again.")
         : null;
 
-    public Space? FindExactly(byte[] prefix) =>
-        directory.Table.Find(prefix) is { } space && space.Prefix.Span.SequenceEqual(prefix) ? space : null;
+    public Space? FindExactly(byte[] prefix) => directory.Table.Named(Encoding.UTF8.GetString(prefix));
 
     private KevaFailure? WhyNot(byte[] prefix) =>
         prefix is not [.., (byte)'/'] || prefix.Length > MostPrefixBytes

@@ -6,6 +6,15 @@ namespace Keva.Node.Spaces;
 /// <summary>Makes one page of keys from the pages of several Raft groups.</summary>
 internal static class SpacePages
 {
+    public static readonly KevaFailure NoCommonRevision = new(
+        KevaError.BadRequest, "These keys are in several Raft groups, which have no common revision. List the spaces one by one.");
+
+    public static KevaFailure Needing(string space, KevaFailure failure) => failure with
+    {
+        Message = $"The list needs the space '{space}': {failure.Message.TrimEnd('.')}. "
+            + "To list the other keys, add --skip-unavailable (in HTTP: skip-unavailable=true).",
+    };
+
     /// <summary>Whether the space can have keys that sort after the start of the page.</summary>
     public static bool MayHaveKeys(Space space, KeyRange range) =>
         range.After.Span.StartsWith(space.Prefix.Span) || range.After.Span.SequenceCompareTo(space.Prefix.Span) <= 0;

@@ -33,17 +33,14 @@ internal sealed class SpacePlacement(TimeSpan replaceAfter)
     /// Chooses the members of a new space. Returns null if too few nodes are available for all the replicas that the space needs. A space
     /// must not start with fewer replicas: if it had only one, the loss of one node would destroy it.
     /// </summary>
-    public static ClusterConfiguration? Choose(ClusterView view, SpaceTable spaces)
-    {
-        var candidates = ByLoad(Candidates(view, spaces).Where(member => SpaceRoom.Fits(view, spaces, null, member.Id)), spaces);
-        var chosen = new List<NodeId>();
-        while (chosen.Count < SpaceMembers.MaxReplicas && BestBeside(view, chosen, candidates) is { IsNone: false } next)
-        {
-            chosen.Add(next);
-        }
+    public static ClusterConfiguration? Choose(ClusterView view, SpaceTable spaces) => ChooseAmong(
+        view,
+        ByLoad(Candidates(view, spaces).Where(member => SpaceRoom.Fits(view, spaces, null, member.Id)), spaces, ofParts: false),
+        Space.DefaultReplicas);
 
-        return chosen.Count == 0 || chosen.Count < Math.Min(SpaceMembers.MaxReplicas, view.Members.Count) ? null : Configure(view, chosen);
-    }
+    /// <summary>Like <see cref="Choose"/>, for a group that gets existing keys. Full nodes count: the move may give them room.</summary>
+    public static ClusterConfiguration? ChooseForMove(ClusterView view, SpaceTable spaces, int replicas, bool isPart) =>
+        ChooseAmong(view, ByLoad(Candidates(view, spaces), spaces, isPart), replicas);
 
     /// <summary>
     /// The member that should lead each space, so that all nodes lead about the same number of spaces. All nodes compute the same result
@@ -51,17 +48,17 @@ internal sealed class SpacePlacement(TimeSpan replaceAfter)
     /// </summary>
     public static IReadOnlyDictionary<uint, NodeId> PreferredLeaders(SpaceTable spaces)
     {
-        var led = new Dictionary<NodeId, int>();
+        var led = new Dictionary<(NodeId Node, bool IsPart), int>();
         var preferred = new Dictionary<uint, NodeId>();
         foreach (var space in spaces.All.OrderBy(space => space.Group))
         {
             // Break ties differently for each space. Otherwise the nodes with the lowest ids would lead more spaces.
             var voters = SpaceMembers.Wanted(space).Voters;
             var leader = voters
-                .OrderBy(id => led.GetValueOrDefault(id))
+                .OrderBy(id => led.GetValueOrDefault((id, space.IsPart)))
                 .ThenBy(id => (voters.IndexOf(id) + space.Group) % voters.Length)
                 .FirstOrDefault();
-            led[leader] = led.GetValueOrDefault(leader) + 1;
+            led[(leader, space.IsPart)] = led.GetValueOrDefault((leader, space.IsPart)) + 1;
             preferred[space.Group] = leader;
         }
 
@@ -96,8 +93,19 @@ internal sealed class SpacePlacement(TimeSpan replaceAfter)
         NoteSilence(view, now);
         return Repair(view, spaces, now)
             ?? (spaces.All.All(space => space is { IsSettled: true, IsEnding: false } || IsStuck(space))
-                ? SpreadOverZones(view, spaces) ?? Balance(view, spaces)
+                ? SpreadOverZones(view, spaces) ?? Balance(view, spaces, ofParts: true) ?? Balance(view, spaces, ofParts: false)
                 : null);
+    }
+
+    private static ClusterConfiguration? ChooseAmong(ClusterView view, NodeId[] candidates, int replicas)
+    {
+        var chosen = new List<NodeId>();
+        while (chosen.Count < replicas && BestBeside(view, chosen, candidates) is { IsNone: false } next)
+        {
+            chosen.Add(next);
+        }
+
+        return chosen.Count == 0 || chosen.Count < Math.Min(replicas, view.Members.Count) ? null : Configure(view, chosen);
     }
 
     private static MemberView[] Candidates(ClusterView view, SpaceTable spaces) =>
@@ -106,9 +114,9 @@ internal sealed class SpacePlacement(TimeSpan replaceAfter)
 
     private static bool IsLeaving(SpaceTable spaces, NodeId member) => spaces.Leaving.Contains(member.Value);
 
-    private static NodeId[] ByLoad(IEnumerable<MemberView> members, SpaceTable spaces)
+    private static NodeId[] ByLoad(IEnumerable<MemberView> members, SpaceTable spaces, bool ofParts)
     {
-        var loads = LoadsOf(spaces);
+        var loads = LoadsOf(spaces, ofParts);
         return [.. members
             .OrderBy(member => loads.GetValueOrDefault(member.Id))
             .ThenBy(member => member.Name, StringComparer.Ordinal)
@@ -132,8 +140,10 @@ internal sealed class SpacePlacement(TimeSpan replaceAfter)
     private static int GainInZones(ClusterView view, ImmutableArray<NodeId> voters, NodeId from, NodeId to) =>
         InZoneOf(view, from, voters.Remove(from)) - InZoneOf(view, to, voters.Remove(from));
 
-    private static Dictionary<NodeId, int> LoadsOf(SpaceTable spaces) =>
-        spaces.All.SelectMany(space => SpaceMembers.Wanted(space).Voters).CountBy(id => id).ToDictionary();
+    // Parts have equal sizes, and spaces do not. So each kind is balanced by itself.
+    private static Dictionary<NodeId, int> LoadsOf(SpaceTable spaces, bool ofParts) =>
+        spaces.All.Where(space => space.IsPart == ofParts)
+            .SelectMany(space => SpaceMembers.Wanted(space).Voters).CountBy(id => id).ToDictionary();
 
     /// <summary>The configuration with these voters. A node that the view lacks is taken from <paramref name="before"/>.</summary>
     public static ClusterConfiguration Configure(ClusterView view, IEnumerable<NodeId> voters, ClusterConfiguration? before = null)
@@ -146,10 +156,10 @@ internal sealed class SpacePlacement(TimeSpan replaceAfter)
 
     private (Space Space, ClusterConfiguration Wanted)? Repair(ClusterView view, SpaceTable spaces, TimeSpan now)
     {
-        var candidates = ByLoad(Candidates(view, spaces), spaces);
+        var (forSpaces, forParts) = (ByLoad(Candidates(view, spaces), spaces, false), ByLoad(Candidates(view, spaces), spaces, true));
         foreach (var space in spaces.All.Where(space => !space.IsEnding))
         {
-            if (Repair(view, spaces, space, candidates, now) is { } wanted && !IsStuck(space))
+            if (Repair(view, spaces, space, space.IsPart ? forParts : forSpaces, now) is { } wanted && !IsStuck(space))
             {
                 return (space, wanted);
             }
@@ -171,7 +181,7 @@ internal sealed class SpacePlacement(TimeSpan replaceAfter)
 
         var removed = voters.FirstOrDefault(id => !view.IsMember(id));
         var lost = removed.IsNone ? voters.FirstOrDefault(id => IsLeaving(spaces, id) || IsSilentFor(replaceAfter, id, now)) : removed;
-        var needsMember = !lost.IsNone || voters.Length < SpaceMembers.MaxReplicas;
+        var needsMember = !lost.IsNone || voters.Length < space.Replicas;
         var substitute = BestBeside(
             view, voters.Remove(lost), candidates.Where(id => needsMember && id != lost && SpaceRoom.Fits(view, spaces, space, id)));
         if (!lost.IsNone && !substitute.IsNone)
@@ -186,7 +196,13 @@ internal sealed class SpacePlacement(TimeSpan replaceAfter)
             return Configure(view, voters.Where(id => id != removed), SpaceMembers.Wanted(space));
         }
 
-        return space.IsSettled && voters.Length < SpaceMembers.MaxReplicas && !substitute.IsNone
+        if (space.IsSettled && voters.Length > space.Replicas && voters.All(candidates.Contains))
+        {
+            // An operator wants fewer replicas. The node with the most replicas gives up its one.
+            return Shrink(view, space, candidates.Last(voters.Contains));
+        }
+
+        return space.IsSettled && voters.Length < space.Replicas && !substitute.IsNone
             ? Move(view, space, NodeId.None, substitute)
             : null;
     }
@@ -199,10 +215,10 @@ internal sealed class SpacePlacement(TimeSpan replaceAfter)
     /// <summary>Moves a replica out of a zone that has another replica of the same space.</summary>
     private (Space Space, ClusterConfiguration Wanted)? SpreadOverZones(ClusterView view, SpaceTable spaces)
     {
-        var order = ByLoad(Candidates(view, spaces), spaces);
+        var (forSpaces, forParts) = (ByLoad(Candidates(view, spaces), spaces, false), ByLoad(Candidates(view, spaces), spaces, true));
         foreach (var space in spaces.All)
         {
-            var voters = SpaceMembers.Wanted(space).Voters;
+            var (voters, order) = (SpaceMembers.Wanted(space).Voters, space.IsPart ? forParts : forSpaces);
             foreach (var from in Enumerable.Reverse(order).Where(id => voters.Contains(id) && InZoneOf(view, id, voters.Remove(id)) > 0))
             {
                 var roomy = order.Where(id => id == from || SpaceRoom.FitsWell(view, spaces, space, id));
@@ -221,10 +237,11 @@ internal sealed class SpacePlacement(TimeSpan replaceAfter)
     /// Moves a replica from the node with the most replicas to the node with the fewest, unless the move would put more replicas of a space
     /// into the same zone.
     /// </summary>
-    private (Space Space, ClusterConfiguration Wanted)? Balance(ClusterView view, SpaceTable spaces)
+    private (Space Space, ClusterConfiguration Wanted)? Balance(ClusterView view, SpaceTable spaces, bool ofParts)
     {
-        var (loads, order) = (LoadsOf(spaces), ByLoad(Candidates(view, spaces), spaces));
-        var placed = spaces.All.Select(space => (Space: space, SpaceMembers.Wanted(space).Voters)).ToArray();
+        var (loads, order) = (LoadsOf(spaces, ofParts), ByLoad(Candidates(view, spaces), spaces, ofParts));
+        var placed = spaces.All.Where(space => space.IsPart == ofParts)
+            .Select(space => (Space: space, SpaceMembers.Wanted(space).Voters)).ToArray();
         foreach (var from in Enumerable.Reverse(order))
         {
             foreach (var to in order.TakeWhile(id => loads.GetValueOrDefault(from) - loads.GetValueOrDefault(id) >= 2))

@@ -69,7 +69,7 @@ internal sealed class SpaceReadiness(SpaceDirectory directory, TimeProvider cloc
         }
 
         var isShort = known.Voters.Count(view.IsMember)
-            < Math.Min(SpaceMembers.MaxReplicas, view.Members.Count(one => view.IsMember(one.Id)));
+            < Math.Min(space.Replicas, view.Members.Count(one => view.IsMember(one.Id)));
         return (isShort || ReplacesMemberOf(known, view))
             && (isPatient || (!space.IsSettled && view.JudgeSpaces().Any(one => one.Group == space.Group && one.HasMajority == true)));
     }

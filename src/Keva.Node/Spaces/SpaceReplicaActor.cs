@@ -61,7 +61,7 @@ internal sealed class SpaceReplicaActor : ReceiveActor
         (this.setup, this.checkpoints, this.responder) = (setup, checkpoints, responder);
         group = new GroupId(first.Space.Group);
         views = new ClusterViewHolder(setup.InitialView);
-        var options = setup.Gateway with { Spaces = () => Volatile.Read(ref moved), IsOfSpace = true };
+        var options = setup.Gateway with { IsOfSpace = true, NeedsLayout = first.Space.IsFilledByMove };
         host = new GroupHost(Context, setup.Groups, group, options, checkpoints, views, statistics);
         stewardship = new SpaceStewardship(setup, first, views, host.Gateway);
         Receive<object>(OnLoaded, GroupHost.IsLoadResult);
@@ -242,7 +242,7 @@ internal sealed class SpaceReplicaActor : ReceiveActor
         }
         else if (!isLeaving && host.Actors is not null)
         {
-            stewardship.Look();
+            stewardship.Look(Volatile.Read(ref moved));
         }
     }
 

@@ -1,12 +1,14 @@
 using System.Text;
 using Akka.Actor;
 using Keva.Node.Consensus;
+using Keva.Node.Dispatch;
 using Keva.Node.Gateway;
 using Keva.Node.Remoting;
 using Keva.Raft;
 using Keva.Raft.Membership;
 using Keva.Raft.Messages;
 using Keva.Store;
+using Keva.Store.Layouts;
 
 namespace Keva.Node.Spaces;
 
@@ -88,11 +90,13 @@ internal sealed class SpaceStewardship(SpaceReplicaSetup setup, SpaceChanged fir
     /// The periodic check. A leader starts the next action that <see cref="SpaceDuties"/> chooses. If the table of spaces no longer assigns
     /// a replica to this node, the replica asks whether the Raft group has removed it.
     /// </summary>
-    public void Look()
+    /// <param name="own">The table in the replica's own state.</param>
+    public void Look(SpaceTable own)
     {
         looksSinceChange++;
         if (views.Current.Leader == self)
         {
+            OpenSlice(own);
             Lead();
             return;
         }
@@ -119,6 +123,19 @@ internal sealed class SpaceStewardship(SpaceReplicaSetup setup, SpaceChanged fir
             // Leave a gap in the revisions: the space's group refuses requests now, but its keys still expire, and each expiry uses up a
             // revision.
             WriteToCluster(SpaceChanges.Drop(Space, outcome.Revision + RevisionsAfterEnd));
+        }
+    }
+
+    /// <summary>The mover may have died before it told this group how the slice has ended. The slice would then stay closed.</summary>
+    private void OpenSlice(SpaceTable own)
+    {
+        if (own is { IsEmpty: true, Layout: { Slice: not null } closed }
+            && setup.Directory.Table.Layout is { IsInDoubt: false } latest && latest.Number > closed.Number)
+        {
+            // The next check repeats the write if it has failed.
+            gateway.Tell(
+                new ClientWrite(new LayoutChange.Adopt(Name, latest).ToTransaction(), WriteRouting.Forward),
+                new ReplyRef(((IInternalActorRef)gateway).Provider, static _ => { }));
         }
     }
 

@@ -2,13 +2,13 @@ using System.Globalization;
 using System.Text;
 using Akka.Actor;
 using Keva.Journal.Checkpoints;
-using Keva.Node.Backups;
 using Keva.Node.Base;
 using Keva.Node.Consensus;
 using Keva.Node.Dispatch;
 using Keva.Node.Gateway;
 using Keva.Node.Remoting;
 using Keva.Node.Spaces.Forwarding;
+using Keva.Node.Spaces.Spreading;
 using Keva.Raft;
 using Keva.Raft.Messages;
 using Keva.Store;
@@ -51,6 +51,7 @@ internal sealed class SpacesActor : ReceiveActor, IWithTimers
 
     // Whether the table is at least as new as this process. Null until the table has a space.
     private bool? isConfirmed;
+    private IActorRef? mover;
     private bool isWriting;
     private uint replicasStarted;
     private int looks;
@@ -86,6 +87,8 @@ internal sealed class SpacesActor : ReceiveActor, IWithTimers
         Receive<FindReplica>(OnFindReplica);
         Receive<AskMember>(message => ForwarderActor.GatewayOf(forwarding.Forwarder, GroupId.Zero).Forward(message));
         Receive<CountWatches>(message => Sender.Tell(new WatchCount(setup.Directory.Watches.CountAbove(message.Prefix))));
+        var started = setup.Now();
+        Receive<AskKeyUse>(_ => Sender.Tell(new KeyUseReport((long)(setup.Now() - started).TotalSeconds, setup.Directory.Use.All)));
         setup.MembershipActor.Tell(WatchPeers.Instance);
     }
 
@@ -116,7 +119,14 @@ internal sealed class SpacesActor : ReceiveActor, IWithTimers
 
     private void OnSpaces(SpacesChanged message)
     {
+        var isOnlyLayout = message.Table.Layout is not null && message.Table.HasSameGroups(table);
         table = message.Table;
+        mover ??= table.Layout is null ? null : Context.ActorOf(ActorProps.Of(() => new MoverActor(setup, judge)), "mover");
+        if (isOnlyLayout)
+        {
+            return;
+        }
+
         if (isConfirmed is null && !table.IsEmpty && (isConfirmed = setup.Views.WasReady) == false)
         {
             AskForConfirmation();
@@ -191,7 +201,7 @@ internal sealed class SpacesActor : ReceiveActor, IWithTimers
     /// A linearizable read succeeds only on a member, and only after this node has applied everything that was committed. The store sends
     /// each new table to this actor before it answers the read.
     /// </summary>
-    private void AskForConfirmation() => setup.Cluster.Tell(new ClientRead(BackupSource.AnyKey, ReadConsistency.Linearizable));
+    private void AskForConfirmation() => setup.Cluster.Tell(new ClientRead(SystemKeys.Spaces, ReadConsistency.Linearizable));
 
     private void OnConfirmation(ReadOutcome outcome)
     {

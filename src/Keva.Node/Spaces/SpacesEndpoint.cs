@@ -6,6 +6,7 @@ using Keva.Node.Gateway;
 using Keva.Node.Gateway.Http;
 using Keva.Node.Http;
 using Keva.Node.Security;
+using Keva.Node.Spaces.Spreading;
 using Keva.Store;
 using Microsoft.AspNetCore.Http;
 
@@ -25,6 +26,8 @@ internal sealed class SpacesEndpoint(
 
     private static readonly SpaceStatus NobodyAnswers =
         SpaceStatus.Unknown(new KevaFailure(KevaError.NotReady, "No member of the space answers."));
+
+    private static readonly string[] CreateParameters = ["force", "move-keys", "replicas"];
 
     private static readonly JsonForm Form = new(4096)
     {
@@ -79,8 +82,20 @@ internal sealed class SpacesEndpoint(
     private ValueTask<KevaFailure?> CreateAsync(HttpExchange exchange)
     {
         BodyReader.LeaveUnread(exchange);
-        var isForced = exchange.Target.Query is "force=true";
-        return AnswerAsync(exchange, prefix => operations.CreateAsync(prefix, isForced ? null : watches), takesParameters: isForced);
+        if (!UrlParameters.TryParse(exchange.Target.Query, CreateParameters, out var given, out var refusal))
+        {
+            return ValueTask.FromResult<KevaFailure?>(refusal);
+        }
+
+        var (force, moveKeys, replicas) = (given.Last("force"), given.Last("move-keys"), given.Last("replicas"));
+        refusal = (force, moveKeys, replicas) is not (null or "true" or "false", null or "true" or "false", null or "3" or "5")
+            ? new KevaFailure(KevaError.BadRequest, "'force' and 'move-keys' are true or false, and 'replicas' is 3 or 5.")
+            : moveKeys == "true" ? SpreadEndpoint.WhyNotAdmin(exchange) : null;
+        var count = replicas == "5" ? Space.ManyReplicas : Space.DefaultReplicas;
+        return refusal is not null ? ValueTask.FromResult<KevaFailure?>(refusal) : AnswerAsync(
+            exchange,
+            prefix => operations.CreateAsync(prefix, force == "true" ? null : watches, moveKeys == "true", count),
+            takesParameters: true);
     }
 
     private async ValueTask<KevaFailure?> ChangeAsync(HttpExchange exchange)

@@ -1,5 +1,6 @@
 using Keva.Node.Contracts;
 using Keva.Node.Gateway;
+using Keva.Node.Spaces.Spreading;
 using Keva.Node.Watching;
 using Keva.Store;
 
@@ -15,13 +16,17 @@ internal sealed class WatchRouter(SpaceDirectory directory, Func<Space?, ValueTa
     private static readonly KevaFailure SpaceIsGone = new(
         KevaError.Compacted, "A space with some of these keys was deleted or rebuilt; begin a new watch, and list the keys again.");
 
+    private static readonly KevaFailure KeysHaveMoved = new(
+        KevaError.Compacted, "Some of these keys have moved to another Raft group; begin a new watch, and list the keys again.");
+
     /// <summary>For clients that resume a watch from a single revision. In several groups, they would miss changes unnoticed.</summary>
     public async Task<KeyWatch> WatchOneGroupAsync(ReadOnlyMemory<byte> prefix, long? since, CancellationToken cancellation)
     {
         var groups = new KeyGroups(directory.Table);
+        directory.Use.Note(prefix.Span, KeepReason.Watches);
         if (!groups.IsInOneGroup(prefix, out var space))
         {
-            return KeyWatch.Refused(SeveralGroups(groups, prefix));
+            return KeyWatch.Refused(WhyNotInLayout(groups, prefix) ?? SeveralGroups(groups, prefix));
         }
 
         var watch = await BeginAsync(groups, space, prefix, since, cancellation);
@@ -36,9 +41,10 @@ internal sealed class WatchRouter(SpaceDirectory directory, Func<Space?, ValueTa
     public async Task<MergedWatch> WatchGroupsAsync(ReadOnlyMemory<byte> prefix, WatchCursor? since, CancellationToken cancellation)
     {
         var groups = new KeyGroups(directory.Table);
+        directory.Use.Note(prefix.Span, KeepReason.Watches);
         var isInOne = groups.IsInOneGroup(prefix, out var only);
         var spaces = isInOne ? [] : groups.Overlapping(prefix).ToArray();
-        if (!isInOne && await WhyNotMergeAsync(groups, prefix, since) is { } refusal)
+        if (!isInOne && (WhyNotInLayout(groups, prefix) ?? await WhyNotMergeAsync(groups, prefix, since)) is { } refusal)
         {
             return MergedWatch.Refused(refusal);
         }
@@ -62,6 +68,9 @@ internal sealed class WatchRouter(SpaceDirectory directory, Func<Space?, ValueTa
         return MergedWatch.Refused(error);
     }
 
+    private static KevaFailure? WhyNotInLayout(KeyGroups groups, ReadOnlyMemory<byte> prefix) =>
+        groups.Layout is { } layout ? StemRules.WhyNotWatch(layout, prefix) : null;
+
     private static KevaFailure SeveralGroups(KeyGroups groups, ReadOnlyMemory<byte> prefix) => new(
         KevaError.BadRequest,
         $"The keys under '{KeyGroups.Show(prefix)}' are in several Raft groups, and one revision cannot mark a place in all of them. "
@@ -73,9 +82,8 @@ internal sealed class WatchRouter(SpaceDirectory directory, Func<Space?, ValueTa
     /// A watch from a revision that its group has not reached would stay silent until then. Such a revision comes from another group, or
     /// from an earlier cluster at the same address. Usually this node's own copy has the revision, and the leader need not be asked.
     /// </summary>
-    private static async Task<KevaFailure?> WhyNotReachedAsync(IKeyValueStore store, Space? space, long revision)
+    private static async Task<KevaFailure?> WhyNotReachedAsync(IKeyValueStore store, ReadOnlyMemory<byte> key, long revision)
     {
-        var key = space?.Prefix ?? SystemKeys.Spaces;
         if (await store.GetAsync(key, ReadConsistency.Stale) is { Error: null } own && own.StoreRevision >= revision)
         {
             return null;
@@ -100,8 +108,8 @@ internal sealed class WatchRouter(SpaceDirectory directory, Func<Space?, ValueTa
         // also shows whether the cursor lacks a space only because this node has not heard of its deletion.
         var cluster = await storeOf(null);
         var read = await cluster!.GetAsync(SystemKeys.Spaces, lacksSpace ? ReadConsistency.Linearizable : ReadConsistency.Stale);
-        return read.Error
-            ?? (IsOutdated(groups, prefix) ? TransactionRefusals.Elsewhere : lacksSpace ? SeveralGroups(groups, prefix) : null);
+        var refusal = !lacksSpace ? null : groups.Layout is null ? SeveralGroups(groups, prefix) : KeysHaveMoved;
+        return read.Error ?? (IsOutdated(groups, prefix) ? TransactionRefusals.Elsewhere : refusal);
     }
 
     private async Task<WatchPart> BeginPartAsync(KeyGroups groups, Space space, WatchCursor? cursor)
@@ -119,7 +127,7 @@ internal sealed class WatchRouter(SpaceDirectory directory, Func<Space?, ValueTa
             return KeyWatch.Refused(noRoute);
         }
 
-        if (since > 0 && await WhyNotReachedAsync(store, space, since.Value) is { } future)
+        if (since > 0 && await WhyNotReachedAsync(store, space is null ? SystemKeys.Spaces : prefix, since.Value) is { } future)
         {
             return KeyWatch.Refused(IsOutdated(groups, prefix) ? TransactionRefusals.Elsewhere : future);
         }
@@ -134,7 +142,6 @@ internal sealed class WatchRouter(SpaceDirectory directory, Func<Space?, ValueTa
         return KeyWatch.Refused(TransactionRefusals.Elsewhere);
     }
 
-    /// <summary>Whether a space was created for these keys since the table was read, or one of their spaces was deleted.</summary>
-    private bool IsOutdated(KeyGroups groups, ReadOnlyMemory<byte> prefix) =>
-        !groups.Overlapping(prefix).Select(one => one.Group).SequenceEqual(directory.Table.Overlapping(prefix).Select(one => one.Group));
+    /// <summary>Whether some of these keys have changed their Raft group since the table was read.</summary>
+    private bool IsOutdated(KeyGroups groups, ReadOnlyMemory<byte> prefix) => !groups.AgreesWith(new KeyGroups(directory.Table), prefix);
 }

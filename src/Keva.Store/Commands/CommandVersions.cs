@@ -19,6 +19,9 @@ public static class CommandVersions
     /// <summary>The opt-in version that has <see cref="CommandKinds.RangeTransaction"/>.</summary>
     internal const int Ranges = 9;
 
+    /// <summary>The opt-in version that moves live keys between Raft groups.</summary>
+    internal const int Layouts = 10;
+
     // From version 4 on, each version adds exactly one kind of command: a transaction whose CommandKind is the version plus this offset.
     private const int KindOffset = 2;
 

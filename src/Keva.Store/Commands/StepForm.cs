@@ -43,6 +43,17 @@ public enum StepKind : byte
     /// number, as an int64.
     /// </summary>
     Increment = 11,
+
+    /// <summary>
+    /// One step of moving keys between Raft groups. If it is the only step, it supplies the whole result. Only nodes use it.
+    /// </summary>
+    ChangeLayout = 12,
+
+    /// <summary>
+    /// Stands for a transaction whose keys are not together. The group of the first key returns the kept answer if there is one, and
+    /// otherwise keeps the refusal as the answer. The step's value is the hash of that transaction. Only nodes use it.
+    /// </summary>
+    Refuse = 13,
 }
 
 /// <summary>
@@ -70,6 +81,8 @@ public sealed record StepForm(StepKind Kind, int Version)
         new(StepKind.CreateSpace, Version: 6) { Target = StepTarget.Space, IsOptIn = true },
         new(StepKind.DropSpace, Version: 6) { Target = StepTarget.Space, IsOptIn = true },
         new(StepKind.Increment, Version: 7) { Answer = StepAnswer.Value, IsOptIn = true },
+        new(StepKind.ChangeLayout, CommandVersions.Layouts) { Target = StepTarget.Space, IsOptIn = true },
+        new(StepKind.Refuse, CommandVersions.Layouts) { IsOptIn = true },
     ];
 
     public StepTarget Target { get; private init; } = StepTarget.Key;

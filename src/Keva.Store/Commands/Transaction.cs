@@ -60,6 +60,14 @@ public sealed record Transaction(ImmutableArray<Condition> If, ImmutableArray<Tr
     /// </summary>
     public bool IsKeptInBrief { get; init; }
 
+    /// <summary>
+    /// Whether the client needs no atomicity, so that the keys may be in several stems. Only the node that routes the request knows this.
+    /// </summary>
+    internal bool IsBatch { get; init; }
+
+    /// <summary>The key whose Raft group keeps the answer; empty if the transaction has no key.</summary>
+    internal ReadOnlyMemory<byte> FirstKey => !If.IsEmpty ? If[0].Key : !Then.IsEmpty ? Then[0].Key : !Else.IsEmpty ? Else[0].Key : default;
+
     // Computed on each call: a stored sum would be wrong in a copy that "with" gives other steps.
     public long ContentBytes
     {

@@ -24,7 +24,8 @@ internal sealed class RangeTransactionRun(RecordTable table, RangeTransaction tr
 
     public RangeResult Evaluate()
     {
-        refusal = !table.Derived.Spaces.IsEmpty && Touches(table.Derived.Spaces) ? RangeRefusal.InSpace : RangeRefusal.None;
+        var spaces = table.Derived.Spaces;
+        refusal = spaces is not { IsEmpty: true, Layout: null } && Touches(spaces) ? RangeRefusal.InSpace : RangeRefusal.None;
         var result = Run(transaction, isLast: true);
         return Refusal == RangeRefusal.None ? result : new RangeResult(false, []) { Refusal = Refusal };
     }
@@ -41,12 +42,12 @@ internal sealed class RangeTransactionRun(RecordTable table, RangeTransaction tr
         return true;
     }
 
-    private bool Touches(SpaceTable spaces) => transaction.AllConditions.Any(condition => spaces.Find(condition.Key.Span) is not null)
+    private bool Touches(SpaceTable spaces) => transaction.AllConditions.Any(condition => !spaces.Serves(condition.Key.Span))
         || transaction.AllSteps.Any(step => step switch
         {
             RangeStep.Get get => spaces.Overlaps(get.Keys),
             RangeStep.Delete delete => spaces.Overlaps(delete.Keys),
-            RangeStep.Put put => spaces.Find(put.Key.Span) is not null,
+            RangeStep.Put put => !spaces.Serves(put.Key.Span),
             _ => false,
         });
 

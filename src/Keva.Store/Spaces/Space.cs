@@ -1,4 +1,6 @@
 using System.Buffers.Binary;
+using System.Text;
+using Keva.Store.Layouts;
 
 namespace Keva.Store;
 
@@ -20,11 +22,16 @@ namespace Keva.Store;
 public sealed record Space(
     ReadOnlyMemory<byte> Prefix, uint Group, SpaceStart Start, ReadOnlyMemory<byte> Configuration, ReadOnlyMemory<byte> Wanted)
 {
+    internal const int DefaultReplicas = 3;
+    internal const int ManyReplicas = 5;
+
     private const int FlagsAt = sizeof(uint) + 3 * sizeof(long);
     private const int LengthAt = FlagsAt + 1;
     private const int ConfigurationAt = LengthAt + sizeof(uint);
     private const byte MovedFlag = 1;
     private const byte EndingFlag = 2;
+    private const byte FilledByMoveFlag = 4;
+    private const byte ManyReplicasFlag = 8;
 
     /// <summary>
     /// Whether the group's membership has changed since the group was created. If so, the first configuration is out of date. A replica
@@ -43,6 +50,20 @@ public sealed record Space(
     /// <summary>Whether the group has the members that it should have.</summary>
     public bool IsSettled => Configuration.Span.SequenceEqual(Wanted.Span);
 
+    /// <summary>The name by which a <see cref="Layout"/> knows the group.</summary>
+    internal string Name => Encoding.UTF8.GetString(Prefix.Span);
+
+    /// <summary>Whether the group is a part, which has hashed keys. <see cref="Prefix"/> is then only its name.</summary>
+    internal bool IsPart => Home.IsPartName(Prefix.Span);
+
+    /// <summary>Whether the group gets its keys from other groups. Until it has adopted a layout, it serves no key.</summary>
+    internal bool IsFilledByMove { get; init; }
+
+    internal bool HasManyReplicas { get; init; }
+
+    /// <summary>How many replicas the group should have, if the cluster has that many nodes.</summary>
+    internal int Replicas => HasManyReplicas ? ManyReplicas : DefaultReplicas;
+
     /// <summary>The value of the space's record (<see cref="SystemKeys.Space"/>).</summary>
     public byte[] Encode()
     {
@@ -51,7 +72,8 @@ public sealed record Space(
         BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(4), Start.Index);
         BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(12), Start.Term);
         BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(20), Start.Revision);
-        bytes[FlagsAt] = (byte)((HasMoved ? MovedFlag : 0) | (IsEnding ? EndingFlag : 0));
+        bytes[FlagsAt] = (byte)((HasMoved ? MovedFlag : 0) | (IsEnding ? EndingFlag : 0)
+            | (IsFilledByMove ? FilledByMoveFlag : 0) | (HasManyReplicas ? ManyReplicasFlag : 0));
         BinaryPrimitives.WriteInt32LittleEndian(bytes.AsSpan(LengthAt), Configuration.Length);
         Configuration.Span.CopyTo(bytes.AsSpan(ConfigurationAt));
         Wanted.Span.CopyTo(bytes.AsSpan(ConfigurationAt + Configuration.Length));
@@ -79,6 +101,8 @@ public sealed record Space(
         {
             HasMoved = (bytes[FlagsAt] & MovedFlag) != 0,
             IsEnding = (bytes[FlagsAt] & EndingFlag) != 0,
+            IsFilledByMove = (bytes[FlagsAt] & FilledByMoveFlag) != 0,
+            HasManyReplicas = (bytes[FlagsAt] & ManyReplicasFlag) != 0,
             RecordRevision = recordRevision,
         };
     }

@@ -1,90 +1,159 @@
 using System.Collections.Immutable;
+using Keva.Store.Layouts;
 using Keva.Store.Spaces;
 
 namespace Keva.Store;
 
-/// <summary>All spaces of a cluster, in the order of their prefixes. No space contains another one.</summary>
+/// <summary>
+/// All spaces and parts of a cluster, in the order of their names. No space contains another one. In the state of a space or a part, the
+/// table has only that group's copy of the layout, and the group's own record once the group has ended.
+/// </summary>
 public sealed class SpaceTable
 {
-    public static readonly SpaceTable Empty = new([], [], []);
+    public static readonly SpaceTable Empty = new();
 
-    private readonly ImmutableArray<SpaceSeed> seeds;
+    private ImmutableArray<Space> prefixed = [];
+    private Dictionary<string, Space> byName = new(StringComparer.Ordinal);
+    private ImmutableArray<SpaceSeed> seeds = [];
+    private int holds;
 
-    private SpaceTable(ImmutableArray<Space> all, ImmutableArray<LeavingMark> marks, ImmutableArray<SpaceSeed> seeds) =>
-        (All, Marks, Leaving, this.seeds) = (all, marks, [.. marks.Select(mark => mark.Node)], seeds);
+    private SpaceTable()
+    {
+    }
 
-    public ImmutableArray<Space> All { get; }
+    public ImmutableArray<Space> All { get; private set; } = [];
 
     /// <summary>
     /// The ids of members that are about to leave the cluster. They get no new replicas of spaces, and their existing replicas move to
     /// other members.
     /// </summary>
-    public ImmutableArray<ulong> Leaving { get; }
+    public ImmutableArray<ulong> Leaving { get; private set; } = [];
 
     /// <summary>The records behind <see cref="Leaving"/>.</summary>
-    internal ImmutableArray<LeavingMark> Marks { get; }
+    internal ImmutableArray<LeavingMark> Marks { get; private set; } = [];
+
+    /// <summary>Null until keys are first moved. From then on, only the layout says where a key is.</summary>
+    internal Layout? Layout { get; private set; }
+
+    internal Layout LayoutOrDefault => Layout ?? Layout.Of(prefixed.Select(space => space.Name));
+
+    /// <summary>The revision of the layout's record, for conditional changes.</summary>
+    internal long LayoutRevision { get; private set; }
+
+    /// <summary>The name of the group whose state this is. Valid only with a <see cref="Layout"/>.</summary>
+    internal string Self { get; private set; } = "";
+
+    /// <summary>Whether a backup keeps the next slice from beginning (<see cref="SystemKeys.MoveHold"/>).</summary>
+    internal bool IsMoveHeld => holds > 0;
 
     public bool IsEmpty => All.IsEmpty;
 
-    /// <summary>The space that contains the key; null if the key is in group 0.</summary>
+    private bool HasEnded => Self.Length > 0 && !IsEmpty;
+
+    /// <summary>The space whose prefix the key has; null if there is none.</summary>
     public Space? Find(ReadOnlySpan<byte> key)
     {
         // Most clusters have no spaces.
-        if (All.IsEmpty)
+        if (prefixed.IsEmpty)
         {
             return null;
         }
 
-        var next = CountUpTo(key);
-        return next > 0 && key.StartsWith(All[next - 1].Prefix.Span) ? All[next - 1] : null;
+        var next = CountUpTo(prefixed, key);
+        return next > 0 && key.StartsWith(prefixed[next - 1].Prefix.Span) ? prefixed[next - 1] : null;
     }
 
     /// <summary>The spaces that overlap the given prefix: either the spaces under that prefix, or the one space that contains it.</summary>
     public IEnumerable<Space> Overlapping(ReadOnlyMemory<byte> prefix) =>
-        All.Where(space => space.Prefix.Span.StartsWith(prefix.Span) || prefix.Span.StartsWith(space.Prefix.Span));
+        prefixed.Where(space => space.Prefix.Span.StartsWith(prefix.Span) || prefix.Span.StartsWith(space.Prefix.Span));
 
-    /// <summary>Whether a key of the interval could belong to a space.</summary>
-    internal bool Overlaps(KeyInterval keys) => !keys.IsEmpty
-        && (Find(keys.Start.Span) is not null
-            || (CountUpTo(keys.Start.Span) is var next && next < All.Length && keys.EndsAfter(All[next].Prefix.Span)));
+    /// <summary>The space or part with this name; null for group 0's empty name, or if there is none.</summary>
+    internal Space? Named(string name) => byName.GetValueOrDefault(name);
 
-    internal SpaceTable With(Space space) => new(All.Insert(CountUpTo(space.Prefix.Span), space), Marks, seeds);
+    /// <summary>In group 0's table: the space or part that has the key; null if group 0 has it.</summary>
+    internal Space? OwnerOf(ReadOnlySpan<byte> key) => Layout is null ? Find(key) : Named(Layout.OwnerOf(key));
 
-    internal SpaceTable With(LeavingMark mark) => new(All, Marks.Add(mark), seeds);
+    /// <summary>Whether the group whose state this is may read and write the key.</summary>
+    internal bool Serves(ReadOnlySpan<byte> key) => Layout is null
+        ? Find(key) is null
+        : SystemKeys.Contains(key) || (!HasEnded && !Layout.IsClosed(key) && Layout.OwnerOf(key) == Self);
 
-    internal SpaceTable Without(LeavingMark mark) => new(All, Marks.Remove(mark), seeds);
+    /// <summary>Whether this group has all possible keys with the prefix, and may read and write them.</summary>
+    internal bool ServesAll(ReadOnlyMemory<byte> prefix) => Layout is null
+        ? !Overlapping(prefix).Any()
+        : SystemKeys.Contains(prefix.Span)
+            || (!HasEnded && !Layout.IsAnyClosed(KeyInterval.OfPrefix(prefix)) && Layout.OwnerOfAll(prefix) == Self);
+
+    /// <summary>Whether the keys have this home, and this group may read and write its share of them.</summary>
+    internal bool Serves(HomeRange range) => Layout is null
+        ? IsEmpty && !range.Home.IsSpread
+        : !HasEnded && !Layout.IsAnyClosed(range.Keys) && Layout.Homes.IsAll(range.Keys, range.Home);
+
+    /// <summary>In group 0's table: whether a key of the interval could belong to another group, or is on its way there.</summary>
+    internal bool Overlaps(KeyInterval keys) => !keys.IsEmpty && (Layout is not null
+        ? !Serves(new HomeRange(keys, Home.Main))
+        : Find(keys.Start.Span) is not null
+            || (CountUpTo(prefixed, keys.Start.Span) is var next && next < prefixed.Length && keys.EndsAfter(prefixed[next].Prefix.Span)));
+
+    /// <summary>Whether both tables differ only in their layouts and holds.</summary>
+    internal bool HasSameGroups(SpaceTable other) => All == other.All && Marks == other.Marks && seeds == other.seeds;
+
+    internal SpaceTable With(Space space) => WithSpaces(All.Insert(CountUpTo(All, space.Prefix.Span), space));
+
+    internal SpaceTable With(LeavingMark mark) => WithMarks(Marks.Add(mark));
+
+    internal SpaceTable Without(LeavingMark mark) => WithMarks(Marks.Remove(mark));
 
     /// <summary>The seed of the space; null if the space does not wait for its data.</summary>
     internal SpaceSeed? SeedOf(Space space) => seeds.FirstOrDefault(seed => seed.Group == space.Group);
 
-    internal SpaceTable With(SpaceSeed seed) => new(All, Marks, seeds.Add(seed));
+    internal SpaceTable With(SpaceSeed seed) => Copy(copy => copy.seeds = seeds.Add(seed));
 
-    internal SpaceTable Without(SpaceSeed seed) => new(All, Marks, seeds.RemoveAll(other => other.Group == seed.Group));
+    internal SpaceTable Without(SpaceSeed seed) => Copy(copy => copy.seeds = seeds.RemoveAll(other => other.Group == seed.Group));
+
+    internal SpaceTable With(string self, Layout? layout, long revision) =>
+        Copy(copy => (copy.Self, copy.Layout, copy.LayoutRevision) = (self, layout, revision));
+
+    internal SpaceTable WithHolds(int change) => Copy(copy => copy.holds += change);
 
     internal SpaceTable Without(ReadOnlySpan<byte> prefix)
     {
-        var at = CountUpTo(prefix) - 1;
+        var at = CountUpTo(All, prefix) - 1;
         StoreInvariant.Check(at >= 0 && All[at].Prefix.Span.SequenceEqual(prefix), "a space that ends was there");
-        return new SpaceTable(All.RemoveAt(at), Marks, seeds);
+        return WithSpaces(All.RemoveAt(at));
     }
 
-    /// <summary>How many spaces have a prefix that sorts at or before the key.</summary>
-    private int CountUpTo(ReadOnlySpan<byte> key)
+    /// <summary>How many of the spaces have a prefix that sorts at or before the key.</summary>
+    private static int CountUpTo(ImmutableArray<Space> spaces, ReadOnlySpan<byte> key)
     {
-        var (low, high) = (0, All.Length);
+        var (low, high) = (0, spaces.Length);
         while (low < high)
         {
             var middle = (low + high) / 2;
-            if (All[middle].Prefix.Span.SequenceCompareTo(key) <= 0)
-            {
-                low = middle + 1;
-            }
-            else
-            {
-                high = middle;
-            }
+            (low, high) = spaces[middle].Prefix.Span.SequenceCompareTo(key) <= 0 ? (middle + 1, high) : (low, middle);
         }
 
         return low;
+    }
+
+    private SpaceTable WithMarks(ImmutableArray<LeavingMark> marks) =>
+        Copy(copy => (copy.Marks, copy.Leaving) = (marks, [.. marks.Select(mark => mark.Node)]));
+
+    private SpaceTable WithSpaces(ImmutableArray<Space> all) => Copy(copy =>
+    {
+        (copy.All, copy.prefixed) = (all, all.RemoveAll(space => space.IsPart));
+        copy.byName = new(StringComparer.Ordinal);
+        foreach (var space in all)
+        {
+            copy.byName[space.Name] = space;
+        }
+    });
+
+    // A table never changes once another object can see it.
+    private SpaceTable Copy(Action<SpaceTable> change)
+    {
+        var copy = (SpaceTable)MemberwiseClone();
+        change(copy);
+        return copy;
     }
 }

@@ -26,7 +26,7 @@ internal sealed class PlannedRepairs(SimulatedCluster cluster, Dice dice, Action
     public void Run()
     {
         var voters = cluster.Rules.Raft.Configurations.Committed!.Voters;
-        var survivesLoss = Math.Min(voters.Length, cluster.Plan.Settings.Membership.Voters) >= SpaceMembers.MaxReplicas;
+        var survivesLoss = Math.Min(voters.Length, cluster.Plan.Settings.Membership.Voters) >= Keva.Store.Space.DefaultReplicas;
         if (cluster.Rules.Spaces.Table.IsEmpty || cluster.Counts.SkippedChecks > 0 || !survivesLoss)
         {
             return;
@@ -62,7 +62,7 @@ internal sealed class PlannedRepairs(SimulatedCluster cluster, Dice dice, Action
     private bool AreSpacesWhole() => cluster.Machines.All(machine => machine.Process is { IsReady: true })
         && cluster.Spaces.All(space => space.IsInOrder) && VotersOfSpaces.All(IsWhole);
 
-    private bool IsWhole(NodeId[] voters) => voters.Count(cluster.Electorate.HasData) >= SpaceMembers.MaxReplicas;
+    private bool IsWhole(NodeId[] voters) => voters.Count(cluster.Electorate.HasData) >= Keva.Store.Space.DefaultReplicas;
 
     // The rule "no removal takes a space's majority" judges the outcome. The healing restarts a node that ends, so pause the nodes instead.
     private void TryToRemove(SimulatedMachine[] pair)

@@ -78,7 +78,7 @@ public sealed class SpacePlacementTests
 
         Assert.InRange(Loads().Max() - Loads().Min(), 0, 1);
         Assert.InRange(moves, 1, (int)Math.Ceiling(3.0 * spaces * (after - before) / after));
-        Assert.All(Spaces.All, space => Assert.Equal(SpaceMembers.MaxReplicas, SpaceMembers.Wanted(space).Voters.Length));
+        Assert.All(Spaces.All, space => Assert.Equal(Keva.Store.Space.DefaultReplicas, SpaceMembers.Wanted(space).Voters.Length));
     }
 
     [Fact]

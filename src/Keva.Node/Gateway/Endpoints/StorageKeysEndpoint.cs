@@ -21,7 +21,7 @@ internal sealed class StorageKeysEndpoint(KevaHttpOptions options)
     private async ValueTask DeleteAsync(HttpExchange exchange)
     {
         BodyReader.LeaveUnread(exchange);
-        if ((FindPrefix(exchange.Target.Query, out var prefix)
+        if ((FindPrefix(exchange.Target.Query, out var prefix, out var isAtomic)
             ?? WritePreconditions.Check(exchange.RequestHeaders)
             ?? IdempotencyKeys.Check(exchange.RequestHeaders)) is { } failure)
         {
@@ -31,7 +31,7 @@ internal sealed class StorageKeysEndpoint(KevaHttpOptions options)
 
         var deletion =
             Transaction.Of(TransactionStep.DeletePrefix(prefix)) with { IdempotencyKey = IdempotencyKeys.Of(exchange.RequestHeaders) };
-        var outcome = await exchange.Store.TransactAsync(deletion, routing);
+        var outcome = await exchange.Store.TransactAsync(deletion with { IsBatch = isAtomic == false }, routing);
         exchange.SetSpaceLeader(outcome.SpaceLeader);
         if (outcome.Error is { } error)
         {
@@ -49,16 +49,26 @@ internal sealed class StorageKeysEndpoint(KevaHttpOptions options)
     }
 
     // The prefix must not be empty. Otherwise an unset variable in a script could delete all keys.
-    private KevaFailure? FindPrefix(ReadOnlySpan<char> query, out byte[]? prefix)
+    private KevaFailure? FindPrefix(ReadOnlySpan<char> query, out byte[]? prefix, out bool? isAtomic)
     {
-        prefix = null;
+        (prefix, isAtomic) = (null, null);
         while (ReadParameters.TryTake(ref query, out var name, out var value))
         {
+            if (name is "atomic")
+            {
+                if (ListParameters.SetSwitch("atomic", value, ref isAtomic) is { } wrong)
+                {
+                    return wrong;
+                }
+
+                continue;
+            }
+
             if (name is not "prefix")
             {
                 return new KevaFailure(
                     KevaError.BadRequest,
-                    $"There is no query parameter '{ReadParameters.Shorten(name)}'; the deletion of keys takes 'prefix'.");
+                    $"There is no query parameter '{ReadParameters.Shorten(name)}'; the deletion of keys takes 'prefix' and 'atomic'.");
             }
 
             if (prefix is not null)

@@ -34,7 +34,11 @@ internal sealed class TransactionEndpoint(KevaHttpOptions options)
             return failure;
         }
 
-        transaction = transaction with { IdempotencyKey = IdempotencyKeys.Of(exchange.RequestHeaders) };
+        transaction = transaction with
+        {
+            IdempotencyKey = IdempotencyKeys.Of(exchange.RequestHeaders),
+            IsBatch = exchange.RequestHeaders[KevaHeaders.Batch] == "true",
+        };
         var outcome = await exchange.Store.TransactAsync(transaction, routing);
         exchange.SetSpaceLeader(outcome.SpaceLeader);
         if (outcome.Error is { } error)

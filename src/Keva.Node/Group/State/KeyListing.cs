@@ -29,6 +29,7 @@ public static class KeyListing
     internal static ListOutcome Of(StateMachine state, KeyRange range, TimeSpan clockIsBehindBy, ChangesSince history)
     {
         var keys = KeyInterval.OfPrefix(range.Prefix);
+        keys = range.Within?.Keys.Intersect(keys) ?? keys;
         if (range.Revision == 0 || range.Revision == state.Revision)
         {
             return Of(state, range, clockIsBehindBy) with { Count = range.WithCount ? state.CountOf(keys) : null };
@@ -54,11 +55,14 @@ public static class KeyListing
         ReadOnlyMemory<byte> last = default;
         ReadOnlyMemory<byte>? next = null;
         var pageBytes = 0L;
-        var walk = new KeyWalk(state, past, range.Prefix.Span, range.After.Span, range.Delimiter.Span);
+        var walk = new KeyWalk(state, past, range.Prefix.Span, range.After.Span, range.Delimiter.Span, range.Within?.Keys);
+
+        // The node that asks adds up the pages of all parts.
+        var maxBytes = MaxPageBytes / Math.Max(1, (range.Within?.Home.Parts ?? 0) / 2);
         while (walk.MoveNext())
         {
             pageBytes += walk.Name.Length + (range.WithValues && !walk.IsFolded ? walk.Record.Value.Length : 0);
-            if (keys.Count + prefixes.Count == limit || (pageBytes > MaxPageBytes && !last.IsEmpty))
+            if (keys.Count + prefixes.Count == limit || (pageBytes > maxBytes && !last.IsEmpty))
             {
                 next = last;
                 break;

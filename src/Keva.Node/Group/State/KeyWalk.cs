@@ -15,6 +15,7 @@ internal ref struct KeyWalk
     private readonly ReadOnlySpan<byte> prefix;
     private readonly ReadOnlySpan<byte> after;
     private readonly ReadOnlySpan<byte> delimiter;
+    private readonly KeyInterval? bounds;
     private IEnumerator<KeyValueRecord>? records;
     private int foldedLength;
     private bool isOver;
@@ -26,9 +27,16 @@ internal ref struct KeyWalk
     /// <param name="delimiter">
     /// If a key contains this delimiter after the prefix, its folded name ends with the first such delimiter. Empty for no folding.
     /// </param>
+    /// <param name="bounds">Keys outside of this interval are left out; null for no bounds.</param>
     public KeyWalk(
-        StateMachine state, RecordOverlay? past, ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> after, ReadOnlySpan<byte> delimiter)
+        StateMachine state,
+        RecordOverlay? past,
+        ReadOnlySpan<byte> prefix,
+        ReadOnlySpan<byte> after,
+        ReadOnlySpan<byte> delimiter,
+        KeyInterval? bounds = null)
     {
+        this.bounds = bounds;
         this.state = state;
         this.past = past;
         this.prefix = prefix;
@@ -65,7 +73,7 @@ internal ref struct KeyWalk
         {
             Record = records.Current;
             var key = Record.Key.Span;
-            if (!key.StartsWith(prefix) || (prefix.IsEmpty && SystemKeys.Contains(key)))
+            if (!key.StartsWith(prefix) || (prefix.IsEmpty && SystemKeys.Contains(key)) || bounds?.EndsAfter(key) == false)
             {
                 break;
             }
@@ -82,8 +90,11 @@ internal ref struct KeyWalk
         return false;
     }
 
-    private readonly IEnumerator<KeyValueRecord> From(ReadOnlySpan<byte> key) =>
-        (past?.In(KeyInterval.UserKeys with { Start = key.ToArray() }) ?? state.From(key)).GetEnumerator();
+    private readonly IEnumerator<KeyValueRecord> From(ReadOnlySpan<byte> key)
+    {
+        key = bounds is { Start: var start } && start.Span.SequenceCompareTo(key) > 0 ? start.Span : key;
+        return (past?.In(KeyInterval.UserKeys with { Start = key.ToArray() }) ?? state.From(key)).GetEnumerator();
+    }
 
     private readonly int FoldedLengthOf(ReadOnlySpan<byte> key)
     {

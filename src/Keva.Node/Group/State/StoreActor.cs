@@ -142,6 +142,7 @@ public sealed class StoreActor : UntypedActor, IWithTimers
             case CheckpointWanted: BeginCheckpointUnlessPostponed(); break;
             case WeighWrites message: OnWeigh(message); break;
             case FindVictims message: OnFindVictims(message); break;
+            case FindSessionKeys: OnFindSessionKeys(); break;
             case DropState: OnDropState(); break;
             case ReplaceState message: OnReplace(message); break;
             default: Unhandled(received); break;
@@ -221,7 +222,7 @@ public sealed class StoreActor : UntypedActor, IWithTimers
         {
             publishedRevision = state.Revision;
             history.Add(changes, state.Revision, share);
-            watching.Tell(new KeysChanged(changes, state.Revision) { HistoryShare = share });
+            watching.Tell(new KeysChanged(changes, state.Revision) { HistoryShare = share, Spaces = state.Spaces });
         }
     }
 
@@ -240,6 +241,9 @@ public sealed class StoreActor : UntypedActor, IWithTimers
             Self.Forward(message);
         }
     }
+
+    private void OnFindSessionKeys() => Sender.Tell(
+        new SessionKeys([.. state.KeysOfSessions().Where(key => !SystemKeys.Contains(key.Span)).Take(FindSessionKeys.MaxCount)]));
 
     private void ShowChangedSpaces()
     {
@@ -260,7 +264,7 @@ public sealed class StoreActor : UntypedActor, IWithTimers
         var before = state.TakeChangesBefore();
         publishedRevision = state.Revision;
         history.Begin(state.Revision, before);
-        watching.Tell(new HistoryBegins(state.Revision, before));
+        watching.Tell(new HistoryBegins(state.Revision, before) { Spaces = state.Spaces });
     }
 
     private void LookAtExpiriesAfter(TimeSpan? wait)
@@ -335,6 +339,7 @@ public sealed class StoreActor : UntypedActor, IWithTimers
             Pages = message.Ranges is { } ranges ? [.. ranges.Select(range => KeyListing.Of(state, range, behind, changesSince))] : null,
             Results = message.Transactions is { } reads ? [.. reads.Select(read => state.Read(read, changesSince))] : null,
             ClockIsBehindBy = behind,
+            Spaces = state.Spaces,
         });
     }
 

@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using Keva.Store;
+using Keva.Store.Layouts;
 
 namespace Keva.Node.Group.Watching;
 
@@ -93,10 +94,10 @@ internal sealed class KeyHistory(long maxBytes, bool remembersKeys = true)
         var missed = new List<KeyChange>();
         foreach (ref readonly var change in CollectionsMarshal.AsSpan(changes)[FirstAfter(revision)..])
         {
-            if (MovedKeys.ReturningWith(change) is { IsEmpty: false } returned && MovedKeys.Overlap(prefix.Span, returned.Span))
+            if ((MovedKeys.ReturningWith(change) is { IsEmpty: false } returned && MovedKeys.Overlap(prefix.Span, returned.Span))
+                || MovedKeys.ArriveAfter(change, prefix, revision))
             {
-                // The watched keys belonged to a space for a while. A space has its own Raft group, so this group's history lacks the
-                // changes made during that time.
+                // The watched keys were in another Raft group for a while, so this group's history lacks the changes of that time.
                 return null;
             }
 
@@ -137,7 +138,10 @@ internal sealed class KeyHistory(long maxBytes, bool remembersKeys = true)
             if (forgotten is not null)
             {
                 var returned = MovedKeys.ReturningWith(changes[dropped]);
-                forgotten.Add((returned.IsEmpty ? changes[dropped].Record.Key : returned).Span, From);
+                var beginning = SliceEvent.Of(changes[dropped]) is { ClosedAt: not null } arrival ? arrival.Keys.CommonPrefix
+                    : returned.IsEmpty ? changes[dropped].Record.Key
+                    : returned;
+                forgotten.Add(beginning.Span, From);
             }
 
             Bytes -= changes[dropped].Bytes;

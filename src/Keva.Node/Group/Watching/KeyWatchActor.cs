@@ -5,6 +5,7 @@ using Keva.Node.Gateway;
 using Keva.Node.Group.Watching;
 using Keva.Node.State;
 using Keva.Store;
+using Keva.Store.Layouts;
 
 namespace Keva.Node.Watching;
 
@@ -40,6 +41,7 @@ public sealed class KeyWatchActor : UntypedActor, IWithTimers
 
     // The value of history.BytesAdded when the latest revision was last sent to all watchers.
     private long bytesWhenTold;
+    private SpaceTable spaces = SpaceTable.Empty;
 
     public KeyWatchActor(long historyBytes, StoreStatistics statistics)
     {
@@ -73,11 +75,13 @@ public sealed class KeyWatchActor : UntypedActor, IWithTimers
         // watches, so that the watchers start new ones.
         watchers.Complete();
         history.Begin(message.Revision, message.Before);
+        spaces = message.Spaces;
     }
 
     private void OnKeysChanged(KeysChanged message)
     {
         history.Add(message.Changes, message.Revision, message.HistoryShare);
+        spaces = message.Spaces;
         Tell(message.Changes, message.Revision);
         TellRevisionIfHistoryMoves();
         ShowStatistics();
@@ -99,10 +103,11 @@ public sealed class KeyWatchActor : UntypedActor, IWithTimers
                 return;
             }
 
-            if (MovedKeys.LeavingWith(changes[i]) is { IsEmpty: false } moved)
+            var (moved, slice) = (MovedKeys.LeavingWith(changes[i]), SliceEvent.Of(changes[i]));
+            if (!moved.IsEmpty || slice is { ClosedAt: null })
             {
                 watchers.Tell([.. changes.Take(i)], changes[i].Revision);
-                watchers.CompleteBelow(moved, changes[i].Revision);
+                watchers.CompleteMoved(prefix => slice?.Concerns(prefix) ?? MovedKeys.Overlap(prefix, moved.Span), changes[i].Revision);
                 Tell([.. changes.Skip(i + 1)], revision);
                 return;
             }
@@ -129,6 +134,12 @@ public sealed class KeyWatchActor : UntypedActor, IWithTimers
         {
             Sender.Tell(new KeysWatched(
                 null, new KevaFailure(KevaError.Busy, $"{MostWatchers} clients watch this node already; watch another node.")));
+            return;
+        }
+
+        if (!MovedKeys.AreHere(spaces, message.Prefix, message.IsOfKey))
+        {
+            Sender.Tell(new KeysWatched(null, KevaFailure.Elsewhere));
             return;
         }
 

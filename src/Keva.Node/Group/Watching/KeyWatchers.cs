@@ -105,13 +105,10 @@ internal sealed class KeyWatchers
         ForgetEmpty([.. groups.Values]);
     }
 
-    /// <summary>
-    /// Ends all watches that cover keys with the prefix <paramref name="moved"/>. These keys moved to another Raft group at
-    /// <paramref name="revision"/>.
-    /// </summary>
-    public void CompleteBelow(ReadOnlyMemory<byte> moved, long revision)
+    /// <summary>Ends all watches of the prefixes whose keys leave for another Raft group at <paramref name="revision"/>.</summary>
+    public void CompleteMoved(Func<byte[], bool> isMoved, long revision)
     {
-        var concerned = groups.Values.Where(group => MovedKeys.Overlap(group.Prefix, moved.Span)).ToList();
+        var concerned = groups.Values.Where(group => isMoved(group.Prefix)).ToList();
 
         // Send the watchers the revision of the move. The Raft group that now has the keys starts at that revision, so the watchers can
         // resume there.

@@ -1,4 +1,5 @@
 using Keva.Store;
+using Keva.Store.Layouts;
 
 namespace Keva.Node.Group.Watching;
 
@@ -15,12 +16,24 @@ internal static class MovedKeys
     /// <summary>The prefix of the keys that this change brings back from another group; empty if it brings none.</summary>
     public static ReadOnlyMemory<byte> ReturningWith(in KeyChange change) => change.Kind == KeyChangeKind.Set ? default : PrefixIn(change);
 
+    /// <summary>Whether the change brings keys with the prefix whose changes after <paramref name="since"/> are in another group.</summary>
+    public static bool ArriveAfter(in KeyChange change, ReadOnlyMemory<byte> prefix, long since) =>
+        SliceEvent.Of(change) is { } arrival && since < arrival.ClosedAt && arrival.Concerns(prefix);
+
+    /// <summary>Whether the group with this table can report all changes that the watch needs.</summary>
+    public static bool AreHere(SpaceTable spaces, ReadOnlyMemory<byte> prefix, bool isOfKey) => spaces.Layout is not { } layout
+        || (isOfKey ? spaces.Serves(prefix.Span)
+
+            // A watch of several groups has the whole prefix in group 0. Its router reads the same table, and checks the rest.
+            : spaces.Self.Length == 0 ? !layout.IsAnyClosed(KeyInterval.OfPrefix(prefix))
+            : spaces.ServesAll(prefix));
+
     /// <summary>Whether one prefix begins with the other, so that a key can match both.</summary>
     public static bool Overlap(ReadOnlySpan<byte> one, ReadOnlySpan<byte> other) => one.StartsWith(other) || other.StartsWith(one);
 
     private static ReadOnlyMemory<byte> PrefixIn(in KeyChange change)
     {
         var (key, spaces) = (change.Record.Key, SystemKeys.Spaces);
-        return key.Span.StartsWith(spaces.Span) ? key[spaces.Length..] : default;
+        return key.Span.StartsWith(spaces.Span) && !Home.IsPartName(key.Span[spaces.Length..]) ? key[spaces.Length..] : default;
     }
 }

@@ -57,6 +57,7 @@ internal sealed class RemoteWatchesActor : ReceiveActor, IWithTimers
         {
             Position = new WatchPosition(message.Since, 0),
             Asker = Sender,
+            IsOfKey = message.IsOfKey,
         };
         watches.Add(message.Watcher, watch);
         Read(watch);
@@ -75,7 +76,7 @@ internal sealed class RemoteWatchesActor : ReceiveActor, IWithTimers
         // The client's watch begins only with the member's first answer. So for the first page, the member must answer at once and not wait
         // for a change.
         var (self, patience) = (Self, watch.Asker is null ? Timeout : TimeSpan.Zero);
-        members.Tell(new ReadWatch(watch.Number, watch.Prefix, watch.Position, patience), new ReplyRef(
+        members.Tell(new ReadWatch(watch.Number, watch.Prefix, watch.Position, patience) { IsOfKey = watch.IsOfKey }, new ReplyRef(
             ((IInternalActorRef)self).Provider, answer => self.Tell(new PageRead(watch, (WatchPage)answer), ActorRefs.NoSender)));
     }
 
@@ -146,6 +147,8 @@ internal sealed class RemoteWatchesActor : ReceiveActor, IWithTimers
         public ReadOnlyMemory<byte> Prefix => prefix;
 
         public ChannelWriter<KeyChanges> Client => client;
+
+        public bool IsOfKey { get; init; }
 
         public WatchPosition Position { get; set; }
 

@@ -4,6 +4,7 @@ using Keva.Node.Contracts;
 using Keva.Node.Dispatch;
 using Keva.Node.Gateway;
 using Keva.Node.Remoting;
+using Keva.Node.Spaces.Spreading;
 using Keva.Raft;
 using Keva.Raft.Messages;
 
@@ -82,7 +83,7 @@ internal sealed class ResponderActor(ForwardingSetup setup) : UntypedActor
         {
             Context.Parent.Tell(new FindReplica(message.Group.Value, setup.Self), ReplyTo(asker));
         }
-        else if (request is CountWatches)
+        else if (request is CountWatches or AskKeyUse)
         {
             Context.Parent.Tell(request, ReplyTo(asker));
         }

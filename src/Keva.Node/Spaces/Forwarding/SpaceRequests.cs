@@ -1,9 +1,12 @@
 using System.Collections.Frozen;
+using System.Text;
 using Google.Protobuf;
 using Keva.Node.Gateway;
 using Keva.Node.Remoting.Codec;
+using Keva.Node.Spaces.Spreading;
 using Keva.Raft;
 using Keva.Store.Commands;
+using Keva.Store.Layouts;
 using static Keva.Node.Spaces.Forwarding.AnswerCodec;
 
 namespace Keva.Node.Spaces.Forwarding;
@@ -63,6 +66,8 @@ internal static class SpaceRequests
             wire => wire.Keys is [var prefix] ? new(prefix.Memory) : null,
             (answer, _) => new() { Watches = answer.Count },
             (_, wire, _) => new(wire.Watches)),
+        RequestKind.Of<AskKeyUse, KeyUseReport>(
+            14, Delivery.Survey, _ => new(), _ => AskKeyUse.Instance, (report, _) => EncodeUse(report), (_, wire, _) => DecodeUse(wire)),
     ];
 
     private static readonly FrozenDictionary<uint, RequestKind> ByNumber = Kinds.ToFrozenDictionary(kind => kind.Number);
@@ -143,6 +148,22 @@ internal static class SpaceRequests
         }
         : null;
 
+    private static Wire.Answer EncodeUse(KeyUseReport report) => new()
+    {
+        Count = report.Seconds ?? 0,
+        Records =
+        {
+            report.Uses.Select(use => new Wire.Record { Key = Bytes(Encoding.UTF8.GetBytes(use.Prefix)), Change = (uint)use.Reason }),
+        },
+    };
+
+    private static KeyUseReport? DecodeUse(Wire.Answer wire) => wire.Records.Count <= KeyUse.MaxCount
+        && wire.Records.All(use => use.Key.Length <= LayoutRules.MaxPrefixBytes && Enum.IsDefined((KeepReason)use.Change))
+            ? new(
+                wire.HasCount ? wire.Count : null,
+                [.. wire.Records.Select(use => new KeptPrefix(use.Key.ToStringUtf8(), (KeepReason)use.Change))])
+            : null;
+
     private static Wire.Request EncodeListing(ClientListing listing) => new()
     {
         Keys = { Bytes(listing.Range.Prefix), Bytes(listing.Range.After), Bytes(listing.Range.Delimiter) },
@@ -151,10 +172,13 @@ internal static class SpaceRequests
         WithValues = listing.Range.WithValues,
         WithCount = listing.Range.WithCount,
         Revision = listing.Range.Revision,
+        Within = Bytes(listing.Range.Within is { } within ? LayoutCodec.Encode(within) : []),
+        IsEstimate = listing.Range.IsEstimate,
     };
 
     private static ClientListing? DecodeListing(Wire.Request wire) =>
         wire is { Keys: [var prefix, var after, var delimiter], Limit: >= 1 and <= KeyRange.MaxLimit, Revision: >= 0 }
+        && LayoutCodec.DecodeRange(wire.Within.Memory) is var within && (within is not null || wire.Within.IsEmpty)
             ? new ClientListing(
                 new KeyRange
                 {
@@ -165,6 +189,8 @@ internal static class SpaceRequests
                     WithValues = wire.WithValues,
                     WithCount = wire.WithCount,
                     Revision = wire.Revision,
+                    Within = within,
+                    IsEstimate = wire.IsEstimate,
                 },
                 (ReadConsistency)wire.Consistency)
             : null;

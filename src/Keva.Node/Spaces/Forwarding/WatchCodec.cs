@@ -14,6 +14,7 @@ internal static class WatchCodec
             Watch = read.Watch,
             Keys = { Bytes(read.Prefix) },
             Known = read.From.Known,
+            IsOfKey = read.IsOfKey,
             Patience = (int)read.Patience.TotalMilliseconds,
         };
         if (read.From.Since is { } since)
@@ -31,6 +32,9 @@ internal static class WatchCodec
                 prefix.Memory,
                 new WatchPosition(wire.HasSince ? wire.Since : null, wire.Known),
                 TimeSpan.FromMilliseconds(wire.Patience))
+            {
+                IsOfKey = wire.IsOfKey,
+            }
             : null;
 
     public static Wire.Answer Encode(WatchPage page, Wire.Failure? failure) => new()

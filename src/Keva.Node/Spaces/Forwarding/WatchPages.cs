@@ -12,7 +12,11 @@ namespace Keva.Node.Spaces.Forwarding;
 /// <param name="Prefix">The prefix of the watched keys.</param>
 /// <param name="From">The position of the watch.</param>
 /// <param name="Patience">How long the member waits for a change.</param>
-internal sealed record ReadWatch(ulong Watch, ReadOnlyMemory<byte> Prefix, WatchPosition From, TimeSpan Patience);
+internal sealed record ReadWatch(ulong Watch, ReadOnlyMemory<byte> Prefix, WatchPosition From, TimeSpan Patience)
+{
+    /// <inheritdoc cref="WatchKeys.IsOfKey"/>
+    public bool IsOfKey { get; init; }
+}
 
 /// <summary>Tells a member that the watch has ended. There is no answer.</summary>
 internal sealed record EndWatch(ulong Watch);

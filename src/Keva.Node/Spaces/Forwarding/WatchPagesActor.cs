@@ -48,7 +48,7 @@ internal sealed class WatchPagesActor : ReceiveActor, IWithTimers
         AnswerIfWaiting(message.Watch);
         var (self, reader) = (Self, new Waiting(Self, message, Sender, now() + message.Patience));
         waiting.Add(message.Watch, reader);
-        gateway.Tell(new WatchKeys(message.Prefix, message.From.Since, reader), new ReplyRef(
+        gateway.Tell(new WatchKeys(message.Prefix, message.From.Since, reader) { IsOfKey = message.IsOfKey }, new ReplyRef(
             ((IInternalActorRef)self).Provider, answer => self.Tell(new Begun(reader, (KeysWatched)answer), ActorRefs.NoSender)));
         if (waiting.Count == 1)
         {

@@ -1,6 +1,7 @@
 using System.Diagnostics.Metrics;
 using Keva.Node.Contracts;
 using Keva.Node.Gateway;
+using Keva.Store.Layouts;
 
 namespace Keva.Node.Telemetry.Instruments;
 
@@ -24,5 +25,18 @@ internal static class SpaceInstruments
         // After a restart, a replica applies its log only when a leader says what is committed. Until then, its size means nothing.
         IEnumerable<Measurement<long>> SizeOf(Func<SpaceSigns, long> number) =>
             spaces().Where(space => space.WasReady).Select(space => Measure.Of(number(space), "space", space.Prefix));
+    }
+
+    /// <summary>The metrics <c>keva_spread_…</c>. A cluster that has never moved keys has no such series.</summary>
+    public static void Add(Meter meter, Func<Layout?> layout)
+    {
+        meter.CreateObservableGauge(
+            "keva_spread_parts", () => Of(one => one.Rules.Parts), description: "Parts onto which keys are hashed.");
+        meter.CreateObservableGauge(
+            "keva_spread_keys_left",
+            () => Of(one => one.IsSettled ? 0 : Math.Max(1, one.KeysToMove - one.KeysMoved)),
+            description: "About how many keys must still move to another Raft group. 0 if no move is under way.");
+
+        IEnumerable<Measurement<long>> Of(Func<Layout, long> number) => layout() is { } present ? [new(number(present))] : [];
     }
 }

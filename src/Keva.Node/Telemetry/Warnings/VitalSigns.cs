@@ -5,6 +5,7 @@ using Keva.Node.Gateway;
 using Keva.Node.Security;
 using Keva.Node.Telemetry.Measuring;
 using Keva.Raft.Messages;
+using Keva.Store.Layouts;
 
 namespace Keva.Node.Telemetry.Warnings;
 
@@ -46,6 +47,9 @@ internal sealed record VitalSigns(
 
     /// <summary>The health of all spaces.</summary>
     public IReadOnlyList<SpaceHealth> Spaces { get; init; } = [];
+
+    /// <summary>Null if no keys were ever moved.</summary>
+    public Layout? Layout { get; init; }
 
     public OverallHealth Health => new(View.Health, SpaceSummary.Of(Spaces));
 

@@ -1,0 +1,80 @@
+using System.Buffers.Binary;
+using System.Globalization;
+using System.Security.Cryptography;
+using System.Text;
+
+namespace Keva.Store.Layouts;
+
+/// <summary>
+/// Where a range of keys is: in group 0, in a space, or hashed onto the parts. A home names groups instead of numbering them, because a
+/// rebuilt group gets a new number. Group 0 has the empty name, a space has its prefix, and a part has a name such as <c>part:7</c>.
+/// </summary>
+/// <param name="Group">The one group that has all keys; empty if <paramref name="Parts"/> is not 0.</param>
+/// <param name="Parts">Onto how many parts the keys are hashed; 0 if they are in one group.</param>
+/// <param name="Together">The delimiter that ends a key's stem; empty if the stem is the whole key.</param>
+/// <param name="StemStart">The search for the delimiter begins at this byte of a key.</param>
+internal sealed record Home(string Group, int Parts, string Together, int StemStart)
+{
+    public const int MaxParts = 64;
+    public const int MaxTogetherBytes = 16;
+
+    public static readonly Home Main = In("");
+
+    private const string PartPrefix = "part:";
+
+    private static readonly string[] PartNames =
+        [.. Enumerable.Range(0, MaxParts).Select(part => PartPrefix + part.ToString(CultureInfo.InvariantCulture))];
+
+    public bool IsSpread => Parts > 0;
+
+    /// <summary>The names of all groups that have keys of this home.</summary>
+    public IReadOnlyList<string> Groups => IsSpread ? PartNames[..Parts] : [Group];
+
+    public static Home In(string group) => new(group, 0, "", 0);
+
+    public static Home Spread(int parts, string prefix = "", string together = "") =>
+        new("", parts, together, together.Length == 0 ? 0 : Encoding.UTF8.GetByteCount(prefix));
+
+    public static bool IsPartName(ReadOnlySpan<byte> name) =>
+        name.StartsWith("part:"u8) && name.Length > PartPrefix.Length
+        && !name[PartPrefix.Length..].ContainsAnyExceptInRange((byte)'0', (byte)'9');
+
+    /// <summary>The name of the group that has the key. This function is part of the format of the log, and must never change.</summary>
+    public string OwnerOf(ReadOnlySpan<byte> key)
+    {
+        if (!IsSpread)
+        {
+            return Group;
+        }
+
+        Span<byte> hash = stackalloc byte[SHA256.HashSizeInBytes];
+        SHA256.HashData(key[..(StemLengthOf(key) ?? key.Length)], hash);
+        return PartNames[Jump(BinaryPrimitives.ReadUInt64LittleEndian(hash), Parts)];
+    }
+
+    /// <summary>The length of the key up to the end of its delimiter; null if the key has none, and so is a stem by itself.</summary>
+    public int? StemLengthOf(ReadOnlySpan<byte> key)
+    {
+        if (Together.Length == 0 || key.Length < StemStart)
+        {
+            return null;
+        }
+
+        Span<byte> delimiter = stackalloc byte[MaxTogetherBytes];
+        delimiter = delimiter[..Encoding.UTF8.GetBytes(Together, delimiter)];
+        return key[StemStart..].IndexOf(delimiter) is >= 0 and var at ? StemStart + at + delimiter.Length : null;
+    }
+
+    // Jump consistent hash (Lamping and Veach, 2014): if a bucket is added, keys move only into that bucket.
+    private static int Jump(ulong hash, int buckets)
+    {
+        var bucket = 0L;
+        for (var next = 0L; next < buckets; next = (long)((bucket + 1) * ((double)(1L << 31) / ((hash >> 33) + 1))))
+        {
+            bucket = next;
+            hash = unchecked((hash * 2862933555777941757) + 1);
+        }
+
+        return (int)bucket;
+    }
+}

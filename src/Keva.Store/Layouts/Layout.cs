@@ -1,0 +1,91 @@
+namespace Keva.Store.Layouts;
+
+/// <summary>Keys that are on their way to another home. Nobody reads, writes or expires them: they are closed.</summary>
+internal sealed record Slice(KeyInterval Keys, Home From, Home To)
+{
+    /// <summary>Closes all keys while a backup is restored. The keys keep their homes, and only the restore opens them again.</summary>
+    public static readonly Slice OfRestore = new(KeyInterval.UserKeys, Home.Main, Home.Main);
+
+    public bool IsRestore => From == To;
+
+    public IEnumerable<string> Groups => From.Groups.Union(To.Groups, StringComparer.Ordinal);
+}
+
+/// <summary>
+/// Says which Raft group has each key. Group 0 stores the latest layout. Each group that takes part in a move stores a copy in its own
+/// state, and serves a key only if that copy allows it. A group's copy may be old, but never about that group's own keys.
+/// </summary>
+/// <param name="Number">Rises with each change. A group accepts no lower number than it has.</param>
+/// <param name="Homes">Where the keys are.</param>
+/// <param name="Rules">Where the keys should be.</param>
+internal sealed record Layout(long Number, HomeMap Homes, LayoutRules Rules)
+{
+    public Slice? Slice { get; init; }
+
+    /// <summary>Why the move cannot go on; empty if nothing is in its way.</summary>
+    public string Obstacle { get; init; } = "";
+
+    public long KeysMoved { get; init; }
+
+    /// <summary>An estimate of how many keys the move has in all.</summary>
+    public long KeysToMove { get; init; }
+
+    /// <summary>
+    /// Whether group 0 was recovered from a survivor, so that other groups may have a later layout. Until all groups have shown theirs,
+    /// the number does not change, and group 0 serves no key that may have moved.
+    /// </summary>
+    public bool IsInDoubt { get; init; }
+
+    public bool IsSettled => Slice is null && !IsInDoubt && !Pending.Any();
+
+    /// <summary>The ranges whose home is not the wanted one, in order.</summary>
+    public IEnumerable<Slice> Pending => Homes.Ranges.SelectMany(range => Rules.Map.In(range.Keys)
+        .Where(wanted => wanted.Home != range.Home)
+        .Select(wanted => new Slice(wanted.Keys, range.Home, wanted.Home)));
+
+    /// <summary>The names of all groups that have keys, or are about to.</summary>
+    public IEnumerable<string> Groups => Homes.Groups.Union(Rules.Map.Groups, StringComparer.Ordinal);
+
+    /// <summary>The layout of a cluster that has stored none: each space has its prefix.</summary>
+    public static Layout Of(IEnumerable<string> spaces)
+    {
+        var rules = new LayoutRules(spaces.Select(space => new LayoutRule(space, Home.In(space))));
+        return new Layout(0, rules.Map, rules);
+    }
+
+    public string OwnerOf(ReadOnlySpan<byte> key) => SystemKeys.Contains(key) ? "" : Homes.At(key).OwnerOf(key);
+
+    /// <summary>The group that has all possible keys with the prefix; null if they are in several homes or stems.</summary>
+    public string? OwnerOfAll(ReadOnlyMemory<byte> prefix) => Homes.At(prefix.Span) is var home
+        && Homes.IsAll(KeyInterval.OfPrefix(prefix), home) && (!home.IsSpread || home.StemLengthOf(prefix.Span) is not null)
+            ? home.OwnerOf(prefix.Span)
+            : null;
+
+    public bool IsClosed(ReadOnlySpan<byte> key) =>
+        Slice?.Keys.Contains(key) == true || (IsInDoubt && !SystemKeys.Contains(key) && Homes.At(key) != Rules.Map.At(key));
+
+    public bool IsAnyClosed(KeyInterval keys) =>
+        Slice?.Keys.Intersect(keys).IsEmpty == false || (IsInDoubt && Pending.Any(pending => !pending.Keys.Intersect(keys).IsEmpty));
+
+    /// <summary>The next layout, in which the slice stays where it was. A restore goes on.</summary>
+    public Layout Reopened() => this with { Number = Number + 1, Slice = Slice is { IsRestore: true } ? Slice : null };
+
+    public Layout Closing(Slice slice) => this with { Number = Number + 1, Slice = slice };
+
+    public Layout Switched(long keys) =>
+        Reopened() with { Homes = Homes.With(Slice!.Keys, Slice.To), KeysMoved = KeysMoved + keys, Obstacle = "" };
+
+    /// <summary>The next layout after an empty space was created.</summary>
+    public Layout WithSpace(string prefix)
+    {
+        var rule = new LayoutRule(prefix, Home.In(prefix));
+        return Reopened() with { Homes = Homes.With(rule.Keys, rule.Home), Rules = new LayoutRules(Rules.All.Append(rule)) };
+    }
+
+    /// <summary>The next layout after a space was deleted. Its keys belong to group 0 again.</summary>
+    public Layout WithoutSpace(string prefix) => Reopened() with
+    {
+        Homes = HomeMap.Of(Homes.Ranges.Select(range => range.Home.Group == prefix ? range with { Home = Home.Main } : range)),
+        Rules = new LayoutRules(Rules.All.Select(rule => rule.Home.Group == prefix ? rule with { Home = Home.Main } : rule)),
+    };
+}

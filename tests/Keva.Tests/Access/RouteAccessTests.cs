@@ -42,6 +42,7 @@ public sealed class RouteAccessTests(GuardedNode node) : IClassFixture<GuardedNo
         ["/v1/sessions"] = Clients,
         ["/v1/sessions/{id}"] = Clients,
         ["/v1/restore/{prefix}"] = Operators,
+        ["/v1/spread"] = Clients,
         ["/v1/spaces"] = Clients,
         ["/v1/spaces/{prefix}"] = Operators,
         ["/v1/storage/key/{key}"] = Clients,

@@ -12,7 +12,7 @@ public sealed class MemberCommandTests(ITestOutputHelper output)
     [Fact]
     public async Task Leadership_is_handed_to_whom_the_operator_names_or_to_anyone_else()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: FaultScenario.CalmElections);
         var first = await cluster.LeaderAsync();
         var named = cluster.AllBut(first)[1];
         var other = cluster.AllBut(first)[0];

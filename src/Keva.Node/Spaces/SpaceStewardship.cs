@@ -126,11 +126,16 @@ internal sealed class SpaceStewardship(SpaceReplicaSetup setup, SpaceChanged fir
         }
     }
 
-    /// <summary>The mover may have died before it told this group how the slice has ended. The slice would then stay closed.</summary>
+    /// <summary>
+    /// The mover may have died before it told this group how the slice has ended. The slice would then stay closed. And a group that was
+    /// rebuilt during a recovery may have missed changes of its keys.
+    /// </summary>
     private void OpenSlice(SpaceTable own)
     {
-        if (own is { IsEmpty: true, Layout: { Slice: not null } closed }
-            && setup.Directory.Table.Layout is { IsInDoubt: false } latest && latest.Number > closed.Number)
+        if (own is { IsEmpty: true, Layout: { } old } && setup.Directory.Table.Layout is { IsInDoubt: false } latest
+            && latest.Number > old.Number
+            && (old.Slice is not null || old.IsInDoubt
+                || old.RangesChangedBy(latest, Name).Concat(latest.RangesChangedBy(old, Name)).Any()))
         {
             // The next check repeats the write if it has failed.
             gateway.Tell(

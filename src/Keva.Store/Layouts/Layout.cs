@@ -61,6 +61,12 @@ internal sealed record Layout(long Number, HomeMap Homes, LayoutRules Rules)
             ? home.OwnerOf(prefix.Span)
             : null;
 
+    /// <summary>The ranges in which the group has keys by this layout, and whose home the other layout changes.</summary>
+    public IEnumerable<KeyInterval> RangesChangedBy(Layout other, string group) => Homes.Ranges
+        .Where(range => range.Home.Groups.Contains(group, StringComparer.Ordinal))
+        .SelectMany(range => other.Homes.In(range.Keys).Where(later => later.Home != range.Home))
+        .Select(range => range.Keys);
+
     public bool IsClosed(ReadOnlySpan<byte> key) =>
         Slice?.Keys.Contains(key) == true || (IsInDoubt && !SystemKeys.Contains(key) && Homes.At(key) != Rules.Map.At(key));
 

@@ -43,9 +43,14 @@ internal readonly struct LayoutRun(RecordTable table, SpaceStart start)
             Announce(new SliceEvent(KeyInterval.UserKeys, ClosedAt: null));
             RemoveForeignKeys(KeyInterval.UserKeys, group, layout);
         }
-        else if (former?.Slice is { IsRestore: false } slice)
+        else if (former is not null)
         {
-            RemoveForeignKeys(slice.Keys, group, layout);
+            // Usually only the former slice has changed its home. But a group that was rebuilt may have missed several slices.
+            KeyInterval[] copies = former.Slice is { IsRestore: false } slice ? [slice.Keys] : [];
+            foreach (var keys in copies.Concat(former.RangesChangedBy(layout, group)))
+            {
+                RemoveForeignKeys(keys, group, layout);
+            }
         }
 
         table.Set(SystemKeys.Layout.Span, LayoutCodec.Encode(group, layout), default, start.Revision, out _);

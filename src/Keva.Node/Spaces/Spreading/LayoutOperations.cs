@@ -76,13 +76,14 @@ internal sealed class LayoutOperations(GroupStores stores, SpaceDirectory direct
         var wanted = LayoutPlanner.MoveIntoSpace(table.LayoutOrDefault.Rules, prefix);
         return table.Overlapping(Encoding.UTF8.GetBytes(prefix)).Any(space => space.Name != prefix)
             ? TransactionRefusals.SpaceOverlaps
-            : (await ApplyAsync(table, wanted, replicas, isDryRun: false)).Failure;
+            : (await ApplyAsync(table, wanted, replicas, isDryRun: false, setsParts: false)).Failure;
     }
 
     /// <summary>Checks that the cluster has room for the rules, and stores them unless this is a dry run.</summary>
     /// <param name="table">The table from which the rules were made. If its rules have changed since, nothing is done.</param>
+    /// <param name="setsParts">Whether the existing parts get this number of replicas, too.</param>
     public async Task<(SpreadPlan? Plan, KevaFailure? Failure)> ApplyAsync(
-        SpaceTable table, LayoutRules wanted, int replicas, bool isDryRun)
+        SpaceTable table, LayoutRules wanted, int replicas, bool isDryRun, bool setsParts = true)
     {
         var (view, layout) = (View, table.LayoutOrDefault);
         if (LayoutPlanner.PlanOf(view, table, wanted, replicas, keys: 0) is not { } change)
@@ -93,8 +94,6 @@ internal sealed class LayoutOperations(GroupStores stores, SpaceDirectory direct
         var estimate = new MoveEstimate(stores, table, view);
         await estimate.AddAsync(change);
 
-        // The replicas of a new space say nothing about those of the parts.
-        var setsParts = !change.Groups.Any(group => group.Name.EndsWith('/')) || change.Groups.Any(group => !group.Name.EndsWith('/'));
         var spares = wanted.Map.Groups.Where(name => name.Length > 0)
             .Select(name => table.Named(name) is { } space && !(space.IsPart && setsParts) ? space.Replicas : replicas)
             .Select(count => (Math.Min(count, view.Health.Members.Count) - 1) / 2);

@@ -15,6 +15,7 @@ internal sealed class MemberSharing(MemberOrigins members)
     public const string DashboardPath = "/v1/dashboard";
 
     private const string SpacesPath = "/v1/spaces";
+    private const string SpreadPath = "/v1/spread";
     private const string Methods = "GET, PUT, DELETE";
     private const string AllowedHeaders = "Authorization, If-Match, If-None-Match";
     private const string PreflightSeconds = "600";
@@ -66,6 +67,7 @@ internal sealed class MemberSharing(MemberOrigins members)
         path.StartsWith(StorageEndpoint.PathPrefix, StringComparison.Ordinal)
         || path.SequenceEqual(WatchEndpoint.Path)
         || path.SequenceEqual(SpacesPath)
+        || path.SequenceEqual(SpreadPath)
         || (path.StartsWith(DashboardPath, StringComparison.Ordinal)
             && (path.Length == DashboardPath.Length || path[DashboardPath.Length] == '/'));
 }

@@ -9,9 +9,9 @@ import { Events } from './events.js';
 import { bytes, count, milliseconds, nothing, rate, shortMilliseconds, shortRate } from './format.js';
 import { History } from './history.js';
 import { KeyBrowser } from './keys.js';
-import { listSpaces } from './requests.js';
+import { listSpaces, readLayout } from './requests.js';
 import { Ring } from './ring.js';
-import { showDisks, showMembers, showSpaces } from './tables.js';
+import { showDisks, showMembers, showShares, showSpaces } from './tables.js';
 import { verdictOf } from './verdict.js';
 
 const allowed = document.querySelector('meta[name=keva-members]').content.split(' ').filter((origin) => origin !== '');
@@ -77,8 +77,20 @@ async function drawSpaces(origin) {
     const spaces = await listSpaces(origin);
     byId('spaces-panel').hidden = spaces.length === 0;
     showSpaces(byId('spaces'), spaces);
+    if (spaces.length > 0) {
+      drawLayout(await readLayout(origin));
+    }
   } catch {
     // The verdict above tells when no node answers. The next attempt follows soon.
+  }
+}
+
+function drawLayout({ move, nodes }) {
+  showShares(byId('shares'), nodes ?? []);
+  byId('move').hidden = move === undefined;
+  if (move !== undefined) {
+    const total = Math.max(move.keys_moved, move.keys_to_move);
+    setText(byId('move'), `Keys are moving: ${count(move.keys_moved)} of about ${count(total)}. ${move.obstacle ?? ''}`);
   }
 }
 

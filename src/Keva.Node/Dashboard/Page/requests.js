@@ -27,6 +27,11 @@ export async function listSpaces(origin) {
   return (await response.json()).spaces;
 }
 
+/** Each node's share of the spread keys, and the move that is under way. */
+export async function readLayout(origin) {
+  return (await send(`${origin}/v1/spread`)).json();
+}
+
 /** The value with its metadata, or null if the key does not exist. Without a leader, reads the node's local state. */
 export async function readKey(origin, key) {
   try {

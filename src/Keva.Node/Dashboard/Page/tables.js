@@ -30,13 +30,26 @@ const diskColumns = [
 ];
 
 const spaceColumns = [
-  { label: 'Keys begin with', of: (space) => space.prefix, isHeader: true, isCode: true },
+  { label: 'Prefix or part', of: (space) => space.prefix, isHeader: true, isCode: true },
   { label: 'Members', of: (space) => [space.members.map((name) => (space.removed?.includes(name) ? `${name} (removed)` : name)), space.moving_to].filter(Boolean).map((names) => names.join(', ')).join(' → ') },
   { label: 'Leader', of: (space) => space.leader ?? nothing },
   { label: 'Keys', of: (space) => (space.keys === undefined ? nothing : count(space.keys)), isNumber: true },
   { label: 'Data', of: (space) => (space.bytes === undefined ? nothing : bytes(space.bytes)), isNumber: true },
   { label: 'Health', of: (space) => (space.ending ? 'being deleted' : space.health.sentence), level: levelOfSpace },
 ];
+
+const shareColumns = [
+  { label: 'Node', of: (node) => node.name, isHeader: true },
+  { label: 'Parts', of: (node) => count(node.parts), isNumber: true },
+  { label: 'Leads', of: (node) => count(node.leads), isNumber: true },
+  { label: 'Spread keys', of: (node) => (node.keys === undefined ? nothing : count(node.keys)), isNumber: true },
+  { label: 'Data', of: (node) => (node.bytes === undefined ? nothing : bytes(node.bytes)), isNumber: true },
+];
+
+export function showShares(table, nodes) {
+  table.hidden = !nodes.some((node) => node.parts > 0);
+  show(table, shareColumns, nodes, (node) => node.name, null);
+}
 
 export function showMembers(table, cluster) {
   show(table, memberColumns, cluster.members, (member) => member.id, cluster);

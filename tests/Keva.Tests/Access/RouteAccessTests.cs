@@ -43,6 +43,8 @@ public sealed class RouteAccessTests(GuardedNode node) : IClassFixture<GuardedNo
         ["/v1/sessions/{id}"] = Clients,
         ["/v1/restore/{prefix}"] = Operators,
         ["/v1/spread"] = Clients,
+        ["PUT /v1/spread"] = Admins,
+        ["DELETE /v1/spread"] = Admins,
         ["/v1/spaces"] = Clients,
         ["/v1/spaces/{prefix}"] = Operators,
         ["/v1/storage/key/{key}"] = Clients,
@@ -59,9 +61,10 @@ public sealed class RouteAccessTests(GuardedNode node) : IClassFixture<GuardedNo
     {
         foreach (var (path, allow) in node.Alone.Node.Served)
         {
-            var allowed = Table[path.StartsWith("/dashboard/", StringComparison.Ordinal) ? "/dashboard/" : path];
             foreach (var method in allow.Split(", "))
             {
+                var allowed = Table.GetValueOrDefault($"{method} {path}")
+                    ?? Table[path.StartsWith("/dashboard/", StringComparison.Ordinal) ? "/dashboard/" : path];
                 foreach (var name in Everybody)
                 {
                     // No route accepts this parameter, so an authorized request gets an error and has no effect.

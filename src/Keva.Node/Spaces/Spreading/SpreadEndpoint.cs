@@ -81,7 +81,7 @@ internal sealed class SpreadEndpoint(SpaceDirectory directory, ClusterViewHolder
         BodyReader.LeaveUnread(exchange);
         if (!UrlParameters.TryParse(exchange.Target.Query, Parameters, out var given, out var refusal))
         {
-            return refusal;
+            return WhyNotAdmin(exchange) ?? refusal;
         }
 
         var prefix = given.Last("prefix") ?? "";

@@ -2,9 +2,13 @@ using System.Text;
 using Keva.Node.Contracts;
 using Keva.Node.Gateway;
 using Keva.Node.Spaces.Forwarding;
+using Keva.Store;
 using Keva.Store.Commands;
+using Keva.Store.Layouts;
 using Keva.Tests.Fuzzing.Engine;
 using Keva.Tests.Spaces;
+using Keva.Tests.Spreading;
+using Keva.Tests.Store;
 
 namespace Keva.Tests.Fuzzing.Targets;
 
@@ -30,12 +34,53 @@ internal static class SpaceTargets
             // An empty record takes two bytes in the message, and an object in memory.
             Limits = new FuzzLimits { BytesPerByte = 256 },
         },
+        new FuzzTarget("layout change", ApplyLayoutChange, LayoutChanges)
+        {
+            Covers = ["LayoutCodec.Decode", "LayoutCodec.DecodeRecord", "LayoutCodec.DecodeRange"],
+            Limits = new FuzzLimits { BytesPerByte = 256 },
+        },
         new FuzzTarget("watch cursor", ReadCursor, () => ["12"u8.ToArray(), "12,3:40,5:41"u8.ToArray()])
         {
             Covers = ["WatchCursor.Parse"],
             Limits = new FuzzLimits { BytesPerByte = 64 },
         },
     ];
+
+    private static List<byte[]> LayoutChanges()
+    {
+        var (cluster, changes) = (new MovingCluster(), new List<byte[]>());
+        cluster[""].Set("a/1/x", "1");
+        cluster.Spread(parts: 2, "a/", "/");
+        NewGroup[] parts = [new("part:0", default), new("part:1", default)];
+        changes.Add(LayoutCodec.Encode(new LayoutChange.Plan(new([]), cluster.Layout.Rules, [.. parts], 3, 1)));
+        changes.Add(LayoutCodec.Encode(new LayoutChange.Delete(cluster.Layout.Homes.Ranges[0])));
+        while (!cluster.Layout.IsSettled)
+        {
+            cluster.Look();
+            changes.Add(((Transaction)((ClientWrite)cluster.UnderWay[0].Request).Command).Then[0].Value.ToArray());
+            cluster.Deliver(0);
+        }
+
+        return changes;
+    }
+
+    // The log checks only the frame of such a step, so the state machine must survive any content.
+    private static FuzzOutcome ApplyLayoutChange(byte[] input, FuzzMeter meter)
+    {
+        LayoutChange? change;
+        using (meter.Measure())
+        {
+            change = LayoutCodec.Decode(input);
+            _ = (LayoutCodec.DecodeRecord(input), LayoutCodec.DecodeRange(input));
+        }
+
+        var replica = new StoreReplica();
+        replica.Set("a/1/x", "1");
+        replica.Apply(Transaction.Of(new TransactionStep(StepKind.ChangeLayout, SystemKeys.Layout, input)).Encode(default));
+        replica.Set("a/1/y", "2");
+        replica.Machine.CheckInvariants();
+        return change is null ? FuzzOutcome.Refused("") : FuzzOutcome.Accepted;
+    }
 
     private static FuzzOutcome ReadCursor(byte[] input, FuzzMeter meter)
     {

@@ -9,7 +9,7 @@ internal static class CommandGroups
     [
         ("Keys and locks", ["kv", "lock", "shell"]),
         ("Running nodes", ["dev", "start", "config"]),
-        ("The cluster", ["cluster", "space", "health", "verify", "actor"]),
+        ("The cluster", ["cluster", "space", "spread", "unspread", "health", "verify", "actor"]),
         ("Copies of the data", ["backup", "restore", "export", "import"]),
         ("Security", ["cert", "token"]),
         ("Gossip, as in Serf", ["members", "event", "query", "monitor", "reachability", "rtt", "force-leave", "info", "keys", "keygen"]),

@@ -6,6 +6,7 @@ using Keva.Cli.Commands.Copies;
 using Keva.Cli.Commands.Gossip;
 using Keva.Cli.Commands.Locks;
 using Keva.Cli.Commands.Shell;
+using Keva.Cli.Commands.Spreading;
 using Keva.Cli.Commands.Verification;
 
 namespace Keva.Cli.Commands;
@@ -68,6 +69,8 @@ internal static class KevaCommands
         root.Subcommands.Add(KeygenCommand.Create());
         root.Subcommands.Add(TokenCommand.Create());
         root.Subcommands.Add(SpaceCommand.Create());
+        root.Subcommands.Add(SpreadCommand.Create());
+        root.Subcommands.Add(SpreadCommand.CreateUnspread());
         root.Subcommands.Add(ConfigCommand.Create());
     }
 

@@ -3,6 +3,7 @@ using System.CommandLine.Parsing;
 using System.Globalization;
 using System.Text;
 using System.Text.Unicode;
+using Keva.Cli.Commands.Spreading;
 using Keva.Client.Json;
 using Keva.Client.Requests;
 
@@ -55,6 +56,7 @@ internal static class KvCommand
         Example:
           keva kv delete greeting
           keva kv delete --prefix tmp/
+          keva kv delete --prefix tmp/ --no-atomic
         """;
 
     private const int NoSuchKey = 204;
@@ -202,7 +204,11 @@ internal static class KvCommand
         var key = new Argument<string?>("key") { Description = "the key, without any escaping", Arity = ArgumentArity.ZeroOrOne };
         var ifRevision = RevisionOption();
         var prefix = new Option<string?>("--prefix") { Description = "delete all keys that begin with this text", HelpName = "text" };
-        var delete = new Command("delete", DeleteDescription) { key, ifRevision, prefix };
+        var noAtomic = new Option<bool>("--no-atomic")
+        {
+            Description = "with --prefix: delete group by group, as spread keys require; a failure may leave some of the keys",
+        };
+        var delete = new Command("delete", DeleteDescription) { key, ifRevision, prefix, noAtomic };
         delete.Validators.Add(result =>
         {
             var hasPrefix = result.GetResult(prefix) is not null;
@@ -210,13 +216,17 @@ internal static class KvCommand
             {
                 result.AddError("name a key, as in 'kv delete tmp/a', or give --prefix alone, as in 'kv delete --prefix tmp/'");
             }
+            else if (!hasPrefix && result.GetResult(noAtomic) is { Implicit: false })
+            {
+                result.AddError("--no-atomic needs --prefix");
+            }
         });
         delete.SetAction((parsed, cancellation) => node.RunAsync(parsed, async (connection, output) =>
         {
             if (parsed.GetValue(prefix) is { } begin)
             {
                 var (deleted, last) = await connection.AskAsync<DeletedKeys>(
-                    HttpMethod.Delete, "/v1/storage/keys?prefix=" + Uri.EscapeDataString(begin), cancellation);
+                    HttpMethod.Delete, SpreadClient.PathOfDeletion(begin, isAtomic: !parsed.GetValue(noAtomic)), cancellation);
                 output.Show(
                     new { prefix = begin, deleted, revision = last },
                     string.Create(CultureInfo.InvariantCulture, $"{deleted} deleted, revision {last}"));

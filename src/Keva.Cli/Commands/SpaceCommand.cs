@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using Keva.Cli.Commands.Spaces;
+using Keva.Cli.Commands.Spreading;
 using Keva.Client;
 using Keva.Client.Operations;
 using Spectre.Console;
@@ -12,8 +13,10 @@ internal static class SpaceCommand
 {
     private const string CreateDescription = """
         Gives all keys with the given prefix a Raft group of their own, on three nodes. Such a prefix is called a space. A space survives
-        the failure of one node. The command fails if a key with the prefix already exists. Once the cluster has a space, its nodes cannot
-        be downgraded to an older release.
+        the failure of one node. Once the cluster has a space, its nodes cannot be downgraded to an older release.
+
+        If keys with the prefix already exist, add --move-keys. The cluster then moves these keys into the space while applications keep
+        running, and the command waits until all keys have moved.
 
         Example:
           keva space create cache/
@@ -70,9 +73,30 @@ internal static class SpaceCommand
         {
             Description = "create the space even if that ends watches of a shorter prefix, or takes keys from etcd's clients",
         };
-        return OfOne("create", CreateDescription, [force], async (parsed, prefix, connection, output, cancellation) =>
+        var moveKeys = new Option<bool>("--move-keys") { Description = "move the existing keys with this prefix into the space" };
+        var replicas = SpreadCommand.ReplicasOption("how many nodes hold the space; 5 replicas survive two failures (default: 3)");
+        return OfOne("create", CreateDescription, [moveKeys, replicas, force], async (parsed, prefix, connection, output, cancellation) =>
         {
-            var space = await connection.Keys.Operations.CreateSpaceAsync(prefix, parsed.GetValue(force), cancellation);
+            var movesKeys = parsed.GetValue(moveKeys);
+            if (movesKeys)
+            {
+                await connection.CheckAsync(cancellation);
+            }
+
+            var space = await new SpaceClient(connection)
+                .CreateAsync(prefix, movesKeys, parsed.GetValue(replicas), parsed.GetValue(force), cancellation);
+            if (movesKeys)
+            {
+                if (await new SpreadClient(connection).AwaitMoveAsync(cancellation) is not ExitCode.Ok and var exitCode)
+                {
+                    return exitCode;
+                }
+
+                // The first answer has the size of the empty space, and its node may have failed since.
+                await using var cluster = new KevaClient(connection.ForCluster(TimeSpan.FromSeconds(30)));
+                space = await cluster.Operations.GetSpaceAsync(prefix, cancellation) ?? space;
+            }
+
             output.Show(space, $"{space.Prefix} is a space on {string.Join(", ", space.Members)}");
             return ExitCode.Ok;
         });
@@ -158,8 +182,11 @@ internal static class SpaceCommand
         return OfOne("delete", DeleteDescription, [yes, force], async (parsed, prefix, connection, output, cancellation) =>
         {
             var isForced = parsed.GetValue(force);
+
+            // The name of a part is no prefix, so a list would not find its keys. The node refuses to delete a part that serves.
             if (!parsed.GetValue(yes) && await FindAsync(connection, prefix, cancellation) is { } space
-                && (isForced ? "may have keys" : await DescribeKeysAsync(connection, space, cancellation)) is { } keys)
+                && (isForced || SpreadModel.IsPart(prefix) ? "may have keys" : await DescribeKeysAsync(connection, space, cancellation))
+                is { } keys)
             {
                 return Fail($"'{prefix}' {keys}, which would be deleted with it; nothing was done. To delete the space anyway, add --yes");
             }
@@ -199,7 +226,12 @@ internal static class SpaceCommand
         IEnumerable<Option> options,
         Func<ParseResult, string, NodeConnection, CommandOutput, CancellationToken, Task<int>> run)
     {
-        var prefix = new Argument<string>("prefix") { Description = "the space's key prefix; it must end with a slash" };
+        var prefix = new Argument<string>("prefix")
+        {
+            Description = name is "show" or "move"
+                ? "the space's key prefix, such as cache/, or the name of a part, such as part:7"
+                : "the space's key prefix; it must end with a slash",
+        };
         var node = new NodeOptions();
         var command = new Command(name, description) { prefix };
         foreach (var option in options)

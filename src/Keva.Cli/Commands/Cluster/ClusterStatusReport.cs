@@ -1,4 +1,7 @@
 using System.Globalization;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Keva.Cli.Commands.Spreading;
 using Keva.Node.Base;
 using Keva.Node.Contracts.Health;
 using Keva.Node.Gateway.Endpoints;
@@ -74,8 +77,12 @@ internal sealed class ClusterStatusReport
     public static async Task<ClusterStatusReport> TakeAsync(NodeConnection node, CancellationToken cancellation)
     {
         var seen = await new ClusterClient(node).GetAsync(cancellation);
+        var spread = SpreadClient.TryGetAsync(node.Requester, cancellation);
         return new ClusterStatusReport(
-            seen, await MemberSurvey.AskAllAsync(node, seen, cancellation), await SpaceSurvey.TakeAsync(node, cancellation));
+            seen, await MemberSurvey.AskAllAsync(node, seen, cancellation), await SpaceSurvey.TakeAsync(node, cancellation))
+        {
+            Spread = await spread is { Parts: > 0 } or { Move: not null } ? await spread : null,
+        };
     }
 
     public ClusterModel Seen { get; }
@@ -94,6 +101,9 @@ internal sealed class ClusterStatusReport
     public OverallHealth Overall { get; }
 
     public SpaceSurvey Spaces { get; }
+
+    /// <summary>The layout; null if the cluster has no parts and moves no keys, or if the node does not tell.</summary>
+    public SpreadModel? Spread { get; init; }
 
     public bool AreSpacesWhole => Overall.Spaces.Whole == Overall.Spaces.Count;
 
@@ -164,7 +174,18 @@ internal sealed class ClusterStatusReport
         }
     }
 
-    public object ToJson() => new
+    public JsonNode ToJson()
+    {
+        var json = JsonSerializer.SerializeToNode(Facts(), CliJson.Options)!;
+        if (Spread is not null)
+        {
+            json["spread"] = JsonSerializer.SerializeToNode(Spread, CliJson.Options);
+        }
+
+        return json;
+    }
+
+    private object Facts() => new
     {
         cluster = Seen.Cluster,
         cluster_id = Seen.ClusterId,

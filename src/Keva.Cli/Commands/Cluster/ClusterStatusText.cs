@@ -1,4 +1,6 @@
 using System.Globalization;
+using Keva.Cli.Commands.Copies;
+using Keva.Cli.Commands.Spreading;
 using Spectre.Console;
 using Spectre.Console.Rendering;
 using Columns = Keva.Cli.Commands.Gossip.Columns;
@@ -8,7 +10,11 @@ namespace Keva.Cli.Commands.Cluster;
 /// <summary>Formats the report of <c>keva cluster status</c>. The output contains the same facts in a pipe and on a terminal.</summary>
 internal sealed class ClusterStatusText(ClusterStatusReport report)
 {
-    private static readonly string[] Headings = ["member", "role", "status", "leader", "term", "applied", "behind", "state"];
+    private static readonly string[] UsualHeadings = ["member", "role", "status", "leader", "term", "applied", "behind", "state"];
+
+    private string[] Headings => HasSpreadKeys ? [.. UsualHeadings, "spread keys", "size"] : UsualHeadings;
+
+    private bool HasSpreadKeys => report.Spread is { Parts: > 0, Nodes.Count: > 0 };
 
     public string ToText()
     {
@@ -66,7 +72,14 @@ internal sealed class ClusterStatusText(ClusterStatusReport report)
             yield return ("data", data, Style.Plain);
         }
 
-        var label = "spaces";
+        if (report.Spread?.Move is { } move)
+        {
+            yield return ("moving", SpreadText.SentenceOf(move), move.Obstacle is null ? Style.Plain : TerminalTable.Doubtful);
+        }
+
+        var label = report.Spread is not { Parts: > 0 } ? "spaces"
+            : report.Spaces.Spaces.All(space => SpreadModel.IsPart(space.Prefix)) ? "parts"
+            : "groups";
         foreach (var sentence in report.SpaceSentences)
         {
             yield return (label, sentence, report.AreSpacesWhole ? Style.Plain : TerminalTable.Doubtful);
@@ -81,7 +94,7 @@ internal sealed class ClusterStatusText(ClusterStatusReport report)
         }
     }
 
-    private static string[] CellsOf(MemberStatusLine member) =>
+    private string[] CellsOf(MemberStatusLine member) =>
     [
         member.Name,
         member.Role,
@@ -93,7 +106,14 @@ internal sealed class ClusterStatusText(ClusterStatusReport report)
         StateComparison.Parse(member.StateHash) is var (hash, index)
             ? string.Create(CultureInfo.InvariantCulture, $"{StateComparison.Short(hash)}@{index}")
             : "",
+        .. SpreadCellsOf(member.Name),
     ];
+
+    private string[] SpreadCellsOf(string member) =>
+        !HasSpreadKeys ? []
+        : report.Spread?.Nodes.FirstOrDefault(node => node.Name == member) is { } held
+            ? [SpreadText.Number(held.Keys), ProgressLine.SizeOf(held.Bytes)]
+            : ["", ""];
 
     /// <summary>The parts of the report that do not fit into columns.</summary>
     private IEnumerable<(string Text, Style Style)> Notes()

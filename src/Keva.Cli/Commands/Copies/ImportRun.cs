@@ -1,3 +1,4 @@
+using Keva.Cli.Commands.Spreading;
 using Keva.Client;
 using Keva.Client.Json;
 using Keva.Client.Requests;
@@ -6,7 +7,8 @@ namespace Keva.Cli.Commands.Copies;
 
 /// <summary>
 /// Writes the keys from a file to the cluster, using several concurrent requests. If the answer to a request gets lost, the request is sent
-/// again. A retry is safe, because it writes the same values again.
+/// again. A retry is safe, because it writes the same values again. A transaction cannot span Raft groups, so each group has a batch of
+/// its own.
 /// </summary>
 /// <param name="cluster">Sends the requests.</param>
 /// <param name="isCreation">Whether to skip keys that already exist in the cluster.</param>
@@ -17,9 +19,17 @@ internal sealed class ImportRun(Requester cluster, bool isCreation) : IDisposabl
     /// </summary>
     private const int Lanes = 4;
 
+    /// <summary>Each part has its own log, so each part allows one more request, up to this number.</summary>
+    private const int MaxLanesOfParts = 16;
+
+    /// <summary>How many keys of a refused batch are sent at the same time.</summary>
+    private const int SingleLanes = 16;
+
     // The maximum number of keys that the import remembers in order to detect duplicates. At this limit, the import waits for all running
     // requests and then forgets the keys.
     private const int MaxRemembered = 100_000;
+
+    private static readonly TimeSpan LayoutTimeout = TimeSpan.FromSeconds(10);
 
     private readonly SemaphoreSlim anyFree = new(Lanes);
     private readonly List<Task> underWay = [];
@@ -29,7 +39,11 @@ internal sealed class ImportRun(Requester cluster, bool isCreation) : IDisposabl
     private readonly HashSet<string> remembered = new(StringComparer.Ordinal);
     private readonly SortedSet<long> unfinished = [];
     private readonly Lock gate = new();
-    private ImportBatch batch = new(0);
+    private readonly Dictionary<string, ImportBatch> open = new(StringComparer.Ordinal);
+
+    // The layout is only a hint. After a refusal, the import reads the layout again.
+    private SpreadModel? layout;
+    private volatile bool wasRefused;
     private long taken;
     private long written;
     private long existing;
@@ -63,15 +77,11 @@ internal sealed class ImportRun(Requester cluster, bool isCreation) : IDisposabl
             entry = entry with { Value = [] };
         }
 
-        if (batch.Entries.Count == 0)
+        var group = (layout ?? await ReadLayoutAsync(cancellation)).GroupOf(entry.Key);
+        if (!open.TryGetValue(group, out var batch) || !batch.TryAdd(entry))
         {
-            batch = new ImportBatch(taken);
-        }
-
-        if (!batch.TryAdd(entry))
-        {
-            await SendAsync(cancellation);
-            batch.TryAdd(entry);
+            await SendAsync(group, cancellation);
+            (open[group] = new ImportBatch(taken)).TryAdd(entry);
         }
 
         taken++;
@@ -84,7 +94,11 @@ internal sealed class ImportRun(Requester cluster, bool isCreation) : IDisposabl
     /// <exception cref="KevaException">The cluster accepts no more keys.</exception>
     public async Task FlushAsync(CancellationToken cancellation)
     {
-        await SendAsync(cancellation);
+        foreach (var group in open.Keys.ToArray())
+        {
+            await SendAsync(group, cancellation);
+        }
+
         await Task.WhenAll(underWay);
         underWay.Clear();
         remembered.Clear();
@@ -98,28 +112,35 @@ internal sealed class ImportRun(Requester cluster, bool isCreation) : IDisposabl
         await Task.WhenAll(underWay).ContinueWith(static _ => { }, TaskScheduler.Default);
         lock (gate)
         {
-            return unfinished.Count > 0 ? unfinished.Min : batch.Entries.Count > 0 ? batch.First : taken;
+            return unfinished.Concat(open.Values.Select(batch => batch.First)).Append(taken).Min();
         }
     }
 
     public void Dispose() => anyFree.Dispose();
 
-    private async Task SendAsync(CancellationToken cancellation)
+    private async Task<SpreadModel> ReadLayoutAsync(CancellationToken cancellation)
     {
-        var full = batch;
-        lock (gate)
+        wasRefused = false;
+        var read = await SpreadClient.TryGetAsync(cluster.For(LayoutTimeout), cancellation) ?? layout ?? SpreadModel.None;
+        if (layout is null && read.Parts > 0)
         {
-            if (full.Entries.Count > 0)
-            {
-                unfinished.Add(full.First);
-            }
-
-            batch = new ImportBatch(taken);
+            anyFree.Release(Math.Min(read.Parts, MaxLanesOfParts));
         }
 
-        if (full.Entries.Count == 0)
+        return layout = read;
+    }
+
+    /// <summary>Sends the batch of a group, if the group has a batch.</summary>
+    private async Task SendAsync(string group, CancellationToken cancellation)
+    {
+        if (!open.Remove(group, out var full))
         {
             return;
+        }
+
+        lock (gate)
+        {
+            unfinished.Add(full.First);
         }
 
         await anyFree.WaitAsync(cancellation);
@@ -130,13 +151,21 @@ internal sealed class ImportRun(Requester cluster, bool isCreation) : IDisposabl
         }
 
         underWay.Add(WriteAsync(full, cancellation));
+        if (wasRefused)
+        {
+            await ReadLayoutAsync(cancellation);
+        }
     }
 
     private async Task WriteAsync(ImportBatch full, CancellationToken cancellation)
     {
         try
         {
-            await WriteAsync(full.Entries, cancellation);
+            foreach (var (entry, reason) in await WriteAsync(full.Entries, cancellation))
+            {
+                Refused(entry, reason);
+            }
+
             lock (gate)
             {
                 unfinished.Remove(full.First);
@@ -150,9 +179,10 @@ internal sealed class ImportRun(Requester cluster, bool isCreation) : IDisposabl
 
     /// <summary>
     /// Sets all keys in one transaction, except for existing keys that must not be overwritten. If the cluster refuses the transaction,
-    /// sets the keys one by one.
+    /// sets each key in a request of its own. That happens if a key is invalid, or if some of the keys are moving to another group.
     /// </summary>
-    private async Task WriteAsync(IReadOnlyList<ImportedEntry> entries, CancellationToken cancellation)
+    /// <returns>The keys that the cluster has refused, in the order of the file.</returns>
+    private async Task<Refusal[]> WriteAsync(IReadOnlyList<ImportedEntry> entries, CancellationToken cancellation)
     {
         try
         {
@@ -162,25 +192,30 @@ internal sealed class ImportRun(Requester cluster, bool isCreation) : IDisposabl
                 if (absent is null)
                 {
                     Note(entries);
-                    return;
+                    break;
                 }
 
                 Interlocked.Add(ref existing, entries.Count - absent.Count);
                 entries = absent;
             }
+
+            return [];
         }
         catch (KevaException exception) when (exception.Code is "bad_request" or "key_too_large" or "value_too_large")
         {
             if (entries.Count == 1)
             {
-                Refused(entries[0], exception.Message);
-                return;
+                return [new Refusal(entries[0], exception.Message)];
             }
 
-            foreach (var entry in entries)
-            {
-                await WriteAsync([entry], cancellation);
-            }
+            wasRefused = true;
+            var refusals = new Refusal[entries.Count][];
+            await Parallel.ForAsync(
+                0,
+                entries.Count,
+                new ParallelOptions { MaxDegreeOfParallelism = SingleLanes, CancellationToken = cancellation },
+                async (at, _) => refusals[at] = await WriteAsync([entries[at]], cancellation));
+            return [.. refusals.SelectMany(some => some)];
         }
     }
 
@@ -199,14 +234,20 @@ internal sealed class ImportRun(Requester cluster, bool isCreation) : IDisposabl
     /// </summary>
     private async Task<IReadOnlyList<ImportedEntry>?> TransactAsync(IReadOnlyList<ImportedEntry> entries, CancellationToken cancellation)
     {
+        var body = ImportBatch.BodyOf(entries, isCreation, IsTrial);
         var request = new NodeRequest("transact", HttpMethod.Post, "/v1/storage/txn")
         {
-            Body = ImportBatch.BodyOf(entries, isCreation, IsTrial),
-            IsJson = true,
+            // The header tells the node that the keys are unrelated, so that it accepts several stems of one part.
+            Upload = () => new ReadOnlyMemoryContent(body)
+            {
+                Headers = { { "Content-Type", "application/json" }, { "Keva-Batch", "true" } },
+            },
         };
         var result = KevaJson.Read((await cluster.AskAsync(request, cancellation)).Body.Span, KevaJson.Default.TransactedMessage);
         return IsTrial || result.Succeeded
             ? null
             : [.. result.Results.Zip(entries).Where(pair => pair.First.Code is not null).Select(pair => pair.Second)];
     }
+
+    private sealed record Refusal(ImportedEntry Entry, string Reason);
 }

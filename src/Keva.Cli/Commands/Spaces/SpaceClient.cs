@@ -1,7 +1,10 @@
 using System.Diagnostics;
+using System.Globalization;
 using Keva.Cli.Commands.Copies;
 using Keva.Client;
+using Keva.Client.Json;
 using Keva.Client.Operations;
+using Keva.Client.Requests;
 
 namespace Keva.Cli.Commands.Spaces;
 
@@ -12,6 +15,24 @@ internal sealed class SpaceClient(NodeConnection node)
 
     // If the cluster has ordered no move for this long, it has no node for a missing replica.
     private static readonly TimeSpan BetweenMoves = TimeSpan.FromSeconds(5);
+
+    /// <summary>The extra time that a node gets to found a Raft group.</summary>
+    private static readonly TimeSpan Founding = TimeSpan.FromSeconds(30);
+
+    /// <summary>Creates a space. With <paramref name="movesKeys"/>, the node answers as soon as the keys have begun to move.</summary>
+    public async Task<KevaSpace> CreateAsync(string prefix, bool movesKeys, int? replicas, bool force, CancellationToken cancellation)
+    {
+        // A node of an older release gets only the parameters that the user has asked for.
+        string?[] parameters =
+        [
+            movesKeys ? "move-keys=true" : null,
+            replicas is null ? null : string.Create(CultureInfo.InvariantCulture, $"replicas={replicas}"),
+            force ? "force=true" : null,
+        ];
+        var path = $"{PathOf(prefix)}?{string.Join('&', parameters.OfType<string>())}".TrimEnd('?');
+        var answer = await node.Requester.AskAsync(new NodeRequest("space.create", HttpMethod.Put, path) { Wait = Founding }, cancellation);
+        return KevaJson.Read(answer.Body.Span, OperationsJson.Default.KevaSpace);
+    }
 
     public Task<KevaSpace> CancelMoveAsync(string prefix, CancellationToken cancellation) =>
         node.PostAsync<KevaSpace>(PathOf(prefix), new { cancel_move = true }, cancellation);

@@ -21,7 +21,7 @@ internal static class SpaceRebuildCommand
     {
         var prefix = new Argument<string?>("prefix")
         {
-            Description = "the space's key prefix (default: all spaces that have lost their majority for good)",
+            Description = "the space's key prefix, or a part such as part:7 (default: all spaces that have lost their majority for good)",
             Arity = ArgumentArity.ZeroOrOne,
         };
         var yes = new Option<bool>("--yes") { Description = "confirm that the removed nodes are stopped, and rebuild without asking" };

@@ -1,5 +1,7 @@
+using Keva.Cli.Commands.Spreading;
 using Keva.Client;
 using Keva.Client.Operations;
+using Keva.Client.Requests;
 
 namespace Keva.Cli.Commands.Verification;
 
@@ -26,22 +28,25 @@ internal sealed record RunScope(IReadOnlyList<VerifiedGroup> Groups, IReadOnlyLi
     // If a trial fails halfway, its key soon disappears by itself.
     private static readonly TimeSpan TrialTimeToLive = TimeSpan.FromMinutes(1);
 
+    /// <summary>Whether the keys of at least one of the <see cref="Groups"/> are spread over the parts.</summary>
+    public bool IsSpread { get; private init; }
+
     /// <summary>Lists the spaces, and tries a key in each group that the run is to check.</summary>
-    /// <param name="connect">Returns a new client. A shared client would batch the requests to healthy and to dead spaces.</param>
+    /// <param name="connect">Returns a new requester. A shared one would batch the requests to healthy and to dead spaces.</param>
     /// <param name="prefix">The prefix of the run's keys. In a space, this prefix follows the prefix of the space.</param>
     /// <param name="choice">The spaces to check.</param>
     /// <param name="cancellation">Cancels the call.</param>
     /// <exception cref="KevaException">The cluster refuses the first key, or a named space does not exist.</exception>
     public static async Task<RunScope> FindAsync(
-        Func<KevaClient> connect, string prefix, SpaceChoice choice, CancellationToken cancellation)
+        Func<Requester> connect, string prefix, SpaceChoice choice, CancellationToken cancellation)
     {
-        // After the trial's linearizable read, this client's node knows all spaces.
-        var (keva, first) = (connect(), new VerifiedGroup(Space: null, prefix));
-        await TryAsync(keva, first, cancellation);
+        // After the trial's linearizable read, this requester's node knows all spaces.
+        var (cluster, first) = (connect(), new VerifiedGroup(Space: null, prefix));
+        await TryAsync(cluster, first, cancellation);
         SpacesMessage listed;
         try
         {
-            listed = await keva.Operations.ListSpacesAsync(cancellation);
+            listed = await new KevaClient(cluster).Operations.ListSpacesAsync(cancellation);
         }
         catch (KevaException exception) when (exception.Code is "not_found")
         {
@@ -53,21 +58,35 @@ internal sealed record RunScope(IReadOnlyList<VerifiedGroup> Groups, IReadOnlyLi
             return new RunScope([first], [new SkippedSpace(null, RequestFailure.ReasonOf(exception), choice.IsAny)]);
         }
 
+        // The name of a part is no prefix. The run reaches the parts through the spread prefixes, and treats each of these like a space.
+        var layout = listed.Spaces.Any(each => SpreadModel.IsPart(each.Prefix)) || listed.Hidden > 0
+            ? await SpreadClient.GetAsync(cluster, cancellation)
+            : SpreadModel.None;
+        var spread = layout.Rules
+            .Where(rule => rule.Home == SpreadRuleModel.InParts && !prefix.StartsWith(rule.Prefix, StringComparison.Ordinal))
+            .Select(rule => rule.Prefix);
+        var known = listed.Spaces.Where(each => !each.IsEnding && !SpreadModel.IsPart(each.Prefix)).Select(each => each.Prefix)
+            .Union(spread, StringComparer.Ordinal);
+
         // A space that the node hides from this token may be among the named ones. Its trial then says which right is missing.
-        var known = listed.Spaces.Where(each => !each.IsEnding).Select(each => each.Prefix);
         string[] spaces = [.. listed.Hidden > 0 ? known.Union(choice.Named, StringComparer.Ordinal) : known];
         SkippedSpace[] hidden = listed.Hidden > 0 ? [new(null, "the node hides some from this token", choice.IsAll)] : [];
         if (choice.Named.Except(spaces, StringComparer.Ordinal).FirstOrDefault() is { } missing)
         {
-            throw new KevaException("not_found", $"there is no space '{missing}'; 'keva space list' lists the spaces");
+            throw new KevaException("not_found", listed.Spaces.Any(each => each.Prefix == missing && !each.IsEnding)
+                ? $"'{missing}' is a part, not a prefix; name a spread prefix, or use --all-spaces"
+                : $"there is no space '{missing}'; 'keva space list' lists the spaces");
         }
 
         // Somebody may have made a space for the keys of this command.
         first = first with { Space = spaces.FirstOrDefault(space => prefix.StartsWith(space, StringComparison.Ordinal)) };
         VerifiedGroup[] others = [.. spaces.Where(space => space != first.Space).Select(space => new VerifiedGroup(space, space + prefix))];
         var skipped = await Task.WhenAll(others.Select(SkipAsync));
-        return new RunScope(
-            [first, .. others.Where((_, number) => skipped[number] is null)], [.. skipped.OfType<SkippedSpace>(), .. hidden]);
+        VerifiedGroup[] groups = [first, .. others.Where((_, number) => skipped[number] is null)];
+        return new RunScope(groups, [.. skipped.OfType<SkippedSpace>(), .. hidden])
+        {
+            IsSpread = groups.Any(group => layout.RuleOf(group.Prefix)?.Home == SpreadRuleModel.InParts),
+        };
 
         async Task<SkippedSpace?> SkipAsync(VerifiedGroup group)
         {
@@ -94,11 +113,27 @@ internal sealed record RunScope(IReadOnlyList<VerifiedGroup> Groups, IReadOnlyLi
             .GroupBy(space => space.Reason, space => space.Prefix ?? "spaces", StringComparer.Ordinal)
             .Select(same => $"not checked: {RunEvidence.Some(same)} ({same.Key})");
 
-    /// <summary>Sets, reads and deletes one key before the run, so that the user learns at once if the token lacks a right.</summary>
-    private static async Task TryAsync(KevaClient keva, VerifiedGroup group, CancellationToken cancellation)
+    /// <summary>Deletes the keys of a run. Not atomically, because somebody may spread the keys, even during the run.</summary>
+    public static async Task DeleteAsync(Requester cluster, string prefix, CancellationToken cancellation)
     {
+        try
+        {
+            var path = SpreadClient.PathOfDeletion(prefix, isAtomic: false);
+            await cluster.AskAsync(new NodeRequest("delete", HttpMethod.Delete, path), cancellation);
+        }
+        catch (KevaException exception) when (exception.Code is "bad_request")
+        {
+            // A node of an older release does not know the parameter.
+            await new KevaClient(cluster).DeletePrefixAsync(prefix, cancellation);
+        }
+    }
+
+    /// <summary>Sets, reads and deletes one key before the run, so that the user learns at once if the token lacks a right.</summary>
+    private static async Task TryAsync(Requester cluster, VerifiedGroup group, CancellationToken cancellation)
+    {
+        var keva = new KevaClient(cluster);
         await keva.SetAsync(group.TrialKey, "0", TrialTimeToLive, cancellation);
         await keva.GetAsync(group.TrialKey, cancellation);
-        await keva.DeletePrefixAsync(group.Prefix, cancellation);
+        await DeleteAsync(cluster, group.Prefix, cancellation);
     }
 }

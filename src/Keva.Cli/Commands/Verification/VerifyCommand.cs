@@ -43,9 +43,12 @@ internal static class VerifyCommand
         var space = new Option<string[]>("--space")
         {
             HelpName = "prefix",
-            Description = "also write and check test keys in this space; may be given several times",
+            Description = "also write and check test keys in this space or spread prefix; may be given several times",
         };
-        var allSpaces = new Option<bool>("--all-spaces") { Description = "also write and check test keys in every space" };
+        var allSpaces = new Option<bool>("--all-spaces")
+        {
+            Description = "also write and check test keys in every space and spread prefix",
+        };
         var node = new NodeOptions();
         var command = new Command("verify", Description) { duration, clients, rate, space, allSpaces };
         duration.Validators.Add(CheckTime);

@@ -1,4 +1,5 @@
 using Keva.Client;
+using Keva.Client.Requests;
 using Keva.Linearizability;
 
 namespace Keva.Cli.Commands.Verification;
@@ -35,7 +36,7 @@ internal sealed class VerifyRun
     private readonly VerifyDisplay display;
     private readonly TimeProvider clock;
     private readonly string prefix;
-    private readonly Func<KevaClient> connect;
+    private readonly Func<Requester> connect;
     private readonly NodeRoster nodes;
     private readonly MemberWatch members;
     private readonly VerifyTally tally = new();
@@ -53,10 +54,10 @@ internal sealed class VerifyRun
         this.display = display;
         this.clock = clock;
         prefix = $"{KeyPrefix}{run}/";
-        connect = () => new KevaClient(connection.ForCluster(RequestTimeout));
+        connect = () => connection.ForCluster(RequestTimeout);
         nodes = new NodeRoster(load.Clients, clock) { Changed = display.Show };
         members = new MemberWatch(connection, nodes, clock);
-        judge = new KeyJudge(nodes, connect(), tally, clock) { Found = display.Show };
+        judge = new KeyJudge(nodes, new KevaClient(connect()), tally, clock) { Found = display.Show };
     }
 
     /// <summary>Runs until cancelled, or until the time limit is reached.</summary>
@@ -87,7 +88,7 @@ internal sealed class VerifyRun
         using var signals = new StopSignals(CancellationToken.None);
         display.ShowEnding();
         var unread = await FinishAsync(scope.Groups[0], signals.Token);
-        var leftover = await Task.WhenAll(scope.Groups.Select(group => DeleteAsync(group.Prefix, signals.Token)));
+        var leftover = await Task.WhenAll(scope.Groups.Select(group => DeleteAsync(group.Prefix, scope.IsSpread, signals.Token)));
         var evidence = tally.Evidence with { Skipped = scope.Skipped, UnreadMembers = unread };
         return new VerifyReport(tally, evidence, failures, lasted, [.. LimitsOf(scope), .. leftover.OfType<string>()], display.Time);
     }
@@ -103,6 +104,11 @@ internal sealed class VerifyRun
         if (members.Cluster is null)
         {
             yield return "Only the nodes in --address were verified. To find the other nodes, the token needs the right 'operate'.";
+        }
+
+        if (scope.IsSpread)
+        {
+            yield return "Test keys were spread over the parts. Writes to one part may have hidden a pause of another part.";
         }
 
         if (scope.Groups[0].Space is { } space)
@@ -196,17 +202,18 @@ internal sealed class VerifyRun
 
     /// <summary>Deletes the run's keys in one Raft group.</summary>
     /// <returns>A note that says why keys remain; null if all keys were deleted.</returns>
-    private async Task<string?> DeleteAsync(string keys, CancellationToken hurry)
+    private async Task<string?> DeleteAsync(string keys, bool isSpread, CancellationToken hurry)
     {
         try
         {
-            await connect().DeletePrefixAsync(keys, hurry);
+            await RunScope.DeleteAsync(connect(), keys, hurry);
             return null;
         }
         catch (Exception exception) when (exception is KevaException or OperationCanceledException)
         {
             var reason = exception is KevaException failure ? RequestFailure.ReasonOf(failure) : "the run was stopped";
-            return $"The keys that begin with {keys} are not deleted: {reason}. 'keva kv delete --prefix {keys}' deletes them.";
+            return $"The keys that begin with {keys} are not deleted: {reason}. "
+                + $"'keva kv delete --prefix {keys}{(isSpread ? " --no-atomic" : "")}' deletes them.";
         }
     }
 }

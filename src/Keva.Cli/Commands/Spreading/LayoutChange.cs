@@ -1,0 +1,97 @@
+namespace Keva.Cli.Commands.Spreading;
+
+/// <summary>Shows the plan of a change of the layout, asks the user, begins the change, and waits until the keys have moved.</summary>
+/// <param name="connection">The cluster.</param>
+/// <param name="output">The format of the result.</param>
+/// <param name="prefix">The prefix of the keys.</param>
+/// <param name="verb">The name of the command.</param>
+internal sealed class LayoutChange(NodeConnection connection, CommandOutput output, string prefix, string verb)
+{
+    /// <summary>Sends the request. The argument says whether the request is a dry run.</summary>
+    public required Func<bool, Task<SpreadPlanModel>> Ask { private get; init; }
+
+    public required Func<SpreadPlanModel, string> Describe { private get; init; }
+
+    /// <summary>What is true when the keys have moved.</summary>
+    public required string Outcome { private get; init; }
+
+    public async Task<int> RunAsync(bool isDryRun, bool isConfirmed, CancellationToken cancellation)
+    {
+        await connection.CheckAsync(cancellation);
+        var plan = await Ask(isDryRun || !isConfirmed);
+        if (!plan.Changes && FindHindrance(plan) is { } hindrance)
+        {
+            output.Show(plan, PlanText.KeptOf(plan));
+            Terminal.Error(
+                $"nothing can move, because {PlanText.ReasonOf(hindrance)}. Name another prefix, or break that program with --force");
+            return ExitCode.Failure;
+        }
+
+        Say(plan.Changes ? Describe(plan) + "\n" : "the layout is already as asked");
+        if (isDryRun)
+        {
+            output.Show(plan, "nothing was changed");
+            return ExitCode.Ok;
+        }
+
+        if (plan.Changes && !isConfirmed)
+        {
+            if (output.IsJson || !Confirm())
+            {
+                ShowJson(plan);
+                Terminal.Error("nothing was changed. To carry out this plan, give the same command with --yes");
+                return ExitCode.Usage;
+            }
+
+            // The nodes have gone on counting while the user read the plan.
+            var begun = await Ask(false);
+            if (!begun.Kept.Select(kept => kept.Prefix).SequenceEqual(plan.Kept.Select(kept => kept.Prefix), StringComparer.Ordinal))
+            {
+                Say($"The plan has changed meanwhile. {PlanText.KeptOf(begun)}");
+            }
+
+            plan = begun;
+        }
+
+        // Even without a change, an earlier command may have left a move under way.
+        var exitCode = await new SpreadClient(connection).AwaitMoveAsync(cancellation);
+        ShowJson(plan);
+        if (exitCode == ExitCode.Ok && plan.Changes)
+        {
+            Say($"done: {Outcome}");
+        }
+
+        return exitCode;
+    }
+
+    /// <summary>The use by a program that keeps all keys with the prefix from moving; null if there is none.</summary>
+    private KeptModel? FindHindrance(SpreadPlanModel plan) =>
+        plan.Kept.FirstOrDefault(kept => kept.Reason != "asked" && prefix.StartsWith(kept.Prefix, StringComparison.Ordinal));
+
+    private bool Confirm()
+    {
+        if (Console.IsInputRedirected || Console.IsErrorRedirected)
+        {
+            return false;
+        }
+
+        Console.Error.Write($"To {verb} the keys now, type yes: ");
+        return Console.ReadLine()?.Trim() is "yes";
+    }
+
+    private void Say(string text)
+    {
+        if (!output.IsJson)
+        {
+            Terminal.Line(text);
+        }
+    }
+
+    private void ShowJson(SpreadPlanModel plan)
+    {
+        if (output.IsJson)
+        {
+            output.Show(plan, "");
+        }
+    }
+}

@@ -1,0 +1,58 @@
+using System.Globalization;
+using Keva.Cli.Commands.Copies;
+using Keva.Cli.Commands.Gossip;
+
+namespace Keva.Cli.Commands.Spreading;
+
+/// <summary>Describes the layout and the progress of a move.</summary>
+internal static class SpreadText
+{
+    private const int BarWidth = 24;
+
+    public static string Of(SpreadModel spread)
+    {
+        string[][] rules = [.. spread.Rules.Select(rule => new[] { NameOf(rule.Prefix), HomeOf(rule, spread.Parts) })];
+        string[] sections =
+        [
+            rules.Length == 0 ? "all keys are in the main group" : Columns.Align([["prefix", "home"], .. rules]),
+            spread.Move is { } move ? $"moving: {SentenceOf(move)}" : "no keys are moving",
+            spread.Parts == 0 || spread.Nodes.Count == 0 ? "" : Columns.Align(
+            [
+                ["node", "parts", "leads", "spread keys", "size"],
+                .. spread.Nodes.Select(node =>
+                    new[] { node.Name, Number(node.Parts), Number(node.Leads), Number(node.Keys), ProgressLine.SizeOf(node.Bytes) }),
+            ]),
+        ];
+        return string.Join("\n\n", sections.Where(section => section.Length > 0));
+    }
+
+    public static string SentenceOf(MoveModel move) =>
+        ProgressOf(move) + (move.Obstacle is { } obstacle ? $"; waiting: {Terminal.OneLine(obstacle)}" : "");
+
+    public static string BarOf(MoveModel move)
+    {
+        var filled = PercentOf(move) * BarWidth / 100;
+        return $"[{new string('#', filled)}{new string('.', BarWidth - filled)}] {ProgressOf(move)}";
+    }
+
+    public static string NameOf(string prefix) => prefix.Length == 0 ? "(all keys)" : Terminal.OneLine(prefix);
+
+    public static string Number(long number) => number.ToString("n0", CultureInfo.InvariantCulture);
+
+    public static string Count(long number, string noun) => $"{Number(number)} {noun}{(number == 1 ? "" : "s")}";
+
+    private static string ProgressOf(MoveModel move) =>
+        $"{Number(move.KeysMoved)} of about {Count(Math.Max(move.KeysMoved, move.KeysToMove), "key")} ({Number(PercentOf(move))} %)";
+
+    // The total is an estimate, so a move that is under way never shows 100 %.
+    private static int PercentOf(MoveModel move) => (int)Math.Clamp(100 * move.KeysMoved / Math.Max(1, move.KeysToMove), 0, 99);
+
+    private static string HomeOf(SpreadRuleModel rule, int parts) => rule.Home switch
+    {
+        SpreadRuleModel.InParts => $"spread over {Count(parts, "part")}"
+            + (rule.Together is { } delimiter ? $", together up to '{Terminal.OneLine(delimiter)}'" : ""),
+        SpreadRuleModel.InSpace => "a space",
+        "main" => "the main group",
+        var other => other,
+    };
+}

@@ -1,0 +1,67 @@
+using System.Text.Json;
+using Keva.Cli;
+using Keva.Cli.Commands;
+using Keva.Cli.Commands.Spreading;
+
+namespace Keva.Cluster.Tests.CommandLine;
+
+[Trait(Tier.Name, Tier.Quick)]
+public sealed class SpreadTextTests
+{
+    [Fact]
+    public void A_plan_says_what_moves_what_is_lost_what_stays_and_what_the_cluster_survives()
+    {
+        var plan = JsonSerializer.Deserialize(
+            """
+            {"dry_run":true,"changes":true,"parts":9,"replicas":3,"keys_to_move":1000000,"bytes_to_move":123456789,
+             "kept":[{"prefix":"app/","reason":"watches","keys":12,"bytes":1234}],"counted_seconds":3600,"uncounted":["host3"],
+             "nodes":[{"name":"host1","bytes_before":100,"bytes_after":40,"max_bytes":1000},{"name":"host2","bytes_before":7}],
+             "failures_survived_before":2,"failures_survived_after":1}
+            """,
+            CliJson.TypeOf<SpreadPlanModel>())!;
+
+        Assert.Equal(
+            """
+            The keys outside spaces will be spread over 9 parts with 3 replicas each.
+            About 1,000,000 keys (117.7 MiB) will move.
+            The cluster keeps serving meanwhile, and the keys keep their revisions and deadlines.
+
+            You gain room and throughput with each node that you add. For spread keys, you lose:
+            - watches of a prefix, atomic deletes of a prefix, and writing transactions over several keys
+            - keys that end with a session
+            - access for etcd's clients
+            'keva unspread' brings these features back. But the nodes can never again be downgraded to a release without spreading.
+
+            These prefixes stay in the main group, where everything works as before:
+            prefix  keys  size     reason
+            app/    12    1.2 KiB  a program watches these keys
+
+            The nodes have counted for 60 minutes how programs use the keys. If a program runs less often, name its prefix with --keep.
+            The plan lacks the counts of host3.
+
+            node   now    afterwards  limit
+            host1  100 B  40 B        1000 B
+            host2  7 B    0 B         -
+
+            All keys stay available with 1 failed node, instead of 2 now. With --replicas 5, they stay available with 2.
+            """.ReplaceLineEndings("\n"),
+            PlanText.OfSpreading(plan, "", together: null));
+    }
+
+    [Theory]
+    [InlineData(0, 0, "[........................] 0 of about 0 keys (0 %)")]
+    [InlineData(1000, 2000, "[############............] 1,000 of about 2,000 keys (50 %)")]
+    [InlineData(3000, 2000, "[#######################.] 3,000 of about 3,000 keys (99 %)")]
+    public void The_bar_copes_with_a_wrong_estimate(long moved, long estimate, string bar) =>
+        Assert.Equal(bar, SpreadText.BarOf(new MoveModel(moved, estimate, Obstacle: null)));
+
+    [Theory]
+    [InlineData("spread --replicas 4", "3 or 5")]
+    [InlineData("spread --parts 0", "from 1 to 64")]
+    [InlineData("spread user: --status", "--status")]
+    [InlineData("spread --status --yes", "--status")]
+    [InlineData("space create a/ --replicas 2", "3 or 5")]
+    [InlineData("kv delete a --no-atomic", "--prefix")]
+    public void A_wrong_command_line_is_refused_before_a_node_is_asked(string line, string problem) => Assert.Contains(
+        problem, CommandRunner.FindProblem(CommandRunner.Parse(KevaCommands.Create(), line.Split(' '))), StringComparison.Ordinal);
+}

@@ -87,7 +87,8 @@ internal static class SpaceCommand
                 .CreateAsync(prefix, movesKeys, parsed.GetValue(replicas), parsed.GetValue(force), cancellation);
             if (movesKeys)
             {
-                if (await new SpreadClient(connection).AwaitMoveAsync(cancellation) is not ExitCode.Ok and var exitCode)
+                // The node has answered with the space, so that node already knows the move.
+                if (await new SpreadClient(connection).AwaitMoveAsync(fromLayout: 1, cancellation) is not ExitCode.Ok and var exitCode)
                 {
                     return exitCode;
                 }
@@ -183,10 +184,9 @@ internal static class SpaceCommand
         {
             var isForced = parsed.GetValue(force);
 
-            // The name of a part is no prefix, so a list would not find its keys. The node refuses to delete a part that serves.
-            if (!parsed.GetValue(yes) && await FindAsync(connection, prefix, cancellation) is { } space
-                && (isForced || SpreadModel.IsPart(prefix) ? "may have keys" : await DescribeKeysAsync(connection, space, cancellation))
-                is { } keys)
+            // The node itself refuses to delete a part with keys, and says what to do instead.
+            if (!parsed.GetValue(yes) && !SpreadModel.IsPart(prefix) && await FindAsync(connection, prefix, cancellation) is { } space
+                && (isForced ? "may have keys" : await DescribeKeysAsync(connection, space, cancellation)) is { } keys)
             {
                 return Fail($"'{prefix}' {keys}, which would be deleted with it; nothing was done. To delete the space anyway, add --yes");
             }

@@ -1,5 +1,4 @@
 using System.Globalization;
-using Keva.Cli.Commands.Copies;
 using Keva.Cli.Commands.Spreading;
 using Spectre.Console;
 using Spectre.Console.Rendering;
@@ -110,10 +109,7 @@ internal sealed class ClusterStatusText(ClusterStatusReport report)
     ];
 
     private string[] SpreadCellsOf(string member) =>
-        !HasSpreadKeys ? []
-        : report.Spread?.Nodes.FirstOrDefault(node => node.Name == member) is { } held
-            ? [SpreadText.Number(held.Keys), ProgressLine.SizeOf(held.Bytes)]
-            : ["", ""];
+        HasSpreadKeys ? SpreadText.SizesOf(report.Spread?.Nodes.FirstOrDefault(node => node.Name == member)) : [];
 
     /// <summary>The parts of the report that do not fit into columns.</summary>
     private IEnumerable<(string Text, Style Style)> Notes()

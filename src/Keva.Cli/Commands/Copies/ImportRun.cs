@@ -2,6 +2,7 @@ using Keva.Cli.Commands.Spreading;
 using Keva.Client;
 using Keva.Client.Json;
 using Keva.Client.Requests;
+using Keva.Client.Routing;
 
 namespace Keva.Cli.Commands.Copies;
 
@@ -42,7 +43,7 @@ internal sealed class ImportRun(Requester cluster, bool isCreation) : IDisposabl
     private readonly Dictionary<string, ImportBatch> open = new(StringComparer.Ordinal);
 
     // The layout is only a hint. After a refusal, the import reads the layout again.
-    private SpreadModel? layout;
+    private KeyLayout? layout;
     private volatile bool wasRefused;
     private long taken;
     private long written;
@@ -77,7 +78,7 @@ internal sealed class ImportRun(Requester cluster, bool isCreation) : IDisposabl
             entry = entry with { Value = [] };
         }
 
-        var group = (layout ?? await ReadLayoutAsync(cancellation)).GroupOf(entry.Key);
+        var group = (layout ?? await ReadLayoutAsync(cancellation)).GroupOf(entry.Key).Name;
         if (!open.TryGetValue(group, out var batch) || !batch.TryAdd(entry))
         {
             await SendAsync(group, cancellation);
@@ -118,16 +119,16 @@ internal sealed class ImportRun(Requester cluster, bool isCreation) : IDisposabl
 
     public void Dispose() => anyFree.Dispose();
 
-    private async Task<SpreadModel> ReadLayoutAsync(CancellationToken cancellation)
+    private async Task<KeyLayout> ReadLayoutAsync(CancellationToken cancellation)
     {
         wasRefused = false;
-        var read = await SpreadClient.TryGetAsync(cluster.For(LayoutTimeout), cancellation) ?? layout ?? SpreadModel.None;
-        if (layout is null && read.Parts > 0)
+        var read = await SpreadClient.TryGetAsync(cluster.For(LayoutTimeout), cancellation);
+        if (layout is null && read is { Parts: > 0 })
         {
             anyFree.Release(Math.Min(read.Parts, MaxLanesOfParts));
         }
 
-        return layout = read;
+        return layout = read?.ToKeyLayout() ?? layout ?? SpreadModel.None.ToKeyLayout();
     }
 
     /// <summary>Sends the batch of a group, if the group has a batch.</summary>

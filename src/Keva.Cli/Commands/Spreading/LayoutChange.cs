@@ -18,7 +18,7 @@ internal sealed class LayoutChange(NodeConnection connection, CommandOutput outp
     public async Task<int> RunAsync(bool isDryRun, bool isConfirmed, CancellationToken cancellation)
     {
         await connection.CheckAsync(cancellation);
-        var plan = await Ask(isDryRun || !isConfirmed);
+        var plan = await Ask(true);
         if (!plan.Changes && FindHindrance(plan) is { } hindrance)
         {
             output.Show(plan, PlanText.KeptOf(plan));
@@ -34,15 +34,17 @@ internal sealed class LayoutChange(NodeConnection connection, CommandOutput outp
             return ExitCode.Ok;
         }
 
-        if (plan.Changes && !isConfirmed)
+        if (plan.Changes && !isConfirmed && (output.IsJson || !Confirm()))
         {
-            if (output.IsJson || !Confirm())
-            {
-                ShowJson(plan);
-                Terminal.Error("nothing was changed. To carry out this plan, give the same command with --yes");
-                return ExitCode.Usage;
-            }
+            ShowJson(plan);
+            Terminal.Error("nothing was changed. To carry out this plan, give the same command with --yes");
+            return ExitCode.Usage;
+        }
 
+        // The dry run has brought the node's layout up to date.
+        var layout = (await SpreadClient.GetAsync(connection.Requester, cancellation)).Layout;
+        if (plan.Changes)
+        {
             // The nodes have gone on counting while the user read the plan.
             var begun = await Ask(false);
             if (!begun.Kept.Select(kept => kept.Prefix).SequenceEqual(plan.Kept.Select(kept => kept.Prefix), StringComparer.Ordinal))
@@ -54,8 +56,8 @@ internal sealed class LayoutChange(NodeConnection connection, CommandOutput outp
         }
 
         // Even without a change, an earlier command may have left a move under way.
-        var exitCode = await new SpreadClient(connection).AwaitMoveAsync(cancellation);
-        ShowJson(plan);
+        var exitCode = await new SpreadClient(connection).AwaitMoveAsync(plan.Changes ? layout + 1 : layout, cancellation);
+        ShowJson(plan with { DryRun = false });
         if (exitCode == ExitCode.Ok && plan.Changes)
         {
             Say($"done: {Outcome}");

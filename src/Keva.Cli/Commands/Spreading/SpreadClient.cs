@@ -19,9 +19,6 @@ internal sealed class SpreadClient(NodeConnection node)
     /// <summary>Long enough for a restart of all nodes.</summary>
     private static readonly TimeSpan MaxSilence = TimeSpan.FromMinutes(5);
 
-    /// <summary>Shorter obstacles are normal: new parts must first elect their leaders.</summary>
-    private static readonly TimeSpan ShortestObstacle = TimeSpan.FromSeconds(3);
-
     /// <summary>Returns the layout. A node whose release cannot spread keys counts as a cluster that has spread nothing.</summary>
     public static async Task<SpreadModel> GetAsync(Requester nodes, CancellationToken cancellation)
     {
@@ -51,13 +48,15 @@ internal sealed class SpreadClient(NodeConnection node)
     /// Shows the progress until no move is under way. If the node fails, asks the other members. Call
     /// <see cref="NodeConnection.CheckAsync"/> before the move begins, so that the members are known.
     /// </summary>
+    /// <param name="fromLayout">Layouts with a lower number are from before the move.</param>
+    /// <param name="cancellation">Ends the waiting, but not the move.</param>
     /// <returns>The exit code. If it is not 0, the reason has been printed.</returns>
-    public async Task<int> AwaitMoveAsync(CancellationToken cancellation)
+    public async Task<int> AwaitMoveAsync(long fromLayout, CancellationToken cancellation)
     {
         using var stop = new StopSignals(cancellation);
         try
         {
-            await FollowAsync(stop.Token);
+            await FollowAsync(fromLayout, stop.Token);
             return ExitCode.Ok;
         }
         catch (OperationCanceledException) when (stop.Token.IsCancellationRequested)
@@ -72,45 +71,56 @@ internal sealed class SpreadClient(NodeConnection node)
         }
     }
 
-    private async Task FollowAsync(CancellationToken cancellation)
+    private async Task FollowAsync(long layout, CancellationToken cancellation)
     {
         using var progress = new ProgressLine();
         var cluster = node.ForCluster(LookTimeout);
-        var (silence, obstructed) = (Stopwatch.StartNew(), Stopwatch.StartNew());
+        var silence = Stopwatch.StartNew();
         string? told = null;
         while (true)
         {
-            string? obstacle;
-            try
+            // Each node answers from its own copy of the layout. A node that lags behind may not know of the move yet.
+            var seen = await LookAsync(cluster, mayFail: silence.Elapsed < MaxSilence, cancellation);
+            if (seen is null || seen.Layout <= layout)
             {
-                if ((await GetAsync(cluster, cancellation)).Move is not { } move)
+                // This node may be cut off from the others.
+                cluster.PassOver();
+            }
+
+            var obstacle = silence.Elapsed > LookTimeout ? "no node reports the progress" : null;
+            if (seen is not null && seen.Layout >= layout)
+            {
+                if (seen.Move is not { } move)
                 {
                     return;
                 }
 
                 silence.Restart();
-                obstacle = move.Obstacle;
+                (layout, obstacle) = (seen.Layout, move.Obstacle);
                 progress.Show(() => SpreadText.BarOf(move));
             }
-            catch (KevaException exception) when (exception.IsTransient && silence.Elapsed < MaxSilence)
-            {
-                obstacle = "no node reports the progress";
-            }
 
-            if (obstacle is null)
-            {
-                obstructed.Restart();
-            }
-            else if (obstacle != told && obstructed.Elapsed >= ShortestObstacle)
+            if (obstacle is not null && obstacle != told)
             {
                 // An obstacle gets a line of its own, because it may be wider than the terminal, and a script's log needs it, too.
                 progress.Clear();
                 Terminal.Error($"waiting: {Terminal.OneLine(obstacle)}");
                 told = obstacle;
-                obstructed.Restart();
             }
 
             await Task.Delay(BetweenLooks, cancellation);
+        }
+    }
+
+    private static async Task<SpreadModel?> LookAsync(Requester cluster, bool mayFail, CancellationToken cancellation)
+    {
+        try
+        {
+            return await GetAsync(cluster, cancellation);
+        }
+        catch (KevaException exception) when (exception.IsTransient && mayFail)
+        {
+            return null;
         }
     }
 }

@@ -50,7 +50,7 @@ internal static class SpreadCommand
             Description = "keys that are equal up to the first such delimiter after the prefix stay in one part",
         };
         var parts = NumberOption(
-            "--parts", "how many parts there are (default: depends on the number of nodes)", "from 1 to 64", n => n is > 0 and <= MaxParts);
+            "--parts", "how many parts there are (default: one for each node)", "from 1 to 64", n => n is > 0 and <= MaxParts);
         var replicas = ReplicasOption("how many nodes hold each part; 5 replicas survive two failures (default: 3)");
         var force = new Option<bool>("--force") { Description = "also spread the prefixes that programs watch or use together" };
         var status = new Option<bool>("--status") { Description = "change nothing; show where the keys are, and how far they have moved" };
@@ -108,7 +108,7 @@ internal static class SpreadCommand
                 Ask = isDryRun =>
                     connection.AskAsync<SpreadPlanModel>(HttpMethod.Delete, isDryRun ? path + "&dry-run=true" : path, cancellation),
                 Describe = plan => PlanText.OfUnspreading(plan, keys),
-                Outcome = "the keys are not spread",
+                Outcome = "the keys are back in the main group",
             };
             return change.RunAsync(parsed.GetValue(dryRun), parsed.GetValue(yes), cancellation);
         }, Timeout));

@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using Keva.Client.Routing;
 
 namespace Keva.Cli.Commands.Spreading;
 
@@ -22,6 +23,10 @@ internal sealed record SpreadModel(long Layout, int Parts, MoveModel? Move)
     /// <summary>The rule with the longest prefix of the key; null if the key has no rule, and thus is in the main group.</summary>
     public SpreadRuleModel? RuleOf(string key) =>
         Rules.Where(rule => key.StartsWith(rule.Prefix, StringComparison.Ordinal)).MaxBy(rule => rule.Prefix.Length);
+
+    /// <summary>Returns the client's form of the layout, which finds the group of a key.</summary>
+    public KeyLayout ToKeyLayout() =>
+        new(new LayoutMessage(Parts, [.. Rules.Select(rule => new LayoutRule(rule.Prefix, rule.Home, rule.Together))], Groups: null));
 }
 
 /// <summary>Where the keys with a prefix are wanted.</summary>
@@ -37,8 +42,8 @@ internal sealed record SpreadRuleModel(string Prefix, string Home, string? Toget
 /// <summary>The progress of a move. The total is an estimate.</summary>
 internal sealed record MoveModel(long KeysMoved, long KeysToMove, string? Obstacle);
 
-/// <summary>The parts on a node, and the keys in them.</summary>
-internal sealed record SpreadNodeModel(string Name, int Parts, int Leads, long Keys, long Bytes);
+/// <summary>The parts on a node, and the keys in them. The sizes are null if a part does not report its size.</summary>
+internal sealed record SpreadNodeModel(string Name, int Parts, int Leads, long? Keys, long? Bytes);
 
 /// <summary>What a change of the layout does. The sizes are estimates.</summary>
 internal sealed record SpreadPlanModel(

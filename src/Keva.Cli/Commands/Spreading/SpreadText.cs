@@ -19,12 +19,15 @@ internal static class SpreadText
             spread.Parts == 0 || spread.Nodes.Count == 0 ? "" : Columns.Align(
             [
                 ["node", "parts", "leads", "spread keys", "size"],
-                .. spread.Nodes.Select(node =>
-                    new[] { node.Name, Number(node.Parts), Number(node.Leads), Number(node.Keys), ProgressLine.SizeOf(node.Bytes) }),
+                .. spread.Nodes.Select(node => (string[])[node.Name, Number(node.Parts), Number(node.Leads), .. SizesOf(node)]),
             ]),
         ];
         return string.Join("\n\n", sections.Where(section => section.Length > 0));
     }
+
+    /// <summary>The number and the size of the spread keys on a node, as two cells of a table.</summary>
+    public static string[] SizesOf(SpreadNodeModel? node) =>
+        node is { Keys: { } keys, Bytes: { } bytes } ? [Number(keys), ProgressLine.SizeOf(bytes)] : ["-", "-"];
 
     public static string SentenceOf(MoveModel move) =>
         ProgressOf(move) + (move.Obstacle is { } obstacle ? $"; waiting: {Terminal.OneLine(obstacle)}" : "");

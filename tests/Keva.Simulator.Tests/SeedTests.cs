@@ -1,4 +1,6 @@
+using Keva.Simulator.Plans;
 using Keva.Simulator.Runs;
+using Keva.Simulator.Situations;
 using Xunit.Abstractions;
 
 namespace Keva.Simulator.Tests;
@@ -6,11 +8,14 @@ namespace Keva.Simulator.Tests;
 public sealed class SeedTests(ITestOutputHelper output)
 {
     private const int Seeds = 40;
+    private const int MoreMoves = 5;
 
     [Fact]
     public void Whatever_goes_wrong_no_rule_is_broken_and_every_cluster_recovers()
     {
-        var totals = ParallelRuns.Run(1, Seeds, Environment.ProcessorCount, stopAfter: 5, _ => { });
+        // Few of the first seeds move keys, so some more of those follow.
+        int[] seeds = [.. Enumerable.Range(1, Seeds), .. MovePlan.SeedsFrom(Seeds + 1).Take(MoreMoves)];
+        var totals = ParallelRuns.Run(seeds, Environment.ProcessorCount, stopAfter: 5, _ => { });
         foreach (var line in Report.Summary(totals, TimeSpan.FromSeconds(1)).Skip(1).Concat(Report.Situations(totals)))
         {
             output.WriteLine(line);
@@ -20,5 +25,6 @@ public sealed class SeedTests(ITestOutputHelper output)
         Assert.False(totals.SkipsTooMuch, "few seeds skip a check");
         Assert.True(totals.Served > 100 * Seeds, "the clients of the runs are served");
         Assert.True(totals.Counts.Elections > Seeds && totals.Counts.Crashes > Seeds, "things go wrong in the runs");
+        Assert.True(totals.Situations[Situation.SliceSwitched] > MoreMoves, "live keys move in the runs");
     }
 }

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Diagnostics;
+using Keva.Simulator.Plans;
 using Keva.Simulator.PlantedBugs;
 using Keva.Simulator.Runs;
 
@@ -15,6 +16,7 @@ internal static class SimulatorCommand
     {
         var seeds = new Option<int>("--seeds") { Description = "How many seeds to run.", DefaultValueFactory = _ => 200 };
         var first = new Option<int>("--from") { Description = "The first of them.", DefaultValueFactory = _ => 1 };
+        var moves = new Option<bool>("--moves") { Description = "Take only seeds in which live keys move between Raft groups." };
         var seed = new Option<int?>("--seed") { Description = "Run this one seed and tell what came of it." };
         var trace = new Option<bool>("--trace") { Description = "With --seed: print every step." };
         var threads = new Option<int>("--threads")
@@ -40,7 +42,7 @@ internal static class SimulatorCommand
         };
         var root = new RootCommand("Runs whole Keva clusters on one thread from one seed, with everything going wrong that may.")
         {
-            seeds, first, seed, trace, threads, stopAfter, situations, planted, only, quick, note, awake,
+            seeds, first, moves, seed, trace, threads, stopAfter, situations, planted, only, quick, note, awake,
         };
         root.SetAction(result =>
         {
@@ -49,19 +51,16 @@ internal static class SimulatorCommand
                 return PlantedCommand.Run(result.GetValue(only), result.GetValue(quick), result.GetValue(note), result.GetValue(threads));
             }
 
+            var (from, count) = (result.GetValue(first), result.GetValue(seeds));
+            int[] chosen = [.. result.GetValue(moves) ? MovePlan.SeedsFrom(from).Take(count) : Enumerable.Range(from, count)];
             if (result.GetValue(awake) is { Length: > 0 } names)
             {
-                return Awakening.Run(names, result.GetValue(first), result.GetValue(seeds), result.GetValue(threads));
+                return Awakening.Run(names, chosen, result.GetValue(threads));
             }
 
             return result.GetValue(seed) is { } one
                 ? RunOne(one, result.GetValue(trace))
-                : RunMany(
-                    result.GetValue(first),
-                    result.GetValue(seeds),
-                    result.GetValue(threads),
-                    result.GetValue(stopAfter),
-                    result.GetValue(situations));
+                : RunMany(chosen, result.GetValue(threads), result.GetValue(stopAfter), result.GetValue(situations));
         });
         return root.Parse(args).Invoke();
     }
@@ -85,11 +84,11 @@ internal static class SimulatorCommand
         return result.IsFailure ? 1 : 0;
     }
 
-    private static int RunMany(int first, int count, int threads, int stopAfter, bool situations)
+    private static int RunMany(int[] seeds, int threads, int stopAfter, bool situations)
     {
         var clock = Stopwatch.StartNew();
-        var done = 0;
-        var totals = ParallelRuns.Run(first, count, threads, stopAfter, result =>
+        var (done, count) = (0, seeds.Length);
+        var totals = ParallelRuns.Run(seeds, threads, stopAfter, result =>
         {
             if (result.IsFailure)
             {
@@ -101,7 +100,9 @@ internal static class SimulatorCommand
                 Console.WriteLine($"{done} of {count} seeds in {clock.Elapsed.TotalSeconds:0} s");
             }
         });
-        var missing = Report.Missing(totals);
+        
+        // Seeds that move keys leave out the spaces and the drills.
+        var missing = seeds.All(MovePlan.IsOf) ? [] : Report.Missing(totals);
         foreach (var line in totals.Failures.Values.Take(ShownFailures).SelectMany(Report.Failure)
             .Concat(situations || missing.Count > 0 ? Report.Situations(totals) : [])
             .Concat(Report.Summary(totals, clock.Elapsed))

@@ -1,4 +1,5 @@
 using Keva.Serf;
+using Keva.Simulator.Plans;
 using Keva.Simulator.Rules;
 using Keva.Simulator.Workload;
 using Keva.Simulator.World;
@@ -76,6 +77,13 @@ internal sealed class Healing(SimulatedCluster cluster, Dice dice)
             }
         }
 
+        if (cluster.Plan.Moves is { } moves)
+        {
+            // The other runs test the rest. With many groups, that would take long.
+            DemandMove(moves, cluster.Rules.Moves!);
+            return;
+        }
+
         DemandSpaces();
         AwaitEqualCopies();
         AwaitMembership();
@@ -114,6 +122,32 @@ internal sealed class Healing(SimulatedCluster cluster, Dice dice)
             }
         }
     }
+
+    private void DemandMove(MovePlan plan, MoveRules rules)
+    {
+        var spaces = cluster.Rules.Spaces;
+        if (spaces.Table.All.Any(space => !new SpaceHealth(cluster, space).HasMajority))
+        {
+            cluster.Counts.SkippedChecks = 1;
+            return;
+        }
+
+        Await("the move ends", MembershipPatience + Patience, () => spaces.IsMoveOver, DescribeMove);
+        rules.CheckStorage([cluster.Rules.Store.State, .. spaces.States]);
+        var client = new MoveClient(cluster, plan, rules, dice);
+        Demand(Machines[0], "a list of the moved keys", done => client.List(Machines[0], "", done));
+        foreach (var key in MovingKeys.Under(""))
+        {
+            var (writer, reader) = (dice.Pick(Machines), dice.Pick(Machines));
+            Demand(writer, $"a write of {MovingKeys.All[key]} through {writer.Name}", done => client.Set(writer, key, done));
+            Demand(reader, $"a read of {MovingKeys.All[key]} through {reader.Name}", done => client.Read(reader, key, done));
+        }
+    }
+
+    private string DescribeMove() => $"group 0 has {cluster.Rules.Spaces.Table.Layout}; " + string.Join(
+        "; ",
+        cluster.Rules.Spaces.Table.All.Zip(cluster.Rules.Spaces.States, (space, state) =>
+            $"{new SpaceHealth(cluster, space).Describe()}, with layout {state.Spaces.Layout?.Number} {state.Spaces.Layout?.Slice}"));
 
     private bool IsEveryNodeReady() => Machines.All(machine => machine.Process is { Views.Current.IsReady: true });
 

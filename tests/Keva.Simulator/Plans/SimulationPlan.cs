@@ -38,6 +38,9 @@ internal sealed record SimulationPlan
     /// <summary>Whether the cluster gets three spaces: key prefixes with a Raft group of their own.</summary>
     public required bool HasSpace { get; init; }
 
+    /// <summary>Null if no live keys move between Raft groups.</summary>
+    public MovePlan? Moves { get; private init; }
+
     public CapacityPlan Capacity { get; private init; } = new(MemoryBudgets.Unlimited, 0);
 
     /// <summary>How much longer the first node waits for a leader than the others.</summary>
@@ -95,6 +98,26 @@ internal sealed record SimulationPlan
         };
         return plan with { Capacity = CapacityPlan.Draw(laterDice, plan.Workload, settings) };
     }
+
+    /// <summary>Returns the same plan with moving keys. They replace the spaces and most other clients, to keep the run short.</summary>
+    public SimulationPlan With(MovePlan moves) => this with
+    {
+        Moves = moves,
+        HasSpace = false,
+        Settings = Settings with
+        {
+            Raft = Settings.Raft with { MaxAppendBytes = Math.Min(Settings.Raft.MaxAppendBytes, moves.MaxAppendBytes) },
+        },
+        Workload = Workload with
+        {
+            Clients = 1,
+            HasResidentReaders = false,
+            Keys = Math.Min(Workload.Keys, 3),
+            MaximumValueBytes = Math.Min(Workload.MaximumValueBytes, 200),
+            LongestThinkTime = TimeSpan.FromMilliseconds(500),
+            BulkClients = 0,
+        },
+    };
 
     // With short logs, a node that was away needs a snapshot.
     private static NodeSettings WithShortLogs(Dice dice, NodeSettings settings) => settings with

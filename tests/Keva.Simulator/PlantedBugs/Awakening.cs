@@ -17,11 +17,10 @@ internal static class Awakening
     private const string Switch = "Keva.PlantedBug";
 
     /// <param name="names">The names of the bugs. A colon and a seed may follow a name. This seed is then tried first.</param>
-    /// <param name="first">The first seed to try after that.</param>
-    /// <param name="seeds">The number of seeds to try.</param>
+    /// <param name="seeds">The seeds to try after that.</param>
     /// <param name="threads">The number of bugs that are tested at the same time.</param>
     /// <returns>The exit code.</returns>
-    public static int Run(IReadOnlyList<string> names, int first, int seeds, int threads)
+    public static int Run(IReadOnlyList<string> names, IReadOnlyList<int> seeds, int threads)
     {
         var switches = FindSwitches();
         if (switches.Count == 0)
@@ -36,7 +35,7 @@ internal static class Awakening
         var open = names.Count;
         foreach (var (name, noted) in names.Select(Parse))
         {
-            waiting.Add((name, Seeds(noted, first, seeds).GetEnumerator()));
+            waiting.Add((name, Seeds(noted, seeds).GetEnumerator()));
         }
 
         var gate = new Lock();
@@ -111,8 +110,8 @@ internal static class Awakening
     private static (string Name, int? Noted) Parse(string text) =>
         text.Split(':') is [var name, var seed] ? (name, int.Parse(seed, CultureInfo.InvariantCulture)) : (text, null);
 
-    private static IEnumerable<int> Seeds(int? noted, int first, int seeds) =>
-        (noted is { } seed ? [seed] : Enumerable.Empty<int>()).Concat(Enumerable.Range(first, seeds).Where(next => next != noted));
+    private static IEnumerable<int> Seeds(int? noted, IReadOnlyList<int> seeds) =>
+        (noted is { } seed ? [seed] : Enumerable.Empty<int>()).Concat(seeds.Where(next => next != noted));
 
     private static List<FieldInfo> FindSwitches() =>
     [

@@ -17,6 +17,7 @@ internal sealed class SpaceRules
 {
     private readonly Space space;
     private readonly Action<SpaceMoment> onMoment;
+    private readonly CommandApplier applier;
     private readonly StateMachine model;
     private readonly List<UInt128> hashes;
     private readonly HashSet<ProposalOrigin> origins = [];
@@ -28,9 +29,9 @@ internal sealed class SpaceRules
     private readonly Dictionary<NodeId, LogIndex> deletedThrough = [];
     private long? revisionOfDrop;
 
-    public SpaceRules(Space space, Action<SpaceMoment> onMoment)
+    public SpaceRules(Space space, Action<SpaceMoment> onMoment, CommandApplier applier)
     {
-        (this.space, this.onMoment) = (space, onMoment);
+        (this.space, this.onMoment, this.applier) = (space, onMoment, applier);
         model = new StateMachine(space.Start);
         hashes = [model.StateHash];
         Start = new EntryId(new LogIndex(space.Start.Index), new Term(space.Start.Term));
@@ -50,6 +51,9 @@ internal sealed class SpaceRules
 
     /// <summary>The revision after the last committed entry.</summary>
     public long Revision => model.Revision;
+
+    /// <summary>The state after the last committed entry. Callers must only read it.</summary>
+    public StateMachine State => model;
 
     /// <summary>The latest committed configuration.</summary>
     public ClusterConfiguration Voters => Raft.Configurations.Committed ?? SpaceMembers.Known(space);
@@ -114,7 +118,7 @@ internal sealed class SpaceRules
         if (entry.Kind == EntryKind.Command)
         {
             // A node recognises its own write by the origin. So it could answer a client with the result of any entry of the same origin.
-            var result = model.Apply(entry.Index.Value, entry.Term.Value, entry.Payload, changes);
+            var result = applier.Apply(space.Group, model, entry, changes);
             Require(
                 result.Kind == CommandKind.EndDue || origins.Add(result.Origin),
                 "no two writes have the same origin",

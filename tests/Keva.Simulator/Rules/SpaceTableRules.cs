@@ -10,7 +10,8 @@ namespace Keva.Simulator.Rules;
 
 /// <summary>Checks how spaces begin and end in the committed log of group 0, and keeps the rules of each space.</summary>
 /// <param name="onMoment">Called for each step in the life of a space, while the step of the node that took it is checked.</param>
-internal sealed class SpaceTableRules(Action<SpaceMoment> onMoment)
+/// <param name="applier">Applies the commands of the spaces.</param>
+internal sealed class SpaceTableRules(Action<SpaceMoment> onMoment, CommandApplier applier)
 {
     private readonly Dictionary<GroupId, SpaceRules> groups = [];
     private readonly HashSet<NodeId> removedWithoutSpaces = [];
@@ -22,6 +23,14 @@ internal sealed class SpaceTableRules(Action<SpaceMoment> onMoment)
 
     /// <summary>The spaces after the last committed entry.</summary>
     public SpaceTable Table => table;
+
+    /// <summary>The committed state of each space in the table.</summary>
+    public IEnumerable<StateMachine> States => table.All.Select(space => groups[new GroupId(space.Group)].State);
+
+    /// <summary>Whether all keys are where they are wanted, no group has closed keys, and the groups without keys have ended.</summary>
+    public bool IsMoveOver => table.Layout is not { } layout
+        || (layout.IsSettled && States.All(state => state.Spaces.Layout?.Slice is null)
+            && table.All.All(space => layout.Groups.Contains(space.Name, StringComparer.Ordinal)));
 
     /// <summary>
     /// Call this when a node that knows no space begins to remove a member. The manual forbids creating the first space during such a
@@ -76,7 +85,7 @@ internal sealed class SpaceTableRules(Action<SpaceMoment> onMoment)
     {
         foreach (var space in state.Spaces.All)
         {
-            if (table.Find(space.Prefix.Span) is not { } before)
+            if (table.Named(space.Name) is not { } before)
             {
                 OnCreated(entry, space, state.Revision);
             }
@@ -90,7 +99,7 @@ internal sealed class SpaceTableRules(Action<SpaceMoment> onMoment)
             }
         }
 
-        foreach (var dropped in table.All.Where(space => state.Spaces.Find(space.Prefix.Span) is null))
+        foreach (var dropped in table.All.Where(space => state.Spaces.Named(space.Name) is null))
         {
             groups[new GroupId(dropped.Group)].OnDropped(state.Revision);
             onMoment(SpaceMoment.SpaceIsDropped);
@@ -106,7 +115,7 @@ internal sealed class SpaceTableRules(Action<SpaceMoment> onMoment)
             "a space begins where group 0 creates it",
             $"{entry} with revision {revision} creates a space that begins at {space.Start}");
         Require(
-            groups.TryAdd(new GroupId(space.Group), new SpaceRules(space, onMoment)),
+            groups.TryAdd(new GroupId(space.Group), new SpaceRules(space, onMoment, applier)),
             "a group id is never used again",
             $"{entry} creates group {space.Group} a second time");
         onMoment(SpaceMoment.SpaceIsCreated);

@@ -15,7 +15,8 @@ namespace Keva.Simulator.Rules;
 /// </summary>
 /// <param name="watches">Receives each change of a key.</param>
 /// <param name="locks">Receives the state after each command.</param>
-internal sealed class StoreRules(WatchRules watches, LockRules locks)
+/// <param name="applier">Applies each command.</param>
+internal sealed class StoreRules(WatchRules watches, LockRules locks, CommandApplier applier)
 {
     private readonly StateMachine model = new();
     private readonly List<UInt128> hashAt = [new StateMachine().StateHash];
@@ -45,7 +46,7 @@ internal sealed class StoreRules(WatchRules watches, LockRules locks)
         {
             var changes = new List<KeyChange>();
             var before = model.Revision;
-            var result = model.Apply(entry.Index.Value, entry.Term.Value, entry.Payload, changes);
+            var result = applier.Apply(group: 0, model, entry, changes);
             Require(
                 result.Origin == default || result.Kind == CommandKind.EndDue || applied.Add(result.Origin),
                 "effect at most once",
@@ -53,6 +54,12 @@ internal sealed class StoreRules(WatchRules watches, LockRules locks)
             foreach (var change in changes.Where(change => !SystemKeys.Contains(change.Record.Key.Span)))
             {
                 watches.OnCommitted(change);
+                if (MovingKeys.IndexOf(change.Record.Key.Span) >= 0)
+                {
+                    // Group 0 has only a part of this key's history.
+                    continue;
+                }
+
                 Note(
                     change.Record.Key,
                     change.Kind == KeyChangeKind.Set ? ClientValue.Read(change.Record.Value.Span) : null,

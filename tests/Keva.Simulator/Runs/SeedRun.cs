@@ -93,6 +93,10 @@ internal static class SeedRun
         {
             StartSpaces(cluster);
         }
+        else if (cluster.Plan.Moves is { } moves)
+        {
+            StartMoves(cluster, moves, cluster.Rules.Moves!);
+        }
 
         var faults = new FaultInjector(cluster, dice.Fork());
         cluster.Ambush = new Ambush(cluster, faults, dice.Fork());
@@ -108,14 +112,38 @@ internal static class SeedRun
 
         cluster.Spaces.ForEach(space => space.Stop());
         new Healing(cluster, dice.Fork()).Run();
+        CheckHistories(cluster);
+    }
+
+    private static void CheckHistories(SimulatedCluster cluster)
+    {
         // Changes to the table of spaces also use revisions of group 0, so some revisions are missing in the history.
-        CheckHistory(cluster.History.Operations, hasAllKeys: cluster.Spaces.Count == 0);
+        CheckHistory(cluster.History.Operations, hasAllKeys: cluster.Plan is { HasSpace: false, Moves: null });
         foreach (var ofSpace in cluster.Spaces)
         {
             foreach (var (space, operations) in ofSpace.Requests.Histories)
             {
                 CheckHistory(operations, space.Start.Revision, hasAllKeys: !ofSpace.HadBurst(space));
             }
+        }
+    }
+
+    private static void StartMoves(SimulatedCluster cluster, MovePlan plan, MoveRules rules)
+    {
+        const int Clients = 5;
+        var dice = cluster.VocabularyDice.Fork();
+        var admin = new MoveOperator(cluster, plan, dice.Fork());
+        cluster.MoveAmbush = new MoveAmbush(cluster, plan, dice.Fork(), admin.Ask);
+        cluster.SpaceAmbush = plan.HasSpaceAmbush ? new SpaceAmbush(cluster, SpacePlan.Draw(dice), dice.Fork()) : null;
+        admin.Start();
+        for (var number = 0; number < Clients; number++)
+        {
+            new MoveClient(cluster, plan, rules, dice.Fork()).Start();
+        }
+
+        foreach (var prefix in new[] { dice.Pick(MovingKeys.All), dice.Pick(MovingKeys.All), dice.Pick(MovingKeys.Stems) })
+        {
+            new MoveWatcher(cluster, rules, dice.Fork(), prefix).Start();
         }
     }
 

@@ -58,6 +58,11 @@ internal enum Situation
     KeyExpiredInEndedSpace,
     ForwardedPastHungMember,
     ForwardedDuringMove,
+    SliceSwitched,
+    SliceReopened,
+    PlanChangedInMidMove,
+    BatchRefusedForSpreadKeys,
+    WatchFollowedItsKeys,
 
     // One for each SpaceMoment: the node that has taken the step crashes at that same instant.
     CrashAsSpaceIsCreated,
@@ -76,4 +81,13 @@ internal enum Situation
     CrashAsGroupEnds,
     CrashAsSpaceIsDropped,
     CrashAsDroppedReplicaLeaves,
+
+    // One for each MoveMoment: the mover, or the leader that has committed the step, crashes at that same instant.
+    CrashAsKeysAreWantedElsewhere,
+    CrashAsSliceIsAnnounced,
+    CrashAsSliceIsRead,
+    CrashAsSliceIsInstalled,
+    CrashAsSliceIsSwitched,
+    CrashAsSliceIsReopened,
+    CrashAsSliceIsOpened,
 }

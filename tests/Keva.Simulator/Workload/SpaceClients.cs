@@ -43,13 +43,8 @@ internal sealed class SpaceClients(SimulatedCluster cluster, SpacePlan plan, Dic
     /// <summary>The space; null until a node knows it.</summary>
     public Space? Space => cluster.Running.Select(process => process.Spaces.Table.Find(Prefix)).FirstOrDefault(space => space is not null);
 
-    /// <summary>
-    /// Whether a majority of the space's voters still have their data. If so, the space must answer its clients after the healing. The
-    /// <see cref="Electorate"/> spares these voters, but a space may be founded on nodes whose loss nobody has noticed yet.
-    /// </summary>
-    public bool HasMajority => Space is not { } space
-        || new[] { cluster.Rules.Spaces[new GroupId(space.Group)].Voters, LatestConfigurationOf(space) }.All(configuration =>
-            new[] { configuration?.Voters ?? [], configuration?.OutgoingVoters ?? [] }.All(set => set.IsEmpty || HaveMajority([.. set])));
+    /// <inheritdoc cref="SpaceHealth.HasMajority"/>
+    public bool HasMajority => Space is not { } space || new SpaceHealth(cluster, space).HasMajority;
 
     /// <summary>Whether the space has the wanted members or was deleted, and no other node keeps a replica.</summary>
     public bool IsInOrder => cluster.Running.All(process => process.Spaces.Table.Find(Prefix) is not { } space
@@ -78,27 +73,10 @@ internal sealed class SpaceClients(SimulatedCluster cluster, SpacePlan plan, Dic
         }
     }
 
-    /// <summary>What the table of spaces wants, and the state of each replica.</summary>
-    public string Describe() => Space is not { } space
-        ? "no node knows the space"
-        : $"for {name}, the table wants {ConfigurationRules.Words(SpaceMembers.Wanted(space))}; "
-        + string.Join("; ", cluster.Running.Select(process =>
-            process.Spaces.Find(space) is not null && process.ReplicaOf(new GroupId(space.Group)) is { HasStarted: true, Core: var core }
-                ? $"{process} of {process.Id}: {core.Role} of term {core.Term}, log to {core.Log.LastEntry}, "
-                    + $"commit {core.Log.CommitIndex}, uses {ConfigurationRules.Words(core.Configuration)}"
-                : $"{process} of {process.Id} has no replica"));
+    public string Describe() => Space is { } space ? new SpaceHealth(cluster, space).Describe() : "no node knows the space";
 
     /// <summary>Whether keys outside of the space's history have taken some of its revisions.</summary>
     public bool HadBurst(Space space) => groupsWithBurst.Contains(space.Group);
-
-    private bool HaveMajority(NodeId[] voters) =>
-        voters.Count(voter => cluster.Machines.Any(machine => machine.Node == voter)) > voters.Length / 2;
-
-    private ClusterConfiguration? LatestConfigurationOf(Space space) => cluster.Running
-        .Select(process => process.ReplicaOf(new GroupId(space.Group)))
-        .Where(replica => replica is { HasStarted: true })
-        .Select(replica => replica!.Core)
-        .MaxBy(core => (core.Log.IdAt(core.Log.LastIndex).Term, core.Log.LastIndex))?.Configuration;
 
     /// <summary>Sends no new requests. Requests that are under way may still end.</summary>
     public void Stop() => isStopped = true;

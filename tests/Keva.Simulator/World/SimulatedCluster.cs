@@ -51,11 +51,14 @@ internal sealed class SimulatedCluster
         VocabularyDice = new Dice(seed ^ 0x5eed);
         World = new DeterministicDispatcher((ulong)Dice.NextId()) { AfterStep = OnStep };
         Plan = SimulationPlan.Draw(Dice, new Dice(~seed));
+        Plan = MovePlan.IsOf(seed) ? Plan.With(MovePlan.Draw(new Dice(seed ^ 0x30fe))) : Plan;
         Trace = new TraceRing(trace);
         Logger = new TraceLogger(line => Trace.Add(World.Now, line));
         TransportLimits = TransportLimits.Of(Plan.Settings.Transport);
         watch = new SituationWatch(Situations);
         var (watches, locks) = (new WatchRules(), new LockRules(() => World.Now));
+        var moves = Plan.Moves is null ? null : new MoveRules();
+        var applier = new CommandApplier(moves, moment => MoveAmbush?.On(moment, stepping!));
         Rules = new ClusterRules(
             new RaftRules((node, id) => Machines!.Any(machine => machine.HoldsDurably(node, id)))
             {
@@ -72,14 +75,17 @@ internal sealed class SimulatedCluster
                 Configurations = new ConfigurationRules { OnBegun = watch.OnChangeBegun },
             },
             new StickinessRule(Plan.Settings.Raft.ElectionTimeout),
-            new StoreRules(watches, locks)
+            new StoreRules(watches, locks, applier)
             {
                 OnEnded = key => History.NoteOpen(OperationKind.Delete, key, null, World.Now.Ticks),
                 OnOther = () => History.NoteOpen(OperationKind.Set, "others", History.NextValue(), World.Now.Ticks),
             },
             watches,
             locks,
-            new SpaceTableRules(OnSpaceMoment));
+            new SpaceTableRules(OnSpaceMoment, applier))
+        {
+            Moves = moves,
+        };
         Network = new SimulatedNetwork(this, Plan.Network, Dice.Fork());
         Machines = Enumerable.Range(1, Plan.Nodes).Select(number => new SimulatedMachine(number, Plan.Disk, Dice.Fork())).ToArray();
         Electorate = new Electorate(this);
@@ -131,6 +137,9 @@ internal sealed class SimulatedCluster
 
     /// <summary>Crashes nodes in the steps of a space's life; null if the run has no such faults.</summary>
     public SpaceAmbush? SpaceAmbush { get; set; }
+
+    /// <summary>Disturbs the steps of moves; null if no keys move in this run.</summary>
+    public MoveAmbush? MoveAmbush { get; set; }
 
     /// <summary>The operators who change the members; null before the run begins.</summary>
     public Operators? Operators { get; set; }

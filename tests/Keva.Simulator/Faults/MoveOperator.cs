@@ -1,0 +1,81 @@
+using Keva.Node.Gateway;
+using Keva.Node.Spaces.Spreading;
+using Keva.Simulator.Plans;
+using Keva.Simulator.Situations;
+using Keva.Simulator.Workload;
+using Keva.Simulator.World;
+using Keva.Store;
+
+namespace Keva.Simulator.Faults;
+
+/// <summary>
+/// Asks any node to spread the <see cref="MovingKeys"/>, to move them into a space, or to bring them back. The operator does not wait
+/// until the last move has ended.
+/// </summary>
+internal sealed class MoveOperator(SimulatedCluster cluster, MovePlan plan, Dice dice)
+{
+    private const int MostParts = 4;
+
+    // The keys of the other clients stay in group 0, where their own rules check them.
+    private const string OtherKeys = "k";
+
+    public void Start() => cluster.After(dice.Between(TimeSpan.Zero, plan.LongestRest), () =>
+    {
+        if (!cluster.IsHealed)
+        {
+            Ask();
+            Start();
+        }
+    });
+
+    public void Ask()
+    {
+        if (dice.Pick(cluster.Machines).Process is not { } process)
+        {
+            return;
+        }
+
+        var (what, request) = Draw();
+        var isInMidMove = cluster.Rules.Spaces.Table.Layout is { IsSettled: false };
+        cluster.Note($"{process} is asked to {what}");
+        process.TryChangeLayout(request, failure =>
+        {
+            cluster.Note($"{process} was asked to {what}: {failure?.Message ?? "done"}");
+            if (failure is null && isInMidMove)
+            {
+                cluster.Situations.Count(Situation.PlanChangedInMidMove);
+            }
+        });
+    }
+
+    private (string What, Func<LayoutOperations, Task<KevaFailure?>> Request) Draw()
+    {
+        var prefix = dice.Pick(["", MovingKeys.Apps, MovingKeys.Orders, MovingKeys.Orders, MovingKeys.Users]);
+        switch (dice.Below(10))
+        {
+            case < 3:
+                return ($"unspread '{prefix}'", async layouts => (await layouts.UnspreadAsync(prefix, isDryRun: false)).Failure);
+            case < 6 when prefix.EndsWith('/'):
+                return ($"move '{prefix}' into a space", layouts => layouts.MoveIntoSpaceAsync(prefix, Space.DefaultReplicas));
+            default:
+                var spread = DrawSpread(prefix);
+                return (
+                    $"spread '{prefix}' onto {spread.Parts} parts, together '{spread.Together}', keep '{string.Join(' ', spread.Keep)}'",
+                    async layouts => (await layouts.SpreadAsync(spread)).Failure);
+        }
+    }
+
+    private SpreadRequest DrawSpread(string prefix) => new()
+    {
+        Prefix = prefix,
+        Parts = dice.Between(1, MostParts),
+        Replicas = dice.Chance(0.1) ? Space.ManyReplicas : null,
+        Together = prefix == MovingKeys.Orders && (plan.KeepsOrdersTogether || dice.Chance(0.5)) ? "/" : "",
+        Keep = prefix switch
+        {
+            "" => plan.KeepsOrdersTogether ? [OtherKeys, MovingKeys.Orders] : [OtherKeys],
+            MovingKeys.Orders when dice.Chance(0.2) => [dice.Pick(MovingKeys.Stems)],
+            _ => [],
+        },
+    };
+}

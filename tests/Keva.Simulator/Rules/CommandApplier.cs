@@ -1,0 +1,44 @@
+using Keva.Raft.Log;
+using Keva.Simulator.Plans;
+using Keva.Store;
+using Keva.Store.Commands;
+using Keva.Store.Layouts;
+
+namespace Keva.Simulator.Rules;
+
+/// <summary>Applies the committed commands of all groups to the states that the rules keep, and reports the steps of moves.</summary>
+/// <param name="moves">Null if no keys move in this run.</param>
+/// <param name="onMoment">Called while the step of the node that has committed the entry is checked.</param>
+internal sealed class CommandApplier(MoveRules? moves, Action<MoveMoment> onMoment)
+{
+    public ApplyResult Apply(uint group, StateMachine state, LogEntry entry, List<KeyChange> changes)
+    {
+        if (moves is null)
+        {
+            return state.Apply(entry.Index.Value, entry.Term.Value, entry.Payload, changes);
+        }
+
+        var before = state.Spaces.Layout;
+        var result = moves.Apply(group, state, entry, changes);
+        if (result.Transaction is { Refusal: TransactionRefusal.None } && state.Spaces.Layout is { } after
+            && CommandCodec.TryReadCommand(entry.Payload, out var command)
+            && command is Transaction { Then: [{ Kind: StepKind.ChangeLayout } step] }
+            && MomentOf(LayoutCodec.Decode(step.Value), before, after) is { } moment)
+        {
+            onMoment(moment);
+        }
+
+        return result;
+    }
+
+    private static MoveMoment? MomentOf(LayoutChange? change, Layout? before, Layout after) => change switch
+    {
+        LayoutChange.Plan => MoveMoment.KeysAreWantedElsewhere,
+        LayoutChange.Read => MoveMoment.SliceIsRead,
+        LayoutChange.Install => MoveMoment.SliceIsInstalled,
+        LayoutChange.Replace when after.Slice is not null => MoveMoment.SliceIsAnnounced,
+        _ when before?.Slice is null || after.Slice is not null => null,
+        LayoutChange.Adopt => MoveMoment.SliceIsOpened,
+        _ => after.Homes.IsAll(before.Slice.Keys, before.Slice.To) ? MoveMoment.SliceIsSwitched : MoveMoment.SliceIsReopened,
+    };
+}

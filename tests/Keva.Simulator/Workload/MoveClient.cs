@@ -145,7 +145,8 @@ internal sealed class MoveClient(SimulatedCluster cluster, MovePlan plan, MoveRu
                 $"a page of at most {range.Limit} keys has {string.Join(", ", names.Skip(1))} after '{names.First()}'");
             var covered = new KeyInterval(
                 KeyInterval.OfKey(range.After).End, page.Next is { } last ? KeyInterval.OfKey(last).End : KeyInterval.UserKeys.End);
-            foreach (var key in MovingKeys.Under(ClientValue.KeyText(range.Prefix.Span)).Where(one => covered.Contains(MovingKeys.Bytes(one))))
+            var keys = MovingKeys.Under(ClientValue.KeyText(range.Prefix.Span));
+            foreach (var key in keys.Where(one => covered.Contains(MovingKeys.Bytes(one))))
             {
                 var listed = page.Keys.FirstOrDefault(one => MovingKeys.IndexOf(one.Key.Span) == key);
                 OnRead(began, key, listed.Value, listed.ModRevision, "list");
@@ -232,7 +233,8 @@ internal sealed class MoveClient(SimulatedCluster cluster, MovePlan plan, MoveRu
                 }
                 else if (step.Kind == StepKind.DeletePrefix)
                 {
-                    Array.ForEach(MovingKeys.Under(ClientValue.KeyText(step.Key.Span)), one => OnRead(attempt.Began, one, default, 0, "read"));
+                    var keys = MovingKeys.Under(ClientValue.KeyText(step.Key.Span));
+                    Array.ForEach(keys, one => OnRead(attempt.Began, one, default, 0, "read"));
                 }
             }
         }

@@ -8,7 +8,7 @@ using Keva.Store;
 
 namespace Keva.Simulator.Workload;
 
-/// <summary>Watches one moving key or one stem. Like a released client, it knows only one revision, and resumes from it at any node.</summary>
+/// <summary>Watches one moving key or one stem. Like a released client, it resumes from one revision at any node.</summary>
 internal sealed class MoveWatcher(SimulatedCluster cluster, MoveRules rules, Dice dice, string prefix)
 {
     private readonly byte[] bytes = Encoding.UTF8.GetBytes(prefix);

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Keva.Node.Backups;
+using Keva.Store.Layouts;
 
 namespace Keva.Node.Copies;
 
@@ -28,6 +29,33 @@ public sealed record BackupDescription(string Cluster, string ClusterId, string 
     /// <summary>The spaces whose keys the backup lacks.</summary>
     internal IEnumerable<string> MissingSpaces => Spaces?.Where(space => space.IsMissing).Select(space => space.Prefix) ?? [];
 
+    /// <summary>The parts of the cluster; null if it had none. Older readers would refuse a part among the spaces.</summary>
+    [JsonInclude]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal IReadOnlyList<BackupSpace>? Parts { get; init; }
+
+    /// <summary>Where the cluster wanted its keys; null if it had never moved keys.</summary>
+    [JsonInclude]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal IReadOnlyList<BackupRule>? Rules { get; init; }
+
+    /// <summary>The parts whose keys the backup lacks.</summary>
+    internal IEnumerable<string> MissingParts => Parts?.Where(part => part.IsMissing).Select(part => part.Prefix) ?? [];
+
+    /// <summary>The spaces and the parts.</summary>
+    internal IEnumerable<BackupSpace> Groups => (Spaces ?? []).Concat(Parts ?? []);
+
+    internal bool HasSpreadKeys => Parts is [_, ..];
+
+    /// <param name="groups">The spaces and parts, in the order of their names.</param>
+    /// <param name="layout">Null if the cluster has none.</param>
+    internal BackupDescription With(IReadOnlyList<BackupSpace> groups, Layout? layout) => this with
+    {
+        Spaces = groups.Where(group => !group.IsPart).ToArray() is [_, ..] spaces ? spaces : null,
+        Parts = groups.Where(group => group.IsPart).ToArray() is [_, ..] parts ? parts : null,
+        Rules = layout?.Rules.All.Select(BackupRule.Of).ToArray(),
+    };
+
     internal byte[] Encode() => JsonSerializer.SerializeToUtf8Bytes(this, Json);
 
     /// <summary>Returns null if the bytes are not a description.</summary>
@@ -37,6 +65,8 @@ public sealed record BackupDescription(string Cluster, string ClusterId, string 
         {
             return JsonSerializer.Deserialize<BackupDescription>(bytes, Json) is { Revision: >= 0 and <= MaxRevision } description
                 && BackupSpace.AreValid(description.Spaces ?? [])
+                && BackupRule.AreValid(description.Rules ?? [])
+                && (description.Parts ?? []).All(part => part is { IsPart: true, LastTerm: >= 0, LastIndex: >= 0 })
                     ? description
                     : null;
         }

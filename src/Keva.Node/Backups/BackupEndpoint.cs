@@ -55,7 +55,7 @@ internal sealed class BackupEndpoint(
 
             using (snapshot)
             {
-                await SendAsync(exchange, snapshot, opening.Spaces);
+                await SendAsync(exchange, snapshot, opening);
             }
         }
         finally
@@ -66,7 +66,7 @@ internal sealed class BackupEndpoint(
         return null;
     }
 
-    private async Task SendAsync(HttpExchange exchange, ICheckpointSnapshot snapshot, IReadOnlyList<BackupSpace>? spaces)
+    private async Task SendAsync(HttpExchange exchange, ICheckpointSnapshot snapshot, BackupOpening opening)
     {
         var revision = snapshot.Metadata.Revision;
         exchange.SetRevision(revision);
@@ -76,7 +76,7 @@ internal sealed class BackupEndpoint(
         var view = service.View;
         var description = new BackupDescription(
             view.ClusterName, view.ClusterId ?? "", view.SelfName, clock.GetUtcNow().UtcDateTime, revision, NodeVersion.Text);
-        await SendAsync(exchange, body, writer.Begin(description with { Spaces = spaces }), pace);
+        await SendAsync(exchange, body, writer.Begin(description.With(opening.Groups ?? [], opening.Layout)), pace);
         for (var (number, isLast) = (0L, false); !isLast; number++)
         {
             var begin = clock.GetTimestamp();

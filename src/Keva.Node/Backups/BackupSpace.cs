@@ -1,10 +1,12 @@
 using System.Text;
 using System.Text.Json.Serialization;
 using Keva.Raft;
+using Keva.Store;
+using Keva.Store.Layouts;
 
 namespace Keva.Node.Backups;
 
-/// <summary>A space in the description of a backup. A space is a key prefix with a Raft group of its own.</summary>
+/// <summary>A space or a part in the description of a backup.</summary>
 /// <param name="Prefix">The prefix of the space's keys.</param>
 /// <param name="Group">The number of the space's Raft group.</param>
 /// <param name="LastTerm">The term of the last log entry that the backup includes.</param>
@@ -19,8 +21,20 @@ internal sealed record BackupSpace(
     /// <summary>The maximum number of spaces in a cluster. For each space, its members run a Raft group with its own checkpoint.</summary>
     public const int MaxCount = 100;
 
+    /// <summary>How many replicas the group should have; 0 for the default.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public int Replicas { get; init; }
+
+    [JsonIgnore]
+    public bool IsPart => IsPartName(Prefix);
+
     [JsonIgnore]
     public EntryId Applied => new(new LogIndex(LastIndex), new Term(LastTerm));
+
+    public static bool IsPartName(string name) => Home.IsPartName(Encoding.UTF8.GetBytes(name));
+
+    /// <inheritdoc cref="Replicas"/>
+    public static int ReplicasOf(Space space) => space.HasManyReplicas ? space.Replicas : 0;
 
     /// <param name="prefix">The prefix of the space's keys.</param>
     /// <param name="group">The number of the space's Raft group.</param>

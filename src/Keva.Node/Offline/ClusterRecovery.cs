@@ -1,4 +1,5 @@
 using Keva.Journal.Directories;
+using Keva.Node.Backups;
 using Keva.Node.Remoting;
 using Keva.Node.Spaces;
 using Keva.Node.State;
@@ -42,8 +43,13 @@ public sealed class ClusterRecovery
     /// <summary>The state after all entries in the node's log.</summary>
     public StateMachine State { get; }
 
-    /// <summary>The records with which the new cluster begins.</summary>
-    public IEnumerable<KeyValueRecord> Records => State.From(default);
+    /// <summary>
+    /// The records with which the new cluster begins. Its layout is in doubt, because keys may have moved after this node's last entry. The
+    /// copies of a slice stay, because they may be the only ones.
+    /// </summary>
+    public IEnumerable<KeyValueRecord> Records => State.From(default).Select(record => record.KeySpan.SequenceEqual(SystemKeys.Layout.Span)
+        ? LayoutRecord.Of("", State.Spaces.Layout! with { IsInDoubt = true }, record.ModRevision)
+        : record);
 
     /// <summary>The journal write that resets the log for the new cluster. It must be atomic.</summary>
     public JournalWrite Write =>

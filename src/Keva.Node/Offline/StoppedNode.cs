@@ -13,6 +13,7 @@ using Keva.Raft;
 using Keva.Raft.Driver;
 using Keva.Raft.Membership;
 using Keva.Store;
+using Keva.Store.Layouts;
 
 namespace Keva.Node.Offline;
 
@@ -49,6 +50,9 @@ public sealed class StoppedNode : IDisposable
 
     /// <summary>What is known about the node before the recovery.</summary>
     public Survivor Survivor { get; }
+
+    /// <summary>Whether a backup was being restored into the cluster, so that the node has only some of the keys.</summary>
+    internal bool IsRestoring => recovery.State.Spaces.Layout is { Slice.IsRestore: true };
 
     /// <summary>Called after each step of a recovery, so that tests can simulate a crash there.</summary>
     internal Action? StepDone { get; init; }
@@ -93,8 +97,8 @@ public sealed class StoppedNode : IDisposable
     }
 
     /// <summary>
-    /// Writes a backup of all keys in the directory: the keys outside of spaces, and the keys of each space that has a replica on this
-    /// node. (A space is a key prefix with a Raft group of its own.) The backup reflects all entries in the logs, committed or not.
+    /// Writes a backup of all keys in the directory: the keys outside of spaces, and the keys of each space or part that has a replica
+    /// on this node. The backup reflects all entries in the logs, committed or not.
     /// </summary>
     /// <param name="target">Gets the backup, in the format of <see cref="BackupFormat"/>.</param>
     /// <param name="time">The present time.</param>
@@ -103,8 +107,13 @@ public sealed class StoppedNode : IDisposable
     {
         var replicas = spaces
             .Where(space => space.Replica is not null)
-            .Select(space => (space.Space.Prefix, (ICheckpointSnapshot)new StateSnapshot(space.Replica!.State)));
-        using var whole = new SnapshotWithSpaces(new StateSnapshot(recovery.State), [.. replicas]);
+            .Select(space => (space.Space.Name, space.Replica!.State))
+            .Prepend((Name: "", recovery.State))
+            .ToArray();
+
+        // The replicas may lag behind by different amounts, so the latest layout decides whose copy of a key counts.
+        var layout = replicas.Select(replica => replica.State.Spaces.Layout).OfType<Layout>().MaxBy(known => known.Number);
+        using var whole = new MergedSnapshot([.. replicas.Select(replica => (replica.Name, Snapshot(replica.State)))], layout);
         using var writer = new BackupWriter();
         var identity = directory.Identity;
         var description = new BackupDescription(
@@ -113,13 +122,8 @@ public sealed class StoppedNode : IDisposable
             identity.Name,
             time.UtcDateTime,
             whole.Metadata.Revision,
-            NodeVersion.Text)
-        {
-            Spaces = spaces.Count == 0
-                ? null
-                : [.. spaces.Select(one => BackupSpace.Of(one.Space.Prefix, one.Space.Group, one.Replica?.Server.Log.LastEntry))],
-        };
-        await target.WriteAsync(writer.Begin(description), cancellation);
+            NodeVersion.Text);
+        await target.WriteAsync(writer.Begin(description.With(ListGroups(layout), layout)), cancellation);
         for (var (number, isLast) = (0L, false); !isLast; number++)
         {
             CheckpointChunk? chunk = null;
@@ -129,6 +133,8 @@ public sealed class StoppedNode : IDisposable
         }
 
         await target.WriteAsync(writer.End(), cancellation);
+
+        static ICheckpointSnapshot Snapshot(StateMachine state) => new StateSnapshot(state);
     }
 
     /// <summary>
@@ -226,6 +232,19 @@ public sealed class StoppedNode : IDisposable
             var other => throw new InvalidOperationException($"loading a checkpoint ended in {other.GetType().Name}"),
         };
     }
+
+    /// <summary>The groups that a backup describes. The layout may name parts that this node's table does not know yet.</summary>
+    private List<BackupSpace> ListGroups(Layout? layout) =>
+    [
+        .. spaces.Where(one => layout?.Groups.Contains(one.Space.Name, StringComparer.Ordinal) != false).Select(one =>
+            BackupSpace.Of(one.Space.Prefix, one.Space.Group, one.Replica?.Server.Log.LastEntry) with
+            {
+                Replicas = BackupSpace.ReplicasOf(one.Space),
+            }),
+        .. (layout?.Homes.Groups ?? [])
+            .Where(name => BackupSpace.IsPartName(name) && recovery.State.Spaces.Named(name) is null)
+            .Select(name => new BackupSpace(name, Group: 0, LastTerm: 0, LastIndex: 0, IsMissing: true)),
+    ];
 
     /// <summary>
     /// Clients may hold revisions from the old cluster, or from one of its spaces, that are higher than any revision this node has seen. So

@@ -56,6 +56,13 @@ internal sealed class LostSpace
         "The revisions of the space jump ahead, so watches of the space must begin again.",
     ];
 
+    /// <summary>What the operator must know before a group without a survivor is rebuilt empty.</summary>
+    public static IEnumerable<string> RisksOfEmpty =>
+    [
+        "All its keys are lost, and clients will take them for deleted.",
+        "Afterwards, keva restore --space cannot bring the keys of a part back. If you have a backup, restore the part instead.",
+    ];
+
     /// <summary>Why the space's Raft group must not be replaced; null if it may.</summary>
     public KevaFailure? WhyNotReplace()
     {

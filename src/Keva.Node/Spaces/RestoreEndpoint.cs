@@ -7,6 +7,7 @@ using Keva.Node.Copies;
 using Keva.Node.Gateway;
 using Keva.Node.Gateway.Http;
 using Keva.Node.Http;
+using Keva.Store.Layouts;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http;
 
@@ -48,10 +49,12 @@ internal sealed class RestoreEndpoint(SpaceRecovery recovery)
             return false;
         }
 
+        // A part has keys with any prefix.
+        var keys = Home.IsPartName(prefix) ? [] : prefix;
         failure = Parameters.FirstOrDefault(name => given.Last(name) is not (null or "true" or "false")) is { } wrong
             ? new KevaFailure(KevaError.BadRequest, $"The query parameter '{wrong}' is true or false.")
-            : exchange.Token is { } token && !token.Rights.MayWriteAllBelow(prefix)
-                ? AccessGuard.LacksRight(token, $"write:{Encoding.UTF8.GetString(prefix)}*")
+            : exchange.Token is { } token && !token.Rights.MayWriteAllBelow(keys)
+                ? AccessGuard.LacksRight(token, $"write:{Encoding.UTF8.GetString(keys)}*")
                 : null;
         request = new Request(prefix, given.Last("dry-run") == "true", given.Last("force") == "true");
         return failure is null;

@@ -3,6 +3,7 @@ using Keva.Raft;
 using Keva.Raft.Membership;
 using Keva.Store;
 using Keva.Store.Commands;
+using Keva.Store.Layouts;
 using Keva.Store.Spaces;
 
 namespace Keva.Node.Spaces;
@@ -41,10 +42,18 @@ internal static class SpaceChanges
     /// <param name="first">The configuration of the new group.</param>
     /// <param name="revision">The new group's revisions are higher than this.</param>
     /// <param name="isOrigin">Whether the data comes from the member's replica of the old group, and not from a backup.</param>
-    public static Transaction Reseed(Space old, GroupCounter counter, ClusterConfiguration first, long revision, bool isOrigin)
+    /// <param name="hasLayout">If so, a slice under way is given up, because the new group may lack its copies.</param>
+    public static Transaction Reseed(
+        Space old, GroupCounter counter, ClusterConfiguration first, long revision, bool isOrigin, bool hasLayout = false)
     {
         var members = ClusterConfigurationCodec.Encode(first);
-        var space = new Space(old.Prefix, counter.Next, new SpaceStart(0, 0, revision), members, members) { HasMoved = true };
+        var space = new Space(old.Prefix, counter.Next, new SpaceStart(0, 0, revision), members, members)
+        {
+            HasMoved = true,
+            IsFilledByMove = old.IsFilledByMove,
+            HasManyReplicas = old.HasManyReplicas,
+        };
+        TransactionStep[] reopen = hasLayout ? [new LayoutChange.Reopen().ToStep()] : [];
         var number = new byte[sizeof(uint)];
         BinaryPrimitives.WriteUInt32LittleEndian(number, counter.Next);
         return new Transaction(
@@ -53,6 +62,7 @@ internal static class SpaceChanges
                 TransactionStep.Set(SystemKeys.Spaces, number),
                 TransactionStep.Set(SystemKeys.Space(old.Prefix.Span), space.Encode()),
                 SetSeed(old.Prefix, new SpaceSeed(counter.Next, first.Voters[0].Value, isOrigin ? old : null)),
+                .. reopen,
             ],
             []);
     }

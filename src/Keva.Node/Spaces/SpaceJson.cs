@@ -51,7 +51,7 @@ internal static class SpaceJson
         json.WriteStartObject();
         json.WriteString("prefix"u8, lost.Space.Prefix.Span);
         json.WriteBoolean("rebuilt"u8, isRebuilt);
-        json.WriteString("from"u8, lost.Best!.Node.Name);
+        json.WriteString("from"u8, lost.Best?.Node.Name);
         WriteNames(json, "removed"u8, lost.Removed.Select(member => member.Name));
         json.WriteStartArray("replicas"u8);
         foreach (var (node, status) in lost.Survivors)
@@ -64,7 +64,7 @@ internal static class SpaceJson
         }
 
         json.WriteEndArray();
-        HealthJson.WriteTexts(json, "may_be_lost"u8, LostSpace.Risks);
+        HealthJson.WriteTexts(json, "may_be_lost"u8, lost.Best is null ? LostSpace.RisksOfEmpty : LostSpace.Risks);
         json.WriteEndObject();
     }
 

@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Text;
 using Akka.Actor;
 using Akka.Hosting;
+using Keva.Journal;
 using Keva.Journal.Checkpoints;
 using Keva.Node.Backups;
 using Keva.Node.Base;
@@ -12,11 +13,12 @@ using Keva.Raft;
 using Keva.Raft.Membership;
 using Keva.Store;
 using Keva.Store.Commands;
+using Keva.Store.Layouts;
 
 namespace Keva.Node.Spaces;
 
 /// <summary>
-/// Brings a space back, from its best surviving replica or from a backup. In both cases, a new Raft group takes over the prefix. The group
+/// Brings a space or a part back, from its best surviving replica or from a backup. In both cases, a new Raft group takes over. The group
 /// begins with one member, and refuses all requests until that member has the data (<see cref="SpaceSeed"/>).
 /// </summary>
 /// <param name="cluster">The cluster's main Raft group (group 0), which keeps the table of spaces.</param>
@@ -41,30 +43,56 @@ internal sealed class SpaceRecovery(
 
     private static readonly KevaFailure InUse = new(KevaError.PreconditionFailed, "The space serves, and has keys. Nothing was done.");
 
+    private static readonly KevaFailure NoSurvivorWithLayout = new(
+        KevaError.PreconditionFailed,
+        "No replica is left. Restore the keys from a backup (keva restore FILE --space NAME), "
+        + "or give them up (keva space rebuild NAME --empty).");
+
+    private static readonly KevaFailure PartServes = new(
+        KevaError.PreconditionFailed, "The part serves. Only a part that is lost for good can be restored. Nothing was done.");
+
+    private static readonly KevaFailure NotInMain = new(
+        KevaError.PreconditionFailed,
+        "The keys with this prefix are spread, or are moving, so no space can be restored there. Nothing was done. "
+        + "First create the space: keva space create PREFIX --move-keys.");
+
+    private static readonly KevaFailure Overtaken = new(KevaError.ChangeUnderWay, "Somebody else has just changed the space; try again.");
+
+    private Layout? Layout => directory.Table.Layout;
+
     /// <summary>Finds the surviving replicas. Unless this is a dry run, then begins to rebuild the space from the best one.</summary>
-    public async Task<(LostSpace? Lost, KevaFailure? Failure)> RebuildAsync(byte[] prefix, bool isDryRun)
+    /// <param name="prefix">The space or part.</param>
+    /// <param name="isDryRun">Whether to change nothing.</param>
+    /// <param name="mayBeEmpty">With a layout: whether a group without a survivor begins again without keys.</param>
+    public async Task<(LostSpace? Lost, KevaFailure? Failure)> RebuildAsync(byte[] prefix, bool isDryRun, bool mayBeEmpty = false)
     {
         var (counter, failure) = await ReadCounterAsync();
-        if (failure is not null || operations.FindExactly(prefix) is not { } space)
+        if (failure is not null || Find(prefix) is not { } space)
         {
             return (null, failure ?? SpaceOperations.NoSuchSpace);
         }
 
-        if (directory.Table.SeedOf(space) is { } seed)
+        var seed = directory.Table.SeedOf(space);
+        if (seed is { Origin: not null } && cluster.View.IsMember(new NodeId(seed.Node)))
         {
-            return (null, seed.Origin is not null && cluster.View.IsMember(new NodeId(seed.Node))
-                ? new KevaFailure(KevaError.ChangeUnderWay, "The space is being rebuilt already.")
-                : NoSurvivor);
+            return (null, new KevaFailure(KevaError.ChangeUnderWay, "The space is being rebuilt already."));
         }
 
-        var lost = await SurveyAsync(space);
-        if ((lost.WhyNotReplace() ?? (lost.Best is null ? NoSurvivor : null)) is { } refusal)
+        // A group that waits for its data has never run, so no node has a replica.
+        var lost = seed is null ? await SurveyAsync(space) : new LostSpace(space, cluster.View, []);
+        var unlessEmpty = lost.Best is not null ? null : Layout is null ? NoSurvivor : mayBeEmpty ? null : NoSurvivorWithLayout;
+        if (((seed is null ? lost.WhyNotReplace() : null) ?? unlessEmpty) is { } refusal)
         {
             return (null, refusal);
         }
 
-        var change = SpaceChanges.Reseed(space, counter, Alone(lost.Best!.Node.Id), RevisionAfter(space.Start.Revision), isOrigin: true);
-        return (lost, isDryRun ? null : await WriteAsync(change));
+        if (isDryRun)
+        {
+            return (lost, null);
+        }
+
+        failure = await WriteAsync(Reseed(space, counter, lost.Best?.Node.Id ?? cluster.View.Self, isOrigin: lost.Best is not null));
+        return (lost, failure ?? (lost.Best is null ? await PlantEmptyAsync(prefix, counter) : null));
     }
 
     /// <summary>Why the space cannot be restored from this backup; null if it can. Changes nothing.</summary>
@@ -73,25 +101,39 @@ internal sealed class SpaceRecovery(
     /// <param name="force">Whether to give up a surviving replica that may be newer than the backup.</param>
     public async Task<KevaFailure?> WhyNotRestoreAsync(byte[] prefix, BackupDescription backup, bool force)
     {
-        var saved = backup.Spaces?.FirstOrDefault(space => space.Prefix == Encoding.UTF8.GetString(prefix));
+        var saved = backup.Groups.FirstOrDefault(space => space.Prefix == Encoding.UTF8.GetString(prefix));
         if (saved is { IsMissing: true })
         {
-            return new KevaFailure(KevaError.BadRequest, "The backup lacks this space. Nothing was done.");
+            return new KevaFailure(KevaError.BadRequest, $"The backup lacks this {(saved.IsPart ? "part" : "space")}. Nothing was done.");
         }
 
-        if (operations.FindExactly(prefix) is not { } space || directory.Table.SeedOf(space) is { Origin: null })
+        if (Find(prefix) is not { } space)
+        {
+            var keys = KeyInterval.OfPrefix(prefix);
+            return Home.IsPartName(prefix) ? SpaceOperations.NoSuchSpace
+                : Layout is { } layout && !(layout.Homes.IsAll(keys, Home.Main) && layout.Rules.Map.IsAll(keys, Home.Main)) ? NotInMain
+                : null;
+        }
+
+        if (directory.Table.SeedOf(space) is { Origin: null })
         {
             return null;
         }
 
         var isRebuilding = directory.Table.SeedOf(space) is not null;
-        if (!isRebuilding && cluster.View.JudgeSpaces().Any(judged => judged.Group == space.Group && judged.HasMajority != false)
+        if (!isRebuilding && !space.IsPart
+            && cluster.View.JudgeSpaces().Any(judged => judged.Group == space.Group && judged.HasMajority != false)
             && await operations.IsEmptyAsync(prefix) is { } isEmpty)
         {
             return isEmpty ? null : InUse;
         }
 
         var lost = isRebuilding ? null : await SurveyAsync(space);
+        if (space.IsPart && lost?.Survivors.Any(survivor => survivor.Status.Leader is not null) == true)
+        {
+            return PartServes;
+        }
+
         return lost?.WhyNotReplace() ?? (force || lost?.IsCoveredBy(saved?.Group ?? 0, saved?.Applied ?? default) == true
             ? null
             : new KevaFailure(
@@ -112,20 +154,36 @@ internal sealed class SpaceRecovery(
     public async Task<KevaFailure?> RestoreAsync(
         byte[] prefix, BackupReader backup, BackupDescription description, bool force, CancellationToken cancellation)
     {
-        var revision = RevisionAfter(description.Revision);
         var (space, failure) = await ReplaceAsync(prefix, description, force);
-        if (space is null)
-        {
-            return failure;
-        }
+        return space is null ? failure : await PlantAsync(space, backup, RevisionAfter(description.Revision), cancellation);
+    }
 
+    private async Task<KevaFailure?> PlantEmptyAsync(byte[] prefix, GroupCounter counter)
+    {
+        try
+        {
+            return Find(prefix) is { } space && space.Group == counter.Next
+                ? await PlantAsync(space, backup: null, revision: 0, CancellationToken.None)
+                : Overtaken;
+        }
+        catch (Exception exception) when (exception is StorageException or AskTimeoutException)
+        {
+            return new KevaFailure(KevaError.NotReady, $"This node could not write the new checkpoint; try again. {exception.Message}");
+        }
+    }
+
+    /// <summary>Writes the first checkpoint of a group that waits for its keys on this node.</summary>
+    private async Task<KevaFailure?> PlantAsync(Space space, BackupReader? backup, long revision, CancellationToken cancellation)
+    {
         var spaces = actors.Get<SpacesActor>();
         var checkpoints = await spaces.Ask<ICheckpointStore>(new OpenSeed(space.Group), OpenTimeout, cancellation);
         using var checkpoint = await NewCheckpoint.BeginAsync(checkpoints).WaitAsync(cancellation);
-        var (view, added) = (cluster.View, 0L);
-        while (await backup.ReadAsync(cancellation) is { } records)
+
+        // No key moves into or out of a group that does not answer, so this layout stays right about the group's keys.
+        var (view, added, layout) = (cluster.View, 0L, Layout);
+        while (backup is not null && await backup.ReadAsync(cancellation) is { } records)
         {
-            var kept = LiveRecordsOf(records, prefix);
+            var kept = LiveRecordsOf(records, space, layout);
             added += kept.Sum(record => RecordCharge.Of(record));
             if (view.FindMember(view.Self)?.Capacity is { } capacity && added > capacity.Room)
             {
@@ -136,6 +194,11 @@ internal sealed class SpaceRecovery(
         }
 
         revision = Math.Max(revision, space.Start.Revision);
+        if (layout is not null)
+        {
+            await checkpoint.AddAsync([LayoutRecord.Of(space.Name, layout, revision)]).WaitAsync(cancellation);
+        }
+
         await checkpoint.InstallAsync(Restored, revision, SpaceMembers.Known(space)).WaitAsync(cancellation);
         spaces.Tell(new SeedPlanted(space.Group));
         return null;
@@ -146,13 +209,15 @@ internal sealed class SpaceRecovery(
     {
         // The final write succeeds only if the space is still as it was before the checks.
         var (counter, failure) = await ReadCounterAsync();
-        var old = operations.FindExactly(prefix);
+        var old = Find(prefix);
         failure ??= await WhyNotRestoreAsync(prefix, description, force);
         if (failure is null && old is not null && directory.Table.SeedOf(old) is null
             && (await SurveyAsync(old)).WhyNotReplace() is { } live)
         {
             // The space serves, but is empty. Its group must end before another group takes over.
-            (old, failure) = (null, await operations.IsEmptyAsync(prefix) == true ? await operations.DeleteAsync(prefix) : live);
+            (old, failure) = (null, !old.IsPart && await operations.IsEmptyAsync(prefix) == true
+                ? await operations.DeleteAsync(prefix)
+                : live);
         }
 
         if (failure is null && old is null && (failure = await operations.PrepareAsync(prefix)) is null)
@@ -160,28 +225,42 @@ internal sealed class SpaceRecovery(
             (counter, failure) = await ReadCounterAsync();
         }
 
-        var first = failure is null ? Alone(cluster.View.Self) : null;
         failure ??= await WriteAsync(old is null
-            ? SpaceChanges.CreateSeeded(prefix, counter, first!)
-            : SpaceChanges.Reseed(old, counter, first!, RevisionAfter(old.Start.Revision), isOrigin: false));
-        return failure is null && operations.FindExactly(prefix) is { } space && space.Group == counter.Next
-            ? (space, null)
-            : (null, failure ?? new KevaFailure(KevaError.ChangeUnderWay, "Somebody else has just changed the space; try again."));
+            ? SpaceChanges.CreateSeeded(prefix, counter, Alone(cluster.View.Self))
+            : Reseed(old, counter, cluster.View.Self, isOrigin: false));
+        return failure is null && Find(prefix) is { } space && space.Group == counter.Next ? (space, null) : (null, failure ?? Overtaken);
     }
 
-    private List<KeyValueRecord> LiveRecordsOf(BackupRecords records, byte[] prefix)
+    private Transaction Reseed(Space old, GroupCounter counter, NodeId first, bool isOrigin)
     {
-        var now = clock.GetUtcNow().ToUnixTimeMilliseconds();
+        // A move raises a group's revisions to those of the group from which the keys come, and that may have been any group.
+        var table = directory.Table;
+        var known = table.Layout is null
+            ? old.Start.Revision
+            : table.All.Select(space => space.Start.Revision).Append(table.LayoutRevision).Max();
+        return SpaceChanges.Reseed(old, counter, Alone(first), RevisionAfter(known), isOrigin, hasLayout: table.Layout is not null);
+    }
+
+    private Space? Find(byte[] name) => directory.Table.All.FirstOrDefault(space => space.Prefix.Span.SequenceEqual(name));
+
+    private List<KeyValueRecord> LiveRecordsOf(BackupRecords records, Space space, Layout? layout)
+    {
+        var (now, name) = (clock.GetUtcNow().ToUnixTimeMilliseconds(), space.Name);
         var kept = new List<KeyValueRecord>();
         foreach (var record in records)
         {
-            if (record.Key.StartsWith(prefix) && (record.EndsAt == 0 || record.EndsAt > now))
+            if (record.IsOfUser && (record.EndsAt == 0 || record.EndsAt > now) && IsOwn(record.Key))
             {
                 kept.Add(record.ToState());
             }
         }
 
         return kept;
+
+        // If the layout is in doubt, keys may have arrived already. The group deletes the others when it adopts the next layout.
+        bool IsOwn(ReadOnlySpan<byte> key) => layout is null
+            ? key.StartsWith(space.Prefix.Span)
+            : layout.OwnerOf(key) == name || (layout.IsInDoubt && layout.Rules.Map.At(key).OwnerOf(key) == name);
     }
 
     private long RevisionAfter(long revision) => RestoredRevision.After(revision, clock.GetUtcNow());

@@ -13,13 +13,14 @@ namespace Keva.Node.Spaces;
 /// <param name="clock">Schedules the keep-alive messages to a member that holds a snapshot open.</param>
 internal sealed class SpaceSnapshots(SpaceDirectory directory, TimeSpan timeout, TimeProvider clock)
 {
-    /// <summary>All spaces, in the order of their prefixes.</summary>
+    /// <summary>All spaces and parts, in the order of their names.</summary>
     public IEnumerable<BackupGroup> GroupsOf(ClusterView view)
     {
         var stopped = view.JudgeSpaces().Where(space => space.HasMajority == false).Select(space => space.Group).ToHashSet();
         return directory.Table.All.Select(space => new BackupGroup(space.Prefix, cancellation => OpenAsync(space, cancellation))
         {
             Number = space.Group,
+            Replicas = BackupSpace.ReplicasOf(space),
             IsStopped = stopped.Contains(space.Group),
         });
     }
@@ -38,8 +39,8 @@ internal sealed class SpaceSnapshots(SpaceDirectory directory, TimeSpan timeout,
         return opening.Failure is { } failure
             ? new BackupOpening(null, failure with
             {
-                Message = $"The backup failed, because it needs the space '{name}': {failure.Message.TrimEnd('.')}. "
-                    + "To back up the rest, add --skip-unavailable (in HTTP: ?skip-unavailable=true).",
+                Message = $"The backup failed, because it needs the {(space.IsPart ? "part" : "space")} '{name}': "
+                    + $"{failure.Message.TrimEnd('.')}. To back up the rest, add --skip-unavailable (in HTTP: ?skip-unavailable=true).",
             })
             : opening;
     }

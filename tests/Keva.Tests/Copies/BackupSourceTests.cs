@@ -1,5 +1,8 @@
 using Keva.Node.Backups;
+using Keva.Node.Copies;
 using Keva.Node.Gateway;
+using Keva.Store;
+using Keva.Store.Layouts;
 using Keva.Tests.Gateway;
 
 namespace Keva.Tests.Copies;
@@ -8,6 +11,8 @@ public sealed class BackupSourceTests
 {
     private readonly ScriptedKeyValueService service = new();
     private readonly List<BackupGroup> groups = [];
+    private readonly List<bool> holds = [];
+    private Layout? layout;
 
     public BackupSourceTests() => Add("", new ListedSnapshot(["a"], chunk: 1, revision: 3));
 
@@ -21,7 +26,7 @@ public sealed class BackupSourceTests
             return Task.CompletedTask;
         };
 
-        var opening = await new BackupSource(service, () => groups).OpenAsync(false, default);
+        var opening = await OpenAsync();
 
         Assert.Equal(2, opening.Snapshot!.RecordCount);
     }
@@ -34,8 +39,64 @@ public sealed class BackupSourceTests
         Add("b/", opened);
         groups.Add(new BackupGroup("c/"u8.ToArray(), _ => Task.FromResult(new BackupOpening(null, failure))));
 
-        Assert.Equal(new BackupOpening(null, failure), await new BackupSource(service, () => groups).OpenAsync(false, default));
+        Assert.Equal(new BackupOpening(null, failure), await OpenAsync());
         Assert.True(opened.Closed.Task.IsCompleted);
+    }
+
+    [Fact]
+    public async Task In_mid_move_the_mover_is_held_and_the_backup_starts_again_if_a_slice_was_switched_meanwhile()
+    {
+        var first = new ListedSnapshot([], chunk: 1, revision: 4);
+        var moving = Moving().Closing(new Slice(KeyInterval.UserKeys, Home.Main, Home.Spread(1)));
+        layout = moving;
+        groups.Add(new BackupGroup("part:0"u8.ToArray(), _ =>
+        {
+            var snapshot = layout == moving ? first : new ListedSnapshot(["a"], chunk: 1, revision: 8);
+            layout = layout == moving ? moving.Switched(keys: 1) : layout;
+            return Task.FromResult(new BackupOpening(snapshot, null));
+        }));
+
+        var opening = await OpenAsync();
+
+        Assert.True(first.Closed.Task.IsCompleted);
+        Assert.Equal((8, moving.Number + 1), (opening.Snapshot!.Metadata.Revision, opening.Layout!.Number));
+        Assert.Equal([true, false], holds);
+    }
+
+    [Fact]
+    public async Task A_part_that_does_not_serve_is_named_as_missing_but_never_among_the_spaces()
+    {
+        layout = Moving();
+        groups.Add(new BackupGroup("part:0"u8.ToArray(), _ => throw new InvalidOperationException()) { IsStopped = true });
+
+        var opening = await OpenAsync(skipsUnavailable: true);
+
+        var description = BackupDescription.Decode(SampleBackup.Description.With(opening.Groups!, opening.Layout).Encode())!;
+        Assert.Null(description.Spaces);
+        Assert.Equal(["part:0"], description.MissingParts);
+        Assert.Equal([new BackupRule("", "", 1, "")], description.Rules);
+    }
+
+    [Fact]
+    public async Task There_is_no_backup_during_a_restore_or_while_the_layout_is_in_doubt()
+    {
+        layout = Moving().Closing(Slice.OfRestore);
+        Assert.Contains("being restored", (await OpenAsync()).Failure!.Message, StringComparison.Ordinal);
+
+        layout = Moving() with { IsInDoubt = true };
+        Assert.Contains("was recovered", (await OpenAsync()).Failure!.Message, StringComparison.Ordinal);
+        Assert.Empty(holds);
+    }
+
+    private static Layout Moving() => new(1, HomeMap.AllInMain, new LayoutRules([new LayoutRule("", Home.Spread(1))]));
+
+    private Task<BackupOpening> OpenAsync(bool skipsUnavailable = false) =>
+        new BackupSource(service, () => groups, () => layout, HoldAsync).OpenAsync(skipsUnavailable, default);
+
+    private Task HoldAsync(bool isHeld)
+    {
+        holds.Add(isHeld);
+        return Task.CompletedTask;
     }
 
     private void Add(string prefix, ListedSnapshot snapshot) =>

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using Keva.Node.Backups;
 using Keva.Node.Offline;
 using Keva.Node.Remoting;
 using Keva.Raft;
@@ -191,6 +192,11 @@ internal sealed class RecoveryReport(string directory, Survivor survivor, Cluste
         text.AppendLine("Start these survivors with --join, and new nodes with empty directories and --join.");
         text.AppendLine("When all survivors have joined, rebuild the spaces that have lost their majority:");
         text.Append("    keva space rebuild");
+        if (survivor.Spaces.Any(space => BackupSpace.IsPartName(space.Prefix)))
+        {
+            text.AppendLine().Append("That includes the parts. Keys that were moving stay closed until all spaces and parts serve.");
+        }
+
         if (backup is not null)
         {
             text.AppendLine().Append(CultureInfo.InvariantCulture, $"The former data of this node is in {Quoted(backup)}.");

@@ -17,10 +17,10 @@ internal static class BackupCommand
         acknowledged before the backup began. Without spaces, it shows the data at one revision. Each space is read at a different moment.
         The backup contains the access tokens, and the keys with their revisions and times to live. It contains no sessions, and no keys
         that are bound to a session. An existing file is replaced only when the new backup is complete. 'keva restore' makes a new cluster
-        from a backup. If a space does not serve, the backup fails, unless you add --skip-unavailable.
+        from a backup. If a space or a part of the spread keys does not serve, the backup fails, unless you add --skip-unavailable.
 
         With --working-directory, the command reads the data of a stopped node, instead of asking a running node. The cluster need not be
-        running. Such a backup contains a space (see 'keva space') only if that node has a replica of the space.
+        running. Such a backup contains a space or a part (see 'keva space') only if that node has a replica of it.
 
         Example:
           keva backup nightly.backup
@@ -37,7 +37,7 @@ internal static class BackupCommand
             HelpName = "directory",
             Description = "the working directory of a stopped node, to read instead of asking a running node",
         };
-        var skip = new Option<bool>("--skip-unavailable") { Description = "leave out the spaces that do not serve, and name them" };
+        var skip = new Option<bool>("--skip-unavailable") { Description = "leave out spaces and parts that do not serve" };
         var node = new NodeOptions();
         var backup = new Command("backup", Description) { file, directory, skip };
         node.AddTo(backup);
@@ -102,6 +102,11 @@ internal static class BackupCommand
     private static async Task<BackupFacts> CopyAsync(string directory, NewFile file, CancellationToken cancellation)
     {
         using var node = await Progress.ShowAsync("reading the node's log and checkpoint", () => StoppedNode.OpenAsync(directory));
+        if (node.IsRestoring)
+        {
+            throw new IOException("a backup was being restored into this node's cluster, so the node does not have all its keys");
+        }
+
         var copy = await DirectoryBackup.WriteAsync(node, file.Content, cancellation);
         copy.WarnOfMissingSpaces($"{node.Survivor.Name} has no replica of it");
         return copy;
@@ -117,7 +122,7 @@ internal static class BackupCommand
                 using var response = await nodes.OpenAsync(new NodeRequest("backup", HttpMethod.Get, route), cancellation);
                 await using var content = await response.Content.ReadAsStreamAsync(cancellation);
                 var copy = await CopyAsync(content, file.Content, cancellation);
-                copy.WarnOfMissingSpaces("the space does not serve");
+                copy.WarnOfMissingSpaces("the space does not serve", "the part does not serve");
                 return copy;
             }
             catch (Exception exception)

@@ -18,24 +18,34 @@ internal sealed record BackupFacts(BackupDescription Description, long Keys, lon
         bytes = Length,
         spaces = Description.Spaces?.Select(space => space.Prefix) ?? [],
         missing_spaces = Description.MissingSpaces,
+        parts = Description.Parts?.Count ?? 0,
+        missing_parts = Description.MissingParts,
     };
 
     public string ToText()
     {
-        var (listed, missing) = (Description.Spaces?.Count ?? 0, Description.MissingSpaces.Count());
-        var spaces = missing > 0 ? FormattableString.Invariant($", ONLY {listed - missing} of {listed} spaces")
-            : listed > 0 ? FormattableString.Invariant($", {listed} {(listed == 1 ? "space" : "spaces")}")
-            : "";
+        var spaces = Count(Description.Spaces?.Count ?? 0, Description.MissingSpaces.Count(), "space")
+            + Count(Description.Parts?.Count ?? 0, Description.MissingParts.Count(), "part");
         return string.Create(
             CultureInfo.InvariantCulture, $"revision {Description.Revision}: {Keys} keys, {ProgressLine.SizeOf(Length)}{spaces}");
     }
 
     /// <summary>Uses the standard error, so that the warning is also seen if the backup or the report goes into a pipe.</summary>
-    public void WarnOfMissingSpaces(string reason)
+    public void WarnOfMissingSpaces(string reason, string? partReason = null)
     {
         foreach (var prefix in Description.MissingSpaces)
         {
             Terminal.Error($"the backup has no keys of the space '{Terminal.OneLine(prefix)}', because {reason}");
         }
+
+        foreach (var part in Description.MissingParts)
+        {
+            Terminal.Error($"the backup lacks the spread keys of '{part}', because {partReason ?? reason}");
+        }
     }
+
+    private static string Count(int listed, int missing, string noun) =>
+        missing > 0 ? FormattableString.Invariant($", ONLY {listed - missing} of {listed} {noun}s")
+        : listed > 0 ? FormattableString.Invariant($", {listed} {noun}{(listed == 1 ? "" : "s")}")
+        : "";
 }

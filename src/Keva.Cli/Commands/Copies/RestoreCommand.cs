@@ -26,7 +26,11 @@ internal static class RestoreCommand
         cannot hold all keys, leave spaces out with --without. Such a space refuses all requests until you restore it with --space.
 
         With --space, the command makes no new cluster. Instead, it restores one space into a running cluster. That space must be missing,
-        empty or lost for good, or must wait for its keys. It serves nothing until all its keys are there.
+        empty or lost for good, or must wait for its keys. It serves nothing until all its keys are there. --space also takes a lost part
+        of the spread keys, such as part:3.
+
+        With --spread, the command fills a running cluster that has no keys, and spreads the keys over its nodes (see 'keva spread'). So
+        the backup may be larger than one node. The cluster serves no key until it has all keys.
 
         Example:
           keva restore nightly.backup --working-directory ./restored1 --node-identity host1
@@ -37,7 +41,11 @@ internal static class RestoreCommand
 
     public static Command Create()
     {
-        var file = new Argument<string>("file") { Description = "the backup file, or '-' to read standard input" };
+        var file = new Argument<string[]>("file")
+        {
+            Description = "the backup file, or '-' to read standard input",
+            Arity = ArgumentArity.OneOrMore,
+        };
         var directory = new Option<string?>("--working-directory")
         {
             HelpName = "directory",
@@ -60,19 +68,31 @@ internal static class RestoreCommand
             Description = "do not restore keys that have this prefix; may be repeated",
             DefaultValueFactory = _ => [],
         };
-        var yes = new Option<bool>("--yes") { Description = "with --space: give up a surviving replica that may be newer than the backup" };
+        var spread = new Option<bool>("--spread") { Description = "restore all keys into an empty, running cluster, and spread them" };
+        var yes = new Option<bool>("--yes")
+        {
+            Description = "accept a backup that lacks parts; with --space: give up a surviving replica that may be newer than the backup",
+        };
         var node = new NodeOptions(printsNothing: true);
-        var restore = new Command("restore", Description) { file, directory, identity, without, space, yes };
+        var restore = new Command("restore", Description) { file, directory, identity, without, space, spread, yes };
         node.AddTo(restore);
         restore.SetAction((parsed, cancellation) =>
         {
-            var path = parsed.GetRequiredValue(file);
-            var leftOut = parsed.GetRequiredValue(without);
-            return (parsed.GetValue(directory), parsed.GetValue(space)) switch
+            if (parsed.GetRequiredValue(file) is not [var path])
             {
-                ({ } target, null) => RunAsync(path, target, parsed.GetRequiredValue(identity), leftOut, cancellation),
-                (null, { } prefix) when leftOut is [] => node.RunAsync(
-                    parsed, (connection, _) => new SpaceRestore(connection, path, prefix, parsed.GetValue(yes)).RunAsync(cancellation)),
+                var second = Terminal.OneLine(parsed.GetRequiredValue(file)[1]);
+                Terminal.Error($"unexpected argument '{second}': only one backup file can be restored");
+                return Task.FromResult(ExitCode.Usage);
+            }
+
+            var (leftOut, force) = (parsed.GetRequiredValue(without), parsed.GetValue(yes));
+            return (parsed.GetValue(directory), parsed.GetValue(space), parsed.GetValue(spread)) switch
+            {
+                ({ } target, null, false) => RunAsync(path, target, parsed.GetRequiredValue(identity), leftOut, force, cancellation),
+                (null, { } prefix, false) when leftOut is [] => node.RunAsync(
+                    parsed, (connection, _) => new SpaceRestore(connection, path, prefix, force).RunAsync(cancellation)),
+                (null, null, true) when leftOut is [] => node.RunAsync(
+                    parsed, (connection, _) => new RestoreIntoCluster(connection, path, force).RunAsync(cancellation)),
                 _ => Task.FromResult(RefuseTarget()),
             };
         });
@@ -83,12 +103,24 @@ internal static class RestoreCommand
     {
         Terminal.Error(
             "where to restore the backup? Give --working-directory, and perhaps --without, for the first node of a new cluster, "
-            + "or only --space for a running cluster");
+            + "or only --space or --spread for a running cluster");
         return ExitCode.Usage;
     }
 
+    /// <summary>The keys of a part have no prefix that could wait for them, so clients would take them for deleted.</summary>
+    private static void CheckParts(BackupDescription description, string name, bool force)
+    {
+        if (description.MissingParts.Any())
+        {
+            var lack = $"{name} lacks the spread keys of {string.Join(", ", description.MissingParts)}";
+            Terminal.Error(force
+                ? $"{lack}. Clients will take these keys for deleted"
+                : throw new IOException($"{lack}. Nothing was restored. Use another backup, or add --yes to do without these keys"));
+        }
+    }
+
     private static async Task<int> RunAsync(
-        string path, string directory, string identity, string[] without, CancellationToken cancellation)
+        string path, string directory, string identity, string[] without, bool force, CancellationToken cancellation)
     {
         if (NodeName.ProblemWith(identity) is { } problem)
         {
@@ -108,6 +140,7 @@ internal static class RestoreCommand
             await using var stream = BackupFile.Open(path);
             using var reader = new BackupReader(stream, BackupFile.NameOf(path));
             var description = await reader.BeginAsync(stop.Token);
+            CheckParts(description, BackupFile.NameOf(path), force);
             var node = new RestoredNode(
                 identity, new NodeId(RandomIdentity.Draw()), new ClusterId(RandomIdentity.Draw()), TimeProvider.System.GetUtcNow());
             var restore = new ClusterRestore(reader, description, node) { Without = without };
@@ -124,6 +157,13 @@ internal static class RestoreCommand
                 Terminal.Error(
                     $"the space '{Terminal.OneLine(prefix)}' has no keys yet, and will refuse all requests. When the nodes have joined, "
                     + $"run: keva restore {source} --space {Terminal.OneLine(ShellWords.Quote(prefix))}");
+            }
+
+            if (description.HasSpreadKeys)
+            {
+                Terminal.Line(
+                    "The keys were spread, and are now all on this node. When the nodes have joined, run 'keva spread' again. "
+                    + "If one node cannot hold all keys, start an empty cluster instead, and use 'keva restore FILE --spread'.");
             }
 
             return ExitCode.Ok;

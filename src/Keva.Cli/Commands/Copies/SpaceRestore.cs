@@ -3,6 +3,7 @@ using Keva.Cli.Commands.Spaces;
 using Keva.Client;
 using Keva.Client.Operations;
 using Keva.Client.Requests;
+using Keva.Node.Backups;
 using Keva.Node.Copies;
 
 namespace Keva.Cli.Commands.Copies;
@@ -23,6 +24,8 @@ internal sealed class SpaceRestore(NodeConnection connection, string path, strin
     private bool hasBegun;
 
     private string Name => BackupFile.NameOf(path);
+
+    private bool IsPart => BackupSpace.IsPartName(prefix);
 
     private string Route => $"/v1/restore/{KevaText.Escape(prefix)}?force={(force ? "true" : "false")}";
 
@@ -56,6 +59,11 @@ internal sealed class SpaceRestore(NodeConnection connection, string path, strin
         var description = await reader.BeginAsync(cancellation);
         var descriptionBytes = (int)reader.Length;
         var listed = description.Spaces?.FirstOrDefault(one => one.Prefix == prefix);
+        if (IsPart && space is null)
+        {
+            return Fail($"the cluster has no part '{prefix}', so nothing was restored: see keva space list", ExitCode.NotFound);
+        }
+
         if (space is { IsEnding: true } || (space is null && listed is null))
         {
             return Fail(
@@ -64,7 +72,7 @@ internal sealed class SpaceRestore(NodeConnection connection, string path, strin
         }
 
         var (keys, expired) = await CountAsync(reader, file, cancellation);
-        if (keys + expired == 0 && listed is not { IsMissing: false })
+        if (!IsPart && keys + expired == 0 && listed is not { IsMissing: false })
         {
             return Fail($"{Name} has no keys that begin with '{prefix}', so nothing was restored", ExitCode.Failure);
         }
@@ -73,21 +81,26 @@ internal sealed class SpaceRestore(NodeConnection connection, string path, strin
         {
             await TryOutAsync(file, descriptionBytes, cancellation);
         }
-        catch (KevaException refusal) when (!refusal.IsTransient && space is { Health.HasQuorum: true })
+        catch (KevaException refusal) when (!IsPart && !refusal.IsTransient && space is { Health.HasQuorum: true })
         {
             return await new SpaceImport(connection, Name, prefix).RunAsync(file, cancellation);
         }
 
+        foreach (var part in description.MissingParts)
+        {
+            Terminal.Error($"{Name} lacks the spread keys of '{part}'. If keys have moved since, '{prefix}' may lack some of its keys");
+        }
+
         hasBegun = true;
         await UploadAsync(file, cancellation);
-        if (await new SpaceClient(connection).AwaitServiceAsync(prefix, cancellation) is null)
+        if (await new SpaceClient(connection).AwaitServiceAsync(prefix, cancellation) is not { } restored)
         {
             return Fail($"somebody has deleted the space '{prefix}' meanwhile", ExitCode.NotFound);
         }
 
         Terminal.Line(string.Create(
             CultureInfo.InvariantCulture,
-            $"{prefix} has {keys} keys as they were at revision {description.Revision}, "
+            $"{prefix} has {(IsPart ? restored.Keys : keys)} keys as they were at revision {description.Revision}, "
             + $"on {description.Time:yyyy-MM-dd HH:mm:ss} UTC{(expired > 0 ? $"; {expired} have expired since" : "")}"));
         return ExitCode.Ok;
     }

@@ -85,7 +85,7 @@ internal sealed class RestoreRun(Func<string, Transaction, Task<WriteOutcome>> t
     {
         var surveys = await Task.WhenAll(GroupsOf(closed).Select(group =>
             SendAsync(group, new LayoutChange.Survey(group, closed, KeyInterval.UserKeys, MaxKeys: 1, MaxBytes: 1))));
-        return surveys.Any(survey => survey.Transaction is { Records.Count: > 0 })
+        return surveys.Any(survey => survey.Transaction is { Steps.Count: > 0 })
             ? await OpenAsync(closed) ?? HasKeys
             : surveys.Select(FailureOf).FirstOrDefault(failure => failure is not null);
     }

@@ -102,7 +102,8 @@ public sealed class RestoreRunTests
             var state = groups[group];
             var command = transaction.Encode(new ProposalOrigin(1, (ulong)state.AppliedIndex + 1));
             Assert.InRange(command.Length, 1, 260 << 10);
-            return Task.FromResult(new WriteOutcome { Transaction = state.Apply(state.AppliedIndex + 1, 1, command).Transaction });
+            var result = state.Apply(state.AppliedIndex + 1, 1, command).Transaction;
+            return Task.FromResult(new WriteOutcome { Transaction = result });
         }
     }
 }

@@ -10,6 +10,7 @@ using Keva.Raft.Membership;
 using Keva.Raft.Roles;
 using Keva.Store;
 using Keva.Store.Commands;
+using Keva.Store.Layouts;
 
 namespace Keva.Tests.Offline;
 
@@ -188,6 +189,24 @@ public sealed class ClusterRecoveryTests
         Assert.Equal(RoleKind.Leader, core.Role);
         Assert.Equal(new LogIndex(4), core.Log.CommitIndex);
         Assert.True(core.IsConfigurationCommitted);
+    }
+
+    [Fact]
+    public void The_layout_is_in_doubt_and_the_copies_of_a_slice_stay_because_their_switch_may_have_been_committed()
+    {
+        var (spread, rules) = (Home.Spread(2), new LayoutRules([]));
+        var closed = new Layout(7, HomeMap.AllInMain.With(KeyInterval.UserKeys, spread), rules)
+            .Closing(new Slice(KeyInterval.UserKeys, spread, Home.Main));
+        var state = new StateMachine();
+        state.Reset("", closed);
+        var copy = KeyValueRecord.Create(new RecordView("a"u8, "1"u8, 1, 1, version: 1));
+        var install = new LayoutChange.Install("", closed, ClosedAt: 1, [copy]).ToTransaction();
+
+        var records = Plan(LogOf(term: 1, Three, Command(1, 1, install)), new CheckpointLoaded(state, Three)).Records.ToList();
+
+        Assert.Equal("a"u8.ToArray(), records[0].Key.ToArray());
+        var stored = records.Single(record => record.KeySpan.SequenceEqual(SystemKeys.Layout.Span));
+        Assert.True(LayoutCodec.DecodeRecord(stored.Value) is ("", { IsInDoubt: true, Number: 8, Slice: not null }));
     }
 
     private static ClusterRecovery Plan(RecoveredLog journal, CheckpointLoaded? checkpoint = null, ReadOnlyMemory<byte>? first = null) =>

@@ -59,7 +59,8 @@ public sealed class SpreadBackupTests(ITestOutputHelper output) : IDisposable
 
         // The backup makes the node's replicas catch up.
         await File.WriteAllBytesAsync(whole, await DownloadAsync(node));
-        var lost = (await node.SpacesAsync()).Where(part => !ToldAdvice.TextsOf(part, "members").Contains(node.Name, StringComparer.Ordinal))
+        var lost = (await node.SpacesAsync())
+            .Where(part => !ToldAdvice.TextsOf(part, "members").Contains(node.Name, StringComparer.Ordinal))
             .Select(NameOf).ToArray();
         Assert.InRange(lost.Length, 2, 3);
         await Task.WhenAll(cluster.Nodes.Select(one => one.KillAsync()));

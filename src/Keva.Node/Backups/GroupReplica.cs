@@ -8,10 +8,9 @@ namespace Keva.Node.Backups;
 
 /// <summary>This node's replica of a Raft group. A backup reads the replica's checkpoint.</summary>
 /// <param name="Group">Answers linearizable reads of the group.</param>
-/// <param name="AnyKey">A key of the group. It need not exist.</param>
 /// <param name="Store">The actor with the group's state.</param>
 /// <param name="Checkpoints">The group's checkpoint.</param>
-internal sealed record GroupReplica(IKeyValueService Group, ReadOnlyMemory<byte> AnyKey, IActorRef Store, ICheckpointStore Checkpoints)
+internal sealed record GroupReplica(IKeyValueService Group, IActorRef Store, ICheckpointStore Checkpoints)
 {
     /// <summary>
     /// The size of the chunks that are read and sent. Chunks are small so that handling one hardly delays the node's other work.
@@ -29,7 +28,7 @@ internal sealed record GroupReplica(IKeyValueService Group, ReadOnlyMemory<byte>
     {
         // This is a linearizable read, and the value that it returns does not matter. Once the read is answered, this node has applied all
         // writes that were acknowledged before the read began.
-        if ((await Group.GetAsync(AnyKey)).Error is { } failure)
+        if ((await Group.GetAsync(BackupSource.AnyKey)).Error is { } failure)
         {
             return new BackupOpening(null, failure);
         }

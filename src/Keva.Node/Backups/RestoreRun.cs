@@ -77,6 +77,9 @@ internal sealed class RestoreRun(Func<string, Transaction, Task<WriteOutcome>> t
 
     private static IEnumerable<string> GroupsOf(Layout layout) => layout.Groups.Union([""], StringComparer.Ordinal);
 
+    private static bool IsTransient(KevaFailure? failure) =>
+        failure?.Error is KevaError.NoLeader or KevaError.NotReady or KevaError.Joining or KevaError.Busy or KevaError.OutcomeUnknown;
+
     private static KevaFailure? FailureOf(WriteOutcome outcome) =>
         outcome.Error ?? (outcome.Transaction is { Refusal: not TransactionRefusal.None } ? Disturbed : null);
 
@@ -150,8 +153,7 @@ internal sealed class RestoreRun(Func<string, Transaction, Task<WriteOutcome>> t
         while (true)
         {
             var outcome = await transact(group, transaction);
-            if (outcome.Error?.Error is not (KevaError.NoLeader or KevaError.NotReady or KevaError.Busy or KevaError.OutcomeUnknown)
-                || clock.GetElapsedTime(began) > Patience)
+            if (!IsTransient(outcome.Error) || clock.GetElapsedTime(began) > Patience)
             {
                 return outcome;
             }

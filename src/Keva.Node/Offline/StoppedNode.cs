@@ -123,7 +123,9 @@ public sealed class StoppedNode : IDisposable
             time.UtcDateTime,
             whole.Metadata.Revision,
             NodeVersion.Text);
-        await target.WriteAsync(writer.Begin(description.With(ListGroups(layout), layout)), cancellation);
+        var listed = ListGroups(layout);
+        listed.Sort((one, other) => Encoding.UTF8.GetBytes(one.Prefix).AsSpan().SequenceCompareTo(Encoding.UTF8.GetBytes(other.Prefix)));
+        await target.WriteAsync(writer.Begin(description.With(listed, layout)), cancellation);
         for (var (number, isLast) = (0L, false); !isLast; number++)
         {
             CheckpointChunk? chunk = null;
@@ -233,7 +235,7 @@ public sealed class StoppedNode : IDisposable
         };
     }
 
-    /// <summary>The groups that a backup describes. The layout may name parts that this node's table does not know yet.</summary>
+    /// <summary>The groups that a backup describes. The layout may name groups that this node's table does not know yet.</summary>
     private List<BackupSpace> ListGroups(Layout? layout) =>
     [
         .. spaces.Where(one => layout?.Groups.Contains(one.Space.Name, StringComparer.Ordinal) != false).Select(one =>
@@ -242,7 +244,7 @@ public sealed class StoppedNode : IDisposable
                 Replicas = BackupSpace.ReplicasOf(one.Space),
             }),
         .. (layout?.Homes.Groups ?? [])
-            .Where(name => BackupSpace.IsPartName(name) && recovery.State.Spaces.Named(name) is null)
+            .Where(name => name.Length > 0 && recovery.State.Spaces.Named(name) is null)
             .Select(name => new BackupSpace(name, Group: 0, LastTerm: 0, LastIndex: 0, IsMissing: true)),
     ];
 

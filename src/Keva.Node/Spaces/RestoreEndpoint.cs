@@ -3,6 +3,7 @@ using System.Text;
 using Akka.Actor;
 using Keva.Journal;
 using Keva.Node.Access;
+using Keva.Node.Backups;
 using Keva.Node.Copies;
 using Keva.Node.Gateway;
 using Keva.Node.Gateway.Http;
@@ -16,25 +17,54 @@ namespace Keva.Node.Spaces;
 /// <summary>
 /// <c>PUT /v1/restore/cache/</c>: restores one space from the backup in the body. With <c>dry-run=true</c>, the node reads only the
 /// description of the backup, and says whether it would refuse. The body is streamed to the disk, and the store's limit bounds it.
+/// <c>PUT /v1/restore</c> fills an empty cluster. With <c>prepare=true</c>, the node reads only the description, and founds the groups.
 /// </summary>
-internal sealed class RestoreEndpoint(SpaceRecovery recovery)
+internal sealed class RestoreEndpoint(SpaceRecovery recovery, SpreadRestore spread)
 {
     private static readonly string[] Parameters = ["dry-run", "force"];
+    private static readonly string[] SpreadParameters = ["prepare", "force"];
 
-    private static readonly KevaFailure AnotherUnderWay = new(KevaError.Busy, "This node is already restoring a space; try again later.");
+    private static readonly KevaFailure AnotherUnderWay = new(KevaError.Busy, "This node is already restoring a backup; try again later.");
 
     private HttpRoute? route;
     private int isUnderWay;
 
-    public HttpRoute Route => route ??= new HttpRoute("/v1/restore/{prefix}", RouteAccess.Operators, ("PUT", HandleAsync));
+    public IEnumerable<HttpRoute> Routes => [new("/v1/restore", RouteAccess.Admins, ("PUT", HandleSpreadAsync)), Route];
+
+    private HttpRoute Route => route ??= new HttpRoute("/v1/restore/{prefix}", RouteAccess.Operators, ("PUT", HandleAsync));
+
+    private static KevaFailure? WhyNotFlags(string[] names, Func<string, string?> valueOf) =>
+        names.FirstOrDefault(name => valueOf(name) is not (null or "true" or "false")) is { } wrong
+            ? new KevaFailure(KevaError.BadRequest, $"The query parameter '{wrong}' is true or false.")
+            : null;
 
     private async ValueTask<KevaFailure?> HandleAsync(HttpExchange exchange)
     {
         if (TryRead(exchange, out var request, out var failure))
         {
-            failure = await RestoreAloneAsync(exchange, request);
+            failure = await RestoreAloneAsync(exchange, (backup, description) => request.IsDryRun
+                ? recovery.WhyNotRestoreAsync(request.Prefix, description, request.Force)
+                : recovery.RestoreAsync(request.Prefix, backup, description, request.Force, exchange.Aborted));
         }
 
+        return await AnswerAsync(exchange, failure);
+    }
+
+    private async ValueTask<KevaFailure?> HandleSpreadAsync(HttpExchange exchange)
+    {
+        if (UrlParameters.TryParse(exchange.Target.Query, SpreadParameters, out var given, out var failure))
+        {
+            var (onlyPrepares, force) = (given.Last("prepare") == "true", given.Last("force") == "true");
+            failure = WhyNotFlags(SpreadParameters, given.Last) ?? await RestoreAloneAsync(exchange, (backup, description) => onlyPrepares
+                ? spread.PrepareAsync(description, force)
+                : spread.RestoreAsync(backup, description, force, exchange.Aborted));
+        }
+
+        return await AnswerAsync(exchange, failure);
+    }
+
+    private static async ValueTask<KevaFailure?> AnswerAsync(HttpExchange exchange, KevaFailure? failure)
+    {
         BodyReader.LeaveUnread(exchange);
         await (failure is null ? exchange.SendStatusAsync(StatusCodes.Status204NoContent) : ValueTask.CompletedTask);
         return failure;
@@ -51,17 +81,16 @@ internal sealed class RestoreEndpoint(SpaceRecovery recovery)
 
         // A part has keys with any prefix.
         var keys = Home.IsPartName(prefix) ? [] : prefix;
-        failure = Parameters.FirstOrDefault(name => given.Last(name) is not (null or "true" or "false")) is { } wrong
-            ? new KevaFailure(KevaError.BadRequest, $"The query parameter '{wrong}' is true or false.")
-            : exchange.Token is { } token && !token.Rights.MayWriteAllBelow(keys)
-                ? AccessGuard.LacksRight(token, $"write:{Encoding.UTF8.GetString(keys)}*")
-                : null;
+        failure = WhyNotFlags(Parameters, given.Last) ?? (exchange.Token is { } token && !token.Rights.MayWriteAllBelow(keys)
+            ? AccessGuard.LacksRight(token, $"write:{Encoding.UTF8.GetString(keys)}*")
+            : null);
         request = new Request(prefix, given.Last("dry-run") == "true", given.Last("force") == "true");
         return failure is null;
     }
 
     // One restore at a time bounds the memory, and keeps two restores from counting on the same room.
-    private async Task<KevaFailure?> RestoreAloneAsync(HttpExchange exchange, Request request)
+    private async Task<KevaFailure?> RestoreAloneAsync(
+        HttpExchange exchange, Func<BackupReader, BackupDescription, Task<KevaFailure?>> run)
     {
         if (Interlocked.Exchange(ref isUnderWay, 1) == 1)
         {
@@ -73,10 +102,7 @@ internal sealed class RestoreEndpoint(SpaceRecovery recovery)
             exchange.AllowSlowBody();
             await using var body = exchange.RequestBody.AsStream(leaveOpen: true);
             using var backup = new BackupReader(body, "the body");
-            var description = await backup.BeginAsync(exchange.Aborted);
-            return request.IsDryRun
-                ? await recovery.WhyNotRestoreAsync(request.Prefix, description, request.Force)
-                : await recovery.RestoreAsync(request.Prefix, backup, description, request.Force, exchange.Aborted);
+            return await run(backup, await backup.BeginAsync(exchange.Aborted));
         }
         catch (StorageException exception)
         {

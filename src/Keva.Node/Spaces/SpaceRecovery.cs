@@ -215,9 +215,8 @@ internal sealed class SpaceRecovery(
             && (await SurveyAsync(old)).WhyNotReplace() is { } live)
         {
             // The space serves, but is empty. Its group must end before another group takes over.
-            (old, failure) = (null, !old.IsPart && await operations.IsEmptyAsync(prefix) == true
-                ? await operations.DeleteAsync(prefix)
-                : live);
+            failure = !old.IsPart && await operations.IsEmptyAsync(prefix) == true ? await operations.DeleteAsync(prefix) : live;
+            old = null;
         }
 
         if (failure is null && old is null && (failure = await operations.PrepareAsync(prefix)) is null)
@@ -241,7 +240,7 @@ internal sealed class SpaceRecovery(
         return SpaceChanges.Reseed(old, counter, Alone(first), RevisionAfter(known), isOrigin, hasLayout: table.Layout is not null);
     }
 
-    private Space? Find(byte[] name) => directory.Table.All.FirstOrDefault(space => space.Prefix.Span.SequenceEqual(name));
+    private Space? Find(byte[] name) => operations.FindExactly(name);
 
     private List<KeyValueRecord> LiveRecordsOf(BackupRecords records, Space space, Layout? layout)
     {

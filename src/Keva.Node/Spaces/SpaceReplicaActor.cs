@@ -198,7 +198,7 @@ internal sealed class SpaceReplicaActor : ReceiveActor
         if (snapshots is null)
         {
             var (serving, node) = (new KeyValueService(host.Gateway, views, setup.Gateway.RequestTimeout), setup.Identity.Self);
-            var replica = new GroupReplica(serving, stewardship.Space.Prefix, host.Actors!.Store, checkpoints);
+            var replica = new GroupReplica(serving, host.Actors!.Store, checkpoints);
             var firstNumber = setup.Random.NextInt64(long.MaxValue / 2);
             var props = ActorProps.Of(() => new SpaceSnapshotsActor(node, replica.OpenAsync, setup.Now, firstNumber));
             snapshots = Context.ActorOf(props, "backups");

@@ -33,7 +33,7 @@ internal sealed class SpaceSnapshots(SpaceDirectory directory, TimeSpan timeout,
         {
             null => new BackupOpening(null, new KevaFailure(KevaError.NotReady, "The space has just been created or deleted; try again.")),
             { Replica: { } replica, Gateway: var gateway, Views: var views } => await new GroupReplica(
-                new KeyValueService(gateway, views, timeout), space.Prefix, replica.Store, replica.Checkpoints).OpenAsync(cancellation),
+                new KeyValueService(gateway, views, timeout), replica.Store, replica.Checkpoints).OpenAsync(cancellation),
             { Gateway: var members } => await RemoteSnapshot.OpenAsync(members, name, timeout, clock, cancellation),
         };
         return opening.Failure is { } failure

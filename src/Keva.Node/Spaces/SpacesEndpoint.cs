@@ -8,6 +8,7 @@ using Keva.Node.Http;
 using Keva.Node.Security;
 using Keva.Node.Spaces.Spreading;
 using Keva.Store;
+using Keva.Store.Layouts;
 using Microsoft.AspNetCore.Http;
 
 namespace Keva.Node.Spaces;
@@ -103,16 +104,17 @@ internal sealed class SpacesEndpoint(
         var request = await JsonRequest.ReadAsync(exchange, Form);
         var (move, cancels, rebuild) = (request.Object("move"), request.Flag("cancel_move"), request.Object("rebuild"));
         var (from, to, nodesAreStopped) = (move?.RequiredText("from"), move?.RequiredText("to"), rebuild?.Flag("nodes_are_stopped"));
+        var mayBeEmpty = rebuild?.Flag("empty") == true;
         request.Require(new[] { move is not null, cancels, rebuild is not null }.Count(true) == 1, "The body must ask for one change.");
         return FindPrefix(exchange, takesParameters: false, out var prefix) ?? request.Failure ?? await (nodesAreStopped is { } areStopped
-            ? RebuildAsync(exchange, prefix!, areStopped)
+            ? RebuildAsync(exchange, prefix!, areStopped, mayBeEmpty)
             : AnswerAsync(exchange, cancels ? operations.CancelMoveAsync : space => operations.MoveAsync(space, from!, to!)));
     }
 
     /// <param name="nodesAreStopped">Whether the operator confirms that the removed nodes are stopped. If not, nothing changes.</param>
-    private async ValueTask<KevaFailure?> RebuildAsync(HttpExchange exchange, byte[] prefix, bool nodesAreStopped)
+    private async ValueTask<KevaFailure?> RebuildAsync(HttpExchange exchange, byte[] prefix, bool nodesAreStopped, bool mayBeEmpty)
     {
-        var (lost, failure) = await recovery.RebuildAsync(prefix, isDryRun: !nodesAreStopped);
+        var (lost, failure) = await recovery.RebuildAsync(prefix, isDryRun: !nodesAreStopped, mayBeEmpty);
         if (failure is null)
         {
             SpaceJson.Write(exchange.StartJson(), lost!, isRebuilt: nodesAreStopped);
@@ -135,8 +137,9 @@ internal sealed class SpacesEndpoint(
         prefix = null;
         return refusal is null
             && KeyDecoder.TryDecode(one!.NameIn(exchange.Target.Path), SpaceOperations.MostPrefixBytes, out prefix, out refusal)
-            && exchange.Token is { } token && !token.Rights.MayWriteAllBelow(prefix)
-                ? AccessGuard.LacksRight(token, $"write:{Encoding.UTF8.GetString(prefix)}*")
+            && (Home.IsPartName(prefix) ? [] : prefix) is var keys
+            && exchange.Token is { } token && !token.Rights.MayWriteAllBelow(keys)
+                ? AccessGuard.LacksRight(token, $"write:{Encoding.UTF8.GetString(keys)}*")
                 : refusal;
     }
 

@@ -41,6 +41,7 @@ public sealed class RouteAccessTests(GuardedNode node) : IClassFixture<GuardedNo
         ["/v1/rtt"] = Operators,
         ["/v1/sessions"] = Clients,
         ["/v1/sessions/{id}"] = Clients,
+        ["/v1/restore"] = Admins,
         ["/v1/restore/{prefix}"] = Operators,
         ["/v1/spread"] = Clients,
         ["PUT /v1/spread"] = Admins,

@@ -73,6 +73,18 @@ public sealed class RestoreRunTests
         Assert.Equal(1, groups.Values.Sum(group => group.Count));
     }
 
+    [Fact]
+    public void The_rules_of_a_backup_get_the_parts_of_the_new_cluster_and_a_backup_without_spread_keys_is_spread_around_its_spaces()
+    {
+        var spread = SampleBackup.Description with { Rules = [new BackupRule("order/", "", Parts: 9, "/")] };
+        var plain = SampleBackup.Description with { Spaces = [new BackupSpace("shop/", 1, 1, 1, IsMissing: false)] };
+
+        Assert.Equal([new LayoutRule("order/", Home.Spread(4, "order/", "/"))], SpreadRestore.RulesOf(spread, parts: 4).All.ToArray());
+        Assert.Equal(
+            [new LayoutRule("", Home.Spread(4)), new LayoutRule("akka-lease/", Home.Main), new LayoutRule("shop/", Home.In("shop/"))],
+            SpreadRestore.RulesOf(plain, parts: 4).All.ToArray());
+    }
+
     private void AssertRestored()
     {
         Assert.Equal(records.Length, groups.Values.Sum(group => group.Count));

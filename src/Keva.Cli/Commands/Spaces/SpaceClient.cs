@@ -38,8 +38,14 @@ internal sealed class SpaceClient(NodeConnection node)
         node.PostAsync<KevaSpace>(PathOf(prefix), new { cancel_move = true }, cancellation);
 
     /// <summary>Finds the surviving replicas of a space. If the removed nodes are stopped, also begins to rebuild the space.</summary>
-    public Task<RebuildModel> RebuildAsync(string prefix, bool nodesAreStopped, CancellationToken cancellation) =>
-        node.PostAsync<RebuildModel>(PathOf(prefix), new { rebuild = new { nodes_are_stopped = nodesAreStopped } }, cancellation);
+    public Task<RebuildModel> RebuildAsync(string prefix, bool nodesAreStopped, bool mayBeEmpty, CancellationToken cancellation)
+    {
+        // Older nodes refuse a property that they do not know.
+        object rebuild = mayBeEmpty
+            ? new { nodes_are_stopped = nodesAreStopped, empty = true }
+            : new { nodes_are_stopped = nodesAreStopped };
+        return node.PostAsync<RebuildModel>(PathOf(prefix), new { rebuild }, cancellation);
+    }
 
     /// <summary>
     /// Waits until a space that is being rebuilt or restored serves, and has all replicas that it can get. Returns null if somebody deletes
@@ -87,14 +93,14 @@ internal sealed class SpaceClient(NodeConnection node)
 /// <summary>What is left of a space that has lost its majority.</summary>
 /// <param name="Prefix">The space.</param>
 /// <param name="Rebuilt">Whether the node has begun to rebuild the space.</param>
-/// <param name="From">The node with the best replica.</param>
+/// <param name="From">The node with the best replica; null if none is left.</param>
 /// <param name="Removed">The members of the space that are no longer in the cluster.</param>
 /// <param name="Replicas">The surviving replicas, the best one first.</param>
 /// <param name="MayBeLost">The risks of the rebuild, as sentences.</param>
 internal sealed record RebuildModel(
     string Prefix,
     bool Rebuilt,
-    string From,
+    string? From,
     IReadOnlyList<string> Removed,
     IReadOnlyList<SurvivorModel> Replicas,
     IReadOnlyList<string> MayBeLost);

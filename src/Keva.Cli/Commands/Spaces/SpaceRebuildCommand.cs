@@ -10,7 +10,7 @@ internal static class SpaceRebuildCommand
     private const string Description = """
         Rebuilds a space that has lost its majority for good, from its best surviving replica. Without a prefix, rebuilds all such spaces.
         First remove the lost nodes with 'keva cluster down-unreachable --force', and make sure that they are stopped. The command shows the
-        surviving replicas and what may be lost, and asks before it changes anything.
+        surviving replicas and what may be lost, and asks before it changes anything. Parts of the spread keys are rebuilt like spaces.
 
         Example:
           keva space rebuild
@@ -25,16 +25,26 @@ internal static class SpaceRebuildCommand
             Arity = ArgumentArity.ZeroOrOne,
         };
         var yes = new Option<bool>("--yes") { Description = "confirm that the removed nodes are stopped, and rebuild without asking" };
+        var empty = new Option<bool>("--empty") { Description = "if no replica of the named part is left, give up its keys" };
         var node = new NodeOptions();
-        var command = new Command("rebuild", Description) { prefix, yes };
+        var command = new Command("rebuild", Description) { prefix, yes, empty };
+        command.Validators.Add(parsed =>
+        {
+            if (parsed.GetValue(empty) && parsed.GetValue(prefix) is null)
+            {
+                parsed.AddError("--empty gives up keys, so name the part, such as part:3");
+            }
+        });
         node.AddTo(command);
         command.SetAction((parsed, cancellation) => node.RunAsync(
-            parsed, (connection, output) => RunAsync(connection, parsed.GetValue(prefix), parsed.GetValue(yes), output, cancellation)));
+            parsed,
+            (connection, output) =>
+                RunAsync(connection, parsed.GetValue(prefix), parsed.GetValue(yes), parsed.GetValue(empty), output, cancellation)));
         return command;
     }
 
     private static async Task<int> RunAsync(
-        NodeConnection connection, string? prefix, bool isConfirmed, CommandOutput output, CancellationToken cancellation)
+        NodeConnection connection, string? prefix, bool isConfirmed, bool mayBeEmpty, CommandOutput output, CancellationToken cancellation)
     {
         var client = new SpaceClient(connection);
         string[] stopped = prefix is not null
@@ -42,7 +52,7 @@ internal static class SpaceRebuildCommand
             : [.. (await connection.Keys.Operations.GetSpacesAsync(cancellation))
                 .Where(space => !space.IsEnding && (space.IsLost || space.Health.HasQuorum != true))
                 .Select(space => space.Prefix)];
-        var (plans, exitCode) = await AskEachAsync(client, stopped, nodesAreStopped: false, cancellation);
+        var (plans, exitCode) = await AskEachAsync(client, stopped, nodesAreStopped: false, mayBeEmpty, cancellation);
         if (plans.Count > 0 && !output.IsJson)
         {
             Terminal.Line(Describe(plans));
@@ -55,13 +65,15 @@ internal static class SpaceRebuildCommand
             return ExitCode.Usage;
         }
 
-        var (begun, laterCode) = await AskEachAsync(client, plans.Select(plan => plan.Prefix), nodesAreStopped: true, cancellation);
+        var (begun, laterCode) = await AskEachAsync(
+            client, plans.Select(plan => plan.Prefix), nodesAreStopped: true, mayBeEmpty, cancellation);
         foreach (var plan in begun)
         {
             var space = await client.AwaitServiceAsync(plan.Prefix, cancellation);
             if (!output.IsJson)
             {
-                Terminal.Line(space is null ? $"{plan.Prefix} was deleted meanwhile" : $"{plan.Prefix} serves again, from {plan.From}");
+                var source = plan.From is null ? "without keys" : $"from {plan.From}";
+                Terminal.Line(space is null ? $"{plan.Prefix} was deleted meanwhile" : $"{plan.Prefix} serves again, {source}");
             }
         }
 
@@ -76,14 +88,14 @@ internal static class SpaceRebuildCommand
 
     /// <summary>A space that cannot be rebuilt does not keep the other spaces from being rebuilt.</summary>
     private static async Task<(List<RebuildModel> Answers, int ExitCode)> AskEachAsync(
-        SpaceClient client, IEnumerable<string> prefixes, bool nodesAreStopped, CancellationToken cancellation)
+        SpaceClient client, IEnumerable<string> prefixes, bool nodesAreStopped, bool mayBeEmpty, CancellationToken cancellation)
     {
         var (answers, exitCode) = (new List<RebuildModel>(), ExitCode.Ok);
         foreach (var prefix in prefixes)
         {
             try
             {
-                answers.Add(await client.RebuildAsync(prefix, nodesAreStopped, cancellation));
+                answers.Add(await client.RebuildAsync(prefix, nodesAreStopped, mayBeEmpty, cancellation));
             }
             catch (KevaException refusal) when (refusal.Code is not (KevaException.NoAnswer or "unauthenticated" or "no_leader"))
             {
@@ -108,8 +120,9 @@ internal static class SpaceRebuildCommand
             .Select(replica => string.Create(
                 CultureInfo.InvariantCulture,
                 $"    {replica.Node}: last term {replica.LastTerm}, last index {replica.LastIndex}"))
-            .Prepend($"{plan.Prefix} has lost {string.Join(", ", plan.Removed)}. These replicas are left, the best one first:")),
-        "If you rebuild from the best replica:",
+            .Prepend($"{plan.Prefix} has lost {string.Join(", ", plan.Removed)}. "
+                + (plan.From is null ? "No replica is left." : "These replicas are left, the best one first:"))),
+        plans.Exists(plan => plan.From is null) ? "If you rebuild it empty:" : "If you rebuild from the best replica:",
         .. plans.SelectMany(plan => plan.MayBeLost).Distinct(StringComparer.Ordinal).Select(risk => $"- {risk}"),
     ]);
 

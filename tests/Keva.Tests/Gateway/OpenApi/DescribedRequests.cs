@@ -36,6 +36,7 @@ internal static class DescribedRequests
         new("PUT", "/v1/spaces/no-slash", 400),
         new("POST", "/v1/spaces/described/", 400, """{"move":{"from":"nobody","to":"nobody"}}"""),
         new("POST", "/v1/spaces/none/", 404, """{"move":{"from":"a","to":"b"}}"""),
+        new("PUT", "/v1/restore", 400),
         new("PUT", "/v1/restore/cache/", 400),
         new("DELETE", "/v1/spaces/described/", 204),
         new("DELETE", "/v1/spaces/described/", 404),

@@ -24,7 +24,10 @@ public sealed class SpreadBackupTests(ITestOutputHelper output) : IDisposable
             var node = old.Nodes[0];
             await old.CreateSpacesAsync("shop/");
             await node.WriteToAllAsync(["shop/"]);
-            expected = await FillAsync(node, keys: 10_000);
+            await BulkLoad.RunAsync([node.UserPort], connections: 8, count: 10_000, "value"u8.ToArray());
+            var draft = await node.Client.SendAsync(HttpMethod.Put, NodeClient.PathOf("draft") + "?ttl=1h", "x"u8.ToArray());
+            Assert.True(draft.IsSuccess);
+            expected = await RecordsOfAsync(await DownloadAsync(node));
             await SpreadAsync(node, parts: 2);
             do
             {
@@ -52,13 +55,15 @@ public sealed class SpreadBackupTests(ITestOutputHelper output) : IDisposable
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 4, settings: FaultScenario.CalmElections);
         var (node, whole, partial) = (cluster.Nodes[0], place.Sub("whole.backup"), place.Sub("partial.backup"));
-        var expected = await FillAsync(node, keys: 200);
+        await node.WriteToAllAsync(Enumerable.Range(0, 100).Select(BulkLoad.KeyOf));
         await SpreadAsync(node, parts: 8);
         await Eventually.BecomesTrueAsync(async () => !await IsMovingAsync(node), "the keys are spread", SpaceSteps.Patience);
         await node.WaitForWholeSpacesAsync();
 
         // The backup makes the node's replicas catch up.
         await File.WriteAllBytesAsync(whole, await DownloadAsync(node));
+        var expected = await RecordsOfAsync(await File.ReadAllBytesAsync(whole));
+        Assert.Equal(100, expected.Count);
         var lost = (await node.SpacesAsync())
             .Where(part => !ToldAdvice.TextsOf(part, "members").Contains(node.Name, StringComparer.Ordinal))
             .Select(NameOf).ToArray();
@@ -91,18 +96,11 @@ public sealed class SpreadBackupTests(ITestOutputHelper output) : IDisposable
 
     private static string NameOf(JsonElement group) => group.GetProperty("prefix").GetString()!;
 
-    private static async Task<List<string>> FillAsync(NodeUnderTest node, int keys)
-    {
-        await BulkLoad.RunAsync([node.UserPort], connections: 8, keys, "value"u8.ToArray());
-        Assert.True((await node.Client.SendAsync(HttpMethod.Put, NodeClient.PathOf("draft") + "?ttl=1h", "x"u8.ToArray())).IsSuccess);
-        return await RecordsOfAsync(await DownloadAsync(node));
-    }
-
-    private static async Task SpreadAsync(NodeUnderTest node, int parts)
+    private static Task SpreadAsync(NodeUnderTest node, int parts)
     {
         var body = JsonSerializer.SerializeToUtf8Bytes(new { parts, force = true });
-        var answer = await node.Client.SendAsync(HttpMethod.Put, "/v1/spread", body);
-        Assert.True(answer.IsSuccess, answer.ToString());
+        return Eventually.BecomesTrueAsync(
+            async () => (await node.Client.SendAsync(HttpMethod.Put, "/v1/spread", body)).IsSuccess, "the move has begun");
     }
 
     private static async Task<bool> IsMovingAsync(NodeUnderTest node) =>

@@ -100,7 +100,7 @@ internal static class SimulatorCommand
                 Console.WriteLine($"{done} of {count} seeds in {clock.Elapsed.TotalSeconds:0} s");
             }
         });
-        
+
         // Seeds that move keys leave out the spaces and the drills.
         var missing = seeds.All(MovePlan.IsOf) ? [] : Report.Missing(totals);
         foreach (var line in totals.Failures.Values.Take(ShownFailures).SelectMany(Report.Failure)

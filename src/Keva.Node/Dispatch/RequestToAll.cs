@@ -8,26 +8,26 @@ namespace Keva.Node.Dispatch;
 /// <param name="answer">The answer to the request.</param>
 internal sealed class RequestToAll(object answer)
 {
-    // An actor may answer more than once.
-    private readonly HashSet<IActorRef> answered = [];
+    private readonly HashSet<ActorPath> awaited = [];
     private IActorRef requester = ActorRefs.Nobody;
-    private int asked;
 
     public void Begin(object request, IActorRef sender, IReadOnlyCollection<IActorRef> actors)
     {
-        answered.Clear();
-        (requester, asked) = (sender, actors.Count);
+        awaited.Clear();
+        requester = sender;
         foreach (var actor in actors)
         {
+            awaited.Add(actor.Path);
             actor.Tell(request);
         }
 
         AnswerIfComplete();
     }
 
+    /// <summary>Counts the answer of an actor that was asked, or of its child. Ignores repeated answers, and other actors.</summary>
     public void OnAnswer(IActorRef sender)
     {
-        if (answered.Add(sender))
+        if (awaited.Remove(sender.Path) || awaited.Remove(sender.Path.Parent))
         {
             AnswerIfComplete();
         }
@@ -35,7 +35,7 @@ internal sealed class RequestToAll(object answer)
 
     private void AnswerIfComplete()
     {
-        if (answered.Count == asked)
+        if (awaited.Count == 0)
         {
             requester.Tell(answer);
         }

@@ -295,8 +295,16 @@ internal sealed class SpacesActor : ReceiveActor, IWithTimers
         }
     }
 
+    // A replica may end while the node stops, before its actors have answered. The node must not wait for those answers.
+    private void StopAwaiting(IActorRef replica)
+    {
+        handovers.OnAnswer(replica);
+        drains.OnAnswer(replica);
+    }
+
     private void OnReplicaGone()
     {
+        StopAwaiting(Sender);
         if (hosted.Values.FirstOrDefault(host => Sender.Equals(host.Replica)) is { } host)
         {
             // If the space needs a replica here again, the next check starts a new one.
@@ -311,6 +319,7 @@ internal sealed class SpacesActor : ReceiveActor, IWithTimers
 
     private void OnReplicaRetired(ReplicaRetired message)
     {
+        StopAwaiting(Sender);
         if (SuccessorOf(ending[Sender]) is { } successor)
         {
             ending.Remove(Sender);

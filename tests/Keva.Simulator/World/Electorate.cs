@@ -32,6 +32,7 @@ internal sealed class Electorate(SimulatedCluster cluster)
     /// <summary>Whether the cluster survives the loss of this machine's data.</summary>
     public bool MayLose(SimulatedMachine victim) =>
         Configurations().All(configuration => IsSafe(configuration, victim.Node, NodeId.None)) && !IsAloneToKnowMembers(victim)
+        && !IsNeededForForming()
         && VotersOfSpaces().All(voters => !voters.Contains(victim.Node) || Survives(voters, victim.Node));
 
     /// <summary>Whether the cluster survives the removal of this node.</summary>
@@ -43,6 +44,13 @@ internal sealed class Electorate(SimulatedCluster cluster)
     // Until the first leader has told the others, the node that formed the cluster may be the only one that knows the members.
     private bool IsAloneToKnowMembers(SimulatedMachine victim) =>
         KnowsMembers(victim) && !cluster.Machines.Any(machine => machine != victim && machine.HasData && KnowsMembers(machine));
+
+    // A node may form the cluster with what it has heard from the victim. Then the victim is a voter, although its data is gone.
+    private bool IsNeededForForming()
+    {
+        var founders = cluster.Plan.Membership.Founders is > 0 and var listed ? listed : cluster.Plan.Settings.Membership.BootstrapExpect;
+        return founders > 1 && founders - cluster.Counts.Losses - 1 <= founders / 2 && !cluster.Machines.Any(KnowsMembers);
+    }
 
     private static bool KnowsMembers(SimulatedMachine machine) => machine.Configuration is { Members.IsEmpty: false };
 

@@ -1,3 +1,4 @@
+using Keva.Node.Contracts.Memory;
 using Keva.Serf;
 using Keva.Simulator.Plans;
 using Keva.Simulator.Rules;
@@ -191,6 +192,7 @@ internal sealed class Healing(SimulatedCluster cluster, Dice dice)
     /// </summary>
     private void ChangeLeader()
     {
+        Await("the nodes know that the healing has lifted their limits", KnowsNoLimits);
         var settings = cluster.Plan.Settings;
         var leader = cluster.Running.Single(process => process.IsLeader);
         var others = Machines.Where(machine => machine != leader.Machine).ToArray();
@@ -244,6 +246,9 @@ internal sealed class Healing(SimulatedCluster cluster, Dice dice)
             "a change of leader fails no request",
             $"{string.Join(", ", failed)}: {Describe()}");
     }
+
+    private bool KnowsNoLimits() => cluster.Running.SelectMany(process => process.Views.Current.Members)
+        .All(member => member.Capacity is not { } capacity || capacity.MaxBytes == MemoryBudgets.Unlimited.MaxDataBytes);
 
     private void End(SimulatedProcess process)
     {
@@ -345,6 +350,8 @@ internal sealed class Healing(SimulatedCluster cluster, Dice dice)
     /// <summary>Checks that there is no election while nothing goes wrong.</summary>
     private void DemandPeace()
     {
+        // A leader that has just been resumed has not yet heard of its successor.
+        Await("one node leads", () => cluster.Running.Count(process => process.IsLeader) == 1);
         var leader = cluster.Running.Single(process => process.IsLeader);
         var term = leader.Core.Term;
         cluster.IsAtPeace = true;

@@ -8,6 +8,7 @@ using Keva.Node.Copies;
 using Keva.Node.Gateway;
 using Keva.Node.Gateway.Http;
 using Keva.Node.Http;
+using Keva.Node.Spaces.Spreading;
 using Keva.Store.Layouts;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http;

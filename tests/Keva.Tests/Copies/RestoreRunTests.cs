@@ -4,6 +4,7 @@ using Keva.Node.Backups;
 using Keva.Node.Copies;
 using Keva.Node.Gateway;
 using Keva.Node.Group.State;
+using Keva.Node.Spaces.Spreading;
 using Keva.Store;
 using Keva.Store.Commands;
 using Keva.Store.Layouts;

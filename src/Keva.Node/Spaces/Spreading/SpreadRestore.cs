@@ -1,12 +1,11 @@
+using Keva.Node.Backups;
 using Keva.Node.Copies;
 using Keva.Node.Gateway;
-using Keva.Node.Spaces;
-using Keva.Node.Spaces.Spreading;
 using Keva.Store;
 using Keva.Store.Commands;
 using Keva.Store.Layouts;
 
-namespace Keva.Node.Backups;
+namespace Keva.Node.Spaces.Spreading;
 
 /// <summary>Gives an empty, running cluster the spaces and rules of a backup, and then fills it (<see cref="RestoreRun"/>).</summary>
 /// <param name="store">The whole key-value store.</param>

@@ -82,7 +82,7 @@ public sealed partial class SpaceAnswerTests(ITestOutputHelper output)
         var spaces = (await node.SendAsync(HttpMethod.Get, "/v1/spaces")).Json.GetProperty("spaces").EnumerateArray();
         var leader = spaces.Single(one => one.GetProperty("prefix").GetString() == space).GetProperty("leader").GetString();
         Answer[] answers = [await node.SetAsync(space + "x", "1"), await node.GetAsync(space + "x")];
-        return answers.All(answer => answer.Headers["Keva-Leader"] == leader);
+        return answers.All(answer => answer.Headers["Keva-Leader"] == leader && answer.Headers.ContainsKey("Keva-Routed"));
     }
 
     private static async Task<List<string>> AnswersAsync(ClusterUnderTest cluster, NodeClient node, string prefix)
@@ -115,11 +115,11 @@ public sealed partial class SpaceAnswerTests(ITestOutputHelper output)
         string Fill(string text) => text.Replace("@", prefix, StringComparison.Ordinal).Replace("#", tag, StringComparison.Ordinal);
     }
 
-    /// <summary>The answer without names of nodes, with revisions that count from <paramref name="begin"/>, and times in hours.</summary>
+    /// <summary>The answer without its routing, with revisions that count from <paramref name="begin"/>, and times in hours.</summary>
     private static string Comparable(Answer answer, string prefix, long begin)
     {
         var headers = answer.Headers
-            .Where(header => header.Key is not ("Date" or "Content-Length" or "Keva-Node" or "Keva-Leader"))
+            .Where(header => header.Key is not ("Date" or "Content-Length" or "Keva-Node" or "Keva-Leader" or "Keva-Routed"))
             .Select(header => $"{header.Key}: {header.Value}")
             .Order(StringComparer.Ordinal);
         var text = $"{(int)answer.Status} {string.Join("; ", headers)} {answer.Text}".Replace(prefix, "@", StringComparison.Ordinal);

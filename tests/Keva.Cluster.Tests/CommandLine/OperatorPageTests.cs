@@ -17,6 +17,7 @@ public sealed partial class OperatorPageTests(ITestOutputHelper output)
     private static readonly Dictionary<string, string> RunElsewhere = new(StringComparer.Ordinal)
     {
         ["From a seed list"] = "the command needs three machines; SeedListTests and FormingTests cover it",
+        ["Spread keys"] = "the command needs a second, empty cluster; SpreadBackupTests runs it",
         ["TLS for a running cluster"] = UnderLoad,
         ["Tokens for a running cluster"] = UnderLoad,
     };

@@ -40,6 +40,33 @@ public sealed class ActorClusterTests(ITestOutputHelper output)
     }
 
     [Fact]
+    public async Task All_members_learn_of_a_new_member_even_if_the_member_that_admitted_it_cannot_tell_them()
+    {
+        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: FaultScenario.CalmElections, canBeCut: true);
+        await cluster.Nodes.WaitForMembersAsync(cluster.Nodes, voters: 3);
+        await Task.WhenAll(cluster.Nodes.Select(node => node.KillAsync()));
+        var (first, second, third) = (cluster.Nodes[0], cluster.Nodes[1], cluster.Nodes[2]);
+        first.Start();
+        second.Start();
+        await cluster.WaitUntilReadyAsync();
+        await new[] { first, second }.WaitForActorClusterAsync();
+
+        cluster.Network.CutOneWay(first, second);
+        cluster.Network.CutOneWay(second, first);
+        third.Start();
+        await third.WaitUntilReadyAsync();
+        foreach (var node in cluster.Nodes)
+        {
+            await Eventually.BecomesTrueAsync(
+                async () => (await node.Client.ClusterAsync()).Members.Any(member => member.Name == third.Name && member.Akka is not null),
+                $"{node.Name} has {third.Name} in its Akka cluster");
+        }
+
+        cluster.Network.Heal();
+        await cluster.Nodes.WaitForActorClusterAsync();
+    }
+
+    [Fact]
     public async Task Restarts_in_a_row_under_load_leave_no_two_nodes_deaf_to_each_other()
     {
         const int Restarts = 6;

@@ -21,6 +21,7 @@ internal sealed class ActorClusterPart(IActorCluster cluster, TimeSpan downAfter
     private SurroundingsChanged surroundings = new(ActorCluster.None, [], HasLeader: false);
     private IReadOnlyList<ActorClusterMember> members = [];
     private (NodeRun Seed, string Nodes) asked;
+    private (string Name, NodeId Node)[] askedAgain = [];
     private NodeRun earlierSeed;
     private TimeSpan? lastContact;
     private TimeSpan? joinsItselfAt;
@@ -116,12 +117,29 @@ internal sealed class ActorClusterPart(IActorCluster cluster, TimeSpan downAfter
             asked = (surroundings.Decided.Seed, asked.Nodes);
         }
 
+        RepeatJoin();
         foreach (var member in members)
         {
             if (member.Status != ActorSystemStatus.Down && member.Run != cluster.Self && surroundings.Decided.Downed.Contains(member.Run))
             {
                 cluster.Down(member.Run);
             }
+        }
+    }
+
+    // A node of another Akka cluster must not be asked. That cluster would admit this node, and then wait for it for ever.
+    private void RepeatJoin()
+    {
+        var mayAsk = asked.Seed == surroundings.Decided.Seed && !surroundings.Decided.Downed.Contains(cluster.Self);
+        var nodes = surroundings.Peers
+            .Where(peer => mayAsk && peer.Status == GossipStatus.Alive && peer.Node != cluster.Self.Node && peer.ActorSeed == asked.Seed)
+            .Where(peer => members.Any(member => member.Run.Node == peer.Node))
+            .Select(peer => (peer.Name, peer.Node))
+            .ToArray();
+        if (!nodes.SequenceEqual(askedAgain))
+        {
+            askedAgain = nodes;
+            cluster.RepeatJoin(nodes);
         }
     }
 

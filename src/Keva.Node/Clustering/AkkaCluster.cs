@@ -13,6 +13,7 @@ internal sealed class AkkaCluster : IActorCluster
 {
     private readonly ActorSystem system;
     private readonly Cluster cluster;
+    private IActorRef? joinRepeater;
 
     /// <param name="system">The actor system.</param>
     /// <param name="self">The node that runs in the actor system.</param>
@@ -33,8 +34,13 @@ internal sealed class AkkaCluster : IActorCluster
 
     public void JoinItself() => cluster.Join(cluster.SelfAddress);
 
-    public void Join(IReadOnlyList<(string Name, NodeId Node)> nodes) =>
-        cluster.JoinSeedNodes(nodes.Select(node => cluster.SelfAddress.WithHost(AkkaAddress.HostOf(node.Name, node.Node))));
+    public void Join(IReadOnlyList<(string Name, NodeId Node)> nodes) => cluster.JoinSeedNodes(nodes.Select(AddressOf));
+
+    public void RepeatJoin(IReadOnlyList<(string Name, NodeId Node)> members)
+    {
+        joinRepeater ??= system.ActorOf(ActorProps.Of(() => new JoinRepeater(cluster)), "akka-join-repeater");
+        joinRepeater.Tell(new JoinRepeater.Ask([.. members.Select(AddressOf)]));
+    }
 
     public void Down(NodeRun run)
     {
@@ -57,6 +63,8 @@ internal sealed class AkkaCluster : IActorCluster
         MemberStatus.Joining => ActorSystemStatus.Joining,
         _ => ActorSystemStatus.Up,
     };
+
+    private Address AddressOf((string Name, NodeId Node) node) => cluster.SelfAddress.WithHost(AkkaAddress.HostOf(node.Name, node.Node));
 
     /// <summary>
     /// Reports the full list of members. Akka reports only individual changes, so this actor asks Akka for the whole cluster state after

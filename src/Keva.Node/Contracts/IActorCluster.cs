@@ -35,6 +35,13 @@ public interface IActorCluster
     /// by now.
     /// </summary>
     void Down(NodeRun run);
+
+    /// <summary>
+    /// Makes sure that these members of this node's Akka cluster learn that this node has joined. A later call replaces an earlier one.
+    /// </summary>
+    internal void RepeatJoin(IReadOnlyList<(string Name, NodeId Node)> members)
+    {
+    }
 }
 
 /// <summary>The status of a member in the Akka cluster.</summary>

@@ -215,6 +215,20 @@ public sealed class ActorClusterPartTests
         Assert.NotNull(part.OnBeat(TimeSpan.Zero));
     }
 
+    [Fact]
+    public void A_new_member_repeats_its_join_only_at_members_of_its_own_Akka_cluster()
+    {
+        GossipPeer[] peers = [Peer(2, seed: Run(2)), Peer(3, seed: Run(3)), Peer(4), Peer(5, seed: Run(2))];
+        Surround(SeededBy(Run(2)), peers);
+        Assert.Empty(cluster.AskedAgain);
+
+        part.OnMembers([Up(2), Up(3), Up(4), new ActorClusterMember(Run(1), ActorSystemStatus.Joining)]);
+        Assert.Equal(["n2"], cluster.AskedAgain);
+
+        Surround(SeededBy(Run(3)), peers);
+        Assert.Empty(cluster.AskedAgain);
+    }
+
     private static NodeRun Run(int node) => new(new NodeId((ulong)node), 10);
 
     private static ActorCluster SeededBy(NodeRun seed) => new(seed, ImmutableArray<NodeRun>.Empty);

@@ -14,6 +14,9 @@ internal sealed class FakeActorCluster(NodeRun self) : IActorCluster
     /// <summary>The calls since a test last cleared this list.</summary>
     public List<string> Asked { get; } = [];
 
+    /// <summary>The members at which the node repeats its request to join.</summary>
+    public string[] AskedAgain { get; private set; } = [];
+
     public void Watch(Action<IReadOnlyList<ActorClusterMember>> changed)
     {
         // The tests report the members to the node directly.
@@ -23,6 +26,8 @@ internal sealed class FakeActorCluster(NodeRun self) : IActorCluster
 
     public void Join(IReadOnlyList<(string Name, NodeId Node)> nodes) =>
         Asked.Add("join " + string.Join(", ", nodes.Select(node => node.Name)));
+
+    public void RepeatJoin(IReadOnlyList<(string Name, NodeId Node)> members) => AskedAgain = [.. members.Select(member => member.Name)];
 
     public void Down(NodeRun run) => Asked.Add($"down {run.Node.Value}");
 }

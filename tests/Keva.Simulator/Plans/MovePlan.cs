@@ -1,4 +1,5 @@
 using Keva.Simulator.World;
+using Keva.Store.Layouts;
 
 namespace Keva.Simulator.Plans;
 
@@ -23,6 +24,10 @@ internal enum MoveMoment
     /// <summary>Another group learns what has become of the slice.</summary>
     SliceIsOpened,
 }
+
+/// <summary>A step of a move that a group has just committed.</summary>
+/// <param name="Slice">The slice that was closed in the group before the step; null if there was none.</param>
+internal sealed record MoveStep(MoveMoment Moment, uint Group, LayoutChange Change, Slice? Slice);
 
 /// <summary>What happens in a run in which live keys move, in addition to the faults of the whole cluster.</summary>
 internal sealed record MovePlan

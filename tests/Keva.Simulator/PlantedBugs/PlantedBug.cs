@@ -5,7 +5,11 @@ namespace Keva.Simulator.PlantedBugs;
 /// <param name="Area">The part of the product that has the bug.</param>
 /// <param name="What">One sentence about what goes wrong.</param>
 /// <param name="Seed">A seed that catches the bug quickly; null if none is known.</param>
-internal sealed record PlantedBug(string Name, string Area, string What, int? Seed, IReadOnlyList<BugEdit> Edits);
+internal sealed record PlantedBug(string Name, string Area, string What, int? Seed, IReadOnlyList<BugEdit> Edits)
+{
+    /// <summary>Whether only seeds in which live keys move can catch the bug.</summary>
+    public bool NeedsMoves => Area == "moves";
+}
 
 /// <summary>A change at one place of the product. It has an effect while the bug is active.</summary>
 /// <param name="Line">The line in the bug's file.</param>

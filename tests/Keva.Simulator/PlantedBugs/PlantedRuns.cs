@@ -36,7 +36,8 @@ internal sealed class PlantedRuns(PlantedCopy copy, bool quick, int seeds, Actio
         var copy = new PlantedCopy(repository);
         copy.Make(all);
         var bugs = all.Where(bug => only is null || bug.Name.Contains(only, StringComparison.Ordinal)).ToArray();
-        return new PlantedRuns(copy, quick, seeds, onCaught).Catch(bugs, threads);
+        var runs = new PlantedRuns(copy, quick, seeds, onCaught);
+        return [.. bugs.GroupBy(bug => bug.NeedsMoves).SelectMany(alike => runs.Catch([.. alike], threads))];
     }
 
     /// <summary>Plants all bugs into the sources in memory, and builds nothing. Returns the bugs.</summary>
@@ -94,7 +95,7 @@ internal sealed class PlantedRuns(PlantedCopy copy, bool quick, int seeds, Actio
         var underWay = new HashSet<string>(StringComparer.Ordinal);
         string[] arguments =
         [
-            "--threads", Text(threads), "--seeds", Text(seeds),
+            "--threads", Text(threads), "--seeds", Text(seeds), "--moves", bugs[0].NeedsMoves ? "true" : "false",
             "--awake", .. bugs.Select(bug => quick && bug.Seed is { } seed ? $"{bug.Name}:{Text(seed)}" : bug.Name),
         ];
         using var process = Process.Start(

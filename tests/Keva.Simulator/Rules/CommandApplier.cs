@@ -8,8 +8,8 @@ namespace Keva.Simulator.Rules;
 
 /// <summary>Applies the committed commands of all groups to the states that the rules keep, and reports the steps of moves.</summary>
 /// <param name="moves">Null if no keys move in this run.</param>
-/// <param name="onMoment">Called while the step of the node that has committed the entry is checked.</param>
-internal sealed class CommandApplier(MoveRules? moves, Action<MoveMoment> onMoment)
+/// <param name="onStep">Called while the step of the node that has committed the entry is checked.</param>
+internal sealed class CommandApplier(MoveRules? moves, Action<MoveStep> onStep)
 {
     public ApplyResult Apply(uint group, StateMachine state, LogEntry entry, List<KeyChange> changes)
     {
@@ -23,15 +23,15 @@ internal sealed class CommandApplier(MoveRules? moves, Action<MoveMoment> onMome
         if (result.Transaction is { Refusal: TransactionRefusal.None } && state.Spaces.Layout is { } after
             && CommandCodec.TryReadCommand(entry.Payload, out var command)
             && command is Transaction { Then: [{ Kind: StepKind.ChangeLayout } step] }
-            && MomentOf(LayoutCodec.Decode(step.Value), before, after) is { } moment)
+            && LayoutCodec.Decode(step.Value) is { } change && MomentOf(change, before, after) is { } moment)
         {
-            onMoment(moment);
+            onStep(new MoveStep(moment, group, change, before?.Slice));
         }
 
         return result;
     }
 
-    private static MoveMoment? MomentOf(LayoutChange? change, Layout? before, Layout after) => change switch
+    private static MoveMoment? MomentOf(LayoutChange change, Layout? before, Layout after) => change switch
     {
         LayoutChange.Plan => MoveMoment.KeysAreWantedElsewhere,
         LayoutChange.Read => MoveMoment.SliceIsRead,

@@ -71,6 +71,9 @@ internal sealed class MoveRules
     /// <summary>Whether the answer for an idempotency key has expired. A retry is then a new request.</summary>
     public bool IsForgotten(ReadOnlyMemory<byte> number) => forgotten.Contains(Convert.ToHexString(number.Span));
 
+    /// <summary>The revision of the key's last change; 0 if the key has never changed.</summary>
+    public long LastChangeOf(int key) => keys[key].Events.LastOrDefault().Revision;
+
     public void OnSet(long value, long revision) => Require(
         revisionOfValue.TryGetValue(value, out var committed) && committed == revision,
         "acknowledged means committed",

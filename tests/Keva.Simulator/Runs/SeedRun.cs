@@ -145,6 +145,8 @@ internal static class SeedRun
         {
             new MoveWatcher(cluster, rules, dice.Fork(), prefix).Start();
         }
+
+        cluster.MoveLatecomers = new MoveLatecomers(cluster, plan, rules, dice.Fork());
     }
 
     private static void StartSpaces(SimulatedCluster cluster)

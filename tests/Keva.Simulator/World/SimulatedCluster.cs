@@ -58,7 +58,11 @@ internal sealed class SimulatedCluster
         watch = new SituationWatch(Situations);
         var (watches, locks) = (new WatchRules(), new LockRules(() => World.Now));
         var moves = Plan.Moves is null ? null : new MoveRules();
-        var applier = new CommandApplier(moves, moment => MoveAmbush?.On(moment, stepping!));
+        var applier = new CommandApplier(moves, step =>
+        {
+            MoveAmbush?.On(step.Moment, stepping!);
+            MoveLatecomers?.On(step);
+        });
         Rules = new ClusterRules(
             new RaftRules((node, id) => Machines!.Any(machine => machine.HoldsDurably(node, id)))
             {
@@ -140,6 +144,8 @@ internal sealed class SimulatedCluster
 
     /// <summary>Disturbs the steps of moves; null if no keys move in this run.</summary>
     public MoveAmbush? MoveAmbush { get; set; }
+
+    public MoveLatecomers? MoveLatecomers { get; set; }
 
     /// <summary>The operators who change the members; null before the run begins.</summary>
     public Operators? Operators { get; set; }

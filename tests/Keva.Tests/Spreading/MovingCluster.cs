@@ -64,6 +64,14 @@ internal sealed class MovingCluster
 
     public void Look(bool leads = true) => mover.Look(Table, leads, now += TimeSpan.FromMilliseconds(20));
 
+    /// <summary>Refuses all requests under way without applying them, and lets the mover act before any time passes.</summary>
+    public void RefuseAll(KevaFailure failure)
+    {
+        UnderWay.ForEach(one => requests.OnAnswer(new MoverAnswer(one.Round, one.Group, new WriteOutcome(failure, 0, false, default))));
+        UnderWay.Clear();
+        mover.Look(Table, leads: true, now);
+    }
+
     public void Deliver(int place, bool answers = true)
     {
         var (round, group, request) = UnderWay[place];

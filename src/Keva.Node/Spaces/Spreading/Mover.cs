@@ -22,11 +22,15 @@ internal sealed class Mover(MoverRequests requests, int pageBytes, Func<Space, b
     private static readonly TimeSpan MaxTimeout = TimeSpan.FromSeconds(32);
     private static readonly TimeSpan MaxRest = TimeSpan.FromSeconds(5);
 
+    // Keys may be closed while the mover waits to change the layout again, so this wait is short.
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(50);
+
     // New parts need a moment for their first election. That is no obstacle yet.
     private static readonly TimeSpan HealthTimeout = TimeSpan.FromSeconds(10);
 
     private TimeSpan now;
     private TimeSpan restUntil;
+    private TimeSpan retryAt;
     private TimeSpan timeout = FirstTimeout;
     private TimeSpan? closedAt;
     private TimeSpan? unhealthySince;
@@ -35,7 +39,7 @@ internal sealed class Mover(MoverRequests requests, int pageBytes, Func<Space, b
     private string? obstacle;
 
     /// <summary>When to call <see cref="Look"/> again; null if only an answer or a change in the cluster can give work.</summary>
-    public TimeSpan? NextLook => requests.IsWaiting ? closedAt + timeout : restUntil > now ? restUntil : null;
+    public TimeSpan? NextLook => requests.IsWaiting ? closedAt + timeout : retryAt > now ? retryAt : restUntil > now ? restUntil : null;
 
     /// <summary>Call this regularly, and after each answer.</summary>
     public void Look(SpaceTable table, bool leads, TimeSpan time)
@@ -55,7 +59,7 @@ internal sealed class Mover(MoverRequests requests, int pageBytes, Func<Space, b
             OnFailed(null);
         }
 
-        if (!requests.IsWaiting && layout.Slice is not { IsRestore: true })
+        if (!requests.IsWaiting && now >= retryAt && layout.Slice is not { IsRestore: true })
         {
             Begin(table, layout);
         }
@@ -175,7 +179,11 @@ internal sealed class Mover(MoverRequests requests, int pageBytes, Func<Space, b
     });
 
     private void Replace(Layout layout, Layout next, Action? then = null) =>
-        requests.Write([("", new LayoutChange.Replace(layout.Number, next))], _ => then?.Invoke(), OnFailed);
+        requests.Write([("", new LayoutChange.Replace(layout.Number, next))], _ => then?.Invoke(), outcome =>
+        {
+            retryAt = now + RetryDelay;
+            OnFailed(outcome);
+        });
 
     /// <param name="outcome">Null if the slice has taken too long.</param>
     private void OnFailed(WriteOutcome? outcome)

@@ -62,7 +62,12 @@ public sealed class DevCommandTests(ITestOutputHelper output) : IDisposable
             await Eventually.BecomesTrueAsync(
                 () => dev.Errors.Contains("keva: host2 ended by signal 9; Enter starts it again", StringComparison.Ordinal),
                 "the end is told");
-            Assert.True((await client.SetAsync("greeting", "hello")).IsSuccess);
+
+            // If host2 was the leader, a write that host1 still forwards to it has an unknown outcome.
+            await Eventually.BecomesTrueAsync(
+                async () => (await client.ClusterAsync()).Leader is not (null or "host2"), "a survivor leads");
+            var written = await client.SetAsync("greeting", "hello");
+            Assert.True(written.IsSuccess, written.ToString());
             await dev.PressEnterAsync();
             await Eventually.BecomesTrueAsync(
                 () => dev.Output.Contains("host2 is ready.", StringComparison.Ordinal), "host2 is there again");

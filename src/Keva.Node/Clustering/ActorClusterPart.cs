@@ -127,7 +127,7 @@ internal sealed class ActorClusterPart(IActorCluster cluster, TimeSpan downAfter
         }
     }
 
-    // A node of another Akka cluster must not be asked. That cluster would admit this node, and then wait for it for ever.
+    // This node must not ask a member of another Akka cluster. That cluster would admit this node, and then wait for it for ever.
     private void RepeatJoin()
     {
         var mayAsk = asked.Seed == surroundings.Decided.Seed && !surroundings.Decided.Downed.Contains(cluster.Self);

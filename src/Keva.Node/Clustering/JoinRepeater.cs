@@ -15,7 +15,7 @@ internal sealed class JoinRepeater : ReceiveActor, IWithTimers
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
-    // Akka's public methods do not send this message for a node that has been welcomed. The result is null if an application brings a
+    // Akka's public methods do not send this message for a node that has been welcomed. The field is null if an application brings a
     // version of Akka in which the message has changed. The node then joins as it does with Akka alone.
     private static readonly ConstructorInfo? JoinMessage = typeof(Cluster).Assembly
         .GetType("Akka.Cluster.InternalClusterAction+Join")
@@ -29,7 +29,7 @@ internal sealed class JoinRepeater : ReceiveActor, IWithTimers
         Receive<Ask>(ask => Timers.StartPeriodicTimer(nameof(AskDue), new AskDue(ask.Members), TimeSpan.Zero, Interval));
         Receive<AskDue>(due => Send(due.Members));
 
-        // The members answer with a welcome. Their gossip brings the same state to Akka.
+        // The members answer with a welcome. This actor drops the welcome, because gossip brings the same state to Akka.
         ReceiveAny(_ => { });
     }
 
@@ -37,7 +37,7 @@ internal sealed class JoinRepeater : ReceiveActor, IWithTimers
 
     private void Send(IReadOnlyList<Address> members)
     {
-        // Akka's copy of the state may lag behind the event that has started the timer.
+        // SelfMember may lag behind the event that has started the timer. Until it catches up, it shows this node as removed.
         var status = cluster.SelfMember.Status;
         if (status == MemberStatus.Removed && !cluster.IsTerminated)
         {

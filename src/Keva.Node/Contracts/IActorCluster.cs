@@ -37,7 +37,7 @@ public interface IActorCluster
     void Down(NodeRun run);
 
     /// <summary>
-    /// Makes sure that these members of this node's Akka cluster learn that this node has joined. A later call replaces an earlier one.
+    /// Keeps sending this node's request to join to these members, until this node is up. A later call replaces an earlier one.
     /// </summary>
     internal void RepeatJoin(IReadOnlyList<(string Name, NodeId Node)> members)
     {

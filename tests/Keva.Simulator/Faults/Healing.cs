@@ -134,6 +134,8 @@ internal sealed class Healing(SimulatedCluster cluster, Dice dice)
         }
 
         Await("the move ends", MembershipPatience + Patience, () => spaces.IsMoveOver, DescribeMove);
+        cluster.MoveDrills!.RunOne(isBegun =>
+            Await("the move of a drill ends", MembershipPatience + Patience, () => isBegun() && spaces.IsMoveOver, DescribeMove));
         rules.CheckStorage([cluster.Rules.Store.State, .. spaces.States]);
         var client = new MoveClient(cluster, plan, rules, dice);
         Demand(Machines[0], "a list of the moved keys", done => client.List(Machines[0], "", done));

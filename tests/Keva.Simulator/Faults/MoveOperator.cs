@@ -28,10 +28,14 @@ internal sealed class MoveOperator(SimulatedCluster cluster, MovePlan plan, Dice
         }
     });
 
-    public void Ask()
+    public void Ask() => Ask(static () => { });
+
+    /// <param name="answered">Called when the node has answered, or at once if the node is down.</param>
+    public void Ask(Action answered)
     {
         if (dice.Pick(cluster.Machines).Process is not { } process)
         {
+            answered();
             return;
         }
 
@@ -45,6 +49,8 @@ internal sealed class MoveOperator(SimulatedCluster cluster, MovePlan plan, Dice
             {
                 cluster.Situations.Count(Situation.PlanChangedInMidMove);
             }
+
+            answered();
         });
     }
 

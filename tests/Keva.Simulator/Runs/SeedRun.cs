@@ -147,6 +147,7 @@ internal static class SeedRun
         }
 
         cluster.MoveLatecomers = new MoveLatecomers(cluster, plan, rules, dice.Fork());
+        cluster.MoveDrills = new MoveDrills(cluster, admin, dice.Fork());
     }
 
     private static void StartSpaces(SimulatedCluster cluster)

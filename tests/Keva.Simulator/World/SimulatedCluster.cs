@@ -58,10 +58,13 @@ internal sealed class SimulatedCluster
         watch = new SituationWatch(Situations);
         var (watches, locks) = (new WatchRules(), new LockRules(() => World.Now));
         var moves = Plan.Moves is null ? null : new MoveRules();
+        var slices = new SliceRules(RevisionOf);
         var applier = new CommandApplier(moves, step =>
         {
+            slices.On(step);
             MoveAmbush?.On(step.Moment, stepping!);
             MoveLatecomers?.On(step);
+            MoveDrills?.On(step.Moment);
         });
         Rules = new ClusterRules(
             new RaftRules((node, id) => Machines!.Any(machine => machine.HoldsDurably(node, id)))
@@ -146,6 +149,8 @@ internal sealed class SimulatedCluster
     public MoveAmbush? MoveAmbush { get; set; }
 
     public MoveLatecomers? MoveLatecomers { get; set; }
+
+    public MoveDrills? MoveDrills { get; set; }
 
     /// <summary>The operators who change the members; null before the run begins.</summary>
     public Operators? Operators { get; set; }
@@ -397,6 +402,9 @@ internal sealed class SimulatedCluster
             }
         }
     }
+
+    private long RevisionOf(string group) =>
+        group.Length == 0 ? Rules.Store.State.Revision : Rules.Spaces[new GroupId(Rules.Spaces.Table.Named(group)!.Group)].Revision;
 
     private void OnStep(DeterministicStep step)
     {

@@ -1,5 +1,7 @@
 using System.Net;
+using System.Text;
 using Keva.Cluster.Tests.Harness;
+using Keva.Cluster.Tests.Verification;
 using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests;
@@ -10,6 +12,30 @@ public sealed class SpaceRebuildTests(ITestOutputHelper output) : IDisposable
     private readonly TemporaryDirectory place = new();
 
     public void Dispose() => place.Dispose();
+
+    [Theory]
+    [InlineData("null")]
+    [InlineData("false")]
+    public async Task A_space_that_seems_to_have_no_majority_for_a_moment_needs_no_rebuild(string hasQuorum)
+    {
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
+        await cluster.Nodes[0].DoAsync("space", "create", "a/");
+        await cluster.Nodes[0].WriteToAllAsync(["a/"]);
+        var lies = 0;
+        await using var liar = new LyingServer(cluster.Nodes[0], async (request, forward) =>
+        {
+            var answer = await forward();
+            var lie = answer.Text.Replace("\"has_quorum\":true", $"\"has_quorum\":{hasQuorum}", StringComparison.Ordinal);
+            return request.Path == "/v1/spaces" && lie != answer.Text && Interlocked.Increment(ref lies) == 1
+                ? answer with { Body = Encoding.UTF8.GetBytes(lie) }
+                : answer;
+        });
+
+        var result = await KevaProcess.RunAsync("space", "rebuild", "--yes", "--address", liar.Url);
+
+        Assert.Equal((0, "", "no space needs a rebuild"), (result.ExitCode, result.Errors, result.Output.Trim()));
+        Assert.Equal(2, lies);
+    }
 
     [Fact]
     public async Task A_space_is_rebuilt_only_after_its_nodes_are_removed_and_they_cannot_bring_the_old_group_back()

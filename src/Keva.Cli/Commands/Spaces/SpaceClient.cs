@@ -16,6 +16,9 @@ internal sealed class SpaceClient(NodeConnection node)
     // If the cluster has ordered no move for this long, it has no node for a missing replica.
     private static readonly TimeSpan BetweenMoves = TimeSpan.FromSeconds(5);
 
+    /// <summary>The time in which a group with a majority has normally elected a leader.</summary>
+    private static readonly TimeSpan Election = TimeSpan.FromSeconds(10);
+
     /// <summary>The extra time that a node gets to found a Raft group.</summary>
     private static readonly TimeSpan Founding = TimeSpan.FromSeconds(30);
 
@@ -36,6 +39,24 @@ internal sealed class SpaceClient(NodeConnection node)
 
     public Task<KevaSpace> CancelMoveAsync(string prefix, CancellationToken cancellation) =>
         node.PostAsync<KevaSpace>(PathOf(prefix), new { cancel_move = true }, cancellation);
+
+    /// <summary>The prefixes of the spaces that take no writes. Spaces that are not lost get time to finish an election first.</summary>
+    public async Task<string[]> FindStoppedAsync(CancellationToken cancellation)
+    {
+        var waited = Stopwatch.StartNew();
+        while (true)
+        {
+            var stopped = (await node.Keys.Operations.GetSpacesAsync(cancellation))
+                .Where(space => !space.IsEnding && (space.IsLost || space.Health.HasQuorum != true))
+                .ToArray();
+            if (stopped.All(space => space.IsLost) || waited.Elapsed >= Election)
+            {
+                return [.. stopped.Select(space => space.Prefix)];
+            }
+
+            await Task.Delay(BetweenLooks, cancellation);
+        }
+    }
 
     /// <summary>Finds the surviving replicas of a space. If the removed nodes are stopped, also begins to rebuild the space.</summary>
     public Task<RebuildModel> RebuildAsync(string prefix, bool nodesAreStopped, bool mayBeEmpty, CancellationToken cancellation)

@@ -47,11 +47,7 @@ internal static class SpaceRebuildCommand
         NodeConnection connection, string? prefix, bool isConfirmed, bool mayBeEmpty, CommandOutput output, CancellationToken cancellation)
     {
         var client = new SpaceClient(connection);
-        string[] stopped = prefix is not null
-            ? [prefix]
-            : [.. (await connection.Keys.Operations.GetSpacesAsync(cancellation))
-                .Where(space => !space.IsEnding && (space.IsLost || space.Health.HasQuorum != true))
-                .Select(space => space.Prefix)];
+        var stopped = prefix is not null ? [prefix] : await client.FindStoppedAsync(cancellation);
         var (plans, exitCode) = await AskEachAsync(client, stopped, nodesAreStopped: false, mayBeEmpty, cancellation);
         if (plans.Count > 0 && !output.IsJson)
         {

@@ -1,5 +1,5 @@
 namespace Keva.Cluster.Tests.Harness;
 
-/// <summary>Tests that keep all processors busy for minutes. They run alone, because the nodes of other tests would time out.</summary>
+/// <summary>Tests that run alone. They keep all processors busy for minutes, or they depend on a short timeout that is fixed.</summary>
 [CollectionDefinition(nameof(WholeMachine), DisableParallelization = true)]
 public sealed class WholeMachine;

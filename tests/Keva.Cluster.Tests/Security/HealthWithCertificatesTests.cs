@@ -4,7 +4,11 @@ using Keva.Cluster.Tests.Harness;
 
 namespace Keva.Cluster.Tests.Security;
 
-/// <summary><c>keva health</c> against a node with certificates, as the image's health check runs it.</summary>
+/// <summary>
+/// <c>keva health</c> against a node with certificates, as the image's health check runs it. The command waits only 5 s, so these tests
+/// run alone.
+/// </summary>
+[Collection(nameof(WholeMachine))]
 public sealed class HealthWithCertificatesTests : IDisposable
 {
     private readonly TemporaryDirectory directory = new();
@@ -25,10 +29,10 @@ public sealed class HealthWithCertificatesTests : IDisposable
         var address = new Dictionary<string, string> { ["KEVA_ADDRESS"] = $"http://127.0.0.1:{users}" };
 
         await Eventually.BecomesTrueAsync(
-            async () => (await KevaProcess.RunAsync(["health", "--live"], environment: address)).ExitCode == 0,
-            "the node is alive",
+            async () => (await KevaProcess.RunAsync(["health"], environment: address)).ExitCode == 0,
+            "the node is ready",
             pause: Eventually.BetweenPrograms);
-        await SucceedsAsync("health", address);
+        Assert.Equal(0, (await KevaProcess.RunAsync(["health", "--live"], environment: address)).ExitCode);
         await SucceedsAsync("health", new Dictionary<string, string> { ["KEVA_ADDRESS"] = $"https://localhost:{users}" });
 
         // The container's environment has the node's settings. The check succeeds although the certificate does not cover 127.0.0.1.

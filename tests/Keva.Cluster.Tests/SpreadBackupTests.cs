@@ -28,13 +28,13 @@ public sealed class SpreadBackupTests(ITestOutputHelper output) : IDisposable
             var draft = await node.Client.SendAsync(HttpMethod.Put, NodeClient.PathOf("draft") + "?ttl=1h", "x"u8.ToArray());
             Assert.True(draft.IsSuccess);
             expected = await RecordsOfAsync(await DownloadAsync(node));
-            await SpreadAsync(node, parts: 2);
+            await node.SpreadAsync(parts: 2);
             do
             {
                 await File.WriteAllBytesAsync(file, await DownloadAsync(node));
                 Assert.Equal(expected, await RecordsOfAsync(await File.ReadAllBytesAsync(file)));
             }
-            while (await IsMovingAsync(node));
+            while (await node.IsMovingAsync());
         }
 
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 3, settings: FaultScenario.CalmElections);
@@ -56,8 +56,8 @@ public sealed class SpreadBackupTests(ITestOutputHelper output) : IDisposable
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 4, settings: FaultScenario.CalmElections);
         var (node, whole, partial) = (cluster.Nodes[0], place.Sub("whole.backup"), place.Sub("partial.backup"));
         await node.WriteToAllAsync(Enumerable.Range(0, 100).Select(BulkLoad.KeyOf));
-        await SpreadAsync(node, parts: 8);
-        await Eventually.BecomesTrueAsync(async () => !await IsMovingAsync(node), "the keys are spread", SpaceSteps.Patience);
+        await node.SpreadAsync(parts: 8);
+        await node.WaitForEndOfMoveAsync();
         await node.WaitForWholeSpacesAsync();
 
         // The backup makes the node's replicas catch up.
@@ -95,16 +95,6 @@ public sealed class SpreadBackupTests(ITestOutputHelper output) : IDisposable
     }
 
     private static string NameOf(JsonElement group) => group.GetProperty("prefix").GetString()!;
-
-    private static Task SpreadAsync(NodeUnderTest node, int parts)
-    {
-        var body = JsonSerializer.SerializeToUtf8Bytes(new { parts, force = true });
-        return Eventually.BecomesTrueAsync(
-            async () => (await node.Client.SendAsync(HttpMethod.Put, "/v1/spread", body)).IsSuccess, "the move has begun");
-    }
-
-    private static async Task<bool> IsMovingAsync(NodeUnderTest node) =>
-        (await node.Client.SendAsync(HttpMethod.Get, "/v1/spread")).Json.TryGetProperty("move", out _);
 
     /// <summary>Retries, because a new part may not have a leader yet.</summary>
     private static async Task<byte[]> DownloadAsync(NodeUnderTest node) => (await Eventually.ResultOfAsync(

@@ -4,6 +4,7 @@ using System.Text.Json;
 using Keva.Cli;
 using Keva.Cli.Commands.Spreading;
 using Keva.Cluster.Tests.Harness;
+using Keva.Cluster.Tests.Harness.History;
 using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests;
@@ -16,7 +17,7 @@ public sealed class SpreadTests(ITestOutputHelper output) : IDisposable
     public void Dispose() => place.Dispose();
 
     [Fact]
-    public async Task A_move_outlasts_the_death_of_the_leader_and_of_all_nodes_and_loses_no_acknowledged_write()
+    public async Task A_move_outlasts_the_death_of_its_mover_of_a_parts_leader_and_of_all_nodes_with_a_linearizable_history()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 4, settings: FaultScenario.CalmElections);
         var leader = await cluster.LeaderAsync();
@@ -28,24 +29,35 @@ public sealed class SpreadTests(ITestOutputHelper output) : IDisposable
         await using var load = new WriteLoad(["a", "bulk-", "z"], cluster.Nodes);
         await load.WaitForMoreAsync(20);
 
+        // These keys lie between the large ones, and move around the time of the kills.
+        await using var clients = new RecordedClients(cluster.Nodes, "bulk/0", patience: TimeSpan.FromSeconds(5));
+
         // The command talks to the node that dies first.
         await using var spread = KevaProcess.Start(["spread", "--yes", "--parts", "4", "--address", leader.Url]);
         var moved = await WaitForProgressAsync(other, beyond: 0);
         await leader.KillAsync();
         leader.Start();
-        await WaitForProgressAsync(other, beyond: moved + 200);
+        moved = await WaitForProgressAsync(other, beyond: moved + 100);
+        var partLeader = await LeaderOfAnyPartAsync(cluster, other);
+        await partLeader.KillAsync();
+        partLeader.Start();
+        await WaitForProgressAsync(cluster.AllBut(leader, partLeader)[0], beyond: moved + 100);
         await Task.WhenAll(cluster.Nodes.Select(node => node.KillAsync()));
         cluster.StartAll();
 
         var end = await spread.WaitForEndAsync(SpaceSteps.Patience);
         Assert.True(end.ExitCode == 0, end.Errors);
         await load.WaitForMoreAsync(20);
-        await load.StopAsync();
+        await clients.WaitForMoreAsync(20);
+        await Task.WhenAll(load.StopAsync(), clients.StopAsync());
         await cluster.WaitUntilReadyAsync();
         await other.WaitForWholeSpacesAsync();
+        await clients.WaitUntilAllShowTheSameAsync();
+        clients.History.AssertLinearizable();
+        output.WriteLine(clients.History.ToString());
         Assert.Null((await LayoutAsync(other)).Move);
         await load.AssertAllThereAsync(other);
-        Assert.Equal(before, await ListAsync(other, "bulk/"));
+        Assert.Equal(before, (await ListAsync(other, "bulk/")).Where(key => key.Name.Length == before[0].Name.Length));
         await WaitForKeysInPartsAsync(other);
     }
 
@@ -150,6 +162,17 @@ public sealed class SpreadTests(ITestOutputHelper output) : IDisposable
         output.WriteLine($"before the kill: {layout.Move?.ToString() ?? "the move is over"}");
         return layout.Move?.KeysMoved ?? beyond;
     }
+
+    /// <summary>A node that leads a part, but not the main group, so that the mover survives its death.</summary>
+    private static Task<NodeUnderTest> LeaderOfAnyPartAsync(ClusterUnderTest cluster, NodeUnderTest witness) => Eventually.ResultOfAsync(
+        async () =>
+        {
+            var mover = (await witness.Client.ClusterAsync()).Leader;
+            var leaders = (await witness.SpacesAsync()).Select(part => part.TryGetProperty("leader", out var it) ? it.GetString() : null);
+            return leaders.FirstOrDefault(name => name is not null && name != mover) is { } found ? cluster[found] : null;
+        },
+        "a part has a leader of its own",
+        SpaceSteps.Patience);
 
     /// <summary>The parts together hold each spread key once. So no copy is left behind.</summary>
     private static async Task WaitForKeysInPartsAsync(NodeUnderTest node)

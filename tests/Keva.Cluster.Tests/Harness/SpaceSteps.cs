@@ -40,6 +40,20 @@ internal static class SpaceSteps
         Eventually.BecomesTrueAsync(
             async () => (await node.Client.SetAsync($"{prefix}probe", "x")).IsSuccess, $"{prefix} takes a write through {node.Name}")));
 
+    /// <summary>Begins to spread all keys, as soon as the node knows that enough members serve.</summary>
+    public static Task SpreadAsync(this NodeUnderTest node, int parts)
+    {
+        var body = JsonSerializer.SerializeToUtf8Bytes(new { parts, force = true });
+        return Eventually.BecomesTrueAsync(
+            async () => (await node.Client.SendAsync(HttpMethod.Put, "/v1/spread", body)).IsSuccess, "the move has begun");
+    }
+
+    public static async Task<bool> IsMovingAsync(this NodeUnderTest node) =>
+        (await node.Client.SendAsync(HttpMethod.Get, "/v1/spread")).Json.TryGetProperty("move", out _);
+
+    public static Task WaitForEndOfMoveAsync(this NodeUnderTest node) =>
+        Eventually.BecomesTrueAsync(async () => !await node.IsMovingAsync(), "the keys have moved", Patience);
+
     /// <summary>Kills the nodes, and waits until the witness knows it.</summary>
     public static async Task SeeKilledAsync(this NodeUnderTest witness, params NodeUnderTest[] nodes)
     {

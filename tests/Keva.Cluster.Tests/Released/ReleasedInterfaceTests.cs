@@ -25,6 +25,11 @@ public sealed class ReleasedInterfaceTests(ITestOutputHelper output)
     [Fact]
     public Task Every_request_command_and_metric_is_as_it_was_if_the_keys_are_in_a_space() => AssertNodeIsAsItWasAsync("app/");
 
+    /// <summary><see cref="SpreadExceptionTests"/> lists the requests that differ.</summary>
+    [Fact]
+    public Task Every_request_command_and_metric_is_as_it_was_if_the_keys_are_spread() =>
+        AssertNodeIsAsItWasAsync(space: null, isSpread: true);
+
     [Fact]
     [Trait(Tier.Name, Tier.Quick)]
     public void Every_command_is_there_with_its_arguments_and_options() =>
@@ -62,13 +67,18 @@ public sealed class ReleasedInterfaceTests(ITestOutputHelper output)
     public void Every_public_type_keeps_its_base_types_and_asks_no_more_of_a_program() =>
         Releases.AssertKept("types.txt", TypeList.Today());
 
-    private async Task AssertNodeIsAsItWasAsync(string? space)
+    private async Task AssertNodeIsAsItWasAsync(string? space, bool isSpread = false)
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 2, Settings);
         var node = cluster.Nodes[0].Client;
         if (space is not null)
         {
             await cluster.CreateSpacesAsync(space);
+        }
+        else if (isSpread)
+        {
+            await cluster.Nodes[0].SpreadAsync(parts: 2);
+            await cluster.Nodes[0].WaitForEndOfMoveAsync();
         }
 
         Assert.True((await node.SetAsync($"{space}key", "value")).IsSuccess);
@@ -84,8 +94,8 @@ public sealed class ReleasedInterfaceTests(ITestOutputHelper output)
 
         var outputs = await OutputList.TodayAsync(cluster, space ?? "");
 
-        // The other lists of a new release come from the cluster without spaces.
-        if (space is not null && Releases.Written is not null)
+        // The other lists of a new release come from the cluster with only the main group.
+        if ((space is not null || isSpread) && Releases.Written is not null)
         {
             return;
         }

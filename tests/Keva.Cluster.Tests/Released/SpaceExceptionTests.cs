@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Net;
-using System.Text;
 using Keva.Cluster.Tests.Harness;
 using Xunit.Abstractions;
 
@@ -50,19 +49,17 @@ public sealed class SpaceExceptionTests(ITestOutputHelper output)
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
         await cluster.CreateSpacesAsync("spaces/a/", "spaces/b/");
         var node = cluster.Nodes[0];
-        var opened = await node.Client.SendAsync(HttpMethod.Post, "/v1/sessions", """{"ttl":"1h"}"""u8.ToArray());
-        var session = opened.Json.GetProperty("id").GetString()!;
-        using var http = new HttpClient { BaseAddress = new Uri(node.Url) };
+        using var requests = await WrittenRequests.OpenAsync(node);
 
         foreach (var request in Unchanged)
         {
-            var (plain, inSpaces) = (await SendAsync(request, "plain/"), await SendAsync(request, "spaces/"));
+            var (plain, inSpaces) = (await requests.SendAsync(request, "plain/"), await requests.SendAsync(request, "spaces/"));
             Assert.True(plain.IsSuccess && inSpaces.Status == plain.Status, $"{request}: {plain}, but {inSpaces}");
         }
 
         foreach (var (request, reason) in Refused)
         {
-            var (plain, inSpaces) = (await SendAsync(request, "plain/"), await SendAsync(request, "spaces/"));
+            var (plain, inSpaces) = (await requests.SendAsync(request, "plain/"), await requests.SendAsync(request, "spaces/"));
             Assert.True(plain.IsSuccess, $"{request}: {plain}");
             Assert.True(inSpaces.Status == HttpStatusCode.BadRequest, $"{request}: {inSpaces}");
             Assert.Contains("bad_request", inSpaces.Error, StringComparison.Ordinal);
@@ -83,23 +80,7 @@ public sealed class SpaceExceptionTests(ITestOutputHelper output)
 
         // The leases of Akka.Cluster end with sessions, so their keys never get into a space.
         Assert.Equal("bad_request", (await node.Client.SendAsync(HttpMethod.Put, "/v1/spaces/akka-lease/")).Code);
-
-        // Reads the body only of a refusal, because the body of a watch never ends.
-        async Task<Outcome> SendAsync(string request, string prefix)
-        {
-            var text = request.Replace("@", prefix, StringComparison.Ordinal).Replace("#", session, StringComparison.Ordinal);
-            var parts = text.Split(' ', 3);
-            using var message = new HttpRequestMessage(new HttpMethod(parts[0]), parts[1]);
-            message.Content = parts is [_, _, var body] ? new ByteArrayContent(Encoding.UTF8.GetBytes(body)) : null;
-            using var answer = await http.SendAsync(message, HttpCompletionOption.ResponseHeadersRead);
-            return new Outcome(answer.StatusCode, answer.IsSuccessStatusCode ? null : await answer.Content.ReadAsStringAsync());
-        }
     }
 
     private static long RevisionOf(Answer answer) => long.Parse(answer.Headers["Keva-Revision"], CultureInfo.InvariantCulture);
-
-    private sealed record Outcome(HttpStatusCode Status, string? Error)
-    {
-        public bool IsSuccess => Error is null;
-    }
 }

@@ -45,6 +45,13 @@ internal sealed class HistoryRecorder
         }
     }
 
+    /// <summary>For keys in several Raft groups, whose revisions give no common order.</summary>
+    public void AssertLinearizable()
+    {
+        var result = LinearizabilityChecker.Check(ToArray());
+        Assert.True(result.Verdict == Verdict.Ok, result.ToString());
+    }
+
     public override string ToString()
     {
         var history = ToArray();

@@ -2,6 +2,7 @@ using Keva.Raft;
 using Keva.Raft.Roles;
 using Keva.Simulator.Plans;
 using Keva.Simulator.World;
+using Keva.Store.Layouts;
 
 namespace Keva.Simulator.Faults;
 
@@ -17,21 +18,23 @@ internal sealed class MoveDrills(SimulatedCluster cluster, MoveOperator admin, D
     // The mover gives a slice more time after each failure. Only then may an election end before the mover gives up.
     private const int MostPauses = 3;
 
-    private Action<MoveMoment>? trap;
+    private Action<MoveStep>? trap;
     private int strikes;
 
-    public void On(MoveMoment moment)
+    public bool IsRunning => trap is not null;
+
+    public void On(MoveStep step)
     {
         if (trap is { } armed)
         {
-            cluster.After(TimeSpan.Zero, () => armed(moment));
+            cluster.After(TimeSpan.Zero, () => armed(step));
         }
     }
 
     /// <param name="awaitMove">Runs the cluster until the condition holds and the move is over.</param>
     public void RunOne(Action<Func<bool>> awaitMove)
     {
-        trap = dice.Chance(0.5) ? CrashMoverAtLastSwitch : PauseNewLeaderBeforeInstall;
+        trap = dice.Pick<Action<MoveStep>>([CrashMoverAtLastSwitch, PauseNewLeaderBeforeInstall, PauseOldLeaderAtSwitch]);
         for (var request = 0; request < MostRequests && strikes == 0; request++)
         {
             var isAnswered = false;
@@ -43,9 +46,9 @@ internal sealed class MoveDrills(SimulatedCluster cluster, MoveOperator admin, D
     }
 
     // No later slice brings the groups a newer layout, so they must open the keys by themselves.
-    private void CrashMoverAtLastSwitch(MoveMoment moment)
+    private void CrashMoverAtLastSwitch(MoveStep step)
     {
-        if (moment == MoveMoment.SliceIsSwitched && cluster.Rules.Spaces.Table.Layout?.Pending.Any() == false
+        if (step.Moment == MoveMoment.SliceIsSwitched && cluster.Rules.Spaces.Table.Layout?.Pending.Any() == false
             && cluster.Running.FirstOrDefault(process => process.IsLeader) is { } mover)
         {
             strikes++;
@@ -55,29 +58,42 @@ internal sealed class MoveDrills(SimulatedCluster cluster, MoveOperator admin, D
     }
 
     // The install goes to the paused leader, and fails when the group has elected another one.
-    private void PauseNewLeaderBeforeInstall(MoveMoment moment)
+    private void PauseNewLeaderBeforeInstall(MoveStep step)
     {
-        var table = cluster.Rules.Spaces.Table;
-        if (moment != MoveMoment.SliceIsRead || strikes == MostPauses || table.Layout?.Slice is not { } slice
-            || cluster.Running.Any(process => process.Host.IsPaused))
+        if (step.Moment == MoveMoment.SliceIsRead && cluster.Rules.Spaces.Table.Layout?.Slice is { } slice)
+        {
+            PauseLeaderIn(slice.To);
+        }
+    }
+
+    // The old group keeps its closed copy until after its next election, while clients change the keys in the new group.
+    private void PauseOldLeaderAtSwitch(MoveStep step)
+    {
+        if (step is { Moment: MoveMoment.SliceIsSwitched, Slice: { } slice })
+        {
+            PauseLeaderIn(slice.From);
+        }
+    }
+
+    private void PauseLeaderIn(Home home)
+    {
+        var groups = cluster.Rules.Spaces.Table.All.Where(space => home.Groups.Contains(space.Name, StringComparer.Ordinal));
+        var leader = cluster.Running.FirstOrDefault(process => !process.IsLeader && groups.Any(space => Leads(process, space.Group)));
+        if (leader is null || strikes == MostPauses || cluster.Running.Any(process => process.Host.IsPaused))
         {
             return;
         }
 
-        var groups = table.All.Where(space => slice.To.Groups.Contains(space.Name, StringComparer.Ordinal));
-        if (cluster.Running.FirstOrDefault(process => !process.IsLeader && groups.Any(space => Leads(process, space.Group))) is { } leader)
+        strikes++;
+        cluster.Note($"drill: {leader} pauses");
+        leader.Host.Pause();
+        cluster.After(2 * cluster.Plan.LongestElectionTimeout, () =>
         {
-            strikes++;
-            cluster.Note($"drill: {leader} pauses before an install");
-            leader.Host.Pause();
-            cluster.After(2 * cluster.Plan.LongestElectionTimeout, () =>
+            if (!leader.IsEnded)
             {
-                if (!leader.IsEnded)
-                {
-                    leader.Resume();
-                }
-            });
-        }
+                leader.Resume();
+            }
+        });
     }
 
     private static bool Leads(SimulatedProcess process, uint group) =>

@@ -17,7 +17,9 @@ internal sealed class MoveLatecomers(SimulatedCluster cluster, MovePlan plan, Mo
 {
     private readonly MoveClient client = new(cluster, plan, rules, dice.Fork());
 
-    private SimulatedProcess? AnyProcess => cluster.IsHealed ? null : dice.Pick(cluster.Machines).Process;
+    private bool IsResting => cluster is { IsHealed: true, MoveDrills.IsRunning: false };
+
+    private SimulatedProcess? AnyProcess => IsResting ? null : dice.Pick(cluster.Machines).Process;
 
     public void On(MoveStep step)
     {
@@ -42,7 +44,7 @@ internal sealed class MoveLatecomers(SimulatedCluster cluster, MovePlan plan, Mo
         var name = slice.From.OwnerOf(MovingKeys.Bytes(key));
         var oldGroup = name.Length == 0 ? 0 : cluster.Rules.Spaces.Table.Named(name)?.Group;
         var lastChange = rules.LastChangeOf(key);
-        if (cluster.IsHealed || oldGroup is not { } group)
+        if (IsResting || oldGroup is not { } group)
         {
             return;
         }

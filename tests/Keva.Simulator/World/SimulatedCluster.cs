@@ -64,7 +64,7 @@ internal sealed class SimulatedCluster
             slices.On(step);
             MoveAmbush?.On(step.Moment, stepping!);
             MoveLatecomers?.On(step);
-            MoveDrills?.On(step.Moment);
+            MoveDrills?.On(step);
         });
         Rules = new ClusterRules(
             new RaftRules((node, id) => Machines!.Any(machine => machine.HoldsDurably(node, id)))

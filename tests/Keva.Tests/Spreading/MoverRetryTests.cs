@@ -4,6 +4,31 @@ namespace Keva.Tests.Spreading;
 
 public sealed class MoverRetryTests
 {
+    /// <summary>Copying either slice takes over a minute, which is more than the mover's longest timeout.</summary>
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_slice_with_a_large_stem_or_with_many_answers_moves_at_the_second_attempt(bool hasAnswers)
+    {
+        const int Writes = 6000;
+        var cluster = new MovingCluster();
+        cluster.Spread(parts: 1, prefix: "order/", together: "/");
+        foreach (var name in Enumerable.Range(0, Writes).Select(number => FormattableString.Invariant($"order/1/{number}")))
+        {
+            cluster.Route(
+                hasAnswers ? MovingCluster.Set("order/1/x") with { IdempotencyKey = MovingCluster.Bytes(name) } : MovingCluster.Set(name));
+        }
+
+        var before = cluster.Layout.Number;
+
+        cluster.RunUntil(() => cluster.Layout.OwnerOf("order/1/x"u8).Length > 0);
+
+        // The layout has changed for an announcement, a reopening, another announcement and the switch.
+        Assert.Equal(before + 4, cluster.Layout.Number);
+        cluster.Settle();
+        Assert.Equal(hasAnswers ? 1 : Writes, cluster.Records.Length);
+    }
+
     [Theory]
     [InlineData(KevaError.Busy)]
     [InlineData(KevaError.DiskFull)]

@@ -32,6 +32,7 @@ internal sealed class Mover(MoverRequests requests, int pageBytes, Func<Space, b
     private TimeSpan restUntil;
     private TimeSpan retryAt;
     private TimeSpan timeout = FirstTimeout;
+    private TimeSpan answeredAt;
     private TimeSpan? closedAt;
     private TimeSpan? unhealthySince;
     private Slice? unopened;
@@ -39,7 +40,11 @@ internal sealed class Mover(MoverRequests requests, int pageBytes, Func<Space, b
     private string? obstacle;
 
     /// <summary>When to call <see cref="Look"/> again; null if only an answer or a change in the cluster can give work.</summary>
-    public TimeSpan? NextLook => requests.IsWaiting ? closedAt + timeout : retryAt > now ? retryAt : restUntil > now ? restUntil : null;
+    public TimeSpan? NextLook => requests.IsWaiting ? Deadline : retryAt > now ? retryAt : restUntil > now ? restUntil : null;
+
+    // No slice divides a stem or the answers of a key, so a slice can be too large for any timeout. After a failure, the mover therefore
+    // goes on as long as the groups answer.
+    private TimeSpan? Deadline => closedAt is not null && timeout > FirstTimeout ? answeredAt + timeout : closedAt + timeout;
 
     /// <summary>Call this regularly, and after each answer.</summary>
     public void Look(SpaceTable table, bool leads, TimeSpan time)
@@ -52,8 +57,8 @@ internal sealed class Mover(MoverRequests requests, int pageBytes, Func<Space, b
             return;
         }
 
-        requests.Proceed();
-        if (requests.IsWaiting && now >= closedAt + timeout)
+        answeredAt = requests.Proceed() ? now : answeredAt;
+        if (requests.IsWaiting && now >= Deadline)
         {
             requests.GiveUp();
             OnFailed(null);

@@ -49,9 +49,10 @@ internal sealed class MoverRequests(Action<long, string, object> send)
         }
     }
 
-    /// <summary>If the round has ended, runs what follows it.</summary>
-    public void Proceed()
+    /// <summary>If the round has ended, runs what follows it. Returns whether a round has ended.</summary>
+    public bool Proceed()
     {
+        var before = round;
         while (next is var (done, failed))
         {
             var failure = answers.Values
@@ -59,12 +60,14 @@ internal sealed class MoverRequests(Action<long, string, object> send)
                 .FirstOrDefault(outcome => outcome.Error is not null);
             if (failure.Error is null && answers.Count < expected)
             {
-                return;
+                break;
             }
 
             GiveUp();
             (failure.Error is null ? done : () => failed(failure))();
         }
+
+        return round != before;
     }
 
     public void GiveUp() => (next, round) = (null, round + 1);

@@ -23,7 +23,8 @@ internal sealed class MoveLatecomers(SimulatedCluster cluster, MovePlan plan, Mo
 
     public void On(MoveStep step)
     {
-        if (step.Moment != MoveMoment.KeysAreWantedElsewhere && dice.Chance(0.2))
+        // With small limits, these repetitions can keep a leader too busy for the mover. So they end with the faults.
+        if (!cluster.IsHealed && step.Moment != MoveMoment.KeysAreWantedElsewhere && dice.Chance(0.2))
         {
             var late = new ClientWrite(step.Change.ToTransaction(), WriteRouting.Forward);
             cluster.After(

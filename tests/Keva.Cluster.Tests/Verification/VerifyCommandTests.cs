@@ -167,7 +167,9 @@ public sealed class VerifyCommandTests(ITestOutputHelper output)
         await using var run = KevaProcess.Start(["verify", "--address", leader.Url]);
         await SaysAsync(run, Enough);
         await missing.KillAsync();
-        await SaysAsync(run, $"{missing.Name} does not serve");
+
+        // On a busy machine, the missing node may have become the leader meanwhile.
+        await SaysAsync(run, $"{missing.Name} does not serve", $"{missing.Name}, the leader, does not serve");
         run.Send(UnixSignal.Interrupt);
         await SaysAsync(run, "All keys are read once more");
         if (isRemoved)
@@ -274,10 +276,10 @@ public sealed class VerifyCommandTests(ITestOutputHelper output)
 
     private async Task AssertHoldsAsync(ClusterUnderTest cluster, Func<NodeUnderTest, Task> fail, Action<NodeUnderTest> mend)
     {
-        var leader = await cluster.LeaderAsync();
         await using var run = KevaProcess.Start(["verify", "--address", cluster.Nodes[0].Url, "--rate", "500"]);
         await SaysAsync(run, Enough);
         await cluster.Nodes[0].Client.SetAsync("other", "1");
+        var leader = await cluster.LeaderAsync();
 
         await fail(leader);
         await SaysAsync(run, $"{leader.Name}, the leader, does not serve");
@@ -302,11 +304,11 @@ public sealed class VerifyCommandTests(ITestOutputHelper output)
         return end;
     }
 
-    private static Task SaysAsync(KevaProcess run, string text) => Eventually.BecomesTrueAsync(
+    private static Task SaysAsync(KevaProcess run, params string[] anyOf) => Eventually.BecomesTrueAsync(
         () =>
-            run.Output.Contains(text, StringComparison.Ordinal)
+            anyOf.Any(text => run.Output.Contains(text, StringComparison.Ordinal))
             || (run.HasExited ? throw new InvalidOperationException($"it has ended: {run.Output}{run.Errors}") : false),
-        $"the command says '{text}'",
+        $"the command says '{anyOf[0]}'",
         2 * Eventually.Deadline);
 
     private static async Task<string[]> KeysAsync(NodeUnderTest node) =>

@@ -85,7 +85,7 @@ internal static class WorkingDirectoryTargets
             var json = document.RootElement;
             return new NodeIdentity(
                 new NodeId(Convert.ToUInt64(json.GetProperty("node").GetString(), 16)),
-                json.GetProperty("name").GetString()!,
+                json.GetProperty("name").GetString() ?? "",
                 Convert.ToUInt64(json.GetProperty("cluster").GetString(), 16),
                 json.GetProperty("first_configuration").GetBytesFromBase64(),
                 json.GetProperty("admitted").GetBoolean());

@@ -126,10 +126,14 @@ internal sealed class Removal(RemoveMember request, TimeSpan began)
         var known = table.All.FirstOrDefault(space => space.Group == judged.Group && SpaceMembers.Known(space).IsVoter(member.Id));
         var mayReturn = known is not null && (judged.IsOutdated || (!known.IsSettled && judged is { HasMajority: true, Planned: null }));
 
+        // A replica that catches up reports the members of its old entries. These may lack a voter, and in mid-move the table may, too.
+        var isStuck = judged.HasMajority == false && table.All.Any(space => space.Group == judged.Group && !space.IsSettled);
+        var mayBeMissed = (known is not null || isStuck) && !judged.IsRestoring && !judged.IsOn(member.Id);
+
         // A leader may still follow an order that the table has undone. So only a current report shows that a running node gets no vote.
         var mayGetVote = judged.IsOutdated || judged.HasMajority is null
             || (judged.HasMajority == true && judged.Replicas.Members.Any(one => one.Id == member.Id && !one.IsVoter));
-        return mayReturn || (mayGetVote && member.Status != MemberStatus.Failed);
+        return mayReturn || ((mayBeMissed || mayGetVote) && member.Status != MemberStatus.Failed);
     }
 
     private KevaFailure? WhyUp(MemberView member) => request.OnlyIfFailed && (member.Status == MemberStatus.Up || member.IsSuspected)

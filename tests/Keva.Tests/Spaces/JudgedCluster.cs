@@ -26,6 +26,9 @@ internal sealed class JudgedCluster(int nodes)
     /// <summary>The spaces whose last report is older than their record in the table, each with that report.</summary>
     public Dictionary<string, SpaceStatus> Outdated { get; } = [];
 
+    /// <summary>The spaces whose replica on this node is catching up, each with the report that its old entries give.</summary>
+    public Dictionary<string, SpaceStatus> Lagging { get; } = [];
+
     public SpaceTable Table => main.Machine.Spaces;
 
     public ClusterView View => new(
@@ -85,7 +88,7 @@ internal sealed class JudgedCluster(int nodes)
     private SpaceHealth Judge(Space space, ClusterView view) =>
         Outdated.TryGetValue(Encoding.UTF8.GetString(space.Prefix.Span), out var old)
             ? SpaceJudge.Judge(space, Table.SeedOf(space), old, view) with { IsOutdated = true }
-            : SpaceJudge.Judge(space, Table.SeedOf(space), ReportOf(space), view);
+            : SpaceJudge.Judge(space, Table.SeedOf(space), Lagging.GetValueOrDefault(space.Name) ?? ReportOf(space), view);
 
     private MemberHealth HealthOf(int number, bool isKnown = true) =>
         new(Id(number), $"host{number}", "", VotingPart.Voter, isKnown ? StandingOf(number) : MemberStanding.Unknown);

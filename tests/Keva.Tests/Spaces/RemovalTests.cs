@@ -96,6 +96,22 @@ public sealed class RemovalTests
         Assert.IsType<RemovalStep.Refuse>(Run(cluster, new RemoveMember("host1", OnlyIfFailed: hasFailed, Force: true)));
     }
 
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(false, true)]
+    [InlineData(true, true)]
+    public void A_running_voter_stays_while_a_lagging_replica_reports_members_from_before_that_voter(bool hadMajority, bool isInTable)
+    {
+        var earlier = new JudgedCluster(3).With("a/", 1, 3).Without(hadMajority ? [] : [1]);
+        var cluster = new JudgedCluster(5).With("a/", isInTable ? 2 : 1, 3).Without(isInTable ? [] : [1]);
+        cluster.Apply(SpaceChanges.Move(cluster.Table.All[0], SpacePlacement.Configure(cluster.View, [Id(3)])));
+        cluster.Lagging["a/"] = earlier.ReportOf(earlier.Table.All[0])!;
+
+        var step = Run(cluster, new RemoveMember("host2", OnlyIfFailed: false, Force: true));
+
+        Assert.Equal(KevaError.ChangeUnderWay, Assert.IsType<RemovalStep.Refuse>(step).Failure.Error);
+    }
+
     [Fact]
     public void A_node_that_may_not_know_all_spaces_removes_nobody()
     {

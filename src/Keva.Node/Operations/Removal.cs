@@ -124,16 +124,13 @@ internal sealed class Removal(RemoveMember request, TimeSpan began)
     {
         // A replica reports new voters as soon as they are in its log. Until the table confirms them, a crash may bring the old ones back.
         var known = table.All.FirstOrDefault(space => space.Group == judged.Group && SpaceMembers.Known(space).IsVoter(member.Id));
-        var mayReturn = known is not null && (judged.IsOutdated || (!known.IsSettled && judged is { HasMajority: true, Planned: null }));
-
-        // A replica that catches up reports the members of its old entries. These may lack a voter, and in mid-move the table may, too.
-        var isStuck = judged.HasMajority == false && table.All.Any(space => space.Group == judged.Group && !space.IsSettled);
-        var mayBeMissed = (known is not null || isStuck) && !judged.IsRestoring && !judged.IsOn(member.Id);
+        var mayReturn = known is not null && !judged.IsRestoring
+            && (judged.IsOutdated || (!known.IsSettled && (judged.Planned is null || !judged.IsOn(member.Id))));
 
         // A leader may still follow an order that the table has undone. So only a current report shows that a running node gets no vote.
         var mayGetVote = judged.IsOutdated || judged.HasMajority is null
             || (judged.HasMajority == true && judged.Replicas.Members.Any(one => one.Id == member.Id && !one.IsVoter));
-        return mayReturn || ((mayBeMissed || mayGetVote) && member.Status != MemberStatus.Failed);
+        return judged.HasUnknownVoters || mayReturn || (mayGetVote && member.Status != MemberStatus.Failed);
     }
 
     private KevaFailure? WhyUp(MemberView member) => request.OnlyIfFailed && (member.Status == MemberStatus.Up || member.IsSuspected)
@@ -149,16 +146,19 @@ internal sealed class Removal(RemoveMember request, TimeSpan began)
         marked = table.Leaving.Contains(marked.Value) ? marked : NodeId.None;
         var spaces = view.JudgeSpaces();
         var held = spaces.Where(space => space.IsOn(member.Id)).ToArray();
-        var needing = held.Where(space => space.Needs(member.Id, table.Leaving.Select(id => new NodeId(id)))).ToArray();
+        var atStake = spaces.Where(space => space.Needs(member.Id, table.Leaving.Select(id => new NodeId(id)))).ToArray();
         if (request.AbandonsSpaces)
         {
-            return MarkOr(member, new RemovalStep.Remove(member.Id, [.. needing.Select(space => space.Prefix)]));
+            return MarkOr(member, new RemovalStep.Remove(member.Id, [.. atStake.Select(space => space.Prefix)]));
         }
 
+        var needing = atStake.Where(space => space.IsOn(member.Id)).ToArray();
         if (needing.Length == 0 && spaces.Where(space => MayComeToNeed(space, table, member)).ToArray() is { Length: > 0 } changing)
         {
             return MarkOr(member, WaitOr(mayWait, new KevaFailure(
-                KevaError.ChangeUnderWay, $"The members of {NamesOf(changing)} are changing, or are not known. Repeat the request.")));
+                KevaError.ChangeUnderWay,
+                $"The members of {NamesOf(changing)} are changing, or are not known. Repeat the request. "
+                + "If a space has no majority, repair that space first: see keva cluster status.")));
         }
 
         if (needing.Length == 0 && (held.Length == 0 || request.Force || member.Status == MemberStatus.Failed))

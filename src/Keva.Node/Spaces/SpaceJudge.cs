@@ -40,6 +40,7 @@ internal sealed class SpaceJudge(SpaceDirectory directory, Func<TimeSpan> now)
             Removed = [.. replicas.Members.Where(member => member.IsVoter && IsRemoved(member.Id, view))],
             WantedReplicas = Math.Min(space.Replicas, view.Health.Members.Count),
             IsRestoring = seed is not null,
+            HasUnknownVoters = seed is null && heard.Judge.IsNone && !Confirms(space, heard),
             Leader = reported?.Leader,
             Keys = isUpToDate ? reported!.Keys : null,
             Bytes = isUpToDate ? reported!.Bytes : null,
@@ -71,6 +72,11 @@ internal sealed class SpaceJudge(SpaceDirectory directory, Func<TimeSpan> now)
     // Until a node prepares the first replica, a space that waits for its keys is on no node.
     private static ClusterConfiguration HoldersOf(Space space, SpaceSeed? seed) =>
         seed is { Node: 0 } ? ClusterConfiguration.Empty : SpaceMembers.Known(space);
+
+    // Without a leader, a replica reports the voters in its own log. If that log lags behind, they are the voters of an earlier time. The
+    // table cannot tell in mid-move: it may have given several orders since it last recorded the voters.
+    private static bool Confirms(Space space, ClusterHealth heard) => space.IsSettled
+        && heard.Members.Where(one => one.IsVoter).Select(one => one.Id).ToHashSet().SetEquals(SpaceMembers.Known(space).Voters);
 
     private static MemberHealth[] UnheardOf(ClusterConfiguration configuration) =>
         [.. configuration.Members.Select(member =>

@@ -26,8 +26,8 @@ internal sealed class JudgedCluster(int nodes)
     /// <summary>The spaces whose last report is older than their record in the table, each with that report.</summary>
     public Dictionary<string, SpaceStatus> Outdated { get; } = [];
 
-    /// <summary>The spaces whose replica on this node is catching up, each with the report that its old entries give.</summary>
-    public Dictionary<string, SpaceStatus> Lagging { get; } = [];
+    /// <summary>The spaces whose reporting replica lags behind and knows no leader, each with the voters in that replica's log.</summary>
+    public Dictionary<string, int[]> Lagging { get; } = [];
 
     public SpaceTable Table => main.Machine.Spaces;
 
@@ -75,7 +75,10 @@ internal sealed class JudgedCluster(int nodes)
     {
         var voters = VotersOf(space);
         var hasLeader = IsMajority(voters, Down);
-        var health = new ClusterHealth([.. voters.Select(number => HealthOf(number, hasLeader))], [], hasLeader);
+        var health = new ClusterHealth([.. voters.Select(number => HealthOf(number, hasLeader))], [], hasLeader)
+        {
+            Judge = hasLeader ? Id(voters.Except(Down).First()) : NodeId.None,
+        };
         return voters.All(Down.Contains) || Unheard.Contains(Encoding.UTF8.GetString(space.Prefix.Span))
             ? null
             : new SpaceStatus(null, hasLeader ? $"host{voters.Except(Down).First()}" : null, hasLeader ? 1000 : 0, 0, health);
@@ -88,7 +91,13 @@ internal sealed class JudgedCluster(int nodes)
     private SpaceHealth Judge(Space space, ClusterView view) =>
         Outdated.TryGetValue(Encoding.UTF8.GetString(space.Prefix.Span), out var old)
             ? SpaceJudge.Judge(space, Table.SeedOf(space), old, view) with { IsOutdated = true }
-            : SpaceJudge.Judge(space, Table.SeedOf(space), Lagging.GetValueOrDefault(space.Name) ?? ReportOf(space), view);
+            : SpaceJudge.Judge(space, Table.SeedOf(space), GuessOf(space) ?? ReportOf(space), view);
+
+    // The first voter reports. It knows its own health, and which other nodes are down.
+    private SpaceStatus? GuessOf(Space space) => Lagging.TryGetValue(space.Name, out var voters)
+        ? new SpaceStatus(null, null, 0, 0, new ClusterHealth(
+            [.. voters.Select(number => HealthOf(number, isKnown: number == voters[0] || Down.Contains(number)))], [], hasLeader: false))
+        : null;
 
     private MemberHealth HealthOf(int number, bool isKnown = true) =>
         new(Id(number), $"host{number}", "", VotingPart.Voter, isKnown ? StandingOf(number) : MemberStanding.Unknown);

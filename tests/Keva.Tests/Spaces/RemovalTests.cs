@@ -8,6 +8,13 @@ namespace Keva.Tests.Spaces;
 /// <summary>When a member may be removed from a cluster with spaces.</summary>
 public sealed class RemovalTests
 {
+    /// <summary>The earlier voters have a majority, have none, or may have one.</summary>
+    public static IEnumerable<object[]> LaggingReplicas =>
+        from earlier in (int[][])[[3], [3, 1], [3, 4]]
+        from isMoving in (bool[])[false, true]
+        from hasFailed in (bool[])[false, true]
+        select (object[])[earlier, isMoving, hasFailed];
+
     [Fact]
     public void No_removal_takes_the_majority_of_a_group_even_with_yes() => Assert.All(OverallHealthTests.RandomClusters(), one =>
     {
@@ -97,20 +104,35 @@ public sealed class RemovalTests
     }
 
     [Theory]
-    [InlineData(false, false)]
-    [InlineData(false, true)]
-    [InlineData(true, true)]
-    public void A_running_voter_stays_while_a_lagging_replica_reports_members_from_before_that_voter(bool hadMajority, bool isInTable)
+    [MemberData(nameof(LaggingReplicas))]
+    public void A_voter_stays_while_a_lagging_replica_reports_the_voters_of_an_earlier_time(int[] earlier, bool isMoving, bool hasFailed)
     {
-        var earlier = new JudgedCluster(3).With("a/", 1, 3).Without(hadMajority ? [] : [1]);
-        var cluster = new JudgedCluster(5).With("a/", isInTable ? 2 : 1, 3).Without(isInTable ? [] : [1]);
-        cluster.Apply(SpaceChanges.Move(cluster.Table.All[0], SpacePlacement.Configure(cluster.View, [Id(3)])));
-        cluster.Lagging["a/"] = earlier.ReportOf(earlier.Table.All[0])!;
+        // In mid-move, the table lacks node 2, which an order in between has made a voter.
+        var cluster = new JudgedCluster(7).With("a/", isMoving ? 4 : 2, 3).Without(hasFailed ? [1, 2] : [1]);
+        if (isMoving)
+        {
+            cluster.Apply(SpaceChanges.Move(cluster.Table.All[0], SpacePlacement.Configure(cluster.View, [Id(3)])));
+        }
 
-        var step = Run(cluster, new RemoveMember("host2", OnlyIfFailed: false, Force: true));
+        cluster.Lagging["a/"] = earlier;
 
-        Assert.Equal(KevaError.ChangeUnderWay, Assert.IsType<RemovalStep.Refuse>(step).Failure.Error);
+        Assert.IsType<RemovalStep.Refuse>(Run(cluster, new RemoveMember("host2", OnlyIfFailed: hasFailed, Force: true)));
+        Assert.True(cluster.View.JudgeSpaces()[0].Needs(Id(2)), "the automatic removal of dead nodes would remove the voter");
     }
+
+    [Fact]
+    public void An_operator_may_abandon_a_space_whose_voters_are_unknown_and_is_told_its_name()
+    {
+        var cluster = new JudgedCluster(7).With("a/", 1, 2, 3).With("b/", 4, 5, 6).Without(1, 2, 7);
+        cluster.Apply(SpaceChanges.Move(cluster.Table.All[0], SpacePlacement.Configure(cluster.View, [Id(2), Id(3), Id(4)])));
+
+        Assert.IsType<RemovalStep.Refuse>(Run(cluster, Down(7)));
+        Assert.Equal(["a/"], Assert.IsType<RemovalStep.Remove>(Run(cluster, Down(7) with { AbandonsSpaces = true })).SpacesAtStake);
+    }
+
+    [Fact]
+    public void A_space_without_a_leader_keeps_no_other_node_if_the_table_confirms_its_voters() =>
+        Assert.IsType<RemovalStep.Remove>(Run(new JudgedCluster(7).With("a/", 1, 2, 3).Without(1, 2, 7), Down(7)));
 
     [Fact]
     public void A_node_that_may_not_know_all_spaces_removes_nobody()

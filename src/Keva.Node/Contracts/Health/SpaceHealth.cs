@@ -29,6 +29,11 @@ internal sealed record SpaceHealth(string Prefix, uint Group, ClusterHealth Repl
     /// </summary>
     public bool IsOutdated { get; init; }
 
+    /// <summary>
+    /// Whether any node may be a voter: no leader has reported <see cref="Replicas"/>, and the table of spaces does not confirm them.
+    /// </summary>
+    public bool HasUnknownVoters { get; init; }
+
     public string? Leader { get; init; }
 
     /// <summary>The number of keys; null unless a replica is known to be up to date.</summary>
@@ -63,12 +68,12 @@ internal sealed record SpaceHealth(string Prefix, uint Group, ClusterHealth Repl
 
     public bool IsOn(NodeId node) => Holders.Any(member => member.Id == node);
 
-    /// <summary>Whether the node has a replica, and the space is not known to accept writes without that replica.</summary>
+    /// <summary>Whether the node may have a replica, and the space is not known to accept writes without that replica.</summary>
     /// <param name="node">The node.</param>
     /// <param name="leaving">Other nodes that may be gone at any moment.</param>
     public bool Needs(NodeId node, params IEnumerable<NodeId> leaving)
     {
         NodeId[] gone = [node, .. leaving];
-        return IsOn(node) && !(Replicas.GoesOnWithout(gone) && Planned?.GoesOnWithout(gone) != false);
+        return HasUnknownVoters || (IsOn(node) && !(Replicas.GoesOnWithout(gone) && Planned?.GoesOnWithout(gone) != false));
     }
 }

@@ -11,9 +11,11 @@ public sealed class RemovalTests
     /// <summary>The earlier voters have a majority, have none, or may have one.</summary>
     public static IEnumerable<object[]> LaggingReplicas =>
         from earlier in (int[][])[[3], [3, 1], [3, 4]]
+        from isInTable in (bool[])[false, true]
         from isMoving in (bool[])[false, true]
         from hasFailed in (bool[])[false, true]
-        select (object[])[earlier, isMoving, hasFailed];
+        where isInTable || isMoving
+        select (object[])[earlier, isInTable, isMoving, hasFailed];
 
     [Fact]
     public void No_removal_takes_the_majority_of_a_group_even_with_yes() => Assert.All(OverallHealthTests.RandomClusters(), one =>
@@ -105,10 +107,11 @@ public sealed class RemovalTests
 
     [Theory]
     [MemberData(nameof(LaggingReplicas))]
-    public void A_voter_stays_while_a_lagging_replica_reports_the_voters_of_an_earlier_time(int[] earlier, bool isMoving, bool hasFailed)
+    public void A_voter_stays_while_a_lagging_replica_reports_the_voters_of_an_earlier_time(
+        int[] earlier, bool isInTable, bool isMoving, bool hasFailed)
     {
-        // In mid-move, the table lacks node 2, which an order in between has made a voter.
-        var cluster = new JudgedCluster(7).With("a/", isMoving ? 4 : 2, 3).Without(hasFailed ? [1, 2] : [1]);
+        // In mid-move, the table may lack node 2, which an order in between has made a voter.
+        var cluster = new JudgedCluster(7).With("a/", isInTable ? 2 : 4, 3).Without(hasFailed ? [1, 2] : [1]);
         if (isMoving)
         {
             cluster.Apply(SpaceChanges.Move(cluster.Table.All[0], SpacePlacement.Configure(cluster.View, [Id(3)])));
@@ -116,7 +119,11 @@ public sealed class RemovalTests
 
         cluster.Lagging["a/"] = earlier;
 
-        Assert.IsType<RemovalStep.Refuse>(Run(cluster, new RemoveMember("host2", OnlyIfFailed: hasFailed, Force: true)));
+        var step = Run(cluster, new RemoveMember("host2", OnlyIfFailed: hasFailed, Force: true));
+
+        // A settled table shows that node 2 has a replica, which cannot move if the node has failed or the space has no majority.
+        var isStuck = !isMoving && (hasFailed || earlier.Contains(1));
+        Assert.Equal(isStuck ? KevaError.QuorumAtRisk : KevaError.ChangeUnderWay, Assert.IsType<RemovalStep.Refuse>(step).Failure.Error);
         Assert.True(cluster.View.JudgeSpaces()[0].Needs(Id(2)), "the automatic removal of dead nodes would remove the voter");
     }
 

@@ -30,7 +30,7 @@ internal sealed record SpaceHealth(string Prefix, uint Group, ClusterHealth Repl
     public bool IsOutdated { get; init; }
 
     /// <summary>
-    /// Whether any node may be a voter: no leader has reported <see cref="Replicas"/>, and the table of spaces does not confirm them.
+    /// Whether <see cref="Replicas"/> may lack a voter: no leader has reported them, and the table of spaces does not confirm them.
     /// </summary>
     public bool HasUnknownVoters { get; init; }
 

@@ -34,7 +34,7 @@ internal sealed class CheckpointLoading(Action<object> tell) : ICheckpointLoad
 
     public void Records(CheckpointRecord[] records)
     {
-        loader!.Add(records.Length, i => CheckpointRecords.View(records[i]), (number, work) => Parallel.For(0, number, work));
+        loader!.Add(records.Length, i => CheckpointRecords.View(records[i]), HelpedLoop.Run);
     }
 
     public void Loaded(CheckpointMetadata? _)

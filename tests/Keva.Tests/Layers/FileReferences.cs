@@ -32,7 +32,9 @@ internal static class FileReferences
         var trees = sources.Select(source => CSharpSyntaxTree.ParseText(source.Text, path: source.Path)).ToArray();
         var compilation = CSharpCompilation.Create(
             "Sources", [.. trees, ImplicitUsings], Libraries, new CSharpCompilationOptions(OutputKind.DynamicallyLinkedLibrary));
-        return trees.AsParallel().SelectMany(tree => Of(compilation.GetSemanticModel(tree))).ToHashSet();
+
+        // A parallel query would hold the thread pool for many seconds, and other tests wait for that pool.
+        return trees.SelectMany(tree => Of(compilation.GetSemanticModel(tree))).ToHashSet();
     }
 
     /// <summary>The largest set of files that all use each other, directly or indirectly. A cycle needs at least two files.</summary>

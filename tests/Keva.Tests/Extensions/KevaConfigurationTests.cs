@@ -1,9 +1,12 @@
 using System.Collections.Concurrent;
+using System.Net;
 using System.Text;
 using Keva.Client;
 using Keva.Extensions;
 using Keva.Extensions.Configuration;
 using Keva.Node.Gateway;
+using Keva.Tests.Access;
+using Keva.Tests.Clients;
 using Keva.Tests.Gateway;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Configuration.Memory;
@@ -141,9 +144,8 @@ public sealed class KevaConfigurationTests : IAsyncLifetime
     {
         gateway.Service.Failure = NoLeader;
         var exception = Assert.Throws<InvalidOperationException>(() =>
-            Build(new ConfigurationBuilder(), source => source.LoadTimeout = TimeSpan.FromSeconds(5)));
+            Build(new ConfigurationBuilder(), source => source.LoadTimeout = TimeSpan.FromMilliseconds(100)));
         Assert.Contains("'app/'", exception.Message, StringComparison.Ordinal);
-        Assert.Contains("There is no leader.", exception.Message, StringComparison.Ordinal);
 
         // After a permanent refusal, loading fails without waiting for the timeout.
         gateway.Service.Failure = new KevaFailure(KevaError.Forbidden, "You may not.");
@@ -152,6 +154,31 @@ public sealed class KevaConfigurationTests : IAsyncLifetime
             Assert.Throws<InvalidOperationException>(() =>
                 Build(new ConfigurationBuilder(), source => source.LoadTimeout = TimeSpan.FromHours(1))).Message,
             StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task When_the_time_for_loading_ends_the_last_refusal_of_a_node_is_the_reason()
+    {
+        var (clientClock, watchClock, timeout) = (new ManualTime(), new ManualTime(), TimeSpan.FromSeconds(15));
+        var node = new StandIn((_, _) =>
+        {
+            // The client's time for retries is over.
+            clientClock.Skip(timeout);
+            return Task.FromResult(StandIn.Refusal(HttpStatusCode.ServiceUnavailable, "no_leader"));
+        });
+        using var watch = new SettingsWatch(node.CreateClient(clock: clientClock), "app/", (_, _) => { }, warnings.Enqueue, watchClock);
+        var loading = Task.Factory.StartNew(
+            () => watch.Begin(timeout), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+
+        // One timer limits the loading. The other one is the pause after a refusal.
+        await GuardedNode.UntilAsync(() => Task.FromResult(watchClock.TimersSet >= 2));
+        await GuardedNode.UntilAsync(() =>
+        {
+            watchClock.Advance(timeout);
+            return Task.FromResult(loading.IsCompleted);
+        });
+
+        Assert.Equal("no_leader", Assert.IsType<KevaException>(await loading).Code);
     }
 
     [Fact]

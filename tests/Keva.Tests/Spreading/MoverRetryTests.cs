@@ -1,3 +1,4 @@
+using System.Text;
 using Keva.Node.Gateway;
 
 namespace Keva.Tests.Spreading;
@@ -27,6 +28,41 @@ public sealed class MoverRetryTests
         Assert.Equal(before + 4, cluster.Layout.Number);
         cluster.Settle();
         Assert.Equal(hasAnswers ? 1 : Writes, cluster.Records.Length);
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(4)]
+    public void Keys_move_and_return_through_a_node_that_has_room_for_only_some_requests_of_a_round(int room)
+    {
+        var cluster = new MovingCluster();
+        var keys = Enumerable.Range(10, 40).Select(number => FormattableString.Invariant($"key{number}")).ToArray();
+        cluster.Route(MovingCluster.Set(keys));
+        var unspread = cluster.Layout.Rules;
+
+        cluster.Spread(parts: 5);
+        SettleWithLittleRoom();
+        cluster.Want(unspread);
+        SettleWithLittleRoom();
+
+        void SettleWithLittleRoom()
+        {
+            for (var looks = 0; !cluster.Layout.IsSettled; looks++)
+            {
+                Assert.True(looks < 10_000, "the move never ends");
+                cluster.Look();
+                for (var taken = 0; taken < room && cluster.UnderWay.Count > 0; taken++)
+                {
+                    cluster.Deliver(0);
+                }
+
+                cluster.Refuse(new KevaFailure(KevaError.Busy, "no room"));
+            }
+
+            cluster.Settle();
+            Assert.Equal(keys, cluster.Records.Select(record => Encoding.UTF8.GetString(record.KeySpan)));
+        }
     }
 
     [Theory]

@@ -64,11 +64,17 @@ internal sealed class MovingCluster
 
     public void Look(bool leads = true) => mover.Look(Table, leads, now += TimeSpan.FromMilliseconds(20));
 
-    /// <summary>Refuses all requests under way without applying them, and lets the mover act before any time passes.</summary>
-    public void RefuseAll(KevaFailure failure)
+    /// <summary>Refuses all requests under way without applying them.</summary>
+    public void Refuse(KevaFailure failure)
     {
         UnderWay.ForEach(one => requests.OnAnswer(new MoverAnswer(one.Round, one.Group, new WriteOutcome(failure, 0, false, default))));
         UnderWay.Clear();
+    }
+
+    /// <summary>Refuses all requests under way, and lets the mover act before any time passes.</summary>
+    public void RefuseAll(KevaFailure failure)
+    {
+        Refuse(failure);
         mover.Look(Table, leads: true, now);
     }
 

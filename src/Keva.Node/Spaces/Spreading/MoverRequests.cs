@@ -11,14 +11,15 @@ internal sealed record MoverAnswer(long Round, string Group, object Outcome);
 
 /// <summary>
 /// The mover's requests go out in rounds, at most one to each group. A round ends when all groups have answered, or at its first error.
-/// Late answers are dropped.
+/// Only <see cref="KevaError.Busy"/> is retried, as long as some requests of the round get through. Late answers are dropped.
 /// </summary>
 /// <param name="send">Sends a request of a round to the named group, which must answer with a <see cref="MoverAnswer"/>.</param>
 internal sealed class MoverRequests(Action<long, string, object> send)
 {
     private readonly SortedDictionary<string, object> answers = new(StringComparer.Ordinal);
     private long round;
-    private int expected;
+    private (string Group, object Request)[] requests = [];
+    private int lastSent;
     private (Action Done, Action<WriteOutcome?> Failed)? next;
 
     public bool IsWaiting => next is not null;
@@ -55,14 +56,14 @@ internal sealed class MoverRequests(Action<long, string, object> send)
         var before = round;
         while (next is var (done, failed))
         {
-            var failure = answers.Values
-                .Select(outcome => outcome is ReadOutcome read ? new WriteOutcome(read.Error, 0, false, default) : (WriteOutcome)outcome)
-                .FirstOrDefault(outcome => outcome.Error is not null);
-            if (failure.Error is null && answers.Count < expected)
+            var outcomes = answers.Values.Select(AsWrite).ToArray();
+            var failure = outcomes.FirstOrDefault(outcome => outcome.Error is { Error: not KevaError.Busy });
+            if (failure.Error is null && (answers.Count < requests.Length || SendRefusedAgain()))
             {
                 break;
             }
 
+            failure = failure.Error is null ? outcomes.FirstOrDefault(outcome => outcome.Error is not null) : failure;
             GiveUp();
             (failure.Error is null ? done : () => failed(failure))();
         }
@@ -70,14 +71,37 @@ internal sealed class MoverRequests(Action<long, string, object> send)
         return round != before;
     }
 
-    public void GiveUp() => (next, round) = (null, round + 1);
+    public void GiveUp() => (next, requests, round) = (null, [], round + 1);
 
-    private void Begin((string Group, object Request)[] requests, Action done, Action<WriteOutcome?> failed)
+    private static WriteOutcome AsWrite(object outcome) =>
+        outcome is ReadOutcome read ? new WriteOutcome(read.Error, 0, false, default) : (WriteOutcome)outcome;
+
+    private void Begin((string Group, object Request)[] all, Action done, Action<WriteOutcome?> failed)
     {
         answers.Clear();
-        (next, expected) = ((done, failed), requests.Length);
-        foreach (var (group, request) in requests)
+        (next, requests) = ((done, failed), all);
+        Send(all);
+    }
+
+    // The requests of a round may together exceed the node's limit for waiting bytes. A new round would then fail in the same way.
+    private bool SendRefusedAgain()
+    {
+        var refused = requests.Where(one => AsWrite(answers[one.Group]).Error is not null).ToArray();
+        if (refused.Length == 0 || refused.Length == lastSent)
         {
+            return false;
+        }
+
+        Send(refused);
+        return true;
+    }
+
+    private void Send((string Group, object Request)[] some)
+    {
+        lastSent = some.Length;
+        foreach (var (group, request) in some)
+        {
+            answers.Remove(group);
             send(round, group, request);
         }
     }

@@ -17,13 +17,26 @@ internal sealed class Gathering<T>(Func<ConcurrentQueue<T>, List<T>> take, Func<
     /// <summary>A request that takes this long may be waiting for a space that has stopped. Other keys must not wait for it.</summary>
     public static readonly TimeSpan StallTime = TimeSpan.FromMilliseconds(500);
 
+    /// <summary>A request with this many calls shows that the application is busy.</summary>
+    public const int BusyCalls = 16;
+
+    /// <summary>The application counts as busy for this long after such a request.</summary>
+    public static readonly TimeSpan BusyTime = TimeSpan.FromSeconds(1);
+
     // An application's calls are divided among all parts. With four requests for each part, few calls would be left to share a request.
     private readonly int maxUnderWay = group is { IsPart: true } ? 2 : 4;
 
     private readonly ConcurrentQueue<T> waiting = new();
     private int underWay;
     private int turns;
+    private long busyAt;
     private bool isWatchingForStall;
+
+    // A request costs the nodes far more than a call in it. So a busy application sends a part a second request only when it is full.
+    private int Limit => Volatile.Read(ref busyAt) is not 0 and var since && clock.GetElapsedTime(since) < BusyTime
+        && waiting.Count < WaitingCall<T>.MaxTogether
+            ? 1
+            : maxUnderWay;
 
     /// <summary>
     /// Returns whether another request may be sent now. If so, the caller must call <see cref="End"/> when that request has ended.
@@ -31,7 +44,7 @@ internal sealed class Gathering<T>(Func<ConcurrentQueue<T>, List<T>> take, Func<
     public bool TryBegin()
     {
         var now = Volatile.Read(ref underWay);
-        while (now < maxUnderWay)
+        while (now < Limit)
         {
             var before = Interlocked.CompareExchange(ref underWay, now + 1, now);
             if (before == now)
@@ -89,9 +102,14 @@ internal sealed class Gathering<T>(Func<ConcurrentQueue<T>, List<T>> take, Func<
         while (true)
         {
             Interlocked.Increment(ref turns);
-            var calls = take(waiting);
+            var calls = Volatile.Read(ref underWay) > Limit ? [] : take(waiting);
             if (calls.Count > 0)
             {
+                if (calls.Count >= BusyCalls && group is { IsPart: true })
+                {
+                    Volatile.Write(ref busyAt, clock.GetTimestamp());
+                }
+
                 await send(calls).ConfigureAwait(false);
                 continue;
             }

@@ -1,0 +1,114 @@
+using Keva.Client.Requests;
+using Keva.Client.Routing;
+
+namespace Keva.Tests.Clients;
+
+/// <summary>How many requests the client has in flight for one Raft group.</summary>
+public sealed class GatheringTests
+{
+    private const int Busy = Gathering<int>.BusyCalls;
+    private const int Full = WaitingCall<int>.MaxTogether;
+
+    private readonly ManualTime clock = new();
+    private readonly List<(int Calls, TaskCompletionSource Answer)> underWay = [];
+
+    private int[] Sizes => [.. underWay.Select(request => request.Calls)];
+
+    [Theory]
+    [InlineData(true, 2)]
+    [InlineData(false, 4)]
+    public void The_first_calls_are_sent_at_once_and_later_calls_share_a_request(bool isPart, int atOnce)
+    {
+        Call(GatheringFor(isPart), atOnce + 3);
+        Assert.Equal(Enumerable.Repeat(1, atOnce), Sizes);
+
+        AnswerOldest();
+
+        Assert.Equal(Enumerable.Repeat(1, atOnce - 1).Append(3), Sizes);
+    }
+
+    [Fact]
+    public void A_busy_application_sends_a_part_a_second_request_only_when_that_request_is_full()
+    {
+        var gathering = BusyGathering();
+
+        Call(gathering, Full - 1);
+        Assert.Equal([Busy], Sizes);
+
+        Call(gathering, 1);
+        Assert.Equal([Busy, Full], Sizes);
+    }
+
+    [Fact]
+    public void A_call_that_a_finished_request_leaves_behind_goes_with_the_next_turn()
+    {
+        var gathering = GatheringFor(isPart: true);
+        Call(gathering, 2 + Busy);
+        AnswerOldest();
+        Call(gathering, 3);
+
+        AnswerOldest();
+        Assert.Equal([Busy], Sizes);
+
+        AnswerOldest();
+        Assert.Equal([3], Sizes);
+    }
+
+    [Fact]
+    public void After_a_calm_second_two_calls_are_sent_at_once_again()
+    {
+        var gathering = BusyGathering();
+        AnswerOldest();
+        clock.Skip(Gathering<int>.BusyTime);
+
+        Call(gathering, 2);
+
+        Assert.Equal([1, 1], Sizes);
+    }
+
+    private static void Call(Gathering<int> gathering, int count)
+    {
+        for (var call = 0; call < count; call++)
+        {
+            gathering.Add(call);
+        }
+    }
+
+    private Gathering<int> BusyGathering()
+    {
+        var gathering = GatheringFor(isPart: true);
+        Call(gathering, 2 + Busy);
+        AnswerOldest();
+        AnswerOldest();
+        return gathering;
+    }
+
+    private Gathering<int> GatheringFor(bool isPart) => new(
+        waiting =>
+        {
+            var calls = new List<int>();
+            while (calls.Count < Full && waiting.TryDequeue(out var call))
+            {
+                calls.Add(call);
+            }
+
+            return calls;
+        },
+        calls =>
+        {
+            underWay.Add((calls.Count, new TaskCompletionSource()));
+            return underWay[^1].Answer.Task;
+        },
+        clock,
+        new KeyGroup("group") { IsPart = isPart });
+
+    /// <summary>Without the test runner's synchronization context, the gathering goes on before this method returns.</summary>
+    private void AnswerOldest()
+    {
+        var (context, answer) = (SynchronizationContext.Current, underWay[0].Answer);
+        underWay.RemoveAt(0);
+        SynchronizationContext.SetSynchronizationContext(null);
+        answer.SetResult();
+        SynchronizationContext.SetSynchronizationContext(context);
+    }
+}

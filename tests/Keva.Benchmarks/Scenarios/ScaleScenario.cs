@@ -20,7 +20,10 @@ internal sealed class ScaleScenario(bool isSpread = false) : IScenario
     private const double ShareOfCore = 0.15;
     private const int Three = 3;
     private const int Nine = 9;
-    private const int Keys = 999;
+    private const int KeysOfSpaces = 999;
+
+    // The client sends a write alone if its key is in the batch already. With few keys, the bench would mostly measure these writes.
+    private const int SpreadKeys = 100_000;
     private const int ValueBytes = 100;
 
     // The nodes accept the connections without a limit. Then the queues get a second to adapt to the limit.
@@ -135,7 +138,7 @@ internal sealed class ScaleScenario(bool isSpread = false) : IScenario
         var job = await JobAsync(context, side, isAtLeaders: false, new Load("warm-up", 0.5, 144));
         foreach (var prefix in side.Prefixes)
         {
-            var filling = job with { Kind = LoadKind.Fill, Ports = [job.Ports[0]], Prefixes = [[prefix]], Connections = 16 };
+            var filling = job with { Kind = LoadKind.Fill, Ports = [job.Ports[0]], Prefixes = [[prefix]] };
             if (await context.Generator.RunAsync(filling, context.Cancellation) is { Errors: > 0 } result)
             {
                 throw new BenchmarkException($"{side.Cluster.Nodes.Count} nodes did not accept their keys: {result.FirstError}");
@@ -154,7 +157,7 @@ internal sealed class ScaleScenario(bool isSpread = false) : IScenario
         BenchContext.Progress($"{side.Cluster.Nodes.Count} nodes are warm{leaders}; {warm.Errors} errors {warm.FirstError}");
     }
 
-    private static async Task MeasureAsync(BenchContext context, Load load, Arrangement arrangement, int round)
+    private async Task MeasureAsync(BenchContext context, Load load, Arrangement arrangement, int round)
     {
         var (system, side, isAtLeaders) = arrangement;
         var job = await JobAsync(context, side, isAtLeaders, load) with { WarmUpSeconds = WarmUpSeconds, Seed = round + 1 };
@@ -186,7 +189,7 @@ internal sealed class ScaleScenario(bool isSpread = false) : IScenario
         void Add(Metric metric, double value) => context.Figures.Add(load.Name, system, metric, value);
     }
 
-    private static async Task<LoadJob> JobAsync(BenchContext context, Side side, bool isAtLeaders, Load load)
+    private async Task<LoadJob> JobAsync(BenchContext context, Side side, bool isAtLeaders, Load load)
     {
         var nodes = isAtLeaders ? await LeadersAsync(context, side) : side.Cluster.Nodes;
         return new LoadJob
@@ -198,7 +201,7 @@ internal sealed class ScaleScenario(bool isSpread = false) : IScenario
             Threads = GeneratorProcess.ThreadsFor(load.Connections),
             Seconds = context.Options.Seconds,
             WriteShare = load.WriteShare,
-            Keys = Keys / side.Prefixes.Length,
+            Keys = isSpread ? SpreadKeys : KeysOfSpaces / side.Prefixes.Length,
             ValueBytes = ValueBytes,
             ServerProcesses = [.. side.Cluster.ProcessIds],
         };

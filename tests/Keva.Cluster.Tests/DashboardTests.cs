@@ -53,6 +53,23 @@ public sealed class DashboardTests(ITestOutputHelper output)
     }
 
     [FactIfProgram(BrowserPage.Program)]
+    public async Task The_page_shows_each_nodes_share_of_the_spread_keys()
+    {
+        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: FaultScenario.CalmElections);
+        var node = await cluster.LeaderAsync();
+        await node.WriteToAllAsync(Enumerable.Range(0, 123).Select(BulkLoad.KeyOf));
+        await using var page = await OpenAsync(node);
+
+        await node.SpreadAsync(parts: 3);
+
+        await page.WaitForAsync(
+            "[...document.querySelectorAll('#shares tbody tr')].filter(row => row.cells[3].textContent === '123').length === 3",
+            "each of the three nodes holds all keys");
+        await page.WaitForAsync("document.querySelector('#move').hidden", "the move is over");
+        await page.SaveScreenshotAsync(Path.Combine(Screenshots, "spread.png"));
+    }
+
+    [FactIfProgram(BrowserPage.Program)]
     public async Task A_key_is_set_found_changed_and_deleted_by_keyboard_alone()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output);

@@ -118,6 +118,41 @@ public sealed class SpreadTests(ITestOutputHelper output) : IDisposable
             async () => await SizesAsync(node) is [("shop/", var keys)] && keys == after.Length, "the space holds all keys");
     }
 
+    [Fact]
+    public async Task The_plan_for_five_replicas_counts_their_memory_and_the_keys_then_survive_two_failures()
+    {
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 5, settings: FaultScenario.CalmElections);
+        var node = cluster.Nodes[0];
+        await node.SpreadAsync(parts: 5);
+        await node.WaitForEndOfMoveAsync();
+        await node.WaitForWholeSpacesAsync();
+        await node.DoAsync("import", await WriteKeysAsync("user:", 1000, valueLength: 1000));
+        var before = await ListAsync(node, "");
+
+        // Two more copies of a megabyte. The estimate reads from replicas that may lag.
+        await WaitForGrowthAsync(node, replicas: "5", bytes: 2_000_000);
+        var said = await node.DoAsync("spread", "--replicas", "5", "--yes");
+
+        Assert.Contains("may still be getting replicas", said, StringComparison.Ordinal);
+        await Eventually.BecomesTrueAsync(
+            async () => (await node.SpacesAsync()).All(part => ToldAdvice.TextsOf(part, "members").Count() == 5),
+            "each part has five replicas",
+            SpaceSteps.Patience);
+        await node.WaitForWholeSpacesAsync();
+        await WaitForGrowthAsync(node, replicas: "3", bytes: -2_000_000);
+        await node.SeeKilledAsync(cluster.Nodes[3], cluster.Nodes[4]);
+        await node.WriteToAllAsync(Enumerable.Range(0, 50).Select(BulkLoad.KeyOf));
+        Assert.Equal(before, await ListAsync(node, "user:"));
+    }
+
+    /// <summary>Waits until the plan says that all nodes together grow by about this much.</summary>
+    private static Task WaitForGrowthAsync(NodeUnderTest node, string replicas, double bytes) => Eventually.BecomesTrueAsync(
+        async () => JsonSerializer.Deserialize(
+                await node.DoAsync("spread", "--replicas", replicas, "--dry-run", "--format", "json"), CliJson.TypeOf<SpreadPlanModel>())!
+            .Nodes.Sum(one => one.BytesAfter - one.BytesBefore) / bytes is > 1 and < 1.2,
+        $"the plan counts {replicas} replicas",
+        pause: Eventually.BetweenPrograms);
+
     private async Task UseSpreadKeysAsync(NodeUnderTest node)
     {
         var file = await WriteKeysAsync("new:", 2500);

@@ -13,7 +13,7 @@ internal sealed class LayoutChange(NodeConnection connection, CommandOutput outp
     public required Func<SpreadPlanModel, string> Describe { private get; init; }
 
     /// <summary>What is true when the keys have moved.</summary>
-    public required string Outcome { private get; init; }
+    public required Func<SpreadPlanModel, string> Outcome { private get; init; }
 
     public async Task<int> RunAsync(bool isDryRun, bool isConfirmed, CancellationToken cancellation)
     {
@@ -60,7 +60,7 @@ internal sealed class LayoutChange(NodeConnection connection, CommandOutput outp
         ShowJson(plan with { DryRun = false });
         if (exitCode == ExitCode.Ok && plan.Changes)
         {
-            Say($"done: {Outcome}");
+            Say($"done: {Outcome(plan)}");
         }
 
         return exitCode;

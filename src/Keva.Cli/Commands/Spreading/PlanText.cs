@@ -16,6 +16,11 @@ internal static class PlanText
         NodesOf(plan),
         FailuresOf(plan));
 
+    /// <summary>The command waits for the keys, but not for further replicas of existing parts.</summary>
+    public static string OutcomeOfSpreading(SpreadPlanModel plan) => plan.FailuresSurvivedAfter > plan.FailuresSurvivedBefore
+        ? "the keys are spread. The parts may still be getting replicas: keva cluster status shows how many failures they survive"
+        : "the keys are spread";
+
     public static string OfUnspreading(SpreadPlanModel plan, string prefix) => Join(
         $"{KeysOf(prefix)} will return to the main group.\n{AmountOf(plan)}",
         "Watches, sessions, prefix deletes, transactions and etcd's clients will work on these keys again.\n"
@@ -54,7 +59,8 @@ internal static class PlanText
 
     private static string LossesOf(string? together) => string.Join(
         '\n',
-        "You gain room and throughput with each node that you add. For spread keys, you lose:",
+        "Each further node adds room. It also adds throughput for clients that go to the leaders, as the .NET client does.",
+        "For spread keys, you lose:",
         together is null
             ? "- watches of a prefix, atomic deletes of a prefix, and writing transactions over several keys"
             : "- watches, atomic prefix deletes and writing transactions over several stems; "

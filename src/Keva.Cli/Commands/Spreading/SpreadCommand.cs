@@ -86,7 +86,7 @@ internal static class SpreadCommand
                 Ask = isDryRun => connection.AskAsync<SpreadPlanModel>(
                     HttpMethod.Put, SpreadClient.Path, cancellation, wish with { DryRun = isDryRun }),
                 Describe = plan => PlanText.OfSpreading(plan, wish.Prefix, wish.Together),
-                Outcome = "the keys are spread",
+                Outcome = PlanText.OutcomeOfSpreading,
             };
             return await change.RunAsync(parsed.GetValue(dryRun), parsed.GetValue(yes), cancellation);
         }, Timeout));
@@ -108,7 +108,7 @@ internal static class SpreadCommand
                 Ask = isDryRun =>
                     connection.AskAsync<SpreadPlanModel>(HttpMethod.Delete, isDryRun ? path + "&dry-run=true" : path, cancellation),
                 Describe = plan => PlanText.OfUnspreading(plan, keys),
-                Outcome = "the keys are back in the main group",
+                Outcome = _ => "the keys are back in the main group",
             };
             return change.RunAsync(parsed.GetValue(dryRun), parsed.GetValue(yes), cancellation);
         }, Timeout));

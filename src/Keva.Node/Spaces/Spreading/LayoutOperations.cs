@@ -91,6 +91,7 @@ internal sealed class LayoutOperations(GroupStores stores, SpaceDirectory direct
             return (null, SpaceOperations.TooFewMembers(replicas));
         }
 
+        change = change with { ChangesParts = setsParts };
         var estimate = new MoveEstimate(stores, table, view);
         await estimate.AddAsync(change);
 
@@ -112,7 +113,7 @@ internal sealed class LayoutOperations(GroupStores stores, SpaceDirectory direct
         var failure = WhyNot(table, change, plan);
         if (failure is null && plan.Changes && !isDryRun)
         {
-            var step = change with { KeysToMove = estimate.Keys, ChangesParts = setsParts };
+            var step = change with { KeysToMove = estimate.Keys };
             failure = await upgrade.RaiseAsync(CommandVersions.Layouts) ?? (await stores.Main.TransactAsync(step.ToTransaction())).Error;
         }
 

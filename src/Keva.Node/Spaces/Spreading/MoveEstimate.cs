@@ -24,7 +24,7 @@ internal sealed class MoveEstimate(GroupStores stores, SpaceTable table, Cluster
             member.Capacity?.MaxBytes)),
     ];
 
-    /// <summary>Adds up the keys that the plan moves.</summary>
+    /// <summary>Adds up the keys that the plan moves, and the replicas that it adds or removes.</summary>
     public async Task AddAsync(LayoutChange.Plan plan)
     {
         foreach (var pending in (table.LayoutOrDefault with { Rules = plan.Wanted }).Pending)
@@ -39,12 +39,32 @@ internal sealed class MoveEstimate(GroupStores stores, SpaceTable table, Cluster
             Grow(pending.From, plan, -bytes);
             Grow(pending.To, plan, bytes);
         }
+
+        await AddReplicasAsync(plan);
     }
 
     public async Task<(long Keys, long Bytes)> MeasureAsync(KeyInterval keys)
     {
         var sizes = await Task.WhenAll(table.LayoutOrDefault.Homes.In(keys).Select(MeasureAsync));
         return (sizes.Sum(size => size.Keys), sizes.Sum(size => size.Bytes));
+    }
+
+    // The placement will even out the replicas that existing parts gain or lose, so each node gets an equal share of them.
+    private async Task AddReplicasAsync(LayoutChange.Plan plan)
+    {
+        var nodes = view.Members.Select(member => member.Id).Where(view.IsMember).ToArray();
+        var added = plan.Wanted.Map.Groups.Select(table.Named)
+            .Sum(space => plan.ChangesParts && space is { IsPart: true } && space.Replicas != plan.Replicas
+                ? Math.Min(plan.Replicas, nodes.Length) - SpaceMembers.Wanted(space).Voters.Length
+                : 0);
+        foreach (var range in plan.Wanted.Map.Ranges.Where(range => added != 0 && range.Home.IsSpread))
+        {
+            var (_, bytes) = await MeasureAsync(range.Keys);
+            foreach (var node in nodes)
+            {
+                growth[node] = growth.GetValueOrDefault(node) + (bytes * added / range.Home.Parts / nodes.Length);
+            }
+        }
     }
 
     // A group that does not answer counts as empty. A move that takes keys back must be possible on a bad day, too.

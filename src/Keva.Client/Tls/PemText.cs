@@ -54,7 +54,10 @@ internal static class PemText
             var label = rest[Begin.Length..];
             label = label[..Math.Max(0, label.IndexOf(Dashes, StringComparison.Ordinal))];
             var last = $"-----END {label}-----";
-            var end = rest.IndexOf(last, StringComparison.Ordinal);
+
+            // The last line must not share its dashes with the first.
+            var body = Math.Min(rest.Length, Begin.Length + label.Length + Dashes.Length);
+            var end = rest[body..].IndexOf(last, StringComparison.Ordinal) is var length and >= 0 ? body + length : -1;
             if (end >= 0)
             {
                 blocks.Add((label.ToString(), rest[..(end + last.Length)].ToString()));

@@ -38,6 +38,10 @@ internal static class CertificateTargets
             Encoding.UTF8.GetBytes(all),
             [.. Encoding.Unicode.Preamble, .. Encoding.Unicode.GetBytes(all)],
             Encoding.UTF8.GetBytes(all.ReplaceLineEndings("\r\n")),
+
+            // The first and the last line share up to five dashes.
+            .. Enumerable.Range(5, 6).Select(dashes =>
+                Encoding.UTF8.GetBytes($"-----BEGIN CERTIFICATE{new string('-', dashes)}END CERTIFICATE-----")),
         ];
     }
 

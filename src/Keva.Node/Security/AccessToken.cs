@@ -44,6 +44,7 @@ internal sealed record AccessToken(
             // hash.
             var name = Encoding.UTF8.GetString(record.Key.Span[SystemKeys.Tokens.Length..]);
             if (JsonSerializer.Deserialize(record.Value.Span, TokenJson.Default.TokenRecord) is not { Allow: { } allow } kept
+                || Array.Exists(allow, right => right is null)
                 || (name.Length == 0 ? kept.Hash is not null : string.IsNullOrEmpty(kept.Hash)))
             {
                 return null;

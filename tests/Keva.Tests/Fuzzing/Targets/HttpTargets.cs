@@ -111,7 +111,8 @@ internal static class HttpTargets
             "token record",
             ReadTokenRecord,
             () => Texts(
-                """{"hash":"aGFzaA==","allow":["read:app/*","admin"],"created":1,"by":"a"}""", """{"hash":"","allow":[]}""", "{}", "null"))
+                """{"hash":"aGFzaA==","allow":["read:app/*","admin"],"created":1,"by":"a"}""", """{"hash":"","allow":[]}""", "{}", "null",
+                """{"hash":"a","allow":["admin",null]}""", """{"hash":null,"allow":null,"by":null}"""))
         {
             Covers = ["AccessToken.Read"],
             Tokens = Tokens(

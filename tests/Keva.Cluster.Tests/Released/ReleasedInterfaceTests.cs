@@ -14,6 +14,7 @@ public sealed class ReleasedInterfaceTests(ITestOutputHelper output)
         "gossip.encrypt-key=AAECAwQFBgcICQoLDA0ODw==",
         "gossip.gossip-interval=20ms", // determines how long a query waits for answers
         "journal.checkpoint-interval=100ms",
+        "raft.election-timeout=5s", // the commands need a leader, and starting many of them at once can stall a node
         "warnings.low-disk-bytes=1024GiB", // so that there is a warning
         "warnings.slow-sync=1ms",
     ];

@@ -47,7 +47,7 @@ internal sealed class Operators(SimulatedCluster cluster, Dice dice)
 
     /// <summary>
     /// Does what the nodes ask for in their status. Nodes that know that they were removed are told to join again. Nodes that have lost
-    /// contact to the others get the present addresses.
+    /// contact to the others get the present addresses. Lost members of a destroyed space are removed by force.
     /// </summary>
     public void HelpThoseWaiting()
     {
@@ -61,6 +61,26 @@ internal sealed class Operators(SimulatedCluster cluster, Dice dice)
         }
 
         HelpThoseLost();
+        AbandonDestroyedSpaces();
+    }
+
+    // A space may be founded on nodes whose data is gone before anybody has noticed. The cluster then keeps these members, and so their
+    // successors cannot join, until an operator says that the data will not return.
+    private void AbandonDestroyedSpaces()
+    {
+        if (cluster.Rules.Spaces.Table.All.All(space => new SpaceHealth(cluster, space).HasMajority)
+            || cluster.Running.FirstOrDefault(process => process.IsLeader) is not { } leader)
+        {
+            return;
+        }
+
+        if (leader.Core.Configuration.Members.FirstOrDefault(member => !cluster.Electorate.HasData(member.Id)) is { } lost)
+        {
+            cluster.Note($"{leader} is asked to have {lost.Name} removed by force");
+            leader.Remove(
+                new RemoveMember(lost.Name, OnlyIfFailed: true, Force: true) { AbandonsSpaces = true },
+                _ => cluster.After(TimeSpan.FromSeconds(1), AbandonDestroyedSpaces));
+        }
     }
 
     private static bool IsNamed(SimulatedProcess process) => process.Core.Configuration.Find(process.Id) is not null;

@@ -57,7 +57,12 @@ internal sealed class MoveEstimate(GroupStores stores, SpaceTable table, Cluster
             .Sum(space => plan.ChangesParts && space is { IsPart: true } && space.Replicas != plan.Replicas
                 ? Math.Min(plan.Replicas, nodes.Length) - SpaceMembers.Wanted(space).Voters.Length
                 : 0);
-        foreach (var range in plan.Wanted.Map.Ranges.Where(range => added != 0 && range.Home.IsSpread))
+        if (added == 0)
+        {
+            return;
+        }
+
+        foreach (var range in plan.Wanted.Map.Ranges.Where(range => range.Home.IsSpread))
         {
             var (_, bytes) = await MeasureAsync(range.Keys);
             foreach (var node in nodes)

@@ -32,7 +32,8 @@ internal sealed class Gathering<T>(Func<ConcurrentQueue<T>, List<T>> take, Func<
     private long busyAt;
     private bool isWatchingForStall;
 
-    // A request costs the nodes far more than a call in it. So a busy application sends a part a second request only when it is full.
+    // A request costs the nodes far more than one more call in a request. So a busy application has only one request in flight for each
+    // part, unless enough calls are waiting to fill a second request.
     private int Limit => Volatile.Read(ref busyAt) is not 0 and var since && clock.GetElapsedTime(since) < BusyTime
         && waiting.Count < WaitingCall<T>.MaxTogether
             ? 1

@@ -6,7 +6,7 @@ namespace Keva.Node.Group.State;
 /// </summary>
 internal sealed class HelpedLoop
 {
-    // A loop takes about a millisecond, so further helpers would only come too late.
+    // Limits how many helpers each loop leaves in the queue of a busy thread pool.
     private const int MostHelpers = 7;
 
     private readonly int count;

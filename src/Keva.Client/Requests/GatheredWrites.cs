@@ -89,6 +89,7 @@ internal sealed class GatheredWrites
     {
         var writes = new List<WaitingWrite>(Math.Min(WaitingWrite.MaxTogether, waiting.Count));
         var taken = new HashSet<string>(StringComparer.Ordinal);
+        List<WaitingWrite>? repeated = null;
         var bytes = 0;
         while (writes.Count < WaitingWrite.MaxTogether
             && bytes < MaxBytes
@@ -110,11 +111,37 @@ internal sealed class GatheredWrites
             }
             else
             {
-                _ = write.CompleteAsync(() => SendAloneAsync(write));
+                (repeated ??= []).Add(write);
             }
         }
 
+        if (repeated is not null)
+        {
+            SendRepeated(repeated, isBusy: writes.Count >= Gathering<WaitingWrite>.BusyCalls);
+        }
+
         return writes;
+    }
+
+    /// <summary>
+    /// Handles the writes whose keys are in the batch already. A request of its own costs the nodes nearly as much as a whole batch, so a
+    /// busy application's write waits for the next batch. Only one write for each key waits, and only once, so a hot key builds no queue.
+    /// </summary>
+    private void SendRepeated(List<WaitingWrite> repeated, bool isBusy)
+    {
+        var postponed = new HashSet<string>(StringComparer.Ordinal);
+        foreach (var write in repeated)
+        {
+            if (isBusy && !write.IsPostponed && postponed.Add(write.Key))
+            {
+                write.IsPostponed = true;
+                gathering.Add(write);
+            }
+            else
+            {
+                _ = write.CompleteAsync(() => SendAloneAsync(write));
+            }
+        }
     }
 
     private Task SendAsync(List<WaitingWrite> writes) => SharedRequest.SendAsync(writes, SendTogetherAsync, SendAloneAsync);
@@ -130,7 +157,7 @@ internal sealed class GatheredWrites
             IsJson = true,
             NeedsIdempotencyKey = true,
             BatchSize = writes.Count,
-            Began = writes[0].Began,
+            Began = writes.Min(static write => write.Began),
             WithoutCancelled = () => TakeOutCancelled(writes) ? BodyFor(writes, firstKey) : default,
         };
         try
@@ -227,5 +254,7 @@ internal sealed class GatheredWrites
         public string? Ttl { get; } = ttl;
 
         public TimeSpan? TimeToLive { get; init; }
+
+        public bool IsPostponed { get; set; }
     }
 }

@@ -149,8 +149,8 @@ internal class WaitingCall<TResult>(string key, long began, CancellationToken ca
 
     public CancellationToken Cancellation { get; } = cancellation;
 
-    /// <summary>Whether this call can be in the same request as an earlier call.</summary>
-    public bool IsCloseTo(WaitingCall<TResult> earlier, TimeProvider clock) => clock.GetElapsedTime(earlier.Began, Began) < MaxApart;
+    /// <summary>Whether this call can join the request that begins with the other call.</summary>
+    public bool IsCloseTo(WaitingCall<TResult> first, TimeProvider clock) => clock.GetElapsedTime(first.Began, Began).Duration() < MaxApart;
 
     /// <summary>Runs <paramref name="send"/>, and completes the call with that function's result or exception.</summary>
     public async Task CompleteAsync(Func<Task<TResult>> send)

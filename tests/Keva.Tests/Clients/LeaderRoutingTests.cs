@@ -1,4 +1,5 @@
 using System.Net;
+using System.Threading.Channels;
 using Keva.Client;
 
 namespace Keva.Tests.Clients;
@@ -43,6 +44,40 @@ public sealed class LeaderRoutingTests : IDisposable
         var batches = nodes.Calls.Where(call => call.Keys.Length > 1).Select(call => (nodes.GroupOf(call.Keys[0]), call.IsBatch));
         Assert.Equal(2 * nodes.Leaders.Count, batches.Distinct().Count());
         Assert.Equal(1, nodes.Searches);
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(3)]
+    public async Task One_repeat_of_a_key_in_a_large_batch_waits_for_the_next_batch_and_further_repeats_go_alone(int repeats)
+    {
+        const int InFlight = 4;
+        await using var keva = await ConnectAsync();
+        var arrived = Channel.CreateUnbounded<(string[] Keys, TaskCompletionSource Answer)>();
+        nodes.Before = async (seen, cancellation) =>
+        {
+            var answer = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            await arrived.Writer.WriteAsync((seen.Keys, answer), cancellation);
+            await answer.Task;
+            return null;
+        };
+        var keys = Enumerable.Range(0, InFlight + 20).Select(n => $"shop/{n}").Concat(Enumerable.Repeat("shop/9", repeats));
+        var calls = keys.Select(key => keva.SetAsync(key, "1")).ToList();
+        var first = await NextAsync(InFlight);
+
+        first[0].Answer.SetResult();
+        var second = await NextAsync(repeats);
+        calls.Add(keva.SetAsync("shop/late", "1"));
+        first[1].Answer.SetResult();
+        var third = await NextAsync(1);
+
+        Assert.Equal(Enumerable.Repeat(1, repeats - 1).Append(20), second.Select(request => request.Keys.Length).Order());
+        Assert.Equal(["shop/9", "shop/late"], third[0].Keys);
+        Assert.All(first.Skip(2).Concat(second).Concat(third), request => Assert.True(request.Answer.TrySetResult()));
+        await Task.WhenAll(calls).WaitAsync(Deadline);
+
+        Task<List<(string[] Keys, TaskCompletionSource Answer)>> NextAsync(int count) =>
+            arrived.Reader.ReadAllAsync().Take(count).ToListAsync().AsTask().WaitAsync(Deadline);
     }
 
     [Theory]

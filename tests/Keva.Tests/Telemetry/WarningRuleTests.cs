@@ -3,6 +3,8 @@ using Keva.Node.Consensus;
 using Keva.Node.Gateway;
 using Keva.Node.Telemetry.Measuring;
 using Keva.Node.Telemetry.Warnings;
+using Keva.Raft;
+using Keva.Store.Layouts;
 using Keva.Tests.Gateway;
 
 namespace Keva.Tests.Telemetry;
@@ -231,6 +233,22 @@ public sealed class WarningRuleTests
         Assert.NotNull(Last(rule, Enumerable.Range(11, 299).Select(second => At(second))));
         Assert.Null(rule.Judge(At(310)));
         Assert.Equal(1, rule.Pauses);
+    }
+
+    [Theory]
+    [InlineData(9, 9, false)]
+    [InlineData(9, 10, false)]
+    [InlineData(9, 11, true)]
+    [InlineData(3, 4, true)]
+    [InlineData(20, 23, false)]
+    [InlineData(Home.MaxParts, 99, false)]
+    public void More_parts_are_advised_only_if_the_nodes_outnumber_them_by_more_than_15_percent(int parts, int nodes, bool warns)
+    {
+        var rules = new LayoutRules([new LayoutRule("", Home.Spread(parts))]);
+        var members = Enumerable.Range(1, nodes).Select(id => Well.View.Members[0] with { Id = new NodeId((ulong)id) });
+        var signs = Well with { View = (Well.View with { Members = [.. members] }).Judged(), Layout = new Layout(1, rules.Map, rules) };
+
+        Assert.Equal(warns, Last(new PartsRule(), [At(0, signs), At(60, signs)]) is not null);
     }
 
     private static Finding? Last(IWarningRule rule, IEnumerable<VitalSigns> looks) =>

@@ -29,9 +29,13 @@ internal sealed class MoveRule : IWarningRule
             : new Finding("Keys are waiting to move between Raft groups, and cannot.", "See why with keva spread --status.");
 }
 
-/// <summary>Warns if the cluster has grown so much that some nodes can lead no part.</summary>
+/// <summary>Warns if the cluster has grown so much that its parts no longer divide keys and load evenly.</summary>
 internal sealed class PartsRule : IWarningRule
 {
+    // With fewer parts than nodes, the busiest node has at most nodes / parts times the mean of keys and of writes. Up to this ratio, a new
+    // part would copy many keys for a small gain.
+    private const int MaxPercentOfMean = 115;
+
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(1);
 
     private readonly Persistence persistence = new();
@@ -41,7 +45,8 @@ internal sealed class PartsRule : IWarningRule
     public Finding? Judge(VitalSigns signs)
     {
         var (parts, nodes) = (signs.Layout?.Rules.Parts ?? 0, signs.View.Health.Members.Count);
-        return persistence.Note(parts is > 0 and < Home.MaxParts && nodes > parts, signs.Now) < Timeout
+        var isUneven = parts is > 0 and < Home.MaxParts && nodes * 100 > parts * MaxPercentOfMean;
+        return persistence.Note(isUneven, signs.Now) < Timeout
             ? null
             : new Finding(
                 $"The cluster has {nodes} nodes, but only {parts} parts, so keys and load are uneven.",

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net;
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using Keva.Cluster.Tests.Harness;
 using Xunit.Abstractions;
 
@@ -153,6 +154,38 @@ public sealed class VerifyCommandTests(ITestOutputHelper output)
         var end = await run.WaitForEndAsync(2 * Eventually.Deadline);
         output.WriteLine(end.Output);
         Assert.Equal((0, ""), (end.ExitCode, end.Errors));
+    }
+
+    [FactOnLinux]
+    public async Task A_node_that_joins_during_the_run_gets_requests_only_when_it_is_ready()
+    {
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
+        var (isListed, isReady, questions, requests) = (false, false, 0, 0);
+        await using var joiner = new LyingServer(cluster.Nodes[0], async (request, forward) =>
+        {
+            Interlocked.Increment(ref request.Path == "/v1/cluster" ? ref questions : ref requests);
+            return request.Path == "/v1/cluster" ? Edited(await forward(), view => view["ready"] = isReady) : await forward();
+        });
+        var member = new { id = "2", name = "host2", role = "learner", status = "joining", http_address = new Uri(joiner.Url).Authority };
+        await using var first = new LyingServer(cluster.Nodes[0], async (request, forward) => isListed && request.Path == "/v1/cluster"
+            ? Edited(await forward(), view => view["members"]!.AsArray().Add(JsonSerializer.SerializeToNode(member)))
+            : await forward());
+        await using var run = KevaProcess.Start(["verify", "--address", first.Url]);
+        await SaysAsync(run, Enough);
+
+        isListed = true;
+        await Eventually.BecomesTrueAsync(() => questions >= 2 || requests > 0, "the command has asked the new node twice");
+        Assert.Equal(0, requests);
+
+        isReady = true;
+        await Eventually.BecomesTrueAsync(() => requests > 0, "the new node gets requests");
+
+        static Answer Edited(Answer answer, Action<JsonNode> edit)
+        {
+            var view = JsonNode.Parse(answer.Body)!;
+            edit(view);
+            return answer with { Body = JsonSerializer.SerializeToUtf8Bytes(view) };
+        }
     }
 
     /// <summary>The missing member may have lost writes, and the command could not check it.</summary>

@@ -106,8 +106,28 @@ internal sealed class MemberWatch(NodeConnection connection, NodeRoster roster, 
         Cluster = cluster.Name;
 
         // A node that is not ready may list too few members. A node that is still loading its data lists no members at all.
-        var keepsMembers = !cluster.IsReady && roster.Nodes.Count > 0;
-        roster.Update(keepsMembers ? roster.Nodes : [.. cluster.Members.Select(NodeOf).OfType<VerifiedNode>()], cluster.Leader);
+        var before = roster.Nodes;
+        VerifiedNode[] members = !cluster.IsReady && before.Count > 0
+            ? [.. before]
+            : [.. cluster.Members.Select(NodeOf).OfType<VerifiedNode>()];
+
+        // A node that joins during the run refuses requests until it has caught up. Like a load balancer, the run waits for that node.
+        var added = known.Where(node => before.Count > 0 && members.Contains(node.Value) && !before.Contains(node.Value)).ToArray();
+        var joining = await Task.WhenAll(added.Select(async node => await IsNotReadyAsync(node.Key.Url, cancellation) ? node.Value : null));
+        roster.Update([.. members.Where(member => !joining.Contains(member))], cluster.Leader);
+    }
+
+    /// <summary>Whether the node itself says that it is not ready. A node that does not answer is tested like any other.</summary>
+    private async Task<bool> IsNotReadyAsync(Uri url, CancellationToken cancellation)
+    {
+        try
+        {
+            return !(await connection.ForNode(url, Timeout).Operations.GetClusterAsync(cancellation)).IsReady;
+        }
+        catch (KevaException)
+        {
+            return false;
+        }
     }
 
     private VerifiedNode? NodeOf(KevaMember member)

@@ -17,12 +17,15 @@ internal sealed class ScaleScenario(bool isSpread = false) : IScenario
     public const string NineAtAny = "9 at any node";
     public const string NineAtLeaders = "9 at the leaders";
 
+    /// <summary>Three clusters that share only the machine. They show how much the machine itself lets nine nodes gain.</summary>
+    public const string ThreeClusters = "3 clusters of 3";
+
     private const double ShareOfCore = 0.15;
     private const int Three = 3;
     private const int Nine = 9;
     private const int KeysOfSpaces = 999;
 
-    // The client sends a write alone if its key is in the batch already. With few keys, the bench would mostly measure these writes.
+    // A batch of the client has each key only once. With few keys, the bench would mostly measure the writes that are left over.
     private const int SpreadKeys = 100_000;
     private const int ValueBytes = 100;
 
@@ -53,7 +56,7 @@ internal sealed class ScaleScenario(bool isSpread = false) : IScenario
     public static void AddRatios(FigureSet figures, string workload)
     {
         var best = new[] { ThreeAtLeader, ThreeAtAny }.Select(Throughput).MaxBy(figure => figure?.Median);
-        foreach (var system in (string[])[ThreeAtLeader, ThreeAtAny, NineAtAny, NineAtLeaders])
+        foreach (var system in (string[])[ThreeAtLeader, ThreeAtAny, NineAtAny, NineAtLeaders, ThreeClusters])
         {
             foreach (var ratio in Measurement.Ratio(Throughput(system), best)?.Rounds ?? [])
             {
@@ -71,20 +74,23 @@ internal sealed class ScaleScenario(bool isSpread = false) : IScenario
         var limits = new List<ProcessorLimit>();
         try
         {
-            while (limits.Count < Three + Nine)
+            while (limits.Count < (isSpread ? Nine : Three) + Nine)
             {
                 limits.Add(new ProcessorLimit(parent));
             }
 
-            await using var three = await context.StartTodaysAsync(Three);
             await using var nine = await context.StartTodaysAsync(Nine);
-            foreach (var (limit, processId) in limits.Zip(three.ProcessIds.Concat(nine.ProcessIds)))
+            await using var three = await context.StartTodaysAsync(Three);
+            await using var second = isSpread ? await context.StartTodaysAsync(Three) : null;
+            await using var third = isSpread ? await context.StartTodaysAsync(Three) : null;
+            KevaCluster[] small = [.. new[] { three, second, third }.OfType<KevaCluster>()];
+            foreach (var (limit, processId) in limits.Zip(small.Prepend(nine).SelectMany(cluster => cluster.ProcessIds)))
             {
                 limit.Add(processId);
             }
 
             var prefixes = await DivideAsync(nine, context.Cancellation);
-            await CompareAsync(context, new Side(three, [""], limits[..Three]), new Side(nine, prefixes, limits[Three..]));
+            await CompareAsync(context, new Side(small, [""], limits[Nine..]), new Side([nine], prefixes, limits[..Nine]));
         }
         finally
         {
@@ -106,10 +112,11 @@ internal sealed class ScaleScenario(bool isSpread = false) : IScenario
         return spaces;
     }
 
-    private async Task CompareAsync(BenchContext context, Side three, Side nine)
+    private async Task CompareAsync(BenchContext context, Side small, Side nine)
     {
-        await PrepareAsync(context, three);
+        await PrepareAsync(context, small);
         await PrepareAsync(context, nine);
+        var three = small with { Clusters = small.Clusters[..1], Limits = small.Limits[..Three] };
         Arrangement[] arrangements =
         [
             new(ThreeAtLeader, three, IsAtLeaders: true), new(ThreeAtAny, three, IsAtLeaders: false),
@@ -123,9 +130,10 @@ internal sealed class ScaleScenario(bool isSpread = false) : IScenario
             // With spread keys, only the .NET client finds the leaders. It does so from any one address.
             var impossible = !isSpread ? null : load.UsesClient ? NineAtAny : NineAtLeaders;
             Arrangement[] possible = [.. arrangements.Where(arrangement => arrangement.System != impossible)];
+            possible = isSpread ? [.. possible, new(ThreeClusters, small, IsAtLeaders: load.UsesClient)] : possible;
             await context.TakeTurnsAsync(possible, context.Options.Rounds, async (arrangement, round) =>
             {
-                await measurement.WaitUntilQuietAsync([three.Cluster, nine.Cluster]);
+                await measurement.WaitUntilQuietAsync([.. small.Clusters, .. nine.Clusters]);
                 await MeasureAsync(context, load, arrangement, round);
             });
             AddRatios(context.Figures, load.Name);
@@ -136,16 +144,16 @@ internal sealed class ScaleScenario(bool isSpread = false) : IScenario
     private async Task PrepareAsync(BenchContext context, Side side)
     {
         var job = await JobAsync(context, side, isAtLeaders: false, new Load("warm-up", 0.5, 144));
-        foreach (var prefix in side.Prefixes)
+        foreach (var (cluster, prefix) in side.Clusters.SelectMany(_ => side.Prefixes, (cluster, prefix) => (cluster, prefix)))
         {
-            var filling = job with { Kind = LoadKind.Fill, Ports = [job.Ports[0]], Prefixes = [[prefix]] };
+            var filling = job with { Kind = LoadKind.Fill, Ports = [cluster.Nodes[0].Port], Prefixes = [[prefix]] };
             if (await context.Generator.RunAsync(filling, context.Cancellation) is { Errors: > 0 } result)
             {
-                throw new BenchmarkException($"{side.Cluster.Nodes.Count} nodes did not accept their keys: {result.FirstError}");
+                throw new BenchmarkException($"{cluster.Nodes.Count} nodes did not accept their keys: {result.FirstError}");
             }
         }
 
-        var seconds = context.Options.ClusterWarmUpSeconds * side.Cluster.Nodes.Count / Three;
+        var seconds = context.Options.ClusterWarmUpSeconds * side.Nodes.Count / Three;
         var warm = await context.Generator.RunAsync(job with { Seconds = seconds }, context.Cancellation);
         if (Array.Exists(Loads, load => load.UsesClient && context.IsWanted(load.Name)))
         {
@@ -154,7 +162,7 @@ internal sealed class ScaleScenario(bool isSpread = false) : IScenario
         }
 
         var leaders = isSpread ? "" : $", and {(await LeadersAsync(context, side)).Distinct().Count()} of them lead";
-        BenchContext.Progress($"{side.Cluster.Nodes.Count} nodes are warm{leaders}; {warm.Errors} errors {warm.FirstError}");
+        BenchContext.Progress($"{side.Nodes.Count} nodes are warm{leaders}; {warm.Errors} errors {warm.FirstError}");
     }
 
     private async Task MeasureAsync(BenchContext context, Load load, Arrangement arrangement, int round)
@@ -181,7 +189,7 @@ internal sealed class ScaleScenario(bool isSpread = false) : IScenario
         if (!load.UsesClient)
         {
             Add(Metric.ProcessorPerRequest, result.ServerProcessorSeconds / result.Requests * 1e6);
-            Add(Metric.Processor, result.ServerProcessorSeconds / result.Seconds / side.Cluster.Nodes.Count * 100);
+            Add(Metric.Processor, result.ServerProcessorSeconds / result.Seconds / side.Nodes.Count * 100);
         }
 
         BenchContext.Progress($"{load.Name} round {round + 1} {system}: {perSecond:#,0}/s, {result.Errors} errors {result.FirstError}");
@@ -191,26 +199,26 @@ internal sealed class ScaleScenario(bool isSpread = false) : IScenario
 
     private async Task<LoadJob> JobAsync(BenchContext context, Side side, bool isAtLeaders, Load load)
     {
-        var nodes = isAtLeaders ? await LeadersAsync(context, side) : side.Cluster.Nodes;
+        var nodes = isAtLeaders ? await LeadersAsync(context, side) : side.Nodes;
         return new LoadJob
         {
-            Dialect = side.Cluster.Dialect,
+            Dialect = side.Clusters[0].Dialect,
             Ports = [.. nodes.Select(node => node.Port)],
-            Prefixes = [.. nodes.Select((_, place) => isAtLeaders ? [side.Prefixes[place]] : side.Prefixes)],
+            Prefixes = [.. nodes.Select((_, place) => isAtLeaders && !isSpread ? [side.Prefixes[place]] : side.Prefixes)],
             Connections = load.Connections,
             Threads = GeneratorProcess.ThreadsFor(load.Connections),
             Seconds = context.Options.Seconds,
             WriteShare = load.WriteShare,
             Keys = isSpread ? SpreadKeys : KeysOfSpaces / side.Prefixes.Length,
             ValueBytes = ValueBytes,
-            ServerProcesses = [.. side.Cluster.ProcessIds],
+            ServerProcesses = [.. side.Clusters.SelectMany(cluster => cluster.ProcessIds)],
         };
     }
 
-    /// <summary>Returns the leader for each prefix.</summary>
+    /// <summary>Returns the leader of each cluster, or of each space.</summary>
     private static async Task<IReadOnlyList<ServerNode>> LeadersAsync(BenchContext context, Side side) => side.Prefixes is [""]
-        ? [await side.Cluster.LeaderAsync(context.Cancellation)]
-        : await side.Cluster.SpaceLeadersAsync(side.Prefixes, context.Cancellation);
+        ? await Task.WhenAll(side.Clusters.Select(cluster => cluster.LeaderAsync(context.Cancellation)))
+        : await side.Clusters[0].SpaceLeadersAsync(side.Prefixes, context.Cancellation);
 
     private sealed record Load(string Name, double WriteShare, int Connections, bool IsSpread = false, bool UsesClient = false)
     {
@@ -223,7 +231,10 @@ internal sealed class ScaleScenario(bool isSpread = false) : IScenario
     }
 
     /// <param name="Prefixes">The cluster's spaces, or only the empty prefix.</param>
-    private sealed record Side(KevaCluster Cluster, string[] Prefixes, List<ProcessorLimit> Limits);
+    private sealed record Side(KevaCluster[] Clusters, string[] Prefixes, List<ProcessorLimit> Limits)
+    {
+        public IReadOnlyList<ServerNode> Nodes => [.. Clusters.SelectMany(cluster => cluster.Nodes)];
+    }
 
     private sealed record Arrangement(string System, Side Side, bool IsAtLeaders);
 }

@@ -11,8 +11,9 @@ namespace Keva.Cluster.Tests;
 
 /// <summary>
 /// An application that blocks threads of the thread pool. While all of them wait, the pool adds only a few threads per
-/// second.
+/// second. These tests run alone, because other tests need the same pool, for example to carry the traffic between their nodes.
 /// </summary>
+[Collection(nameof(WholeMachine))]
 [Trait(Tier.Name, Tier.Timed)]
 public sealed class BlockedThreadPoolTests(ITestOutputHelper output)
 {

@@ -1,5 +1,7 @@
 namespace Keva.Cluster.Tests.Harness;
 
-/// <summary>Tests that run alone. They keep all processors busy for minutes, or they depend on a short timeout that is fixed.</summary>
+/// <summary>
+/// Tests that run alone. They keep all processors busy for minutes, block the thread pool, or depend on a short timeout that is fixed.
+/// </summary>
 [CollectionDefinition(nameof(WholeMachine), DisableParallelization = true)]
 public sealed class WholeMachine;

@@ -38,7 +38,9 @@ public sealed class ForwardingTests(ITestOutputHelper output)
     [Fact]
     public async Task Neither_moves_nor_many_large_answers_fail_a_request()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 4, settings: LongTimeouts);
+        // The answers below fill the send buffer eight times. With a small buffer, even a busy machine copies them in a few seconds.
+        string[] settings = [.. LongTimeouts, "transport.max-frame-bytes=6MiB", "transport.send-buffer-bytes=8MiB"];
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 4, settings: settings);
         await cluster.CreateSpacesAsync("s/");
         var guest = cluster.AllBut(await cluster.ReplicasOfAsync("s/")).Single();
         foreach (var isLeader in (bool[])[true, false])
@@ -51,7 +53,7 @@ public sealed class ForwardingTests(ITestOutputHelper output)
         }
 
         await UntilDoneAsync(() => guest.Client.SetAsync("s/large", new byte[1 << 20]));
-        var reads = await Task.WhenAll(Enumerable.Range(0, 300).Select(async _ => (await guest.Client.GetAsync("s/large")).Status));
+        var reads = await Task.WhenAll(Enumerable.Range(0, 64).Select(async _ => (await guest.Client.GetAsync("s/large")).Status));
 
         // If its clients read too slowly, any node refuses long answers with 429.
         output.WriteLine(string.Join(", ", reads.CountBy(status => status)));

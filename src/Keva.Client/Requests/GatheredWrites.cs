@@ -124,8 +124,8 @@ internal sealed class GatheredWrites
     }
 
     /// <summary>
-    /// Handles the writes whose keys are in the batch already. A request of its own costs the nodes nearly as much as a whole batch, so a
-    /// busy application's write waits for the next batch. Only one write for each key waits, and only once, so a hot key builds no queue.
+    /// Handles the writes whose keys are in the batch already. A separate request costs the nodes a round of Raft, so a busy application's
+    /// write waits for the next batch. Only one write for each key waits, and only once, so a hot key builds no queue.
     /// </summary>
     private void SendRepeated(List<WaitingWrite> repeated, bool isBusy)
     {

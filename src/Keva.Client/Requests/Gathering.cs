@@ -138,8 +138,8 @@ internal class WaitingCall<TResult>(string key, long began, CancellationToken ca
     public const int MaxTogether = 128;
 
     /// <summary>
-    /// A call can join a request only if it began within this time after the request's first call. All calls in a request time out together
-    /// with the first call, so a much later call would lose too much of its timeout.
+    /// A call can join a request only if it began within this time of the request's first call. All calls in a request time out together
+    /// with the oldest call, so a much later call would lose too much of its timeout.
     /// </summary>
     private static readonly TimeSpan MaxApart = TimeSpan.FromSeconds(1);
 

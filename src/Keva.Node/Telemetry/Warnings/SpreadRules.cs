@@ -32,8 +32,8 @@ internal sealed class MoveRule : IWarningRule
 /// <summary>Warns if the cluster has grown so much that its parts no longer divide keys and load evenly.</summary>
 internal sealed class PartsRule : IWarningRule
 {
-    // With fewer parts than nodes, the busiest node has at most nodes / parts times the mean of keys and of writes. Up to this ratio, a new
-    // part would copy many keys for a small gain.
+    // With ten nodes and nine parts, the fullest node holds at most 10/9 of the mean. Up to this limit, a new part would copy many keys
+    // for a small gain.
     private const int MaxPercentOfMean = 115;
 
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(1);

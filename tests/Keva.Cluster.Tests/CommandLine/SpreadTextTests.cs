@@ -26,7 +26,8 @@ public sealed class SpreadTextTests
             About 1,000,000 keys (117.7 MiB) will move.
             The cluster keeps serving meanwhile, and the keys keep their revisions and deadlines.
 
-            Each further node adds room. It also adds throughput for clients that go to the leaders, as the .NET client does.
+            Each further node adds room. Write throughput rises if hundreds of concurrent callers use the .NET client.
+            Single HTTP requests may get slower.
             For spread keys, you lose:
             - watches of a prefix, atomic deletes of a prefix, and writing transactions over several keys
             - keys that end with a session

@@ -59,7 +59,8 @@ internal static class PlanText
 
     private static string LossesOf(string? together) => string.Join(
         '\n',
-        "Each further node adds room. It also adds throughput for clients that go to the leaders, as the .NET client does.",
+        "Each further node adds room. Write throughput rises if hundreds of concurrent callers use the .NET client.",
+        "Single HTTP requests may get slower.",
         "For spread keys, you lose:",
         together is null
             ? "- watches of a prefix, atomic deletes of a prefix, and writing transactions over several keys"

@@ -85,7 +85,7 @@ public sealed class MembershipActor : ReceiveActor, IWithTimers
 
         Receive<ConfigurationInForce>(OnConfiguration);
         Receive<AdmissionSaved>(message => message.Require());
-        Receive<RemovalDue>(_ => members.OnRemovalDue());
+        Receive<RemovalDue>(_ => OnRemovalDue());
         Receive<MembershipHasEnded>(_ => OnMembershipEnded());
         Receive<LeaveCluster>(_ => leaving.Add(Sender, members.IsNamed ? consensus : null));
         Receive<ConfigurationChangeEnded>(leaving.OnRemovalEnded);
@@ -213,6 +213,12 @@ public sealed class MembershipActor : ReceiveActor, IWithTimers
         actorCluster.OnConfiguration(message);
         TellOwnTags();
         KeepToCluster();
+    }
+
+    private void OnRemovalDue()
+    {
+        members.OnRemovalDue();
+        TellOwnTags();
     }
 
     private void OnMembershipEnded()

@@ -57,17 +57,29 @@ internal sealed class MembershipInLog(MembershipActorSetup setup, NodeId node, L
         }
     }
 
-    public void OnRemovalDue() => StopIf(own.HasEnded);
+    public void OnRemovalDue()
+    {
+        if (own.HasEnded)
+        {
+            JoinAgainIfTold();
+        }
+
+        StopIf(own.HasEnded);
+    }
 
     /// <summary>The leader says that this node is not a member.</summary>
     public void OnMembershipEnded()
+    {
+        JoinAgainIfTold();
+        StopIf(own.CanHaveEndedUnseen);
+    }
+
+    private void JoinAgainIfTold()
     {
         if (!setup.Views.WasReady && !leaving.IsLeaving && own.TryJoinAgain())
         {
             SaveAdmission();
         }
-
-        StopIf(own.CanHaveEndedUnseen);
     }
 
     private void SaveAdmission() =>
@@ -95,7 +107,7 @@ internal sealed class MembershipInLog(MembershipActorSetup setup, NodeId node, L
     }
 }
 
-/// <summary>The wait after a removal is over. The membership actor now stops the node, unless the node was added again.</summary>
+/// <summary>The wait after a removal is over. The membership actor now stops the node, unless the node joins again.</summary>
 internal sealed record RemovalDue
 {
     public static readonly RemovalDue Instance = new();

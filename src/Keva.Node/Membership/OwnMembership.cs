@@ -34,12 +34,12 @@ internal sealed class OwnMembership(NodeId self, bool isToldToJoin)
     public bool CanHaveEndedUnseen => IsAdmitted && (IsNamed || (wasNamed ? !isCommitted : !isToldToJoin));
 
     /// <summary>
-    /// Called when the leader says that this node is not a member, and the node has not served since its start. If the node was removed
-    /// while it was down and is now told to join, it asks to join with the data that it has. Returns whether it does.
+    /// Called when the leader or the log says that this node is not a member, and the node has not served since its start. If the node was
+    /// removed while it was down and is now told to join, it asks to join with the data that it has. Returns whether it does.
     /// </summary>
     public bool TryJoinAgain()
     {
-        if (!isToldToJoin || !beganAsMember || !CanHaveEndedUnseen)
+        if (!isToldToJoin || !beganAsMember || !(HasEnded || CanHaveEndedUnseen))
         {
             return false;
         }

@@ -27,16 +27,83 @@ public sealed class MembershipActorTests
 
     private readonly GossipWorld world = new(seed: 1);
     private readonly ClusterViewHolder views = new(Views.Leaderless with { IsReady = false });
+    private readonly MemberOfACluster identities = new();
     private readonly MemoryGossipNetwork gossip;
     private IActorRef membership = ActorRefs.Nobody;
     private Exception? failure;
 
-    public MembershipActorTests()
+    public MembershipActorTests() => gossip = new MemoryGossipNetwork(world, new IPEndPoint(IPAddress.Parse("10.0.0.1"), 3700));
+
+    // If two nodes have both moved, each knows only the other's old address. When they connect, gossip must learn the new address.
+    [Fact]
+    public void Where_a_node_was_met_it_is_gossiped_with()
+    {
+        Start();
+        Assert.DoesNotContain(gossip.LookUps, lookUp => lookUp.Address == "elsewhere:3700");
+
+        Tell(new GreetingReceived(
+            new PeerHello("keva", Ours, new NodeId(2), "n2", "elsewhere:3700", "elsewhere:3800", "1.0", FirstConfiguration: null)));
+
+        Assert.Contains(gossip.LookUps, lookUp => lookUp.Address == "elsewhere:3700");
+    }
+
+    [Theory]
+    [InlineData(true, 0)]
+    [InlineData(true, 1)]
+    [InlineData(true, 2)]
+    [InlineData(true, null)]
+    [InlineData(false, 0)]
+    [InlineData(false, 1)]
+    [InlineData(false, 2)]
+    [InlineData(false, null)]
+    public void How_a_removed_node_ends_depends_on_whether_it_was_ready_and_not_on_the_order_of_messages(bool wasReady, int? before)
+    {
+        Start();
+
+        Remove(wasReady, before);
+
+        Assert.Equal(wasReady, RunUntilRemoved().WasReady);
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(null)]
+    public void A_node_that_was_removed_while_it_was_down_and_is_told_to_join_joins_again_in_any_order_of_messages(int? before)
+    {
+        Start(isToldToJoin: true);
+
+        Remove(wasReady: false, before);
+        world.Time.AdvanceBy(TimeSpan.FromSeconds(10));
+        Assert.Null(failure);
+        Assert.False(identities.Current.IsAdmitted);
+
+        Tell(new ConfigurationInForce(Voters(1, 2, 3), IsCommitted: true));
+        Assert.True(identities.Current.IsAdmitted);
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(null)]
+    public void A_node_that_is_removed_while_it_serves_stops_although_it_was_told_to_join(int? before)
+    {
+        Start(isToldToJoin: true);
+
+        Remove(wasReady: true, before);
+
+        Assert.True(RunUntilRemoved().WasReady);
+    }
+
+    private static ClusterConfiguration Voters(params ulong[] ids) => ClusterConfiguration.OfVoters(
+        ids.Select(id => new RaftMember(new NodeId(id), id == 1 ? Settings.Identity : $"n{id}", $"n{id}:3700", $"n{id}:3800")));
+
+    private void Start(bool isToldToJoin = false)
     {
         var host = world.Time.AddHost("n1");
-        gossip = new MemoryGossipNetwork(world, new IPEndPoint(IPAddress.Parse("10.0.0.1"), 3700));
         var inbound = new InboundPeers(NullLogger.Instance, host.TimeProvider);
-        var identities = new MemberOfACluster();
         var gossipSetup = GossipWorld.SetupFor(Settings.Identity, Settings.ClusterName, Ours) with
         {
             Network = gossip,
@@ -44,7 +111,7 @@ public sealed class MembershipActorTests
             Keys = new NoKeys(),
         };
         var setup = new MembershipActorSetup(
-            MembershipOptionsFrom.Settings(Settings),
+            MembershipOptionsFrom.Settings(Settings with { JoinAddresses = isToldToJoin ? [new HostAndPort("n2", 3700)] : [] }),
             identities,
             new SilentPeers(),
             NullLogger.Instance,
@@ -60,30 +127,9 @@ public sealed class MembershipActorTests
         Tell(new ConsensusStarted(GroupId.Zero));
     }
 
-    // If two nodes have both moved, each knows only the other's old address. When they connect, gossip must learn the new address.
-    [Fact]
-    public void Where_a_node_was_met_it_is_gossiped_with()
-    {
-        Assert.DoesNotContain(gossip.LookUps, lookUp => lookUp.Address == "elsewhere:3700");
-
-        Tell(new GreetingReceived(
-            new PeerHello("keva", Ours, new NodeId(2), "n2", "elsewhere:3700", "elsewhere:3800", "1.0", FirstConfiguration: null)));
-
-        Assert.Contains(gossip.LookUps, lookUp => lookUp.Address == "elsewhere:3700");
-    }
-
     /// <param name="wasReady">Whether the node served before its removal.</param>
     /// <param name="before">How many entries arrive before the leader says that the node is no member; null if it never does.</param>
-    [Theory]
-    [InlineData(true, 0)]
-    [InlineData(true, 1)]
-    [InlineData(true, 2)]
-    [InlineData(true, null)]
-    [InlineData(false, 0)]
-    [InlineData(false, 1)]
-    [InlineData(false, 2)]
-    [InlineData(false, null)]
-    public void How_a_removed_node_ends_depends_on_whether_it_was_ready_and_not_on_the_order_of_messages(bool wasReady, int? before)
+    private void Remove(bool wasReady, int? before)
     {
         Tell(new ConfigurationInForce(Voters(1, 2, 3), IsCommitted: true));
         views.Publish(new ViewPublished(views.Current with { IsReady = wasReady }, null));
@@ -99,12 +145,7 @@ public sealed class MembershipActorTests
         {
             Tell(message, TimeSpan.FromMilliseconds(100));
         }
-
-        Assert.Equal(wasReady, RunUntilRemoved().WasReady);
     }
-
-    private static ClusterConfiguration Voters(params ulong[] ids) => ClusterConfiguration.OfVoters(
-        ids.Select(id => new RaftMember(new NodeId(id), id == 1 ? Settings.Identity : $"n{id}", $"n{id}:3700", $"n{id}:3800")));
 
     private NodeRemovedException RunUntilRemoved()
     {
@@ -137,7 +178,7 @@ public sealed class MembershipActorTests
 
     private sealed class MemberOfACluster : IIdentityStore
     {
-        public NodeIdentity Current { get; } =
+        public NodeIdentity Current { get; private set; } =
             new(new NodeId(1), Settings.Identity, Ours.Value, ReadOnlyMemory<byte>.Empty, IsAdmitted: true)
             {
                 ElectionTimeout = Settings.Raft.ElectionTimeout,
@@ -146,7 +187,11 @@ public sealed class MembershipActorTests
         public void Form(ulong cluster, string clusterName, ReadOnlyMemory<byte> firstConfiguration, Action<string?> completed) =>
             throw new NotSupportedException();
 
-        public void SetAdmitted(bool isAdmitted, Action<string?> completed) => throw new NotSupportedException();
+        public void SetAdmitted(bool isAdmitted, Action<string?> completed)
+        {
+            Current = Current with { IsAdmitted = isAdmitted };
+            completed(null);
+        }
 
         public void SetElectionTimeout(TimeSpan timeout, Action<string?> completed) => throw new NotSupportedException();
     }

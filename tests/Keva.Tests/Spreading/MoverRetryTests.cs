@@ -65,6 +65,63 @@ public sealed class MoverRetryTests
         }
     }
 
+    /// <summary>The slice takes hundreds of rounds, so no attempt to copy it gets through without a refusal.</summary>
+    [Theory]
+    [InlineData(1, 2)]
+    [InlineData(1, 50)]
+    [InlineData(3, 4)]
+    [InlineData(3, 50)]
+    public void A_large_slice_moves_although_the_groups_are_busy_now_and_then(int refusedInARow, int ofEvery)
+    {
+        const int Keys = 1000;
+        var cluster = new MovingCluster();
+        cluster.Spread(parts: 1, prefix: "order/", together: "/");
+        cluster.Route(MovingCluster.Set([.. Enumerable.Range(0, Keys).Select(number => FormattableString.Invariant($"order/1/{number}"))]));
+
+        for (var (looks, requests) = (0, 0); !cluster.Layout.IsSettled; looks++)
+        {
+            Assert.True(looks < 50_000, "the move never ends");
+            cluster.Look();
+            if (cluster.UnderWay.Count > 0 && requests++ % ofEvery < refusedInARow)
+            {
+                cluster.Refuse(new KevaFailure(KevaError.Busy, "no room"));
+            }
+
+            while (cluster.UnderWay.Count > 0)
+            {
+                cluster.Deliver(0);
+            }
+        }
+
+        cluster.Settle();
+        Assert.Equal(Keys, cluster.Records.Length);
+    }
+
+    [Fact]
+    public void A_part_that_stays_busy_keeps_a_slice_closed_for_less_than_half_a_second()
+    {
+        var cluster = new MovingCluster();
+        cluster.Route(MovingCluster.Set("a", "b"));
+        cluster.Spread(parts: 1);
+        cluster.RunUntil(() => cluster.Layout.Slice is not null);
+        var closed = cluster.Layout;
+
+        // A look takes 20 ms.
+        for (var looks = 0; cluster.Layout.Slice is not null; looks++)
+        {
+            Assert.True(looks < 25, "the slice is still closed");
+            cluster.Look();
+            while (cluster.UnderWay.FindIndex(request => request.Group.Length == 0) is >= 0 and var place)
+            {
+                cluster.Deliver(place);
+            }
+
+            cluster.Refuse(new KevaFailure(KevaError.Busy, "no room"));
+        }
+
+        Assert.Equal(closed.OwnerOf("a"u8), cluster.Layout.OwnerOf("a"u8));
+    }
+
     [Theory]
     [InlineData(KevaError.Busy)]
     [InlineData(KevaError.DiskFull)]

@@ -40,7 +40,8 @@ internal sealed class Mover(MoverRequests requests, int pageBytes, Func<Space, b
     private string? obstacle;
 
     /// <summary>When to call <see cref="Look"/> again; null if only an answer or a change in the cluster can give work.</summary>
-    public TimeSpan? NextLook => requests.IsWaiting ? Deadline : retryAt > now ? retryAt : restUntil > now ? restUntil : null;
+    public TimeSpan? NextLook =>
+        requests.IsWaiting ? requests.PausesUntil ?? Deadline : retryAt > now ? retryAt : restUntil > now ? restUntil : null;
 
     // No slice divides a stem or the answers of a key, so a slice can be too large for any timeout. After a failure, the mover therefore
     // goes on as long as the groups answer.
@@ -57,7 +58,7 @@ internal sealed class Mover(MoverRequests requests, int pageBytes, Func<Space, b
             return;
         }
 
-        answeredAt = requests.Proceed() ? now : answeredAt;
+        answeredAt = requests.Proceed(now) ? now : answeredAt;
         if (requests.IsWaiting && now >= Deadline)
         {
             requests.GiveUp();

@@ -11,18 +11,28 @@ internal sealed record MoverAnswer(long Round, string Group, object Outcome);
 
 /// <summary>
 /// The mover's requests go out in rounds, at most one to each group. A round ends when all groups have answered, or at its first error.
-/// Only <see cref="KevaError.Busy"/> is retried, as long as some requests of the round get through. Late answers are dropped.
+/// Only <see cref="KevaError.Busy"/> is retried: at once if some requests of the round got through, and otherwise after a pause. Late
+/// answers are dropped.
 /// </summary>
 /// <param name="send">Sends a request of a round to the named group, which must answer with a <see cref="MoverAnswer"/>.</param>
 internal sealed class MoverRequests(Action<long, string, object> send)
 {
+    // Keys may be closed during a round, so the pauses are few and short.
+    private const int MaxPauses = 3;
+
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
+
     private readonly SortedDictionary<string, object> answers = new(StringComparer.Ordinal);
     private long round;
     private (string Group, object Request)[] requests = [];
     private int lastSent;
+    private int pauses;
     private (Action Done, Action<WriteOutcome?> Failed)? next;
 
     public bool IsWaiting => next is not null;
+
+    /// <summary>When <see cref="Proceed"/> sends the refused requests again; null if the round does not pause.</summary>
+    public TimeSpan? PausesUntil { get; private set; }
 
     public void Write(
         IEnumerable<(string Group, LayoutChange Change)> changes,
@@ -51,14 +61,14 @@ internal sealed class MoverRequests(Action<long, string, object> send)
     }
 
     /// <summary>If the round has ended, runs what follows it. Returns whether a round has ended.</summary>
-    public bool Proceed()
+    public bool Proceed(TimeSpan now)
     {
         var before = round;
         while (next is var (done, failed))
         {
             var outcomes = answers.Values.Select(AsWrite).ToArray();
             var failure = outcomes.FirstOrDefault(outcome => outcome.Error is { Error: not KevaError.Busy });
-            if (failure.Error is null && (answers.Count < requests.Length || SendRefusedAgain()))
+            if (failure.Error is null && (answers.Count < requests.Length || RetryRefused(now)))
             {
                 break;
             }
@@ -71,7 +81,7 @@ internal sealed class MoverRequests(Action<long, string, object> send)
         return round != before;
     }
 
-    public void GiveUp() => (next, requests, round) = (null, [], round + 1);
+    public void GiveUp() => (next, requests, round, PausesUntil) = (null, [], round + 1, null);
 
     private static WriteOutcome AsWrite(object outcome) =>
         outcome is ReadOutcome read ? new WriteOutcome(read.Error, 0, false, default) : (WriteOutcome)outcome;
@@ -79,20 +89,32 @@ internal sealed class MoverRequests(Action<long, string, object> send)
     private void Begin((string Group, object Request)[] all, Action done, Action<WriteOutcome?> failed)
     {
         answers.Clear();
-        (next, requests) = ((done, failed), all);
+        (next, requests, pauses) = ((done, failed), all, 0);
         Send(all);
     }
 
-    // The requests of a round may together exceed the node's limit for waiting bytes. A new round would then fail in the same way.
-    private bool SendRefusedAgain()
+    // The requests of a round may together exceed the node's limit for waiting bytes. A new round would then fail in the same way. Also,
+    // a failed round abandons its slice. Without the pauses, a slice of many rounds would never enter a group that is busy now and then.
+    private bool RetryRefused(TimeSpan now)
     {
         var refused = requests.Where(one => AsWrite(answers[one.Group]).Error is not null).ToArray();
-        if (refused.Length == 0 || refused.Length == lastSent)
+        if (refused.Length == 0)
         {
             return false;
         }
 
-        Send(refused);
+        if (refused.Length == lastSent && PausesUntil is null)
+        {
+            PausesUntil = now + Pause;
+            return ++pauses <= MaxPauses;
+        }
+
+        if (PausesUntil is null || now >= PausesUntil)
+        {
+            PausesUntil = null;
+            Send(refused);
+        }
+
         return true;
     }
 

@@ -47,6 +47,12 @@ internal sealed class SpaceTableRules(Action<SpaceMoment> onMoment, CommandAppli
     public void OnMembers(ClusterConfiguration members, Func<NodeId, bool> hasData)
     {
         var isGuarded = lastMembers.Members.All(old => members.Find(old.Id) is not null || !removedWithoutSpaces.Remove(old.Id));
+        if (!isGuarded && lastMembers.Members.Any(old => members.Find(old.Id) is null && !table.Leaving.Contains(old.Id.Value)))
+        {
+            // The removed member had no mark, so the removals that are under way may have counted on its replicas.
+            removedWithoutSpaces.UnionWith(table.Leaving.Select(id => new NodeId(id)));
+        }
+
         foreach (var space in table.All.Where(space => isGuarded && !space.IsEnding))
         {
             var voters = groups[new GroupId(space.Group)].Voters.Voters;

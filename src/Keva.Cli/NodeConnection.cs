@@ -1,4 +1,4 @@
-using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
 using Keva.Client;
 using Keva.Client.Json;
 using Keva.Client.Requests;
@@ -112,20 +112,22 @@ internal sealed class NodeConnection : IDisposable
         await members.SearchAsync(cluster.Current);
     }
 
-    public Task<T> GetAsync<T>(string path, CancellationToken cancellation) => AskAsync<T>(HttpMethod.Get, path, cancellation);
+    public Task<T> GetAsync<T>(string path, JsonTypeInfo<T> answer, CancellationToken cancellation) =>
+        AskAsync(HttpMethod.Get, path, answer, cancellation);
 
-    public Task<T> PostAsync<T>(string path, object body, CancellationToken cancellation) =>
-        AskAsync<T>(HttpMethod.Post, path, cancellation, body);
+    public Task<T> PostAsync<T>(string path, byte[] body, JsonTypeInfo<T> answer, CancellationToken cancellation) =>
+        AskAsync(HttpMethod.Post, path, answer, cancellation, body);
 
     /// <summary>Sends a request, and reads the JSON of the answer.</summary>
-    public async Task<T> AskAsync<T>(HttpMethod method, string path, CancellationToken cancellation, object? body = null) =>
-        KevaJson.Read((await SendAsync(method, path, cancellation, body)).Body.Span, CliJson.TypeOf<T>());
+    public async Task<T> AskAsync<T>(
+        HttpMethod method, string path, JsonTypeInfo<T> answer, CancellationToken cancellation, byte[]? body = null) =>
+        KevaJson.Read((await SendAsync(method, path, cancellation, body)).Body.Span, answer);
 
-    public Task<NodeAnswer> SendAsync(HttpMethod method, string path, CancellationToken cancellation, object? body = null) =>
+    public Task<NodeAnswer> SendAsync(HttpMethod method, string path, CancellationToken cancellation, byte[]? body = null) =>
         Requester.AskAsync(RequestOf(method, path, body), cancellation).AsTask();
 
     /// <summary>Sends a request whose answer is streamed. The caller must read the answer and dispose of it.</summary>
-    public Task<HttpResponseMessage> OpenAsync(HttpMethod method, string path, CancellationToken cancellation, object? body = null) =>
+    public Task<HttpResponseMessage> OpenAsync(HttpMethod method, string path, CancellationToken cancellation, byte[]? body = null) =>
         Requester.OpenAsync(RequestOf(method, path, body), cancellation).AsTask();
 
     public void Dispose()
@@ -134,10 +136,6 @@ internal sealed class NodeConnection : IDisposable
         sockets.Dispose();
     }
 
-    private static NodeRequest RequestOf(HttpMethod method, string path, object? body = null) =>
-        new(path, method, path)
-        {
-            Body = body is null ? null : JsonSerializer.SerializeToUtf8Bytes(body, CliJson.LineOptions),
-            IsJson = true,
-        };
+    private static NodeRequest RequestOf(HttpMethod method, string path, byte[]? body = null) =>
+        new(path, method, path) { Body = body, IsJson = true };
 }

@@ -130,9 +130,9 @@ public sealed class GossipTextTests
     [Fact]
     public void Information_is_in_sections_by_name() => Assert.Equal(
         "agent:\n\tname = a\nevent_handlers:\nserf:\n\tencrypted = true\n\tevent_time = 4\ntags:\n\trole = web",
-        InfoCommand.TextOf(JsonSerializer.Deserialize<Dictionary<string, SortedDictionary<string, JsonElement>>>(
+        InfoCommand.TextOf(JsonSerializer.Deserialize(
             """{"tags":{"role":"web"},"serf":{"event_time":4,"encrypted":true},"agent":{"name":"a"},"event_handlers":{}}""",
-            CliJson.Options)!));
+            CliJson.Default.InfoSections)!));
 
     [Theory]
     [InlineData("15s", 15_000)]

@@ -21,9 +21,9 @@ internal static class ActorCommand
         node.AddTo(hierarchy);
         hierarchy.SetAction((parsed, cancellation) => node.RunAsync(parsed, async (connection, output) =>
         {
-            var tree = await connection.GetAsync<ActorTree>("/v1/actors", cancellation);
+            var tree = await connection.GetAsync("/v1/actors", CliJson.Default.ActorTree, cancellation);
             var lines = (tree.Actors ?? []).Select(LineOf);
-            output.Show(tree, string.Join('\n', tree.More ? lines.Append("(the node has more actors)") : lines));
+            output.Show(tree, CliJson.Default.ActorTree, string.Join('\n', tree.More ? lines.Append("(the node has more actors)") : lines));
             return ExitCode.Ok;
         }));
         return new Command("actor", "Shows the Akka.NET actors of a node.") { hierarchy };
@@ -36,8 +36,4 @@ internal static class ActorCommand
         var waiting = actor.Messages > 0 ? string.Create(CultureInfo.InvariantCulture, $", {actor.Messages} waiting") : "";
         return $"{name}  ({actor.Type}{waiting})";
     }
-
-    private sealed record ActorTree(IReadOnlyList<ActorModel>? Actors, bool More);
-
-    private sealed record ActorModel(string Path, string Type, int Messages);
 }

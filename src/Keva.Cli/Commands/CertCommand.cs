@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
+using Keva.Cli.Outputs;
 using Keva.Node.Base;
 using Keva.Node.Configuration;
 using Keva.Node.Configuration.KevaToml;
@@ -84,13 +85,11 @@ internal static class CertCommand
             var made = certificates.Make(
                 nodes, TimeSpan.FromDays(days), configFile is null ? "." : Path.GetDirectoryName(Path.GetFullPath(configFile))!);
             output.Show(
-                new
-                {
-                    authority = certificates.AuthorityFile,
-                    settings = certificates.SettingsFile,
-                    certificates = made.Select(one =>
-                        new { node = one.Node, file = one.File, names = one.Names, ends = one.Ends.UtcDateTime }),
-                },
+                new CertificatesOutput(
+                    certificates.AuthorityFile,
+                    certificates.SettingsFile,
+                    made.Select(one => new CertificateOutput(one.Node, one.File, one.Names, one.Ends.UtcDateTime))),
+                CliJson.Default.CertificatesOutput,
                 TextOf(certificates, made));
             return ExitCode.Ok;
         }

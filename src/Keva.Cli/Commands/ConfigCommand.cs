@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.CommandLine.Completions;
+using Keva.Cli.Outputs;
 using Keva.Node.Base;
 using Keva.Node.Configuration;
 using Keva.Node.Configuration.Layers;
@@ -68,8 +69,9 @@ internal static class ConfigCommand
 
             EffectiveValue[] values = [.. all.Where(value => named.Length == 0 || named.Any(name => IsNamedBy(value, name)))];
             format.Read(parsed).Show(
-                values.Select(value => new EffectiveLine(
+                values.Select(value => new SettingOutput(
                     value.Path, value.Value, value.Origin.ToString()!, string.Join(' ', SettingDescriptions.Of(value.Path)))),
+                CliJson.Default.SettingOutputs,
                 named.Length == 0 ? ListOf(values) : string.Join("\n\n", values.Select(Describe)));
 
             // Print the problems at the end, where the user sees them.
@@ -104,7 +106,8 @@ internal static class ConfigCommand
             if (problems.Length == 0 || output.IsJson)
             {
                 output.Show(
-                    new { valid = problems.Length == 0, problems = problems.Select(problem => problem.ToString()) },
+                    new ConfigCheckOutput(Valid: problems.Length == 0, problems.Select(problem => problem.ToString())),
+                    CliJson.Default.ConfigCheckOutput,
                     "The configuration is good.");
             }
 
@@ -127,6 +130,4 @@ internal static class ConfigCommand
         string.Join("\n  ", SettingDescriptions.Of(value.Path).Prepend(LineOf(value, width: 0)));
 
     private static string LineOf(EffectiveValue value, int width) => $"{value.Path.PadRight(width)} = {value.Value}  ({value.Origin})";
-
-    private sealed record EffectiveLine(string Path, string Value, string Origin, string Description);
 }

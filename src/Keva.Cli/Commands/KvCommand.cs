@@ -4,6 +4,7 @@ using System.Globalization;
 using System.Text;
 using System.Text.Unicode;
 using Keva.Cli.Commands.Spreading;
+using Keva.Cli.Outputs;
 using Keva.Client.Json;
 using Keva.Client.Requests;
 
@@ -95,7 +96,7 @@ internal static class KvCommand
             var value = answer.Body.ToArray();
             if (output.IsJson)
             {
-                output.Show(JsonOf(name, value, answer.Revision), "");
+                output.Show(OutputOf(name, value, answer.Revision), CliJson.Default.ValueOutput, "");
                 return ExitCode.Ok;
             }
 
@@ -178,7 +179,7 @@ internal static class KvCommand
             var answer = await connection.Requester.AskAsync(request, cancellation);
             var result = KevaJson.Read(answer.Body.Span, KevaJson.Default.TransactedMessage);
             var value = result.Results is [{ Val: { } digits }] ? Encoding.ASCII.GetString(digits) : throw KevaJson.NotReadable(null);
-            output.Show(new { key = step.Key, value, revision = result.Revision }, value);
+            output.Show(new CounterOutput(step.Key, value, result.Revision), CliJson.Default.CounterOutput, value);
             return ExitCode.Ok;
         }));
         return increment;
@@ -225,10 +226,11 @@ internal static class KvCommand
         {
             if (parsed.GetValue(prefix) is { } begin)
             {
-                var (deleted, last) = await connection.AskAsync<DeletedKeys>(
-                    HttpMethod.Delete, SpreadClient.PathOfDeletion(begin, isAtomic: !parsed.GetValue(noAtomic)), cancellation);
+                var path = SpreadClient.PathOfDeletion(begin, isAtomic: !parsed.GetValue(noAtomic));
+                var (deleted, last) = await connection.AskAsync(HttpMethod.Delete, path, CliJson.Default.DeletedKeys, cancellation);
                 output.Show(
-                    new { prefix = begin, deleted, revision = last },
+                    new PrefixDeletionOutput(begin, deleted, last),
+                    CliJson.Default.PrefixDeletionOutput,
                     string.Create(CultureInfo.InvariantCulture, $"{deleted} deleted, revision {last}"));
                 return ExitCode.Ok;
             }
@@ -263,20 +265,14 @@ internal static class KvCommand
         }
 
         var revision = KevaJson.Read(answer.Body.Span, KevaJson.Default.RevisionMessage).Revision;
-        output.Show(new { key, revision }, string.Create(CultureInfo.InvariantCulture, $"revision {revision}"));
+        var text = string.Create(CultureInfo.InvariantCulture, $"revision {revision}");
+        output.Show(new WriteOutput(key, revision), CliJson.Default.WriteOutput, text);
         return ExitCode.Ok;
     }
 
-    /// <summary>
-    /// The JSON output for a key. It contains the value in base64. If the value is text, the output also contains that text, so that
-    /// <c>jq .value</c> prints it.
-    /// </summary>
-    private static object JsonOf(string key, byte[] value, long revision) => Utf8.IsValid(value)
-        ? new { key, value = Encoding.UTF8.GetString(value), value64 = value, revision }
-        : new { key, value64 = value, revision };
+    private static ValueOutput OutputOf(string key, byte[] value, long revision) =>
+        new(key, Utf8.IsValid(value) ? Encoding.UTF8.GetString(value) : null, value, revision);
 
     private static async Task<byte[]> ReadValueAsync(string value, CommandInput input, CancellationToken cancellation) =>
         value == "-" ? await input.ReadAllAsync(cancellation) : Encoding.UTF8.GetBytes(value);
-
-    private sealed record DeletedKeys(int Deleted, long Revision);
 }

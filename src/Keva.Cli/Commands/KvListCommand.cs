@@ -3,8 +3,8 @@ using System.CommandLine.Parsing;
 using System.Globalization;
 using System.Runtime.CompilerServices;
 using System.Text;
-using System.Text.Json.Serialization;
 using System.Text.Unicode;
+using Keva.Cli.Outputs;
 using Keva.Client;
 
 namespace Keva.Cli.Commands;
@@ -101,7 +101,8 @@ internal static class KvListCommand
             if (page.Count > 0)
             {
                 Terminal.Line(held + comma);
-                (held, comma) = (string.Join(",\n", page.Select(key => CommandOutput.LineOf(JsonOf(key, withValues)))), ",");
+                var lines = page.Select(key => CommandOutput.LineOf(OutputOf(key, withValues), CliJson.Default.ListedKeyOutput));
+                (held, comma) = (string.Join(",\n", lines), ",");
             }
         }
 
@@ -112,7 +113,7 @@ internal static class KvListCommand
         Terminal.OneLine(key.Key) + (withValue ? "\t" + Terminal.OneLine(Terminal.TextOf(key.Value.Span)) : "");
 
     /// <summary>Uses the same names for properties as <c>keva kv get</c>.</summary>
-    private static KeyLine JsonOf(KevaKey key, bool withValue) => new(
+    private static ListedKeyOutput OutputOf(KevaKey key, bool withValue) => new(
         key.Key,
         withValue && Utf8.IsValid(key.Value.Span) ? Encoding.UTF8.GetString(key.Value.Span) : null,
         withValue ? key.Value : null,
@@ -132,15 +133,4 @@ internal static class KvListCommand
 
         return number;
     }
-
-    private sealed record KeyLine(
-        string Key,
-        [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Value,
-        [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] ReadOnlyMemory<byte>? Value64,
-        long Revision,
-        long Created,
-        long Version,
-        long Size,
-        [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] long? Ttl,
-        [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] bool? Session);
 }

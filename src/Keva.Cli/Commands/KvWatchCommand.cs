@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Text.Unicode;
+using Keva.Cli.Outputs;
 using Keva.Client;
 
 namespace Keva.Cli.Commands;
@@ -81,14 +82,8 @@ internal static class KvWatchCommand
         if (output.IsJson)
         {
             var value = isSet && Utf8.IsValid(change.Value.Span) ? change.Text : null;
-            Terminal.Line(CommandOutput.LineOf(new
-            {
-                change = name,
-                key = change.Key,
-                value,
-                value64 = isSet ? change.Value : (ReadOnlyMemory<byte>?)null,
-                revision = change.Revision,
-            }));
+            var line = new KeyChangeOutput(name, change.Key, value, isSet ? change.Value : (ReadOnlyMemory<byte>?)null, change.Revision);
+            Terminal.Line(CommandOutput.LineOf(line, CliJson.Default.KeyChangeOutput));
         }
         else
         {

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Globalization;
 using Keva.Cli.Commands.Spaces;
 using Keva.Cli.Commands.Spreading;
+using Keva.Cli.Outputs;
 using Keva.Client;
 using Keva.Client.Operations;
 using Spectre.Console;
@@ -98,7 +99,7 @@ internal static class SpaceCommand
                 space = await cluster.Operations.GetSpaceAsync(prefix, cancellation) ?? space;
             }
 
-            output.Show(space, $"{space.Prefix} is a space on {string.Join(", ", space.Members)}");
+            output.Show(space, CliJson.Default.KevaSpace, $"{space.Prefix} is a space on {string.Join(", ", space.Members)}");
             return ExitCode.Ok;
         });
     }
@@ -112,7 +113,8 @@ internal static class SpaceCommand
         {
             var spaces = await connection.Keys.Operations.GetSpacesAsync(cancellation);
             output.Show(
-                new { spaces },
+                new SpacesOutput(spaces),
+                CliJson.Default.SpacesOutput,
                 () => string.Join('\n', spaces.Select(space => $"{space.Prefix}  {string.Join(' ', MembersOf(space))}")),
                 () => TableOf(spaces));
             return ExitCode.Ok;
@@ -127,7 +129,11 @@ internal static class SpaceCommand
             return FailWithout(prefix);
         }
 
-        output.Show(space, () => string.Join('\n', LinesOf(space).Select(line => $"{line.Name}: {line.Value}")), () => TableOf([space]));
+        output.Show(
+            space,
+            CliJson.Default.KevaSpace,
+            () => string.Join('\n', LinesOf(space).Select(line => $"{line.Name}: {line.Value}")),
+            () => TableOf([space]));
         return ExitCode.Ok;
     });
 
@@ -159,7 +165,7 @@ internal static class SpaceCommand
                 return Fail($"the move was undone, perhaps because {target} has failed; {prefix} is on {string.Join(", ", space.Members)}");
             }
 
-            output.Show(space, $"{space.Prefix} is on {string.Join(", ", space.Members)}");
+            output.Show(space, CliJson.Default.KevaSpace, $"{space.Prefix} is on {string.Join(", ", space.Members)}");
             return ExitCode.Ok;
         });
         move.Validators.Add(result =>

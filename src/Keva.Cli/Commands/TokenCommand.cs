@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
-using System.Text.Json.Serialization;
+using Keva.Cli.Outputs;
+using Keva.Client.Json;
 using Keva.Node.Access;
 using Spectre.Console;
 
@@ -125,10 +126,11 @@ internal static class TokenCommand
     private static async Task<int> CreateAsync(
         NodeConnection connection, CommandOutput output, NewToken token, string? path, CancellationToken cancellation)
     {
+        var body = KevaJson.Write(token, CliJson.Default.NewToken);
         if (path is null)
         {
-            var printed = await connection.PostAsync<MadeToken>(Path, token, cancellation);
-            output.Show(printed, printed.Token);
+            var printed = await connection.PostAsync(Path, body, CliJson.Default.MadeToken, cancellation);
+            output.Show(printed, CliJson.Default.MadeToken, printed.Token);
             return ExitCode.Ok;
         }
 
@@ -136,9 +138,9 @@ internal static class TokenCommand
         try
         {
             using var file = new TokenFile(path);
-            made = await connection.PostAsync<MadeToken>(Path, token, cancellation);
+            made = await connection.PostAsync(Path, body, CliJson.Default.MadeToken, cancellation);
             file.Write(made.Token);
-            output.Show(new { name = made.Name, file = path }, $"{path} has the token '{made.Name}'");
+            output.Show(new TokenFileOutput(made.Name, path), CliJson.Default.TokenFileOutput, $"{path} has the token '{made.Name}'");
             return ExitCode.Ok;
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
@@ -147,7 +149,7 @@ internal static class TokenCommand
             Terminal.Error($"{exception.Message.TrimEnd('.')}; {outcome}");
             if (made is not null)
             {
-                output.Show(made, made.Token);
+                output.Show(made, CliJson.Default.MadeToken, made.Token);
             }
 
             return ExitCode.Failure;
@@ -173,9 +175,10 @@ internal static class TokenCommand
         node.AddTo(command);
         command.SetAction((parsed, cancellation) => node.RunAsync(parsed, async (connection, output) =>
         {
-            var list = await connection.GetAsync<TokenList>(Path, cancellation);
+            var list = await connection.GetAsync(Path, CliJson.Default.TokenList, cancellation);
             output.Show(
                 list,
+                CliJson.Default.TokenList,
                 () => string.Join(
                     '\n', list.Tokens.Select(token => $"{token.Name}  {string.Join(' ', token.Allow)}{EndOf(token, "  ends in ")}")),
                 () => TableOf(list));
@@ -201,7 +204,7 @@ internal static class TokenCommand
     }
 
     private static string EndOf(ListedToken token, string before) =>
-        token.TimeToLive is not { } seconds ? ""
+        token.Ttl is not { } seconds ? ""
         : seconds >= 2 * 86_400 ? string.Create(CultureInfo.InvariantCulture, $"{before}{seconds / 86_400} days")
         : string.Create(CultureInfo.InvariantCulture, $"{before}{TimeSpan.FromSeconds(seconds):c}");
 
@@ -242,15 +245,17 @@ internal static class TokenCommand
                 IReadOnlyList<string> rights = wanted;
                 if (wanted.Length > 0 || parsed.GetValue(none))
                 {
-                    await connection.SendAsync(HttpMethod.Patch, Path, cancellation, new { anonymous = wanted });
+                    var body = KevaJson.Write(new AnonymousAccess(wanted), CliJson.Default.AnonymousAccess);
+                    await connection.SendAsync(HttpMethod.Patch, Path, cancellation, body);
                 }
                 else
                 {
-                    rights = (await connection.GetAsync<TokenList>(Path, cancellation)).Anonymous ?? [];
+                    rights = (await connection.GetAsync(Path, CliJson.Default.TokenList, cancellation)).Anonymous ?? [];
                 }
 
                 output.Show(
-                    new { anonymous = rights },
+                    new AnonymousAccess(rights),
+                    CliJson.Default.AnonymousAccess,
                     rights.Count == 0
                         ? "requests without a token are refused"
                         : $"requests without a token may: {string.Join(' ', rights)}");
@@ -259,18 +264,4 @@ internal static class TokenCommand
         });
         return command;
     }
-
-    /// <param name="Anonymous">If null, the JSON omits this property, because nodes of older releases refuse unknown properties.</param>
-    private sealed record NewToken(
-        string Name,
-        string[] Allow,
-        string? Ttl,
-        [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string[]? Anonymous);
-
-    private sealed record MadeToken(string Name, string Token);
-
-    private sealed record TokenList(IReadOnlyList<ListedToken> Tokens, IReadOnlyList<string>? Anonymous);
-
-    private sealed record ListedToken(
-        string Name, IReadOnlyList<string> Allow, DateTimeOffset Created, string? By, [property: JsonPropertyName("ttl")] long? TimeToLive);
 }

@@ -14,13 +14,6 @@ namespace Keva.Node.Copies;
 /// <param name="Release">The release of Keva that wrote the backup.</param>
 public sealed record BackupDescription(string Cluster, string ClusterId, string Node, DateTime Time, long Revision, string Release)
 {
-    private static readonly JsonSerializerOptions Json = new()
-    {
-        PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower,
-        RespectNullableAnnotations = true,
-        RespectRequiredConstructorParameters = true,
-    };
-
     /// <summary>The spaces of the cluster; null if it had none, or if an older release wrote the backup.</summary>
     [JsonInclude]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
@@ -56,14 +49,15 @@ public sealed record BackupDescription(string Cluster, string ClusterId, string 
         Rules = layout?.Rules.All.Select(BackupRule.Of).ToArray(),
     };
 
-    internal byte[] Encode() => JsonSerializer.SerializeToUtf8Bytes(this, Json);
+    internal byte[] Encode() => JsonSerializer.SerializeToUtf8Bytes(this, BackupJson.Default.BackupDescription);
 
     /// <summary>Returns null if the bytes are not a description.</summary>
     internal static BackupDescription? Decode(ReadOnlySpan<byte> bytes)
     {
         try
         {
-            return JsonSerializer.Deserialize<BackupDescription>(bytes, Json) is { Revision: >= 0 and <= MaxRevision } description
+            var description = JsonSerializer.Deserialize(bytes, BackupJson.Default.BackupDescription);
+            return description is { Revision: >= 0 and <= MaxRevision }
                 && BackupSpace.AreValid(description.Spaces ?? [])
                 && BackupRule.AreValid(description.Rules ?? [])
                 && (description.Parts ?? []).All(part => part is { IsPart: true, LastTerm: >= 0, LastIndex: >= 0 })

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using Keva.Node.Security;
 using Keva.Serf;
 
@@ -52,7 +53,8 @@ public sealed class KeyringFile : IGossipKeys
         try
         {
             if (new FileInfo(file).Length <= MaxBytes
-                && JsonSerializer.Deserialize<string[]>(File.ReadAllText(file)) is { Length: > 0 and <= Keyring.MostKeys } keys)
+                && JsonSerializer.Deserialize(File.ReadAllText(file), KeyringJson.Default.StringArray)
+                    is { Length: > 0 and <= Keyring.MostKeys } keys)
             {
                 return Keyring.Of(keys.Select(Convert.FromBase64String));
             }
@@ -87,7 +89,7 @@ public sealed class KeyringFile : IGossipKeys
                 File.Delete(temporary);
                 using (var file = PrivateFile.Create(temporary))
                 {
-                    JsonSerializer.Serialize(file, keyring.Keys.Select(Convert.ToBase64String));
+                    JsonSerializer.Serialize(file, keyring.Keys.Select(Convert.ToBase64String).ToArray(), KeyringJson.Default.StringArray);
                     file.Flush(flushToDisk: true);
                 }
 
@@ -101,3 +103,6 @@ public sealed class KeyringFile : IGossipKeys
         }
     }
 }
+
+[JsonSerializable(typeof(string[]))]
+internal sealed partial class KeyringJson : JsonSerializerContext;

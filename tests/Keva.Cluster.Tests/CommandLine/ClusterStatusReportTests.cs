@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Keva.Cli;
 using Keva.Cli.Commands;
 using Keva.Cli.Commands.Cluster;
@@ -36,7 +35,7 @@ public sealed class ClusterStatusReportTests
         Assert.Equal(["host3"], weak.MayStop);
         Assert.Contains("cache/: so it does", new ClusterStatusText(weak).ToText(), StringComparison.Ordinal);
         Assert.Empty(unknown.MayStop);
-        Assert.Contains("\"survives\": 0", JsonSerializer.Serialize(unknown.ToJson(), CliJson.Options), StringComparison.Ordinal);
+        Assert.Contains("\"survives\": 0", JsonOf(unknown), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -180,7 +179,7 @@ public sealed class ClusterStatusReportTests
         Assert.True(report.State.HasDiverged);
         Assert.Equal("DIFFERENT at entry 1024: host1, host2 have 11111111; host3 has 22222222", report.State.Sentence);
         Assert.StartsWith("host3: stop", report.Advice.First(), StringComparison.Ordinal);
-        Assert.Contains("\"diverged\": true", JsonSerializer.Serialize(report.ToJson(), CliJson.Options), StringComparison.Ordinal);
+        Assert.Contains("\"diverged\": true", JsonOf(report), StringComparison.Ordinal);
     }
 
     [Theory]
@@ -221,6 +220,8 @@ public sealed class ClusterStatusReportTests
             new ClusterStatusText(report).ToText(),
             StringComparison.Ordinal);
     }
+
+    private static string JsonOf(ClusterStatusReport report) => CommandOutput.DocumentOf(report.ToOutput(), CliJson.Default.StatusOutput);
 
     /// <summary>The response of a node that has received the leader's health report on all members.</summary>
     private static ClusterModel Judged(string by, string leader, string? silent = null)

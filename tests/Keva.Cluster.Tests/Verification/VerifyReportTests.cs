@@ -117,5 +117,6 @@ public sealed class VerifyReportTests
     private static string LineOf(VerifyReport report, string label) =>
         new VerifyText(report).ToText().Split('\n').Single(line => line.StartsWith(label, StringComparison.Ordinal))[label.Length..].Trim();
 
-    private static JsonElement JsonOf(VerifyReport report) => JsonSerializer.SerializeToElement(report.ToJson(), CliJson.Options);
+    private static JsonElement JsonOf(VerifyReport report) =>
+        JsonSerializer.SerializeToElement(report.ToOutput(), CliJson.Default.VerifyOutput);
 }

@@ -11,11 +11,12 @@ internal sealed class ClusterClient(NodeConnection node)
     /// <summary>How long a removal waits for the member's replicas of spaces to move.</summary>
     private static readonly TimeSpan MaxMove = TimeSpan.FromMinutes(30);
 
-    public Task PostAsync(string change, object body, CancellationToken cancellation) =>
-        node.SendAsync(HttpMethod.Post, $"/v1/cluster/{change}", cancellation, body);
+    public Task PostAsync(string change, MemberChangeRequest request, CancellationToken cancellation) =>
+        node.SendAsync(
+            HttpMethod.Post, $"/v1/cluster/{change}", cancellation, KevaJson.Write(request, CliJson.Default.MemberChangeRequest));
 
     /// <summary>Removes a running member. Repeats the request while the member's replicas of spaces move to other nodes.</summary>
-    public async Task RemoveAsync(string change, object body, CancellationToken cancellation)
+    public async Task RemoveAsync(string change, MemberChangeRequest request, CancellationToken cancellation)
     {
         using var progress = new ProgressLine();
         using var pause = new PeriodicTimer(TimeSpan.FromSeconds(1));
@@ -24,7 +25,7 @@ internal sealed class ClusterClient(NodeConnection node)
         {
             try
             {
-                await PostAsync(change, body, cancellation);
+                await PostAsync(change, request, cancellation);
                 return;
             }
             catch (KevaException busy) when (busy.Code == "change_under_way" && Stopwatch.GetElapsedTime(began) < MaxMove)
@@ -38,15 +39,14 @@ internal sealed class ClusterClient(NodeConnection node)
     /// <summary>Removes a failed member. Returns the spaces that needed the member; there are none unless they are abandoned.</summary>
     public async Task<IReadOnlyList<string>> DownAsync(string member, bool force, bool abandonsSpaces, CancellationToken cancellation)
     {
-        // A node of an older release refuses a request with the field abandon_spaces.
-        object body = abandonsSpaces ? new { member, force, abandon_spaces = true } : new { member, force };
-        return (await node.PostAsync<RemovalModel>("/v1/cluster/down", body, cancellation)).SpacesAtStake ?? [];
+        var body = KevaJson.Write(new MemberChangeRequest(member, force, abandonsSpaces), CliJson.Default.MemberChangeRequest);
+        return (await node.PostAsync("/v1/cluster/down", body, CliJson.Default.RemovalModel, cancellation)).SpacesAtStake ?? [];
     }
 
     /// <summary>Returns the cluster as the node sees it. This also works without a leader.</summary>
     public async Task<ClusterModel> GetAsync(CancellationToken cancellation)
     {
-        var cluster = await node.GetAsync<ClusterModel>("/v1/cluster", cancellation);
+        var cluster = await node.GetAsync("/v1/cluster", CliJson.Default.ClusterModel, cancellation);
         return cluster.Members is null || cluster.Members.Any(member => member.Name is null) ? throw KevaJson.NotReadable(null) : cluster;
     }
 
@@ -64,7 +64,5 @@ internal sealed class ClusterClient(NodeConnection node)
 
     /// <summary>Returns the problems that the node has noticed.</summary>
     public async Task<IReadOnlyList<WarningModel>> GetWarningsAsync(CancellationToken cancellation) =>
-        (await node.GetAsync<WarningsModel>("/v1/warnings", cancellation)).Warnings ?? [];
-
-    private sealed record RemovalModel(IReadOnlyList<string>? SpacesAtStake);
+        (await node.GetAsync("/v1/warnings", CliJson.Default.WarningsModel, cancellation)).Warnings ?? [];
 }

@@ -1,5 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
+using Keva.Cli.Outputs;
+using Keva.Client.Json;
 
 namespace Keva.Cli.Commands.Cluster;
 
@@ -28,9 +30,11 @@ internal static class ClusterJoinCommand
             async (connection, output) =>
             {
                 var where = MemberNames.HostAndPortOf(parsed.GetValue(address)!);
-                var joined = await connection.PostAsync<JoinModel>("/v1/cluster/join", new { address = where }, cancellation);
+                var body = KevaJson.Write(new JoinRequest(where), CliJson.Default.JoinRequest);
+                var joined = await connection.PostAsync("/v1/cluster/join", body, CliJson.Default.JoinModel, cancellation);
                 output.Show(
-                    new { address = where, contacted = joined.Contacted },
+                    new JoinOutput(where, joined.Contacted),
+                    CliJson.Default.JoinOutput,
                     string.Create(CultureInfo.InvariantCulture, $"Successfully joined cluster by contacting {joined.Contacted} nodes."));
                 return ExitCode.Ok;
             },

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Keva.Cli.Outputs;
 using Keva.Client;
 
 namespace Keva.Cli.Commands.Cluster;
@@ -77,7 +78,7 @@ internal static class ClusterMemberCommands
         var yes = Yes();
         return Change("leave", LeaveDescription, [yes], async (parsed, client, output, cancellation) =>
         {
-            await client.RemoveAsync("leave", new { force = parsed.GetValue(yes) }, cancellation);
+            await client.RemoveAsync("leave", new MemberChangeRequest(Member: null, Force: parsed.GetValue(yes)), cancellation);
             output.Done("left", "the node has left the cluster and stops");
             return ExitCode.Ok;
         });
@@ -89,7 +90,7 @@ internal static class ClusterMemberCommands
         return Change("remove", RemoveDescription, [member, yes], async (parsed, client, output, cancellation) =>
         {
             var who = await client.NameOfAsync(parsed.GetValue(member)!, cancellation);
-            await client.RemoveAsync("remove", new { member = who, force = parsed.GetValue(yes) }, cancellation);
+            await client.RemoveAsync("remove", new MemberChangeRequest(who, Force: parsed.GetValue(yes)), cancellation);
             output.Done("removed", $"{who} is no longer a member", who);
             return ExitCode.Ok;
         });
@@ -148,7 +149,8 @@ internal static class ClusterMemberCommands
         }
 
         output.Show(
-            new { result = "removed", members, spaces_at_stake = atStake },
+            new ForcedRemovalOutput("removed", members, atStake),
+            CliJson.Default.ForcedRemovalOutput,
             $"""
             {sentence}
             spaces at stake: {string.Join(", ", atStake)}
@@ -163,7 +165,7 @@ internal static class ClusterMemberCommands
         return Change("transfer", TransferDescription, [member], async (parsed, client, output, cancellation) =>
         {
             var before = (await client.GetAsync(cancellation)).Leader;
-            await client.PostAsync("transfer", new { member = parsed.GetValue(member) }, cancellation);
+            await client.PostAsync("transfer", new MemberChangeRequest(parsed.GetValue(member)), cancellation);
             var after = await AwaitLeaderAsync(client, before, parsed.GetValue(member), cancellation);
             if (after is null)
             {

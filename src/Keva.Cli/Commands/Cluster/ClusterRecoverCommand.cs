@@ -3,6 +3,7 @@ using System.CommandLine.Parsing;
 using System.Globalization;
 using Keva.Cli.Commands.Copies;
 using Keva.Cli.Files;
+using Keva.Cli.Outputs;
 using Keva.Node.Hosting;
 using Keva.Node.Offline;
 using Keva.Node.Remoting;
@@ -103,7 +104,7 @@ internal static class ClusterRecoverCommand
         }
 
         var report = new RecoveryReport(node.DirectoryPath, node.Survivor, cluster, backup);
-        output.Show(report.ToJson(), report.ToText());
+        output.Show(report.ToOutput(), CliJson.Default.RecoveryOutput, report.ToText());
     }
 
     private static async Task AdoptAsync(string directory, ClusterId cluster, bool isConfirmed, CommandOutput output)
@@ -127,7 +128,7 @@ internal static class ClusterRecoverCommand
             ? $"'{identity.Name}' can now join the cluster {cluster}. Start it as always, and add --join with the recovered node."
                 + (backup is null ? "" : $"\nIts former data is in {backup}.")
             : $"'{identity.Name}' would keep its replicas of spaces, and take all other data from the cluster {cluster}.";
-        output.Show(new { adopted = isConfirmed, node = identity.Name, new_cluster = cluster.ToString(), backup }, text);
+        output.Show(new AdoptionOutput(isConfirmed, identity.Name, cluster.ToString(), backup), CliJson.Default.AdoptionOutput, text);
     }
 
     private static Task<StoppedNode> OpenAsync(string directory) =>

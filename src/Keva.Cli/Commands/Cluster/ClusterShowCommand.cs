@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
+using Keva.Cli.Outputs;
 using Spectre.Console;
 using Spectre.Console.Rendering;
 
@@ -29,7 +30,7 @@ internal static class ClusterShowCommand
         command.SetAction((parsed, cancellation) => node.RunAsync(parsed, async (connection, output) =>
         {
             var cluster = await new ClusterClient(connection).GetAsync(cancellation);
-            output.Show(JsonOf(cluster), () => TextOf(cluster), () => TableOf(cluster));
+            output.Show(OutputOf(cluster), CliJson.Default.ClusterOutput, () => TextOf(cluster), () => TableOf(cluster));
             if (cluster.Leader is null)
             {
                 Terminal.Error(WithoutLeader(cluster));
@@ -58,25 +59,21 @@ internal static class ClusterShowCommand
     private static string CountOf(ClusterModel cluster) =>
         string.Create(CultureInfo.InvariantCulture, $"Count: {cluster.Members.Count} nodes");
 
-    private static object JsonOf(ClusterModel cluster) => new
-    {
-        cluster = cluster.Cluster,
-        seen_by = cluster.Node,
-        leader = cluster.Leader,
-        count = cluster.Members.Count,
-        members = cluster.Members.Select(member => new
-        {
-            name = member.Name,
-            id = member.Id,
-            keva_address = member.KevaAddress,
-            http_address = member.HttpAddress,
-            roles = new[] { member.Role },
-            status = member.Status,
-            reachability = member.Reachability,
-            version = member.Version,
-            akka = member.Akka,
-        }),
-    };
+    private static ClusterOutput OutputOf(ClusterModel cluster) => new(
+        Cluster: cluster.Cluster,
+        SeenBy: cluster.Node,
+        Leader: cluster.Leader,
+        Count: cluster.Members.Count,
+        Members: cluster.Members.Select(member => new MemberOutput(
+            Name: member.Name,
+            Id: member.Id,
+            KevaAddress: member.KevaAddress,
+            HttpAddress: member.HttpAddress,
+            Roles: [member.Role],
+            Status: member.Status,
+            Reachability: member.Reachability,
+            Version: member.Version,
+            Akka: member.Akka)));
 
     private static Rows TableOf(ClusterModel cluster)
     {

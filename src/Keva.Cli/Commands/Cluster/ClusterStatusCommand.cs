@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Keva.Cli.Outputs;
 using Keva.Client;
 
 namespace Keva.Cli.Commands.Cluster;
@@ -39,7 +40,7 @@ internal static class ClusterStatusCommand
 
             var report = await TakeAsync(connection, output, cancellation);
             var text = new ClusterStatusText(report);
-            output.Show(report.ToJson(), text.ToText, text.ToTable);
+            output.Show(report.ToOutput(), CliJson.Default.StatusOutput, text.ToText, text.ToTable);
             if (!report.State.HasDiverged)
             {
                 return ExitCode.Ok;
@@ -61,7 +62,8 @@ internal static class ClusterStatusCommand
         {
             // Scripts pipe this output into jq -e to check whether a node can be stopped safely. If jq 1.6 gets no input, it reports
             // success, and the script would stop the node. So print a JSON object even after an error.
-            output.Show(new { healthy = false, error = RequestFailure.Explain(exception, node.Node) }, "");
+            var failure = new StatusFailureOutput(Healthy: false, RequestFailure.Explain(exception, node.Node));
+            output.Show(failure, CliJson.Default.StatusFailureOutput, "");
             throw;
         }
     }

@@ -1,7 +1,6 @@
 using System.Globalization;
-using System.Text.Json;
-using System.Text.Json.Nodes;
 using Keva.Cli.Commands.Spreading;
+using Keva.Cli.Outputs;
 using Keva.Node.Base;
 using Keva.Node.Contracts.Health;
 using Keva.Node.Gateway.Endpoints;
@@ -174,48 +173,23 @@ internal sealed class ClusterStatusReport
         }
     }
 
-    public JsonNode ToJson()
-    {
-        var json = JsonSerializer.SerializeToNode(Facts(), CliJson.Options)!;
-        if (Spread is not null)
-        {
-            json["spread"] = JsonSerializer.SerializeToNode(Spread, CliJson.Options);
-        }
-
-        return json;
-    }
-
-    private object Facts() => new
-    {
-        cluster = Seen.Cluster,
-        cluster_id = Seen.ClusterId,
-        seen_by = Seen.Node,
-        healthy = IsHealthy,
-        leader = Leader,
-        term = Term,
-        commit_index = CommitIndex,
-        quorum = new
-        {
-            voters = Health.Voters,
-            up = Health.Serving,
-            needed = Health.Needed,
-            survives = Survives,
-            has_quorum = HasQuorum,
-            sentence = QuorumSentence,
-        },
-        state = new
-        {
-            diverged = State.HasDiverged,
-            index = State.Index,
-            hashes = State.Groups.Select(group => new { hash = group.Hash, members = group.Members }),
-            sentence = State.Sentence,
-        },
-        members = Members,
-        spaces = Spaces.Spaces,
-        advice = Advice,
-        may_stop = MayStop,
-        warnings = Warnings,
-    };
+    public StatusOutput ToOutput() => new(
+        Cluster: Seen.Cluster,
+        ClusterId: Seen.ClusterId,
+        SeenBy: Seen.Node,
+        Healthy: IsHealthy,
+        Leader: Leader,
+        Term: Term,
+        CommitIndex: CommitIndex,
+        Quorum: new QuorumOutput(Health.Voters, Health.Serving, Health.Needed, Survives, HasQuorum, QuorumSentence),
+        State: new StateOutput(
+            State.HasDiverged, State.Index, State.Groups.Select(group => new StateHashOutput(group.Hash, group.Members)), State.Sentence),
+        Members: Members,
+        Spaces: Spaces.Spaces,
+        Advice: Advice,
+        MayStop: MayStop,
+        Warnings: Warnings,
+        Spread: Spread);
 
     private MemberStatusLine LineOf(ClusterMember member, MemberAnswer? answer)
     {

@@ -21,7 +21,9 @@ internal sealed class ClusterStatusWatch(NodeAddress first, CommandOutput output
             problem => live.UpdateTarget(new Text(problem, TerminalTable.Bad)),
             cancellation))
         : RepeatAsync(
-            report => Terminal.Line(output.IsJson ? CommandOutput.LineOf(report.ToJson()) : new ClusterStatusText(report).ToText() + "\n"),
+            report => Terminal.Line(output.IsJson
+                ? CommandOutput.LineOf(report.ToOutput(), CliJson.Default.StatusOutput)
+                : new ClusterStatusText(report).ToText() + "\n"),
             Terminal.Error,
             cancellation);
 

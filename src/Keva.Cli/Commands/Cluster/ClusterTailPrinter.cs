@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Net.ServerSentEvents;
+using Keva.Cli.Outputs;
 using Spectre.Console;
 
 namespace Keva.Cli.Commands.Cluster;
@@ -29,16 +30,8 @@ internal sealed class ClusterTailPrinter(CommandOutput output)
         var (kind, news) = (item.EventType, item.Data);
         if (output.IsJson)
         {
-            Terminal.Line(CommandOutput.LineOf(new
-            {
-                node,
-                id = news.Id,
-                time = news.Time,
-                @event = kind,
-                member = news.Member,
-                term = news.Term,
-                sentence = news.Sentence,
-            }));
+            var line = new ClusterEventOutput(node, news.Id, news.Time, kind, news.Member, news.Term, news.Sentence);
+            Terminal.Line(CommandOutput.LineOf(line, CliJson.Default.ClusterEventOutput));
         }
         else if (output.IsTable)
         {

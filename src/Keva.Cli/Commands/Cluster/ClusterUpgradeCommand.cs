@@ -23,12 +23,11 @@ internal static class ClusterUpgradeCommand
         node.AddTo(command);
         command.SetAction((parsed, cancellation) => node.RunAsync(parsed, async (connection, output) =>
         {
-            var upgraded = await connection.AskAsync<UpgradeModel>(HttpMethod.Post, "/v1/cluster/upgrade", cancellation);
-            output.Show(upgraded, string.Create(CultureInfo.InvariantCulture, $"the command version is {upgraded.CommandVersion}"));
+            var upgraded = await connection.AskAsync(HttpMethod.Post, "/v1/cluster/upgrade", CliJson.Default.UpgradeModel, cancellation);
+            var text = string.Create(CultureInfo.InvariantCulture, $"the command version is {upgraded.CommandVersion}");
+            output.Show(upgraded, CliJson.Default.UpgradeModel, text);
             return ExitCode.Ok;
         }));
         return command;
     }
-
-    private sealed record UpgradeModel(int CommandVersion);
 }

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using Keva.Cli.Outputs;
 using Keva.Node.Backups;
 using Keva.Node.Offline;
 using Keva.Node.Remoting;
@@ -24,40 +25,26 @@ internal sealed class RecoveryReport(string directory, Survivor survivor, Cluste
         : "Do this only when a majority is lost for good. "
             + "If the other nodes still make a majority, they go on without this one, as another cluster.";
 
-    public object ToJson() => new
-    {
-        recovered = IsRecovered,
-        working_directory = directory,
-        node = new { id = survivor.Node.ToString(), name = survivor.Name, role = RoleOf(survivor.Node) },
-        cluster = survivor.Cluster.ToString(),
-        new_cluster = IsRecovered ? newCluster.ToString() : null,
-        members = survivor.Configuration.Members.Select(member => new
-        {
-            id = member.Id.ToString(),
-            name = member.Name,
-            role = RoleOf(member.Id),
-            keva_address = member.PeerAddress,
-            http_address = member.HttpAddress,
-        }),
-        term = survivor.Term.Value,
-        first_index = survivor.LastEntry.Index > survivor.LogStart.Index ? survivor.LogStart.Index.Value + 1 : (long?)null,
-        last_index = survivor.LastEntry.Index.Value,
-        last_term = survivor.LastEntry.Term.Value,
-        checkpoint_index = survivor.Checkpoint.Index.Value,
-        checkpoint_keys = survivor.CheckpointKeys,
-        entries_behind_checkpoint = survivor.EntriesBehindCheckpoint,
-        spaces = survivor.Spaces.Select(space => new
-        {
-            prefix = space.Prefix,
-            group = space.Group,
-            last_term = space.Replica?.LastEntry.Term.Value,
-            last_index = space.Replica?.LastEntry.Index.Value,
-            keys = space.Replica?.Keys,
-        }),
-        spaces_backup = backup,
-        may_be_lost = MayBeLost(),
-        warning = IsRecovered ? null : Warning,
-    };
+    public RecoveryOutput ToOutput() => new(
+        Recovered: IsRecovered,
+        WorkingDirectory: directory,
+        Node: new SurvivorOutput(survivor.Node.ToString(), survivor.Name, RoleOf(survivor.Node)),
+        Cluster: survivor.Cluster.ToString(),
+        NewCluster: IsRecovered ? newCluster.ToString() : null,
+        Members: survivor.Configuration.Members.Select(member =>
+            new FormerMemberOutput(member.Id.ToString(), member.Name, RoleOf(member.Id), member.PeerAddress, member.HttpAddress)),
+        Term: survivor.Term.Value,
+        FirstIndex: survivor.LastEntry.Index > survivor.LogStart.Index ? survivor.LogStart.Index.Value + 1 : null,
+        LastIndex: survivor.LastEntry.Index.Value,
+        LastTerm: survivor.LastEntry.Term.Value,
+        CheckpointIndex: survivor.Checkpoint.Index.Value,
+        CheckpointKeys: survivor.CheckpointKeys,
+        EntriesBehindCheckpoint: survivor.EntriesBehindCheckpoint,
+        Spaces: survivor.Spaces.Select(space => new SurvivingSpaceOutput(
+            space.Prefix, space.Group, space.Replica?.LastEntry.Term.Value, space.Replica?.LastEntry.Index.Value, space.Replica?.Keys)),
+        SpacesBackup: backup,
+        MayBeLost: MayBeLost(),
+        Warning: IsRecovered ? null : Warning);
 
     public string ToText()
     {

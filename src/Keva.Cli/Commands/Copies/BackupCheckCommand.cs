@@ -41,7 +41,8 @@ internal static class BackupCheckCommand
             var facts = new BackupFacts(description, reader.Keys, reader.Length);
             facts.WarnOfMissingSpaces($"{description.Node} could not read them");
             output.Show(
-                facts.ToJson(path),
+                facts.ToOutput(path),
+                CliJson.Default.BackupOutput,
                 string.Create(
                     CultureInfo.InvariantCulture,
                     $"whole: {facts.ToText()}, "

@@ -81,7 +81,7 @@ internal static class BackupCommand
             file.Complete();
             if (!isOutput)
             {
-                output.Show(copy.ToJson(path), copy.ToText());
+                output.Show(copy.ToOutput(path), CliJson.Default.BackupOutput, copy.ToText());
             }
 
             return ExitCode.Ok;

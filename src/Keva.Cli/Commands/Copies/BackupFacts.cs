@@ -1,4 +1,5 @@
 using System.Globalization;
+using Keva.Cli.Outputs;
 using Keva.Node.Copies;
 
 namespace Keva.Cli.Commands.Copies;
@@ -6,21 +7,19 @@ namespace Keva.Cli.Commands.Copies;
 /// <summary>Describes a complete backup. The text output and the JSON output contain the same facts.</summary>
 internal sealed record BackupFacts(BackupDescription Description, long Keys, long Length)
 {
-    public object ToJson(string file) => new
-    {
-        file,
-        cluster = Description.Cluster,
-        cluster_id = Description.ClusterId,
-        node = Description.Node,
-        time = Description.Time,
-        revision = Description.Revision,
-        keys = Keys,
-        bytes = Length,
-        spaces = Description.Spaces?.Select(space => space.Prefix) ?? [],
-        missing_spaces = Description.MissingSpaces,
-        parts = Description.Parts?.Count ?? 0,
-        missing_parts = Description.MissingParts,
-    };
+    public BackupOutput ToOutput(string file) => new(
+        File: file,
+        Cluster: Description.Cluster,
+        ClusterId: Description.ClusterId,
+        Node: Description.Node,
+        Time: Description.Time,
+        Revision: Description.Revision,
+        Keys: Keys,
+        Bytes: Length,
+        Spaces: Description.Spaces?.Select(space => space.Prefix) ?? [],
+        MissingSpaces: Description.MissingSpaces,
+        Parts: Description.Parts?.Count ?? 0,
+        MissingParts: Description.MissingParts);
 
     public string ToText()
     {

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Unicode;
 
@@ -52,7 +53,7 @@ internal sealed class ImportBatch(long first)
     public static ReadOnlyMemory<byte> BodyOf(IReadOnlyList<ImportedEntry> entries, bool isCreation, bool isTrial = false)
     {
         var body = new ArrayBufferWriter<byte>(1 << 12);
-        using (var json = new Utf8JsonWriter(body, new JsonWriterOptions { Encoder = CliJson.Options.Encoder }))
+        using (var json = new Utf8JsonWriter(body, new JsonWriterOptions { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping }))
         {
             json.WriteStartObject();
             if (isCreation)

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Keva.Cli.Outputs;
 using Keva.Node.Base;
 
 namespace Keva.Cli.Commands.Copies;
@@ -58,7 +59,8 @@ internal sealed class ImportReport(bool isDryRun)
         }
 
         output.Show(
-            new { found, imported = run.Written, existing = run.Existing, refused, dry_run = isDryRun },
+            new ImportOutput(found, run.Written, run.Existing, refused, isDryRun),
+            CliJson.Default.ImportOutput,
             isDryRun ? string.Create(CultureInfo.InvariantCulture, $"{found - refused} keys can be imported; nothing was changed")
             : string.Create(
                 CultureInfo.InvariantCulture,

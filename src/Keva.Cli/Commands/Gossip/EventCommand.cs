@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Keva.Client.Json;
 
 namespace Keva.Cli.Commands.Gossip;
 
@@ -26,9 +27,10 @@ internal static class EventCommand
         command.SetAction((parsed, cancellation) => node.RunAsync(parsed, async (connection, output) =>
         {
             var isCoalesced = parsed.GetValue(coalesce);
-            var body = new { name = parsed.GetValue(name), payload = parsed.GetValue(payload) ?? "", coalesce = isCoalesced };
-            await connection.SendAsync(HttpMethod.Post, "/v1/event", cancellation, body);
-            output.Show(body, $"Event '{body.name}' dispatched! Coalescing enabled: {(isCoalesced ? "true" : "false")}");
+            var request = new UserEventRequest(parsed.GetValue(name)!, parsed.GetValue(payload) ?? "", isCoalesced);
+            var type = CliJson.Default.UserEventRequest;
+            await connection.SendAsync(HttpMethod.Post, "/v1/event", cancellation, KevaJson.Write(request, type));
+            output.Show(request, type, $"Event '{request.Name}' dispatched! Coalescing enabled: {(isCoalesced ? "true" : "false")}");
             return ExitCode.Ok;
         }));
         return command;

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Keva.Client.Json;
 
 namespace Keva.Cli.Commands.Gossip;
 
@@ -25,8 +26,8 @@ internal static class ForceLeaveCommand
         command.SetAction((parsed, cancellation) => node.RunAsync(parsed, async (connection, output) =>
         {
             var who = parsed.GetValue(name)!;
-            await connection.SendAsync(
-                HttpMethod.Post, "/v1/members/force-leave", cancellation, new { name = who, prune = parsed.GetValue(prune) });
+            var body = KevaJson.Write(new ForceLeaveRequest(who, parsed.GetValue(prune)), CliJson.Default.ForceLeaveRequest);
+            await connection.SendAsync(HttpMethod.Post, "/v1/members/force-leave", cancellation, body);
 
             // Like the serf CLI, this command prints no text when it succeeds.
             if (output.IsJson)

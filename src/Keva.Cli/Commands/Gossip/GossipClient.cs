@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
 using Keva.Client;
 using Keva.Client.Json;
 
@@ -15,13 +16,14 @@ internal sealed class GossipClient(NodeConnection node)
     public Task<MemberList> GetMembersAsync(IEnumerable<(string Name, string Value)> filters, CancellationToken cancellation)
     {
         var query = string.Join('&', filters.Select(filter => $"{filter.Name}={Uri.EscapeDataString(filter.Value)}"));
-        return node.GetAsync<MemberList>("/v1/members" + (query.Length > 0 ? "?" + query : ""), cancellation);
+        return node.GetAsync("/v1/members" + (query.Length > 0 ? "?" + query : ""), CliJson.Default.MemberList, cancellation);
     }
 
     /// <summary>Sends a query. The task completes when the node has accepted the query. The answers follow as they arrive.</summary>
-    public async Task<IAsyncEnumerable<QueryLine>> QueryAsync(object question, CancellationToken cancellation)
+    public async Task<IAsyncEnumerable<QueryLine>> QueryAsync(QueryRequest question, CancellationToken cancellation)
     {
-        var response = await node.OpenAsync(HttpMethod.Post, "/v1/query", cancellation, question);
+        var body = KevaJson.Write(question, CliJson.Default.QueryRequest);
+        var response = await node.OpenAsync(HttpMethod.Post, "/v1/query", cancellation, body);
         return ReadQueryAsync(response, cancellation);
     }
 
@@ -31,14 +33,14 @@ internal sealed class GossipClient(NodeConnection node)
     public async Task<IAsyncEnumerable<JsonElement>> MonitorAsync(CancellationToken cancellation)
     {
         var response = await node.OpenAsync(HttpMethod.Get, "/v1/monitor", cancellation);
-        return ReadLinesAsync<JsonElement>(response, cancellation);
+        return ReadLinesAsync(response, CliJson.Default.JsonElement, cancellation);
     }
 
     private async IAsyncEnumerable<QueryLine> ReadQueryAsync(
         HttpResponseMessage response, [EnumeratorCancellation] CancellationToken cancellation)
     {
         var isWhole = false;
-        await foreach (var line in ReadLinesAsync<QueryLine>(response, cancellation))
+        await foreach (var line in ReadLinesAsync(response, CliJson.Default.QueryLine, cancellation))
         {
             isWhole |= line.Type == "done";
             yield return line;
@@ -51,7 +53,7 @@ internal sealed class GossipClient(NodeConnection node)
     }
 
     private async IAsyncEnumerable<T> ReadLinesAsync<T>(
-        HttpResponseMessage response, [EnumeratorCancellation] CancellationToken cancellation)
+        HttpResponseMessage response, JsonTypeInfo<T> type, [EnumeratorCancellation] CancellationToken cancellation)
     {
         using (response)
         {
@@ -59,7 +61,7 @@ internal sealed class GossipClient(NodeConnection node)
             using var reader = new StreamReader(stream);
             while (await ReadLineAsync(reader, cancellation) is { } line)
             {
-                yield return Parse<T>(line);
+                yield return Parse(line, type);
             }
         }
     }
@@ -77,8 +79,8 @@ internal sealed class GossipClient(NodeConnection node)
         }
     }
 
-    private static T Parse<T>(string line) =>
+    private static T Parse<T>(string line, JsonTypeInfo<T> type) =>
         line.Length <= MaxLineCharacters
-            ? KevaJson.Read(Encoding.UTF8.GetBytes(line), CliJson.TypeOf<T>())
+            ? KevaJson.Read(Encoding.UTF8.GetBytes(line), type)
             : throw KevaJson.NotReadable(null);
 }

@@ -22,8 +22,8 @@ internal static class InfoCommand
         node.AddTo(command);
         command.SetAction((parsed, cancellation) => node.RunAsync(parsed, async (connection, output) =>
         {
-            var info = await connection.GetAsync<SortedDictionary<string, SortedDictionary<string, JsonElement>>>("/v1/info", cancellation);
-            output.Show(info, TextOf(info));
+            var info = await connection.GetAsync("/v1/info", CliJson.Default.InfoSections, cancellation);
+            output.Show(info, CliJson.Default.InfoSections, TextOf(info));
             return ExitCode.Ok;
         }));
         return command;

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Security.Cryptography;
+using Keva.Cli.Outputs;
 
 namespace Keva.Cli.Commands.Gossip;
 
@@ -24,7 +25,7 @@ internal static class KeygenCommand
         command.SetAction(parsed =>
         {
             var key = Convert.ToBase64String(RandomNumberGenerator.GetBytes(KeyBytes));
-            format.Read(parsed).Show(new { key }, key);
+            format.Read(parsed).Show(new KeygenOutput(key), CliJson.Default.KeygenOutput, key);
             return ExitCode.Ok;
         });
         return command;

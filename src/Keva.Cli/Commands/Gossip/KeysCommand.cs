@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Keva.Client.Json;
 
 namespace Keva.Cli.Commands.Gossip;
 
@@ -56,10 +57,11 @@ internal static class KeysCommand
             Terminal.Line(text.Beginning);
         }
 
-        var result = await connection.PostAsync<KeysModel>("/v1/keys", new { operation, key }, cancellation);
+        var body = KevaJson.Write(new KeyringRequest(operation, key), CliJson.Default.KeyringRequest);
+        var result = await connection.PostAsync("/v1/keys", body, CliJson.Default.KeysModel, cancellation);
         if (output.IsJson || result.Problem is null)
         {
-            output.Show(result, text.Success(result));
+            output.Show(result, CliJson.Default.KeysModel, text.Success(result));
         }
         else
         {

@@ -30,7 +30,7 @@ internal static class MembersCommand
                 .Where(filter => !string.IsNullOrEmpty(filter.Item2))
                 .Select(filter => (filter.Item1, filter.Item2!));
             var list = await new GossipClient(connection).GetMembersAsync(filters, cancellation);
-            output.Show(list, MembersText.Of(list.Members, parsed.GetValue(detailed)));
+            output.Show(list, CliJson.Default.MemberList, MembersText.Of(list.Members, parsed.GetValue(detailed)));
             return ExitCode.Ok;
         }));
         return command;

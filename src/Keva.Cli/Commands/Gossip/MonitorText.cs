@@ -18,5 +18,5 @@ internal static class MonitorText
     }
 
     private static string ValueOf(JsonElement value) =>
-        value.ValueKind == JsonValueKind.String ? JsonSerializer.Serialize(value.GetString(), CliJson.LineOptions) : value.GetRawText();
+        value.ValueKind == JsonValueKind.String ? CommandOutput.LineOf(value, CliJson.Default.JsonElement) : value.GetRawText();
 }

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
+using Keva.Cli.Outputs;
 
 namespace Keva.Cli.Commands.Gossip;
 
@@ -54,24 +55,26 @@ internal static class QueryCommand
             parsed,
             (connection, output) => AskAsync(
                 new GossipClient(connection),
-                new Question(
-                    parsed.GetValue(name)!,
-                    parsed.GetValue(payload) ?? "",
-                    parsed.GetValue(nodes) ?? [],
-                    (parsed.GetValue(tags) ?? [])
+                new QueryRequest(parsed.GetValue(name)!)
+                {
+                    Payload = parsed.GetValue(payload) ?? "",
+                    Nodes = parsed.GetValue(nodes) ?? [],
+                    Tags = (parsed.GetValue(tags) ?? [])
                         .Select(tag => tag.Split('=', 2))
                         .GroupBy(tag => tag[0], StringComparer.Ordinal)
                         .ToDictionary(tag => tag.Key, tag => tag.Last()[1], StringComparer.Ordinal),
-                    parsed.GetValue(timeout) is { } text ? (int)GoDuration.Parse(text)!.Value.TotalMilliseconds : null,
-                    parsed.GetValue(relay),
-                    parsed.GetValue(noAck)),
+                    TimeoutMs = parsed.GetValue(timeout) is { } text ? (int)GoDuration.Parse(text)!.Value.TotalMilliseconds : null,
+                    Relay = parsed.GetValue(relay),
+                    NoAck = parsed.GetValue(noAck),
+                },
                 output,
                 cancellation),
             MaxTimeout + TimeSpan.FromMinutes(1)));
         return command;
     }
 
-    private static async Task<int> AskAsync(GossipClient client, Question question, CommandOutput output, CancellationToken cancellation)
+    private static async Task<int> AskAsync(
+        GossipClient client, QueryRequest question, CommandOutput output, CancellationToken cancellation)
     {
         var lines = await client.QueryAsync(question, cancellation);
         if (output.IsJson)
@@ -90,7 +93,7 @@ internal static class QueryCommand
                 }
             }
 
-            output.Show(new { acks, responses }, "");
+            output.Show(new QueryOutput(acks, responses), CliJson.Default.QueryOutput, "");
             return ExitCode.Ok;
         }
 
@@ -105,7 +108,4 @@ internal static class QueryCommand
 
         return ExitCode.Ok;
     }
-
-    private sealed record Question(
-        string Name, string Payload, string[] Nodes, IReadOnlyDictionary<string, string> Tags, int? TimeoutMs, int Relay, bool NoAck);
 }

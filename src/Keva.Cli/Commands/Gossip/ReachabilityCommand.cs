@@ -33,7 +33,7 @@ internal static class ReachabilityCommand
         var report = new ReachabilityReport(members.Members);
         Action<string> say = output.IsJson ? _ => { } : Terminal.Line;
         say(report.Heading);
-        var lines = await client.QueryAsync(new { name = "_serf_ping" }, cancellation);
+        var lines = await client.QueryAsync(new QueryRequest("_serf_ping"), cancellation);
         say("Starting reachability test...");
         var time = Stopwatch.StartNew();
         var last = TimeSpan.Zero;
@@ -49,7 +49,7 @@ internal static class ReachabilityCommand
             }
         }
 
-        output.Show(report.ToJson(), report.Conclusion(isVerbose ? (time.Elapsed, last) : null));
+        output.Show(report.ToOutput(), CliJson.Default.ReachabilityOutput, report.Conclusion(isVerbose ? (time.Elapsed, last) : null));
         return report.IsGood ? ExitCode.Ok : ExitCode.Failure;
     }
 }

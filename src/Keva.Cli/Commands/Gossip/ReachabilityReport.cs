@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using Keva.Cli.Outputs;
 
 namespace Keva.Cli.Commands.Gossip;
 
@@ -76,14 +77,12 @@ internal sealed class ReachabilityReport(IReadOnlyList<MemberModel> members)
         return text.Append(Hints).ToString();
     }
 
-    public object ToJson() => new
-    {
-        members = members.Count,
-        live,
-        acks = answered,
-        missing = Missing,
-        unexpected = Unexpected,
-        duplicates = acknowledgements - answered.Count,
-        reachable = IsGood,
-    };
+    public ReachabilityOutput ToOutput() => new(
+        Members: members.Count,
+        Live: live,
+        Acks: answered,
+        Missing: Missing,
+        Unexpected: Unexpected,
+        Duplicates: acknowledgements - answered.Count,
+        Reachable: IsGood);
 }

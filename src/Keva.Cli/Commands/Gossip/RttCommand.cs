@@ -25,9 +25,9 @@ internal static class RttCommand
         command.SetAction((parsed, cancellation) => node.RunAsync(parsed, async (connection, output) =>
         {
             var to = parsed.GetValue(second) is { } name ? "&to=" + Uri.EscapeDataString(name) : "";
-            var estimate = await connection.GetAsync<RoundTripModel>(
-                $"/v1/rtt?from={Uri.EscapeDataString(parsed.GetValue(first)!)}{to}", cancellation);
-            output.Show(estimate, TextOf(estimate));
+            var estimate = await connection.GetAsync(
+                $"/v1/rtt?from={Uri.EscapeDataString(parsed.GetValue(first)!)}{to}", CliJson.Default.RoundTripModel, cancellation);
+            output.Show(estimate, CliJson.Default.RoundTripModel, TextOf(estimate));
             return ExitCode.Ok;
         }));
         return command;

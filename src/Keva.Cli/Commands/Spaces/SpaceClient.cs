@@ -37,8 +37,11 @@ internal sealed class SpaceClient(NodeConnection node)
         return KevaJson.Read(answer.Body.Span, OperationsJson.Default.KevaSpace);
     }
 
-    public Task<KevaSpace> CancelMoveAsync(string prefix, CancellationToken cancellation) =>
-        node.PostAsync<KevaSpace>(PathOf(prefix), new { cancel_move = true }, cancellation);
+    public Task<KevaSpace> CancelMoveAsync(string prefix, CancellationToken cancellation)
+    {
+        var body = KevaJson.Write(new CancelMoveRequest(CancelMove: true), CliJson.Default.CancelMoveRequest);
+        return node.PostAsync(PathOf(prefix), body, OperationsJson.Default.KevaSpace, cancellation);
+    }
 
     /// <summary>The prefixes of the spaces that take no writes. Spaces that are not lost get time to finish an election first.</summary>
     public async Task<string[]> FindStoppedAsync(CancellationToken cancellation)
@@ -61,11 +64,8 @@ internal sealed class SpaceClient(NodeConnection node)
     /// <summary>Finds the surviving replicas of a space. If the removed nodes are stopped, also begins to rebuild the space.</summary>
     public Task<RebuildModel> RebuildAsync(string prefix, bool nodesAreStopped, bool mayBeEmpty, CancellationToken cancellation)
     {
-        // Older nodes refuse a property that they do not know.
-        object rebuild = mayBeEmpty
-            ? new { nodes_are_stopped = nodesAreStopped, empty = true }
-            : new { nodes_are_stopped = nodesAreStopped };
-        return node.PostAsync<RebuildModel>(PathOf(prefix), new { rebuild }, cancellation);
+        var body = KevaJson.Write(new RebuildRequest(new RebuildTerms(nodesAreStopped, mayBeEmpty)), CliJson.Default.RebuildRequest);
+        return node.PostAsync(PathOf(prefix), body, CliJson.Default.RebuildModel, cancellation);
     }
 
     /// <summary>

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
+using Keva.Cli.Outputs;
 using Keva.Client;
 
 namespace Keva.Cli.Commands.Spaces;
@@ -107,7 +108,7 @@ internal static class SpaceRebuildCommand
     {
         if (output.IsJson)
         {
-            output.Show(new { spaces }, "");
+            output.Show(new RebuildOutput(spaces), CliJson.Default.RebuildOutput, "");
         }
     }
 

@@ -21,7 +21,7 @@ internal sealed class LayoutChange(NodeConnection connection, CommandOutput outp
         var plan = await Ask(true);
         if (!plan.Changes && FindHindrance(plan) is { } hindrance)
         {
-            output.Show(plan, PlanText.KeptOf(plan));
+            output.Show(plan, CliJson.Default.SpreadPlanModel, PlanText.KeptOf(plan));
             Terminal.Error(
                 $"nothing can move, because {PlanText.ReasonOf(hindrance)}. Name another prefix, or break that program with --force");
             return ExitCode.Failure;
@@ -30,7 +30,7 @@ internal sealed class LayoutChange(NodeConnection connection, CommandOutput outp
         Say(plan.Changes ? Describe(plan) + "\n" : "the layout is already as asked");
         if (isDryRun)
         {
-            output.Show(plan, "nothing was changed");
+            output.Show(plan, CliJson.Default.SpreadPlanModel, "nothing was changed");
             return ExitCode.Ok;
         }
 
@@ -93,7 +93,7 @@ internal sealed class LayoutChange(NodeConnection connection, CommandOutput outp
     {
         if (output.IsJson)
         {
-            output.Show(plan, "");
+            output.Show(plan, CliJson.Default.SpreadPlanModel, "");
         }
     }
 }

@@ -24,7 +24,7 @@ internal sealed class SpreadClient(NodeConnection node)
     {
         const int NotFound = 404;
         var answer = await nodes.AskAsync(new NodeRequest("spread", HttpMethod.Get, Path), cancellation, expected: NotFound);
-        return answer.Status == NotFound ? SpreadModel.None : KevaJson.Read(answer.Body.Span, CliJson.TypeOf<SpreadModel>());
+        return answer.Status == NotFound ? SpreadModel.None : KevaJson.Read(answer.Body.Span, CliJson.Default.SpreadModel);
     }
 
     /// <summary>Returns null if the node does not tell the layout. For commands that also work without the layout.</summary>

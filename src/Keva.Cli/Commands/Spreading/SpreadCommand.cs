@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using Keva.Client;
+using Keva.Client.Json;
 
 namespace Keva.Cli.Commands.Spreading;
 
@@ -71,7 +72,7 @@ internal static class SpreadCommand
             if (parsed.GetValue(status))
             {
                 var spread = await SpreadClient.GetAsync(connection.Requester, cancellation);
-                output.Show(spread, SpreadText.Of(spread));
+                output.Show(spread, CliJson.Default.SpreadModel, SpreadText.Of(spread));
                 return ExitCode.Ok;
             }
 
@@ -83,8 +84,12 @@ internal static class SpreadCommand
             };
             var change = new LayoutChange(connection, output, wish.Prefix, "spread")
             {
-                Ask = isDryRun => connection.AskAsync<SpreadPlanModel>(
-                    HttpMethod.Put, SpreadClient.Path, cancellation, wish with { DryRun = isDryRun }),
+                Ask = isDryRun => connection.AskAsync(
+                    HttpMethod.Put,
+                    SpreadClient.Path,
+                    CliJson.Default.SpreadPlanModel,
+                    cancellation,
+                    KevaJson.Write(wish with { DryRun = isDryRun }, CliJson.Default.SpreadWish)),
                 Describe = plan => PlanText.OfSpreading(plan, wish.Prefix, wish.Together),
                 Outcome = PlanText.OutcomeOfSpreading,
             };
@@ -105,8 +110,8 @@ internal static class SpreadCommand
             var path = $"{SpreadClient.Path}?prefix={KevaText.EscapePart(keys)}";
             var change = new LayoutChange(connection, output, keys, "unspread")
             {
-                Ask = isDryRun =>
-                    connection.AskAsync<SpreadPlanModel>(HttpMethod.Delete, isDryRun ? path + "&dry-run=true" : path, cancellation),
+                Ask = isDryRun => connection.AskAsync(
+                    HttpMethod.Delete, isDryRun ? path + "&dry-run=true" : path, CliJson.Default.SpreadPlanModel, cancellation),
                 Describe = plan => PlanText.OfUnspreading(plan, keys),
                 Outcome = _ => "the keys are back in the main group",
             };

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Keva.Cli.Outputs;
 using Keva.Linearizability;
 
 namespace Keva.Cli.Commands.Verification;
@@ -40,22 +41,18 @@ internal sealed class FindingText(VerifyFinding finding, RunTime time)
     /// <summary>The rows of a table: the column headings, and then one row for each operation.</summary>
     public IReadOnlyList<IReadOnlyList<string>> Rows => [Headings, .. conflict.Select(RowOf)];
 
-    public object ToJson() => new
-    {
-        promise = finding.Promise == BrokenPromise.AcknowledgedWrites ? "acknowledged_writes" : "linearizability",
-        key = offender.Key,
-        sentence = Sentence,
-        operations = conflict.Select(operation => new
-        {
-            sent = time.UtcOf(operation.Invoked),
-            answered = operation.Completed is { } completed ? time.UtcOf(completed) : (DateTime?)null,
-            client = operation.Client,
-            node = operation.Note,
-            request = RequestOf(operation),
-            value = operation.Value,
-            existed = operation.Existed,
-        }),
-    };
+    public FindingOutput ToOutput() => new(
+        Promise: finding.Promise == BrokenPromise.AcknowledgedWrites ? "acknowledged_writes" : "linearizability",
+        Key: offender.Key,
+        Sentence: Sentence,
+        Operations: conflict.Select(operation => new OperationOutput(
+            Sent: time.UtcOf(operation.Invoked),
+            Answered: operation.Completed is { } completed ? time.UtcOf(completed) : null,
+            Client: operation.Client,
+            Node: operation.Note,
+            Request: RequestOf(operation),
+            Value: operation.Value,
+            Existed: operation.Existed)));
 
     private static string RequestOf(Operation operation) => operation.Kind switch
     {

@@ -75,7 +75,7 @@ internal static class VerifyCommand
             var run = new VerifyRun(connection, load, Guid.NewGuid().ToString("N")[..8], display, TimeProvider.System);
             var report = await run.RunAsync(duration, stop);
             var text = new VerifyText(report);
-            output.Show(report.ToJson(), () => "\n" + text.ToText(), text.ToTable);
+            output.Show(report.ToOutput(), CliJson.Default.VerifyOutput, () => "\n" + text.ToText(), text.ToTable);
             return report.ExitCode;
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)

@@ -1,3 +1,5 @@
+using Keva.Cli.Outputs;
+
 namespace Keva.Cli.Commands.Verification;
 
 /// <summary>The result of a run.</summary>
@@ -58,37 +60,35 @@ internal sealed class VerifyReport(
 
     public TimeSpan LengthOf(long ticks) => time.Between(0, ticks);
 
-    public object ToJson() => new
-    {
-        verdict = Verdict.ToString().ToLowerInvariant(),
-        doubts = evidence.Doubts.Select(doubt => doubt.Reason),
-        advice = evidence.Doubts.Select(doubt => doubt.Advice),
-        seconds = Seconds(lasted),
-        keys = tally.Keys,
-        reads = tally.Reads,
-        writes = tally.Writes,
-        failed_requests = tally.Failed,
-        keys_with_lost_writes = tally.KeysWithLostWrites,
-        keys_with_wrong_answers = tally.KeysWithWrongAnswers,
-        longest_pause = Seconds(LongestPause),
-        longest_pause_unfinished = failures.IsLongestUnfinished,
-        failure_count = failures.Count,
-        failures = failures.Failures.Select(failure => new
-        {
-            node = failure.Node,
-            was_leader = failure.WasLeader,
-            began = time.UtcOf(failure.Began),
-            ended = failure.Ended is { } ended ? time.UtcOf(ended) : (DateTime?)null,
-            longest_pause = Seconds(LengthOf(failure.LongestPause)),
-            reason = failure.Reason,
-        }),
-        findings = Findings.Select(finding => finding.ToJson()),
-        spaces = evidence.Groups
+    public VerifyOutput ToOutput() => new(
+        Verdict: Verdict.ToString().ToLowerInvariant(),
+        Doubts: evidence.Doubts.Select(doubt => doubt.Reason),
+        Advice: evidence.Doubts.Select(doubt => doubt.Advice),
+        Seconds: Seconds(lasted),
+        Keys: tally.Keys,
+        Reads: tally.Reads,
+        Writes: tally.Writes,
+        FailedRequests: tally.Failed,
+        KeysWithLostWrites: tally.KeysWithLostWrites,
+        KeysWithWrongAnswers: tally.KeysWithWrongAnswers,
+        LongestPause: Seconds(LongestPause),
+        LongestPauseUnfinished: failures.IsLongestUnfinished,
+        FailureCount: failures.Count,
+        Failures: failures.Failures.Select(OutputOf),
+        Findings: Findings.Select(finding => finding.ToOutput()),
+        Spaces: evidence.Groups
             .Where(group => group.Space is not null)
-            .Select(group => new { prefix = group.Space, reads = group.Reads, writes = group.Writes, failed_requests = group.Failed }),
-        unchecked_spaces = evidence.Skipped.Select(space => new { prefix = space.Prefix, reason = space.Reason }),
-        notes,
-    };
+            .Select(group => new CheckedSpaceOutput(group.Space, group.Reads, group.Writes, group.Failed)),
+        UncheckedSpaces: evidence.Skipped.Select(space => new UncheckedSpaceOutput(space.Prefix, space.Reason)),
+        Notes: notes);
 
     private static double Seconds(TimeSpan length) => Math.Round(length.TotalSeconds, 3);
+
+    private OutageOutput OutputOf(NodeOutage outage) => new(
+        Node: outage.Node,
+        WasLeader: outage.WasLeader,
+        Began: time.UtcOf(outage.Began),
+        Ended: outage.Ended is { } ended ? time.UtcOf(ended) : null,
+        LongestPause: Seconds(LengthOf(outage.LongestPause)),
+        Reason: outage.Reason);
 }

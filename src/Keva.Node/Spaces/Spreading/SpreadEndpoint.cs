@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
 using Keva.Node.Access;
 using Keva.Node.Gateway;
 using Keva.Node.Gateway.Http;
@@ -21,13 +22,6 @@ internal sealed class SpreadEndpoint(SpaceDirectory directory, ClusterViewHolder
         Usage = """The body is like {"prefix":"order/","together":"/","keep":["order/open/"],"dry_run":true}; each property is optional.""",
     };
 
-    private static readonly JsonSerializerOptions Json = new()
-    {
-        PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower,
-        DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull,
-        Converters = { new JsonStringEnumConverter(JsonNamingPolicy.SnakeCaseLower) },
-    };
-
     public HttpRoute Route => new("/v1/spread", RouteAccess.Clients, ("GET", ShowAsync), ("PUT", SpreadAsync), ("DELETE", UnspreadAsync));
 
     /// <summary>Returns null if the request may move keys.</summary>
@@ -36,11 +30,11 @@ internal sealed class SpreadEndpoint(SpaceDirectory directory, ClusterViewHolder
 
     private static bool Fits(string text, int maxBytes) => Encoding.UTF8.GetByteCount(text) <= maxBytes;
 
-    private static async ValueTask<KevaFailure?> SendAsync(HttpExchange exchange, object? body, KevaFailure? failure)
+    private static async ValueTask<KevaFailure?> SendAsync<T>(HttpExchange exchange, T? body, JsonTypeInfo<T> type, KevaFailure? failure)
     {
         if (failure is null)
         {
-            JsonSerializer.Serialize(exchange.StartJson(), body, Json);
+            JsonSerializer.Serialize(exchange.StartJson(), body!, type);
             await exchange.SendJsonAsync();
         }
 
@@ -50,6 +44,7 @@ internal sealed class SpreadEndpoint(SpaceDirectory directory, ClusterViewHolder
     private ValueTask<KevaFailure?> ShowAsync(HttpExchange exchange) => SendAsync(
         exchange,
         SpreadStatus.Of(directory.Table, views.Current, exchange.Token?.Rights, exchange.IsSecured),
+        SpreadJson.Default.SpreadStatus,
         ReadParameters.RefuseAny(exchange.Target.Query));
 
     private async ValueTask<KevaFailure?> SpreadAsync(HttpExchange exchange)
@@ -73,7 +68,7 @@ internal sealed class SpreadEndpoint(SpaceDirectory directory, ClusterViewHolder
             $"There are at most {LayoutRules.MaxCount} prefixes, of at most {LayoutRules.MaxPrefixBytes} bytes.");
         var refusal = WhyNotAdmin(exchange) ?? body.Failure;
         var (plan, failure) = refusal is null ? await operations.SpreadAsync(request) : (null, refusal);
-        return await SendAsync(exchange, plan, failure);
+        return await SendAsync(exchange, plan, SpreadJson.Default.SpreadPlan, failure);
     }
 
     private async ValueTask<KevaFailure?> UnspreadAsync(HttpExchange exchange)
@@ -89,6 +84,17 @@ internal sealed class SpreadEndpoint(SpaceDirectory directory, ClusterViewHolder
             ?? (Fits(prefix, LayoutRules.MaxPrefixBytes) && given.Last("dry-run") is null or "true" or "false" ? null : new KevaFailure(
                 KevaError.BadRequest, $"'prefix' has at most {LayoutRules.MaxPrefixBytes} bytes, and 'dry-run' is true or false."));
         var (plan, failure) = refusal is null ? await operations.UnspreadAsync(prefix, given.Last("dry-run") == "true") : (null, refusal);
-        return await SendAsync(exchange, plan, failure);
+        return await SendAsync(exchange, plan, SpreadJson.Default.SpreadPlan, failure);
     }
 }
+
+[JsonSourceGenerationOptions(
+    PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower,
+    DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull,
+    Converters = [typeof(KeepReasonConverter)],
+    GenerationMode = JsonSourceGenerationMode.Metadata)]
+[JsonSerializable(typeof(SpreadStatus))]
+[JsonSerializable(typeof(SpreadPlan))]
+internal sealed partial class SpreadJson : JsonSerializerContext;
+
+internal sealed class KeepReasonConverter() : JsonStringEnumConverter<KeepReason>(JsonNamingPolicy.SnakeCaseLower);

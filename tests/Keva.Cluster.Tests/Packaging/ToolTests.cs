@@ -13,7 +13,9 @@ public sealed class ToolTests(PackedPackages packed)
         using var directory = new TemporaryDirectory();
         directory.WriteFile("nuget.config", packed.OnlySource);
         var installed = await BashCommand.RunAsync(
-            "dotnet tool install keva --tool-path tool --configfile nuget.config", directory.Path, new Dictionary<string, string>());
+            "dotnet tool install keva --prerelease --tool-path tool --configfile nuget.config",
+            directory.Path,
+            new Dictionary<string, string>());
         Assert.True(installed.ExitCode == 0, installed.Output + installed.Errors);
 
         var port = FreePorts.NextRange(1);

@@ -11,7 +11,7 @@ internal static class BenchRun
 
     public static readonly IScenario[] Scenarios =
     [
-        new RawDiskScenario(), new IdleScenario(), new LoadScenario(), new ClientScenario(),
+        new RawDiskScenario(), new StartScenario(), new CommandScenario(), new IdleScenario(), new LoadScenario(), new ClientScenario(),
         new FailoverScenario(), new WarmUpScenario(), new ThreeMillionScenario(), new GrowthScenario(), new ScaleScenario(),
         new ScaleScenario(isSpread: true), new FootprintScenario(), new GrpcScenario(),
     ];
@@ -65,7 +65,7 @@ internal static class BenchRun
     }
 
     /// <summary>
-    /// A run that compares systems must keep the budgets. A whole run must keep all of them, and another one those for
+    /// A run against etcd or a commit must keep the budgets. A whole run must keep all of them, and another one those for
     /// which it has figures.
     /// </summary>
     private static BudgetResult[] Judge(BenchContext context)
@@ -79,6 +79,11 @@ internal static class BenchRun
 
     private static IEnumerable<string> Conditions(BenchOptions options)
     {
+        foreach (var build in options.Builds)
+        {
+            yield return $"'{build.SystemName}' is {build.Program}";
+        }
+
         yield return "The nodes (three, unless a workload says otherwise) and the load generator run on this machine "
             + "with default settings, and use the loopback interface.";
         yield return "Keva is driven over HTTP/1.1, with one connection for each request under way.";

@@ -17,9 +17,9 @@ internal static class BenchCommand
 
     private static readonly Option<string[]> Against = new("--against")
     {
-        Description =
-            "Also measure 'etcd', or the keva of a git commit or tag. The systems take turns. Can be given once for each of the two.",
-        HelpName = "etcd|COMMIT",
+        Description = "Also measure 'etcd', the 'ordinary' build of today's sources, or the ordinary build of a git commit or tag. "
+            + "The systems take turns. Can be given once for each of the three.",
+        HelpName = "etcd|ordinary|COMMIT",
     };
 
     private static readonly Option<bool> EtcdUnshared = new("--etcd-unshared")
@@ -151,6 +151,7 @@ internal static class BenchCommand
         SyncGuard.Verify(directory);
         var against = result.GetValue(Against) ?? [];
         var isAgainstEtcd = against.Contains(EtcdCluster.SystemName, StringComparer.Ordinal) && HasEtcd();
+        var ordinary = against.Contains(KevaBuild.OrdinaryName, StringComparer.Ordinal) ? KevaBuild.FindOrdinary() : null;
 
         // Look at the machine before building anything, because a build would make it look busy.
         var machine = await Machine.LookAsync(directory, isAgainstEtcd);
@@ -166,6 +167,7 @@ internal static class BenchCommand
             IsAgainstEtcd = isAgainstEtcd,
             IsWithUnsharedEtcd = result.GetValue(EtcdUnshared),
             Release = release,
+            Ordinary = ordinary,
             Directory = directory,
         };
         await using var generator = new GeneratorProcess();
@@ -183,7 +185,8 @@ internal static class BenchCommand
         }
     }
 
-    private static string[] CommitsIn(string[]? against) => [.. (against ?? []).Where(name => name != EtcdCluster.SystemName)];
+    private static string[] CommitsIn(string[]? against) =>
+        [.. (against ?? []).Where(name => name is not (EtcdCluster.SystemName or KevaBuild.OrdinaryName))];
 
     private static bool HasEtcd()
     {

@@ -20,6 +20,8 @@ internal sealed record Metric(string Name, string Heading, int Decimals)
     public static readonly Metric Failover = new("failover_ms", "failover ms", 0);
     public static readonly Metric Memory = new("resident_mb", "memory MB", 1);
     public static readonly Metric Processor = new("cpu_percent_of_a_core", "CPU % of a core", 2);
+    public static readonly Metric Time = new("time_ms", "time ms", 0);
+    public static readonly Metric ProcessorTime = new("cpu_ms", "CPU ms", 0);
     public static readonly Metric Restart = new("restart_seconds", "restart s", 2);
     public static readonly Metric WritesWarm = new("writes_warm_after_seconds", "writes after s", 2);
     public static readonly Metric ReadsWarm = new("reads_warm_after_seconds", "reads after s", 2);

@@ -20,10 +20,8 @@ internal sealed class BenchContext(BenchOptions options, GeneratorProcess genera
     /// <summary>Functions that start a new cluster of each compared store.</summary>
     public IReadOnlyList<Func<Task<ServerCluster>>> Stores =>
     [
-        async () => await StartTodaysAsync(),
-        .. Options.Release is { } release
-            ? [() => StartAsync(new KevaCluster(release, Options.Directory))]
-            : Array.Empty<Func<Task<ServerCluster>>>(),
+        .. Options.Builds.Select<KevaBuild, Func<Task<ServerCluster>>>(build =>
+            () => StartAsync(new KevaCluster(build, Options.Directory))),
         .. Options.IsAgainstEtcd ? [() => StartAsync(new EtcdCluster(Options.Directory))] : Array.Empty<Func<Task<ServerCluster>>>(),
     ];
 

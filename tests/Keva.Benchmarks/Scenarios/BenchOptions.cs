@@ -22,6 +22,12 @@ internal sealed record BenchOptions
     /// <summary>An older build to measure beside today's.</summary>
     public KevaBuild? Release { get; init; }
 
+    /// <summary>The ordinary build of today's sources, to measure beside the native program.</summary>
+    public KevaBuild? Ordinary { get; init; }
+
+    /// <summary>All builds of Keva that the run compares.</summary>
+    public KevaBuild[] Builds => [.. new[] { KevaBuild.Today, Ordinary, Release }.OfType<KevaBuild>()];
+
     /// <summary>The directory for the servers' data.</summary>
     public required string Directory { get; init; }
 

@@ -4,11 +4,29 @@ namespace Keva.Benchmarks.Servers;
 internal sealed record KevaBuild(string SystemName, string Program)
 {
     public const string Name = "keva";
+    public const string OrdinaryName = "ordinary";
 
     /// <summary>
-    /// The program to measure. The environment variable names the one that <c>scripts/publish</c> has made, which is
-    /// also the one that servers run. Without it, this is the program that was built together with the benchmark.
+    /// The program to measure. <c>scripts/bench</c> sets the environment variable to the native program, unless the user has set it.
+    /// Without the variable, this is the program that was built together with the benchmark.
     /// </summary>
-    public static readonly KevaBuild Today = new(
-        Name, Environment.GetEnvironmentVariable("KEVA_PROGRAM") ?? Path.Combine(AppContext.BaseDirectory, Name));
+    public static readonly KevaBuild Today = new(Name, ProgramIn("KEVA_PROGRAM") ?? Path.Combine(AppContext.BaseDirectory, Name));
+
+    /// <summary>Returns the ordinary build of today's sources, which <c>scripts/bench</c> names in an environment variable.</summary>
+    /// <exception cref="BenchmarkException">The variable names no file.</exception>
+    public static KevaBuild FindOrdinary()
+    {
+        const string Variable = "KEVA_ORDINARY_PROGRAM";
+        var program = ProgramIn(Variable);
+        if (!File.Exists(program))
+        {
+            throw new BenchmarkException($"--against {OrdinaryName} needs {Variable} to name the program that scripts/publish has made");
+        }
+
+        return new KevaBuild(OrdinaryName, program);
+    }
+
+    // The nodes start in other directories, where a relative path would lead nowhere.
+    private static string? ProgramIn(string variable) =>
+        Environment.GetEnvironmentVariable(variable) is { Length: > 0 } path ? Path.GetFullPath(path) : null;
 }

@@ -7,6 +7,8 @@ namespace Keva.Cluster.Tests.Benchmarks;
 /// <summary>Checks that the benchmark starts a cluster, applies load and reports. The measured figures do not matter here.</summary>
 public sealed class BenchmarkTests
 {
+    private const string OrdinaryVariable = "KEVA_ORDINARY_PROGRAM";
+
     private static readonly string Program = Path.Combine(AppContext.BaseDirectory, "Keva.Benchmarks");
 
     [FactOnLinux]
@@ -18,7 +20,7 @@ public sealed class BenchmarkTests
         // Avoid the temporary directory: it may be in memory, and the benchmark refuses such a directory.
         var data = Path.Combine(AppContext.BaseDirectory, "bench-test-data");
         var (exitCode, output) = await RunAsync(
-            "--rounds", "1", "--seconds", "0.3", "--only", "write-16", "--directory", data, "--json", json);
+            ["--rounds", "1", "--seconds", "0.3", "--only", "write-16", "--directory", data, "--json", json]);
 
         Assert.True(exitCode == 0, output);
         Assert.Contains("write-16: durable writes at the leader", output, StringComparison.Ordinal);
@@ -38,21 +40,58 @@ public sealed class BenchmarkTests
     }
 
     [FactOnLinux]
+    public async Task A_run_against_the_ordinary_build_reports_the_cost_of_a_start_and_of_a_command_for_both_builds()
+    {
+        using var directory = new TemporaryDirectory();
+        var json = directory.Sub("figures.json");
+        var data = Path.Combine(AppContext.BaseDirectory, "bench-test-data-of-builds");
+        var (exitCode, output) = await RunAsync(
+            [
+                "--against", "ordinary", "--rounds", "1", "--seconds", "0.1", "--only", "start", "--only", "kv-get",
+                "--directory", data, "--json", json,
+            ],
+            ordinaryProgram: KevaProcess.ProgramPath);
+
+        Assert.True(exitCode == 0, output);
+        Assert.Contains("keva / ordinary", output, StringComparison.Ordinal);
+        using var report = JsonDocument.Parse(await File.ReadAllTextAsync(json));
+        Assert.Equal(
+            [
+                "start keva time_ms", "start keva cpu_ms", "start ordinary time_ms", "start ordinary cpu_ms",
+                "kv-get keva time_ms", "kv-get keva cpu_ms", "kv-get ordinary time_ms", "kv-get ordinary cpu_ms",
+            ],
+            from workload in report.RootElement.GetProperty("workloads").EnumerateArray()
+            from figure in workload.GetProperty("figures").EnumerateArray()
+            where figure.GetProperty("median").GetDouble() > 0
+            select $"{workload.GetProperty("name")} {figure.GetProperty("system")} {figure.GetProperty("metric")}");
+    }
+
+    [FactOnLinux]
+    public async Task A_run_against_the_ordinary_build_is_refused_if_nothing_names_that_build()
+    {
+        var (exitCode, output) = await RunAsync(["--against", "ordinary"]);
+
+        Assert.Equal(1, exitCode);
+        Assert.Contains(OrdinaryVariable, output, StringComparison.Ordinal);
+    }
+
+    [FactOnLinux]
     public async Task A_name_that_no_workload_has_is_refused()
     {
-        var (exitCode, output) = await RunAsync("--only", "nothing");
+        var (exitCode, output) = await RunAsync(["--only", "nothing"]);
 
         Assert.Equal(1, exitCode);
         Assert.Contains("no workload is called nothing", output, StringComparison.Ordinal);
     }
 
-    private static async Task<(int ExitCode, string Output)> RunAsync(params string[] arguments)
+    private static async Task<(int ExitCode, string Output)> RunAsync(string[] arguments, string? ordinaryProgram = null)
     {
         using var process = Process.Start(new ProcessStartInfo(Program, arguments)
         {
             UseShellExecute = false,
             RedirectStandardOutput = true,
             RedirectStandardError = true,
+            Environment = { [OrdinaryVariable] = ordinaryProgram },
         })!;
         var output = process.StandardOutput.ReadToEndAsync();
         var errors = process.StandardError.ReadToEndAsync();

@@ -65,6 +65,12 @@ internal static class Membership
         return Stopwatch.GetElapsedTime(began);
     }
 
+    /// <summary>Waits until the witness knows that all members serve. Only these members get new replicas.</summary>
+    public static Task WaitUntilMembersServeAsync(this NodeUnderTest witness) => Eventually.BecomesTrueAsync(
+        async () => (await witness.Client.SendAsync(HttpMethod.Get, "/v1/cluster")).Json.GetProperty("members").EnumerateArray()
+            .All(member => member.GetProperty("status").ValueEquals("up") && member.GetProperty("standing").ValueEquals("serves")),
+        $"{witness.Name} knows that all members serve");
+
     /// <summary>Waits until the node reports that it is not ready, with a reason that contains the given text.</summary>
     public static Task<string> WaitUntilNotReadyAsync(this NodeUnderTest node, string because) =>
         Eventually.ResultOfAsync(

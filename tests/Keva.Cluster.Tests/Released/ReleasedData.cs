@@ -1,15 +1,10 @@
-using System.Formats.Tar;
 using System.Globalization;
-using System.IO.Compression;
 using System.Security.Cryptography;
 using System.Text;
 using Keva.Cluster.Tests.Harness;
 using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Released;
-
-/// <summary>A key that must exist. If the value is null, the key must not exist.</summary>
-internal sealed record ExpectedKey(string Key, byte[]? Value, long Revision);
 
 /// <summary>A Raft group in the data of a release.</summary>
 /// <param name="Prefix">The prefix of a space; empty for group 0.</param>
@@ -41,8 +36,6 @@ internal static class ReleasedData
     private const int KeysInGroup0 = 3000;
     private const int KeysInSpace = 300;
     private const int KeysInTail = 200;
-    private const int LargestWindow = 24;
-    private const int Quality = 9;
 
     private static readonly string[] Spaces = ["cache/", "заказы/"];
 
@@ -50,9 +43,7 @@ internal static class ReleasedData
     /// <returns>The Raft groups in the data.</returns>
     public static async Task<IReadOnlyList<ReleasedGroup>> UnpackAsync(string archive, string directory)
     {
-        await using var file = File.OpenRead(archive);
-        await using var tar = new BrotliStream(file, CompressionMode.Decompress);
-        await TarFile.ExtractToDirectoryAsync(tar, directory, overwriteFiles: false);
+        await DataArchive.UnpackAsync(archive, directory);
         var groups = Path.Combine(directory, GroupsName);
         return [.. (File.Exists(groups) ? await File.ReadAllLinesAsync(groups) : ["0 "])
             .Select(line => line.Split(' '))
@@ -93,8 +84,7 @@ internal static class ReleasedData
         await File.WriteAllLinesAsync(
             files[1], groups.Select(group => string.Create(CultureInfo.InvariantCulture, $"{group.RevisionBefore} {group.Prefix}")));
         await Task.WhenAll(cluster.Nodes.Select(each => each.KillAsync()));
-        Directory.CreateDirectory(Path.GetDirectoryName(archive)!);
-        await File.WriteAllBytesAsync(archive, Pack(cluster.Nodes, files));
+        await DataArchive.PackAsync(archive, cluster.Nodes, files);
     }
 
     private static ReleasedGroup GroupOf(string prefix, long revisionBefore) => new(
@@ -118,32 +108,6 @@ internal static class ReleasedData
         }
 
         return revision;
-    }
-
-    private static byte[] Pack(IEnumerable<NodeUnderTest> nodes, IEnumerable<string> otherFiles)
-    {
-        // Put similar files next to each other, so that they fall within the compression window.
-        var files = nodes.SelectMany(node =>
-            Directory.GetFiles(node.DataDirectory).Select(path => (Path: path, Name: Path.GetFileName(path), Node: node.Name)))
-            .OrderBy(file => file.Name, StringComparer.Ordinal).ThenBy(file => file.Node, StringComparer.Ordinal);
-        using var tar = new MemoryStream();
-        using (var writer = new TarWriter(tar, leaveOpen: true))
-        {
-            foreach (var file in files)
-            {
-                writer.WriteEntry(file.Path, $"{file.Node}/{file.Name}");
-            }
-
-            foreach (var file in otherFiles)
-            {
-                writer.WriteEntry(file, Path.GetFileName(file));
-            }
-        }
-
-        var packed = new byte[BrotliEncoder.GetMaxCompressedLength((int)tar.Length)];
-        return BrotliEncoder.TryCompress(tar.GetBuffer().AsSpan(0, (int)tar.Length), packed, out var length, Quality, LargestWindow)
-            ? packed[..length]
-            : throw new InvalidOperationException("the data cannot be packed");
     }
 
     /// <summary>Writes values from empty to over a thousand bytes, deletes a seventh of the keys, and adds edge-case keys.</summary>

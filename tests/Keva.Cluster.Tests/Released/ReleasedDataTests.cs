@@ -1,4 +1,3 @@
-using System.Net;
 using Keva.Cluster.Tests.Harness;
 using Xunit.Abstractions;
 
@@ -7,19 +6,14 @@ namespace Keva.Cluster.Tests.Released;
 /// <summary>The current build can still open the data that each release wrote.</summary>
 public sealed class ReleasedDataTests(ITestOutputHelper output)
 {
-    private const int RequestsAtATime = 8;
-
     /// <summary>All releases, and the one that is being made.</summary>
-    public static TheoryData<string> All => [.. WithWritten.Select(directory => Path.GetFileName(directory)!)];
-
-    private static IEnumerable<string> WithWritten =>
-        Releases.Written is { } written ? Releases.Directories.Append(written) : Releases.Directories;
+    public static TheoryData<string> All => [.. Releases.DirectoriesWithWritten.Select(directory => Path.GetFileName(directory)!)];
 
     [Theory]
     [MemberData(nameof(All))]
     public async Task A_cluster_goes_on_with_all_that_a_release_had_acknowledged(string release)
     {
-        var directory = WithWritten.Single(directory => Path.GetFileName(directory) == release);
+        var directory = Releases.DirectoriesWithWritten.Single(directory => Path.GetFileName(directory) == release);
         var archive = Path.Combine(directory, ReleasedData.FileName);
         if (directory == Releases.Written)
         {
@@ -80,19 +74,6 @@ public sealed class ReleasedDataTests(ITestOutputHelper output)
                     async () => (await node.Client.GetAsync(group.Keys[0].Key)).IsSuccess, $"{node.Name} serves '{group.Prefix}'");
             }
 
-            await Parallel.ForEachAsync(keys, new ParallelOptions { MaxDegreeOfParallelism = RequestsAtATime }, async (key, _) =>
-            {
-                var answer = await node.Client.GetStaleAsync(key.Key);
-                var isRight = key.Value is null
-                    ? answer.Status == HttpStatusCode.NoContent
-                    : answer.Status == HttpStatusCode.OK
-                        && answer.Body.AsSpan().SequenceEqual(key.Value)
-                        && answer.TaggedRevision == key.Revision;
-                Assert.True(
-                    isRight,
-                    $"'{key.Key}' was {(key.Value is null ? "deleted" : $"set to {key.Value.Length} bytes")} in revision {key.Revision}; "
-                    + $"{node.Name} answers {(int)answer.Status} with {answer.Body.Length} bytes of revision "
-                    + $"{answer.Headers.GetValueOrDefault("ETag", "none")}");
-            });
+            await ExpectedKey.AssertAllAsync(node, keys, node.Client.GetStaleAsync);
         }));
 }

@@ -92,6 +92,11 @@ public sealed class ReleasedInterfaceTests(ITestOutputHelper output)
             var spaces = await SpaceList.TodayAsync(cluster.Nodes[0], space);
             Releases.AssertKept("spaces.txt", spaces.Lines, spaces.MayHold);
         }
+        else if (isSpread)
+        {
+            var spread = await SpreadList.TodayAsync(cluster.Nodes[0]);
+            Releases.AssertKept("spread.txt", spread.Lines, spread.MayHold);
+        }
 
         var outputs = await OutputList.TodayAsync(cluster, space ?? "");
 

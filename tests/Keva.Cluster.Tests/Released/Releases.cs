@@ -23,6 +23,9 @@ internal static class Releases
             .Where(path => Path.GetFileName(path) != Path.GetFileName(Written))
             .Order(StringComparer.Ordinal)];
 
+    /// <summary>The directories of all releases, and of the one that is being made.</summary>
+    public static IEnumerable<string> DirectoriesWithWritten => Written is { } written ? Directories.Append(written) : Directories;
+
     /// <summary>The lines of a list of every release that has it, with the release's name. Older releases lack some lists.</summary>
     public static IEnumerable<(string Release, string[] Lines)> ListsOf(string file) =>
         Directories

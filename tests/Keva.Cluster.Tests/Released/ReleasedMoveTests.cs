@@ -1,0 +1,82 @@
+using System.Text;
+using Etcdserverpb;
+using Keva.Cluster.Tests.Etcd;
+using Keva.Cluster.Tests.Harness;
+using Xunit.Abstractions;
+
+namespace Keva.Cluster.Tests.Released;
+
+/// <summary>The current build continues the move in which each release was killed.</summary>
+public sealed class ReleasedMoveTests(ITestOutputHelper output) : IDisposable
+{
+    private readonly TemporaryDirectory data = new();
+
+    /// <summary>The releases that could move keys, and the one that is being made.</summary>
+    public static TheoryData<string> All => [.. WithMove.Select(directory => Path.GetFileName(directory)!)];
+
+    private static IEnumerable<string> WithMove => Releases.DirectoriesWithWritten
+        .Where(directory => directory == Releases.Written || File.Exists(Path.Combine(directory, ReleasedMove.FileName)));
+
+    public void Dispose() => data.Dispose();
+
+    [Theory]
+    [MemberData(nameof(All))]
+    public async Task A_cluster_ends_the_move_of_a_release_with_all_keys_counters_and_leases(string release)
+    {
+        var acknowledged = await UnpackAsync(release);
+        await using var cluster = new ClusterUnderTest(output, settings: FaultScenario.CalmElections, directoryOf: data.Sub);
+        var node = cluster.Nodes[0];
+        node.EtcdAddress = EtcdConnection.NewAddress();
+        cluster.StartAll();
+        await cluster.WaitUntilReadyAsync();
+        await EtcdConnection.WaitUntilHealthyAsync(node.EtcdAddress);
+        await node.WaitForWholeSpacesAsync();
+        await ReleasedMove.WaitForObstacleAsync(node);
+        await AssertAllIsThereAsync(node, acknowledged.Keys);
+
+        using var etcd = new EtcdConnection(node.EtcdAddress);
+        var lease = await etcd.Leases.LeaseTimeToLiveAsync(new LeaseTimeToLiveRequest { ID = acknowledged.Lease, Keys = true });
+        Assert.Equal((ReleasedMove.LeaseSeconds, ReleasedMove.LeasedKey), (lease.GrantedTTL, Assert.Single(lease.Keys).ToStringUtf8()));
+        await etcd.Leases.LeaseRevokeAsync(new LeaseRevokeRequest { ID = acknowledged.Obstacle });
+        await node.WaitForEndOfMoveAsync();
+
+        await Task.WhenAll(cluster.Nodes.Select(each => AssertAllIsThereAsync(each, acknowledged.Keys)));
+        Assert.Equal(
+            ["bulk/ parts", "order/ parts /", "restored/ space", "user/ parts", "user/admin/ main"], await RulesAsync(node));
+        foreach (var counter in ReleasedMove.Counters)
+        {
+            Assert.Equal("4", Encoding.ASCII.GetString((await ReleasedMove.IncrementAsync(node, counter)).Value!));
+        }
+
+        await etcd.Leases.LeaseRevokeAsync(new LeaseRevokeRequest { ID = acknowledged.Lease });
+        Assert.Empty((await etcd.GetAsync(ReleasedMove.LeasedKey)).Kvs);
+
+        // The backup is from the middle of the move.
+        var restore = await KevaProcess.RunAsync(
+            "restore", data.Sub(ReleasedData.BackupName), "--working-directory", data.Sub("restored"), "--node-identity", "host1");
+        Assert.True(restore.ExitCode == 0, restore.Errors);
+        await using var restored = await ClusterUnderTest.StartAsync(output, size: 1, directoryOf: _ => data.Sub("restored"));
+        await restored.Nodes[0].WriteToAllAsync(["restored/"]);
+        await AssertAllIsThereAsync(restored.Nodes[0], acknowledged.KeysInBackup);
+    }
+
+    private static Task AssertAllIsThereAsync(NodeUnderTest node, IEnumerable<ExpectedKey> keys) =>
+        ExpectedKey.AssertAllAsync(node, keys, key => node.Client.GetAsync(key));
+
+    private static async Task<IEnumerable<string>> RulesAsync(NodeUnderTest node) =>
+        from rule in (await node.Client.SendAsync(HttpMethod.Get, "/v1/spread")).Json.GetProperty("rules").EnumerateArray()
+        let together = rule.TryGetProperty("together", out var delimiter) ? $" {delimiter}" : ""
+        select $"{rule.GetProperty("prefix")} {rule.GetProperty("home")}{together}";
+
+    private async Task<AcknowledgedInMove> UnpackAsync(string release)
+    {
+        var directory = WithMove.Single(directory => Path.GetFileName(directory) == release);
+        var archive = Path.Combine(directory, ReleasedMove.FileName);
+        if (directory == Releases.Written)
+        {
+            await ReleasedMove.LeaveAsync(output, archive);
+        }
+
+        return await ReleasedMove.UnpackAsync(archive, data.Path);
+    }
+}

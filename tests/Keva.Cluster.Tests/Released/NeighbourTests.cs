@@ -9,18 +9,25 @@ namespace Keva.Cluster.Tests.Released;
 public sealed class NeighbourTests(ITestOutputHelper output)
 {
     // The release before this one.
-    private const string Neighbour = "332313e";
+    private const string Neighbour = "3c5bb33";
+
+    // The last release without counters.
+    private const string WithoutCounters = "332313e";
 
     // Each release starts from checkpoints that the other one wrote.
     private static readonly string[] FrequentCheckpoints = ["journal.checkpoint-interval=1s"];
 
-    /// <summary>
-    /// Nobody uses a new command, so the command version stays. An increment that the cluster refuses must not raise the version later.
-    /// </summary>
+    /// <summary>Nobody uses a new command, so the command version stays.</summary>
     [FactIfCommit(Neighbour)]
-    public async Task A_cluster_is_upgraded_node_by_node_under_load_and_brought_back_in_the_same_way()
+    public Task A_cluster_is_upgraded_node_by_node_under_load_and_brought_back_in_the_same_way() => UpgradeAndGoBackAsync(Neighbour);
+
+    [FactIfCommit(WithoutCounters)]
+    [Trait(Tier.Name, Tier.Release)]
+    public Task An_increment_that_a_cluster_refuses_during_an_upgrade_does_not_end_the_way_back() => UpgradeAndGoBackAsync(WithoutCounters);
+
+    private async Task UpgradeAndGoBackAsync(string release)
     {
-        var before = await ReleasedBuild.OfAsync(Neighbour, Repository.Root, CancellationToken.None);
+        var before = await ReleasedBuild.OfAsync(release, Repository.Root, CancellationToken.None);
         await using var scenario = await FaultScenario.StartAsync(output, settings: FrequentCheckpoints, program: before.Program);
         var nodes = scenario.Cluster.Nodes;
         await nodes.WaitForActorClusterAsync();
@@ -30,7 +37,7 @@ public sealed class NeighbourTests(ITestOutputHelper output)
             {
                 await ChangeProgramAsync(node, program);
                 await nodes.WaitForActorClusterAsync();
-                if (program is null && node == nodes[1])
+                if (release == WithoutCounters && program is null && node == nodes[1])
                 {
                     Assert.Contains(nodes[2].Name, (await node.OperateAsync("kv", "incr", "n")).Errors, StringComparison.Ordinal);
                 }

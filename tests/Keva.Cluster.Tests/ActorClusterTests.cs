@@ -11,7 +11,7 @@ public sealed class ActorClusterTests(ITestOutputHelper output)
     [Fact]
     public async Task Any_majority_forms_it_anew_and_nodes_come_back_to_it_from_other_places_and_without_their_data()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: Elections.Quick);
         output.WriteLine($"formed after {await cluster.Nodes.WaitForActorClusterAsync()}");
         await Task.WhenAll(cluster.Nodes.Select(node => node.StopAsync()));
 
@@ -42,7 +42,7 @@ public sealed class ActorClusterTests(ITestOutputHelper output)
     [Fact]
     public async Task All_members_learn_of_a_new_member_even_if_the_member_that_admitted_it_cannot_tell_them()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: FaultScenario.CalmElections, canBeCut: true);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: Elections.Quick, canBeCut: true);
         await cluster.Nodes.WaitForMembersAsync(cluster.Nodes, voters: 3);
         await Task.WhenAll(cluster.Nodes.Select(node => node.KillAsync()));
         var (first, second, third) = (cluster.Nodes[0], cluster.Nodes[1], cluster.Nodes[2]);
@@ -70,7 +70,7 @@ public sealed class ActorClusterTests(ITestOutputHelper output)
     public async Task Restarts_in_a_row_under_load_leave_no_two_nodes_deaf_to_each_other()
     {
         const int Restarts = 6;
-        await using var scenario = await FaultScenario.StartAsync(output);
+        await using var scenario = await FaultScenario.StartAsync(output, settings: Elections.Quick);
         for (var i = 0; i < Restarts; i++)
         {
             var node = scenario.Cluster.Nodes[i % scenario.Cluster.Nodes.Length];

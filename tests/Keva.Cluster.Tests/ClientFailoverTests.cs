@@ -17,7 +17,7 @@ public sealed class ClientFailoverTests(ITestOutputHelper output)
     [Fact]
     public async Task No_call_fails_nothing_is_lost_or_doubled_and_a_lock_is_held_all_the_time()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: Elections.Quick);
         var addresses = string.Join(',', cluster.Nodes.Select(node => node.Url));
         await using var first = new KevaClient(addresses);
         await using var second = new KevaClient(addresses);

@@ -20,7 +20,7 @@ public sealed class ClockTests(ITestOutputHelper output)
     public async Task Every_node_tells_by_the_time_of_the_log_what_a_key_or_a_token_has_left()
     {
         using var clock = await ProcessClock.CreateAsync();
-        await using var cluster = new ClusterUnderTest(output, settings: FaultScenario.CalmElections);
+        await using var cluster = new ClusterUnderTest(output);
         var (wrong, right) = (cluster.Nodes[0], cluster.Nodes[1]);
         wrong.Environment = clock.Environment;
         cluster.StartAll();
@@ -63,7 +63,7 @@ public sealed class ClockTests(ITestOutputHelper output)
     public async Task Keys_still_expire_under_a_new_leader_whose_clock_is_ahead_and_no_handover_chooses_that_node()
     {
         using var clock = await ProcessClock.CreateAsync();
-        await using var cluster = new ClusterUnderTest(output, settings: FaultScenario.CalmElections);
+        await using var cluster = new ClusterUnderTest(output);
         var (wrong, right) = (cluster.Nodes[0], cluster.Nodes[1]);
         wrong.Environment = clock.Environment;
         cluster.StartAll();

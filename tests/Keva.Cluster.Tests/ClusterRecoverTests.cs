@@ -15,7 +15,7 @@ public sealed class ClusterRecoverTests(ITestOutputHelper output)
     [Fact]
     public async Task A_survivor_serves_alone_all_that_it_acknowledged_no_old_node_gets_in_and_an_emptied_one_joins()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: ShortLog);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: [.. Elections.Quick, .. ShortLog]);
         var survivor = cluster.AllBut(await cluster.LeaderAsync())[0];
         var (old, wiped) = (cluster.AllBut(survivor)[0], cluster.AllBut(survivor)[1]);
         for (var i = 0; i < Writes; i++)
@@ -76,7 +76,7 @@ public sealed class ClusterRecoverTests(ITestOutputHelper output)
     [Fact]
     public async Task Without_yes_it_shows_what_there_is_and_what_may_be_lost_and_changes_nothing()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: Elections.Quick);
         foreach (var node in cluster.Nodes)
         {
             Assert.True((await node.Client.SetAsync(KeyOf(1), "value")).IsSuccess);

@@ -17,7 +17,7 @@ public sealed class CounterTests(ITestOutputHelper output)
     [Fact]
     public async Task The_first_increment_needs_all_members_and_later_ones_work_in_every_group_and_through_every_node()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 4, settings: FaultScenario.CalmElections);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 4, settings: Elections.Quick);
         await cluster.CreateSpacesAsync("calls/");
         var (asked, down) = (cluster["host1"], cluster["host4"]);
         await down.KillAsync();
@@ -49,7 +49,7 @@ public sealed class CounterTests(ITestOutputHelper output)
 
     private async Task CountAsync(int clients, int increments)
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: Elections.Quick);
         await cluster.Nodes[0].DoAsync("cluster", "upgrade");
         var (leader, third) = (await cluster.LeaderAsync(), new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
 

@@ -13,7 +13,7 @@ public sealed class CrashTests(ITestOutputHelper output)
     [Trait(Tier.Name, Tier.Quick)]
     public async Task After_the_death_of_the_leader_another_node_leads_and_nothing_acknowledged_is_lost()
     {
-        await using var scenario = await FaultScenario.StartAsync(output);
+        await using var scenario = await FaultScenario.StartAsync(output, settings: Elections.Quick);
         var leader = await scenario.Cluster.LeaderAsync();
         await leader.KillAsync();
         await scenario.WaitForOtherLeaderAsync(leader, scenario.Cluster.AllBut(leader));
@@ -25,7 +25,7 @@ public sealed class CrashTests(ITestOutputHelper output)
     [Fact]
     public async Task A_follower_that_dies_disturbs_nobody_and_catches_up()
     {
-        await using var scenario = await FaultScenario.StartAsync(output, settings: [.. ShortLog, .. FaultScenario.CalmElections]);
+        await using var scenario = await FaultScenario.StartAsync(output, settings: ShortLog);
         var leader = await scenario.Cluster.LeaderAsync();
         var follower = scenario.Cluster.AllBut(leader)[0];
         var term = (await leader.Client.ClusterAsync()).Term;
@@ -43,7 +43,8 @@ public sealed class CrashTests(ITestOutputHelper output)
     [InlineData("sql")]
     public async Task After_the_death_of_all_at_once_everything_acknowledged_is_there(string journal)
     {
-        await using var scenario = await FaultScenario.StartAsync(output, settings: [.. ShortLog, $"journal.plugin={journal}"]);
+        await using var scenario = await FaultScenario.StartAsync(
+            output, settings: [.. Elections.Quick, .. ShortLog, $"journal.plugin={journal}"]);
         await Task.WhenAll(scenario.Cluster.Nodes.Select(node => node.KillAsync()));
         scenario.Cluster.StartAll();
         await scenario.AssertNothingIsWrongAsync();

@@ -13,7 +13,8 @@ public sealed class DamagedFileTests(ITestOutputHelper output)
     [Fact]
     public async Task A_node_with_a_damaged_file_refuses_to_start_and_says_where_and_what_to_do()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: ["journal.checkpoint-interval=200ms"]);
+        await using var cluster = await ClusterUnderTest.StartAsync(
+            output, settings: [.. Elections.Quick, "journal.checkpoint-interval=200ms"]);
         var damaged = cluster.AllBut(await cluster.LeaderAsync())[0];
         var others = cluster.AllBut(damaged);
         await BulkLoad.RunAsync(others.Select(node => node.UserPort).ToArray(), connections: 16, Keys, Encoding.ASCII.GetBytes(Needle));
@@ -51,7 +52,7 @@ public sealed class DamagedFileTests(ITestOutputHelper output)
     [Fact]
     public async Task A_node_that_lacks_a_file_refuses_to_start_and_says_which()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 2);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 2, settings: Elections.Quick);
         var node = cluster.Nodes[1];
         await node.StopAsync();
         foreach (var name in new[] { "node.json", "journal.db" })

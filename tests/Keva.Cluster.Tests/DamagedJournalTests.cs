@@ -12,7 +12,7 @@ public sealed class DamagedJournalTests(ITestOutputHelper output)
     [Fact]
     public async Task A_node_whose_journal_has_a_flipped_bit_or_lost_its_tail_does_not_start_until_it_is_right_again()
     {
-        await using var scenario = await FaultScenario.StartAsync(output);
+        await using var scenario = await FaultScenario.StartAsync(output, settings: Elections.Quick);
         var node = scenario.Cluster.AllBut(await scenario.Cluster.LeaderAsync())[0];
         Assert.Equal(0, (await node.StopAsync()).ExitCode);
         using (var flipped = DamagedJournal.WithFlippedBit(node, "hot/"))

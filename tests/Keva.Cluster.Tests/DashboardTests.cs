@@ -19,7 +19,7 @@ public sealed class DashboardTests(ITestOutputHelper output)
     [Trait(Tier.Name, Tier.Timed)]
     public async Task A_page_outlives_the_leader_that_it_came_from_and_shows_the_new_one_in_time()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: Elections.Quick);
         var leader = await cluster.LeaderAsync();
         await using var page = await OpenAsync(leader);
         await SeesAllIsWellAsync(page, cluster, leader);
@@ -55,7 +55,7 @@ public sealed class DashboardTests(ITestOutputHelper output)
     [FactIfProgram(BrowserPage.Program)]
     public async Task The_page_shows_each_nodes_share_of_the_spread_keys()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: FaultScenario.CalmElections);
+        await using var cluster = await ClusterUnderTest.StartAsync(output);
         var node = await cluster.LeaderAsync();
         await node.WriteToAllAsync(Enumerable.Range(0, 123).Select(BulkLoad.KeyOf));
         await using var page = await OpenAsync(node);
@@ -111,7 +111,7 @@ public sealed class DashboardTests(ITestOutputHelper output)
     {
         const string Overflowing = "[...document.querySelectorAll('#overview .panel, html')]"
             + ".filter(part => part.scrollWidth > part.clientWidth + 1).map(part => part.className || 'page').join()";
-        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: FaultScenario.CalmElections);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: Elections.Quick);
         await cluster.CreateSpacesAsync("cache/", "orders/");
         await cluster["host3"].KillAsync();
         await using var page = await BrowserPage.StartAsync(width: 1280, height: 860, isPhone: false);

@@ -22,7 +22,7 @@ public sealed class DetectionTests(ITestOutputHelper output)
     [Fact]
     public async Task One_of_five_that_stands_still_for_two_seconds_is_not_failed_and_one_that_is_killed_is_to_all_others()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 5, FaultScenario.CalmElections);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 5, Elections.Quick);
         await cluster.Nodes.WaitForMembersAsync(cluster.Nodes, voters: 5);
         foreach (var node in cluster.Nodes)
         {

@@ -61,7 +61,9 @@ public sealed class DiskFullTests(ITestOutputHelper output)
     {
         using var disk = new SmallDisk(DiskMebibytes);
         await using var scenario = await FaultScenario.StartAsync(
-            output, settings: Settings, directoryOf: name => name == "host1" ? Path.Combine(disk.Path, "data") : null);
+            output,
+            settings: [.. Elections.Quick, .. Settings],
+            directoryOf: name => name == "host1" ? Path.Combine(disk.Path, "data") : null);
         var cramped = scenario.Cluster["host1"];
 
         await scenario.Cluster.LetLeadAsync(cramped);

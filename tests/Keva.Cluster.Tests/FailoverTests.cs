@@ -16,7 +16,7 @@ public sealed class FailoverTests(ITestOutputHelper output)
     public async Task After_the_death_of_the_leader_writes_go_on_within_a_second_and_a_half_and_nothing_acknowledged_is_lost(
         int size, int rounds)
     {
-        await using var scenario = await FaultScenario.StartAsync(output, size);
+        await using var scenario = await FaultScenario.StartAsync(output, size, settings: Elections.Quick);
         var gaps = new List<TimeSpan>();
         for (var round = 0; round < rounds; round++)
         {

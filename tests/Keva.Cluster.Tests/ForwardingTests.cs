@@ -10,12 +10,12 @@ namespace Keva.Cluster.Tests;
 public sealed class ForwardingTests(ITestOutputHelper output)
 {
     // A busy machine must not cause the timeouts that these tests look for.
-    private static readonly string[] LongTimeouts = [.. FaultScenario.CalmElections, "http.request-timeout=30s", "http.leader-wait=20s"];
+    private static readonly string[] LongTimeouts = ["http.request-timeout=30s", "http.leader-wait=20s"];
 
     [Fact]
     public async Task A_write_that_has_waited_for_a_hung_member_never_replaces_a_later_one()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 4, settings: FaultScenario.CalmElections);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 4, settings: Elections.Quick);
         await cluster.CreateSpacesAsync("s/");
         var guest = cluster.AllBut(await cluster.ReplicasOfAsync("s/")).Single().Client;
         foreach (var isLeader in (bool[])[false, true])

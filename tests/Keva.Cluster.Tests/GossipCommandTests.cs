@@ -12,7 +12,8 @@ public sealed class GossipCommandTests(ITestOutputHelper output)
     [Fact]
     public async Task Operators_see_tell_ask_and_reach_the_nodes_also_without_a_leader()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 2, settings: ["http.leader-wait=500ms"]);
+        await using var cluster = await ClusterUnderTest.StartAsync(
+            output, size: 2, settings: [.. Elections.Quick, "http.leader-wait=500ms"]);
         var (first, second) = (cluster.Nodes[0], cluster.Nodes[1]);
         await first.WaitUntilSeesAsync("host1 alive", "host2 alive");
         await using var monitor = KevaProcess.Start(["monitor", "--address", second.Url, "--format", "json"]);

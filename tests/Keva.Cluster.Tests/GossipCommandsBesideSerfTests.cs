@@ -9,7 +9,7 @@ public sealed class GossipCommandsBesideSerfTests(ITestOutputHelper output)
     [FactIfProgram("serf")]
     public async Task Members_are_told_as_serf_tells_them_of_the_same_cluster()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 2);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 2, settings: Elections.Quick);
         var node = cluster.Nodes[0];
         await using var agent = new SerfAgentProcess("agent-with-long-name", node.PeerPort, "-tag", "role=web", "-tag", "zone=eu");
         await using var failing = new SerfAgentProcess("b", node.PeerPort);

@@ -11,7 +11,7 @@ public sealed class GrowAndShrinkTests(ITestOutputHelper output)
     [Fact]
     public async Task A_cluster_that_grows_from_three_to_five_and_shrinks_again_with_its_leader_loses_nothing_and_fails_nobody()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: FaultScenario.CalmElections);
+        await using var cluster = await ClusterUnderTest.StartAsync(output);
         var founders = cluster.Nodes;
         NodeUnderTest[] joiners = [cluster.Add("new1", founders[0]), cluster.Add("new2", founders[1])];
 

@@ -31,7 +31,7 @@ public sealed class IdleClientTests(ITestOutputHelper output)
 
     private async Task HoldIdleClientsAtLeaderAsync(int files, int fewestAnswered)
     {
-        await using var cluster = new ClusterUnderTest(output, size: 3, FaultScenario.CalmElections);
+        await using var cluster = new ClusterUnderTest(output, size: 3);
         foreach (var node in cluster.Nodes)
         {
             node.OpenFiles = files;

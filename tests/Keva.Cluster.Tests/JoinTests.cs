@@ -16,7 +16,7 @@ public sealed class JoinTests(ITestOutputHelper output)
     [Trait(Tier.Name, Tier.Quick)]
     public async Task A_node_that_joins_through_a_follower_becomes_a_voter_and_serves_what_was_written_before()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: ["membership.voters=4"]);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: [.. Elections.Quick, "membership.voters=4"]);
         var follower = cluster.AllBut(await cluster.LeaderAsync())[0];
         Assert.True((await follower.Client.SetAsync("before", "there already")).IsSuccess);
 

@@ -80,7 +80,8 @@ public sealed class KvCommandTests(ITestOutputHelper output)
     [Fact]
     public async Task Without_a_leader_it_exits_with_3_and_without_a_node_it_says_how_to_find_one()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 2, settings: ["http.leader-wait=500ms"]);
+        await using var cluster = await ClusterUnderTest.StartAsync(
+            output, size: 2, settings: [.. Elections.Quick, "http.leader-wait=500ms"]);
         var survivor = cluster.Nodes[0];
         Assert.Equal(0, (await KevaProcess.RunAsync("kv", "set", "a", "b", "--address", survivor.Url)).ExitCode);
         await cluster.Nodes[1].KillAsync();

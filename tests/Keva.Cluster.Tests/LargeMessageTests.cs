@@ -13,7 +13,7 @@ public sealed class LargeMessageTests(ITestOutputHelper output)
     {
         const int Parcels = 3;
         await using var cluster = await ApplicationCluster.StartAsync(
-            output, FaultScenario.CalmElections, environment: new Dictionary<string, string> { ["PARCEL_BYTES"] = "20000000" });
+            output, settings: [], environment: new Dictionary<string, string> { ["PARCEL_BYTES"] = "20000000" });
         var term = (await cluster.Nodes[0].Client.ClusterAsync()).Term;
         await Eventually.BecomesTrueAsync(
             () => cluster.Nodes.All(node => node.Output.Split("parcel").Length > Parcels),

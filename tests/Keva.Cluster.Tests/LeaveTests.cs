@@ -9,7 +9,7 @@ public sealed class LeaveTests(ITestOutputHelper output)
     [Fact]
     public async Task All_but_the_last_may_leave_the_leader_first_and_join_again()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: FaultScenario.CalmElections);
+        await using var cluster = await ClusterUnderTest.StartAsync(output);
         var first = await cluster.LeaderAsync();
         Assert.True((await first.Client.SetAsync("kept", "by the last")).IsSuccess);
         var refused = await first.OperateAsync("cluster", "leave");
@@ -77,7 +77,7 @@ public sealed class LeaveTests(ITestOutputHelper output)
     [Fact]
     public async Task A_node_that_was_given_up_or_replaced_ends_when_it_is_started_again()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: Elections.Quick);
         var witness = await cluster.LeaderAsync();
         var (replaced, lost) = (cluster.AllBut(witness)[0], cluster.AllBut(witness)[1]);
         await replaced.KillAsync();

@@ -14,8 +14,7 @@ public sealed class ListingTests(ITestOutputHelper output)
     [Fact]
     public async Task Every_node_lists_every_write_that_was_acknowledged_and_the_program_goes_through_all_pages()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(
-            output, settings: ["http.leader-wait=3s", .. FaultScenario.CalmElections]);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: [.. Elections.Quick, "http.leader-wait=3s"]);
         await BulkLoad.RunAsync([.. cluster.Nodes.Select(node => new Uri(node.Url).Port)], connections: 8, Count, "v"u8.ToArray());
         foreach (var writer in cluster.Nodes)
         {

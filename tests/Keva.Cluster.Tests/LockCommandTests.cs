@@ -12,7 +12,7 @@ public sealed class LockCommandTests(ITestOutputHelper output)
     [FactOnLinux]
     public async Task One_program_runs_at_a_time_also_when_the_node_it_asked_is_killed()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: FaultScenario.CalmElections);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: Elections.Quick);
         using var directory = new TemporaryDirectory();
         var go = directory.Sub("go");
         await using var first = KevaProcess.Start(
@@ -52,7 +52,7 @@ public sealed class LockCommandTests(ITestOutputHelper output)
     [FactOnLinux]
     public async Task Who_comes_later_does_not_overtake_a_program_that_waits()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: FaultScenario.CalmElections);
+        await using var cluster = await ClusterUnderTest.StartAsync(output);
         var client = cluster.Nodes[0].Client;
         async Task<string> OpenAsync() =>
             (await client.SendAsync(HttpMethod.Post, "/v1/sessions", """{"ttl":"1h"}"""u8.ToArray())).Json.GetProperty("id").GetString()!;

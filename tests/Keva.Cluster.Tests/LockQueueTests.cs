@@ -10,7 +10,7 @@ public sealed class LockQueueTests(ITestOutputHelper output)
     [Fact]
     public async Task A_lock_does_not_go_to_who_waited_for_it_at_a_node_that_has_stopped()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: FaultScenario.CalmElections);
+        await using var cluster = await ClusterUnderTest.StartAsync(output);
         var (staying, stopping) = (cluster.Nodes[0], cluster.Nodes[1]);
         var sessions = new List<string>();
         for (var i = 0; i < 3; i++)

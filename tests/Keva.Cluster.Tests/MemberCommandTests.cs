@@ -12,7 +12,7 @@ public sealed class MemberCommandTests(ITestOutputHelper output)
     [Fact]
     public async Task Leadership_is_handed_to_whom_the_operator_names_or_to_anyone_else()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: FaultScenario.CalmElections);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: Elections.Quick);
         var first = await cluster.LeaderAsync();
         var named = cluster.AllBut(first)[1];
         var other = cluster.AllBut(first)[0];
@@ -39,7 +39,7 @@ public sealed class MemberCommandTests(ITestOutputHelper output)
     [Fact]
     public async Task Members_are_removed_if_that_endangers_nothing_or_the_operator_means_it()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: Elections.Quick);
         var fourth = cluster.Add("host4", cluster.Nodes[0]);
         fourth.Start();
         await cluster.Nodes.WaitForMembersAsync(cluster.Nodes, voters: 4);
@@ -84,7 +84,7 @@ public sealed class MemberCommandTests(ITestOutputHelper output)
     {
         var cleanup = TimeSpan.FromSeconds(2);
         await using var cluster = await ClusterUnderTest.StartAsync(
-            output, settings: ["membership.dead-server-cleanup=2s", .. FaultScenario.CalmElections]);
+            output, settings: [.. Elections.Quick, "membership.dead-server-cleanup=2s"]);
         var fourth = cluster.Add("host4", cluster.Nodes[0]);
         fourth.Start();
         await cluster.Nodes.WaitForMembersAsync(cluster.Nodes, voters: 4);

@@ -14,7 +14,7 @@ public sealed class MinorityTests(ITestOutputHelper output)
     public async Task A_lone_survivor_refuses_writes_and_serves_stale_reads_until_a_second_node_is_back()
     {
         string[] settings = ["http.leader-wait=1s", "http.request-timeout=2s"];
-        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: settings);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: [.. Elections.Quick, .. settings]);
         var leader = await cluster.LeaderAsync();
         Assert.True((await leader.Client.SetAsync("before", "kept")).IsSuccess);
 

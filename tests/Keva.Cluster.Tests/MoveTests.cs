@@ -9,7 +9,7 @@ public sealed class MoveTests(ITestOutputHelper output)
     [Fact]
     public async Task A_cluster_whose_nodes_have_all_moved_is_up_again_with_its_data()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: Elections.Quick);
         Assert.True((await cluster.Nodes[0].Client.SetAsync("kept", "x")).IsSuccess);
         var ids = IdsOf(await cluster.Nodes[0].Client.ClusterAsync());
         await Task.WhenAll(cluster.Nodes.Select(node => node.StopAsync()));

@@ -16,7 +16,7 @@ public sealed class PartitionTests(ITestOutputHelper output)
     [Fact]
     public async Task A_leader_that_is_cut_off_gives_way_and_what_it_could_not_replicate_never_happened()
     {
-        await using var scenario = await FaultScenario.StartAsync(output, canBeCut: true);
+        await using var scenario = await FaultScenario.StartAsync(output, canBeCut: true, settings: Elections.Quick);
         var leader = await scenario.Cluster.LeaderAsync();
         scenario.Cluster.Network.Isolate(leader);
         var moment = Stopwatch.GetTimestamp();
@@ -31,7 +31,7 @@ public sealed class PartitionTests(ITestOutputHelper output)
     [Fact]
     public async Task A_follower_that_is_cut_off_disturbs_nobody_when_it_comes_back()
     {
-        await using var scenario = await FaultScenario.StartAsync(output, canBeCut: true, settings: FaultScenario.CalmElections);
+        await using var scenario = await FaultScenario.StartAsync(output, canBeCut: true);
         var leader = await scenario.Cluster.LeaderAsync();
         var follower = scenario.Cluster.AllBut(leader)[0];
         var term = (await leader.Client.ClusterAsync()).Term;
@@ -49,7 +49,7 @@ public sealed class PartitionTests(ITestOutputHelper output)
     [Fact]
     public async Task A_leader_that_is_heard_but_hears_nobody_gives_way()
     {
-        await using var scenario = await FaultScenario.StartAsync(output, canBeCut: true);
+        await using var scenario = await FaultScenario.StartAsync(output, canBeCut: true, settings: Elections.Quick);
         var leader = await scenario.Cluster.LeaderAsync();
         var others = scenario.Cluster.AllBut(leader);
         Array.ForEach(others, other => scenario.Cluster.Network.CutOneWay(other, leader));
@@ -63,7 +63,7 @@ public sealed class PartitionTests(ITestOutputHelper output)
     [Fact]
     public async Task A_follower_that_hears_nobody_but_is_heard_does_not_unseat_the_leader()
     {
-        await using var scenario = await FaultScenario.StartAsync(output, canBeCut: true, settings: FaultScenario.CalmElections);
+        await using var scenario = await FaultScenario.StartAsync(output, canBeCut: true);
         var leader = await scenario.Cluster.LeaderAsync();
         var deaf = scenario.Cluster.AllBut(leader)[0];
         var term = (await leader.Client.ClusterAsync()).Term;
@@ -78,7 +78,7 @@ public sealed class PartitionTests(ITestOutputHelper output)
     [Fact]
     public async Task Of_five_nodes_the_three_that_see_each_other_serve_and_the_two_with_the_leader_do_not()
     {
-        await using var scenario = await FaultScenario.StartAsync(output, size: 5, canBeCut: true);
+        await using var scenario = await FaultScenario.StartAsync(output, size: 5, canBeCut: true, settings: Elections.Quick);
         var leader = await scenario.Cluster.LeaderAsync();
         var minority = new[] { leader, scenario.Cluster.AllBut(leader)[0] };
         var majority = scenario.Cluster.AllBut(minority);

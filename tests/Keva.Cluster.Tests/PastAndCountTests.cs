@@ -12,7 +12,7 @@ public sealed class PastAndCountTests(ITestOutputHelper output)
     public async Task They_work_outside_of_spaces_and_through_a_node_without_a_replica()
     {
         await using var cluster =
-            await ClusterUnderTest.StartAsync(output, size: 4, [.. FaultScenario.CalmElections, "store.previous-values=on"]);
+            await ClusterUnderTest.StartAsync(output, size: 4, ["store.previous-values=on"]);
         await cluster.CreateSpacesAsync("s/");
         var node = cluster.AllBut(await cluster.ReplicasOfAsync("s/"))[0];
         await Eventually.BecomesTrueAsync(

@@ -14,7 +14,7 @@ public sealed class PauseTests(ITestOutputHelper output)
     [Fact]
     public async Task A_leader_that_stood_still_answers_nothing_that_is_no_longer_true()
     {
-        await using var scenario = await FaultScenario.StartAsync(output);
+        await using var scenario = await FaultScenario.StartAsync(output, settings: Elections.Quick);
         var leader = await scenario.Cluster.LeaderAsync();
         var paused = Stopwatch.GetTimestamp();
         leader.Pause();
@@ -28,7 +28,7 @@ public sealed class PauseTests(ITestOutputHelper output)
     [Fact]
     public async Task A_follower_that_stood_still_disturbs_nobody()
     {
-        await using var scenario = await FaultScenario.StartAsync(output, settings: FaultScenario.CalmElections);
+        await using var scenario = await FaultScenario.StartAsync(output);
         var leader = await scenario.Cluster.LeaderAsync();
         var follower = scenario.Cluster.AllBut(leader)[0];
         var term = (await leader.Client.ClusterAsync()).Term;

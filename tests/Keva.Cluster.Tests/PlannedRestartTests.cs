@@ -25,7 +25,7 @@ public sealed class PlannedRestartTests(ITestOutputHelper output)
     [Fact]
     public async Task While_all_nodes_restart_one_by_one_no_write_waits_long_or_has_an_unknown_outcome()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: FaultScenario.CalmElectionsUnlessTimed);
+        await using var cluster = await ClusterUnderTest.StartAsync(output);
         using var over = new CancellationTokenSource();
         var writers = Enumerable.Range(0, WritersPerNode * cluster.Nodes.Length)
             .Select(number => Task.Run(() => WriteAsync(cluster.Nodes, number, over.Token)))

@@ -27,7 +27,7 @@ public sealed class RefusedWriteTests(ITestOutputHelper output)
     public async Task A_write_whose_majority_stands_still_has_an_unknown_outcome_and_is_there_or_not()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(
-            output, size: 2, settings: ["http.leader-wait=1s", "http.request-timeout=1s"]);
+            output, size: 2, settings: [.. Elections.Quick, "http.leader-wait=1s", "http.request-timeout=1s"]);
         var leader = await cluster.LeaderAsync();
         var follower = cluster.AllBut(leader)[0];
         follower.Pause();

@@ -17,7 +17,8 @@ public sealed class RestartTests(ITestOutputHelper output)
     [Trait(Tier.Name, Tier.Quick)]
     public async Task After_kill_9_of_all_nodes_under_load_everything_acknowledged_is_there_and_revisions_go_on()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: ["journal.checkpoint-interval=200ms"]);
+        await using var cluster = await ClusterUnderTest.StartAsync(
+            output, settings: [.. Elections.Quick, "journal.checkpoint-interval=200ms"]);
         await using var load = new WriteLoad("before", cluster.Nodes, writers: 32);
         await load.WaitForMoreAsync(2_000);
         await Task.WhenAll(cluster.Nodes.Select(node => node.KillAsync()));
@@ -41,7 +42,7 @@ public sealed class RestartTests(ITestOutputHelper output)
     public async Task A_node_that_comes_back_is_dialled_at_once_however_long_the_others_would_wait_before_they_try()
     {
         string[] settings = ["transport.reconnect-backoff-min=1m", "transport.reconnect-backoff-max=1m"];
-        await using var cluster = new ClusterUnderTest(output, size: 2, settings);
+        await using var cluster = new ClusterUnderTest(output, size: 2, [.. Elections.Quick, .. settings]);
         var (first, second) = (cluster.Nodes[0], cluster.Nodes[1]);
         first.Start();
         await Eventually.BecomesTrueAsync(async () => (await first.Client.GetAsync("a")).Code == "joining", "the first node has loaded");
@@ -60,7 +61,7 @@ public sealed class RestartTests(ITestOutputHelper output)
     public async Task A_follower_that_comes_back_is_ready_only_when_it_has_applied_what_it_missed()
     {
         const int Missed = 200;
-        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: FaultScenario.CalmElections);
+        await using var cluster = await ClusterUnderTest.StartAsync(output);
         var leader = await cluster.LeaderAsync();
         var follower = cluster.AllBut(leader)[0];
         await follower.KillAsync();

@@ -12,7 +12,7 @@ public sealed class ReturningNodeTests(ITestOutputHelper output)
     [Fact]
     public async Task A_node_that_was_removed_while_it_was_down_joins_again_with_its_directory()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: FaultScenario.CalmElections);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: Elections.Quick);
         var (stays, away) = (cluster.Nodes[0], cluster.Nodes[2]);
         await stays.SeeKilledAsync(away);
         await stays.DoAsync("cluster", "down", away.Name);
@@ -27,7 +27,7 @@ public sealed class ReturningNodeTests(ITestOutputHelper output)
     [Fact]
     public async Task A_node_that_is_cut_off_never_says_that_a_changed_key_is_unchanged()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: FaultScenario.CalmElections, canBeCut: true);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, canBeCut: true);
         var (leader, cut) = (cluster.Nodes[0], cluster.Nodes[2]);
         await cluster.LetLeadAsync(leader);
         var known = (await leader.Client.SetAsync("k", "old")).Revision;

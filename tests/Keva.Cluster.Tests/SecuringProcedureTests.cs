@@ -18,7 +18,7 @@ public sealed class SecuringProcedureTests(ITestOutputHelper output)
     public async Task A_cluster_in_use_comes_to_TLS_and_to_tokens_and_no_application_sees_an_error()
     {
         var began = Stopwatch.GetTimestamp();
-        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: FaultScenario.CalmElections, name: "orders");
+        await using var cluster = await ClusterUnderTest.StartAsync(output, name: "orders");
         var directory = cluster.Place;
         var rounds = await StepsOfAsync("TLS for a running cluster");
         Assert.Equal(3, rounds.Length);

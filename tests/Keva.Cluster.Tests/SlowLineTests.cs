@@ -10,7 +10,7 @@ public sealed class SlowLineTests(ITestOutputHelper output)
     [Fact]
     public async Task A_follower_catches_up_with_one_snapshot_although_writes_take_half_of_its_line()
     {
-        string[] settings = [.. FaultScenario.CalmElections, "raft.retained-log-entries=10", "journal.checkpoint-interval=500ms"];
+        string[] settings = ["raft.retained-log-entries=10", "journal.checkpoint-interval=500ms"];
         await using var cluster = await ClusterUnderTest.StartAsync(output, settings: settings, canBeCut: true);
         var (leader, slow) = (cluster.Nodes[0], cluster.Nodes[2]);
         await cluster.LetLeadAsync(leader);

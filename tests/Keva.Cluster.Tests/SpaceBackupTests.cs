@@ -17,7 +17,7 @@ public sealed class SpaceBackupTests(ITestOutputHelper output) : IDisposable
     {
         string[] expected;
         string[] files;
-        await using (var cluster = await ClusterUnderTest.StartAsync(output, size: 5, settings: FaultScenario.CalmElections))
+        await using (var cluster = await ClusterUnderTest.StartAsync(output, size: 5))
         {
             foreach (var space in Spaces)
             {
@@ -35,7 +35,7 @@ public sealed class SpaceBackupTests(ITestOutputHelper output) : IDisposable
     [Fact]
     public async Task An_export_has_the_keys_of_all_groups_in_order_and_an_import_puts_each_key_into_its_group()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 4, settings: FaultScenario.CalmElections);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 4);
         var first = cluster.Nodes[0];
         var keys = await FillAsync(cluster.Nodes);
         var exported = await first.OperateAsync("export");
@@ -64,7 +64,7 @@ public sealed class SpaceBackupTests(ITestOutputHelper output) : IDisposable
     [Fact]
     public async Task If_the_members_of_a_space_die_in_the_middle_the_client_sees_that_the_backup_is_not_whole()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 4, settings: FaultScenario.CalmElections);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 4, settings: Elections.Quick);
         var created = await cluster.Nodes[0].Client.SendAsync(HttpMethod.Put, "/v1/spaces/a/");
         Assert.True(created.IsSuccess, created.Text);
 

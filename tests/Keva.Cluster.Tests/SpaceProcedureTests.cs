@@ -199,7 +199,7 @@ public sealed class SpaceProcedureTests(ITestOutputHelper output)
 
     private async Task<ClusterUnderTest> StartAsync()
     {
-        var cluster = await ClusterUnderTest.StartAsync(output, size: 5, settings: FaultScenario.CalmElections);
+        var cluster = await ClusterUnderTest.StartAsync(output, size: 5, settings: Elections.Quick);
         try
         {
             await cluster.CreateSpacesAsync(Spaces);

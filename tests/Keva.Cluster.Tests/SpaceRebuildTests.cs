@@ -40,7 +40,7 @@ public sealed class SpaceRebuildTests(ITestOutputHelper output) : IDisposable
     [Fact]
     public async Task A_space_is_rebuilt_only_after_its_nodes_are_removed_and_they_cannot_bring_the_old_group_back()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 5, settings: FaultScenario.CalmElections);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 5, settings: Elections.Quick);
         var (survivor, lost, other) = await BreakAsync(cluster);
         var before = (await survivor.Client.SendAsync(HttpMethod.Get, "/v1/storage/key/a/1?consistency=stale")).TaggedRevision;
 
@@ -77,7 +77,7 @@ public sealed class SpaceRebuildTests(ITestOutputHelper output) : IDisposable
     [Fact]
     public async Task With_a_dead_space_the_rest_is_listed_and_backed_up_and_a_restore_never_reports_its_keys_missing()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 5, settings: FaultScenario.CalmElections);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 5, settings: Elections.Quick);
         var (whole, partial) = (place.Sub("whole.backup"), place.Sub("partial.backup"));
         var (_, _, other) = await BreakAsync(cluster, whole);
 

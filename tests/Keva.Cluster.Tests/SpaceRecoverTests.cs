@@ -25,7 +25,7 @@ public sealed class SpaceRecoverTests(ITestOutputHelper output) : IDisposable
     [Fact]
     public async Task Every_acknowledged_write_that_a_survivor_had_is_there_again()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 5, settings: FaultScenario.CalmElections);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 5, settings: Elections.Quick);
         var members = new Dictionary<string, string[]>(StringComparer.Ordinal);
         foreach (var space in Spaces)
         {
@@ -64,7 +64,7 @@ public sealed class SpaceRecoverTests(ITestOutputHelper output) : IDisposable
     [Fact]
     public async Task A_space_that_has_lost_its_majority_is_restored_from_its_survivor_while_the_cluster_goes_on()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 5, settings: FaultScenario.CalmElections);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 5, settings: Elections.Quick);
         var members = (await CreateSpaceAsync(cluster.Nodes[0], "a/")).Select(name => cluster[name]).ToArray();
         var (survivor, lost) = (members[0], members[1..]);
         Assert.True((await survivor.Client.SetAsync("a/1", "a/1")).IsSuccess);

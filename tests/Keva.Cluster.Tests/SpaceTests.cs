@@ -18,7 +18,7 @@ public sealed class SpaceTests(ITestOutputHelper output)
     [Trait(Tier.Name, Tier.Timed)]
     public async Task Any_of_six_nodes_serves_a_space_on_three_of_them_whatever_happens_to_its_members()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 6, settings: FaultScenario.CalmElections);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 6, settings: Elections.Quick);
         var guest = cluster.Nodes[^1];
         var created = await guest.Client.SendAsync(HttpMethod.Put, "/v1/spaces/cache/");
         Assert.True(created.IsSuccess, created.Text);
@@ -73,7 +73,7 @@ public sealed class SpaceTests(ITestOutputHelper output)
     [Fact]
     public async Task As_soon_as_a_space_is_created_every_node_takes_writes_for_it()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 4, settings: FaultScenario.CalmElections);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 4);
         for (var space = 0; space < 12; space++)
         {
             Assert.Equal(0, (await cluster.Nodes[0].OperateAsync("space", "create", $"{space}/")).ExitCode);
@@ -88,7 +88,7 @@ public sealed class SpaceTests(ITestOutputHelper output)
     [Fact]
     public async Task A_node_that_joins_takes_its_share_of_the_replicas_with_their_keys()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: FaultScenario.CalmElections);
+        await using var cluster = await ClusterUnderTest.StartAsync(output);
         string[] prefixes = ["a/", "b/", "c/"];
         await cluster.CreateSpacesAsync(prefixes);
         foreach (var prefix in prefixes)
@@ -115,7 +115,7 @@ public sealed class SpaceTests(ITestOutputHelper output)
     [Fact]
     public async Task The_replicas_of_a_space_go_to_different_zones()
     {
-        await using var cluster = new ClusterUnderTest(output, size: 4, settings: FaultScenario.CalmElections);
+        await using var cluster = new ClusterUnderTest(output, size: 4);
         foreach (var (node, zone) in cluster.Nodes.Zip(["east", "east", "west", "north"]))
         {
             node.Start($"membership.zone={zone}");
@@ -153,7 +153,7 @@ public sealed class SpaceTests(ITestOutputHelper output)
     [Fact]
     public async Task A_space_that_has_lost_most_of_its_nodes_for_good_can_be_deleted_and_created_again()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 5, settings: FaultScenario.CalmElections);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 5, settings: Elections.Quick);
         var created = await cluster.Nodes[0].OperateAsync("space", "create", "cache/");
         Assert.True(created.ExitCode == 0, created.Errors);
         var written = await cluster.Nodes[0].Client.SetAsync("cache/x", "old");

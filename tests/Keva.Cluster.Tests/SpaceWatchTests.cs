@@ -14,7 +14,7 @@ public sealed class SpaceWatchTests(ITestOutputHelper output)
     [Fact]
     public async Task A_watch_through_a_node_without_a_replica_misses_and_repeats_nothing_while_replicas_are_killed_and_stopped()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 4, settings: FaultScenario.CalmElections);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 4, settings: Elections.Quick);
         var guest = await CreateSpaceAsync(cluster);
         var written = 0;
         await WriteAsync();
@@ -64,7 +64,7 @@ public sealed class SpaceWatchTests(ITestOutputHelper output)
     [Fact]
     public async Task A_watch_goes_on_when_its_keys_get_a_space_and_says_so_when_they_lose_it()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: FaultScenario.CalmElections);
+        await using var cluster = await ClusterUnderTest.StartAsync(output);
         await using var client = new KevaClient(cluster.Nodes[0].Url);
         await using var changes = client.WatchAsync("cache/", since: 0).GetAsyncEnumerator();
         await client.SetAsync("cache/1", "before");

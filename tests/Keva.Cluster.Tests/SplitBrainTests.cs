@@ -22,7 +22,7 @@ public sealed class SplitBrainTests(ITestOutputHelper output)
     {
         var dice = new Random(seed);
         var began = Stopwatch.GetTimestamp();
-        await using var keva = new ClusterUnderTest(output);
+        await using var keva = new ClusterUnderTest(output, settings: Elections.Quick);
         keva.StartAll();
         await using var application = await ApplicationOutside.StartAsync(output, Size, keva);
         await keva.WaitUntilReadyAsync();

@@ -37,7 +37,7 @@ public sealed class SpreadBackupTests(ITestOutputHelper output) : IDisposable
             while (await node.IsMovingAsync());
         }
 
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 3, settings: FaultScenario.CalmElections);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 3);
         await cluster.Nodes[0].DoAsync("restore", file, "--spread");
 
         Assert.Equal(expected, await RecordsOfAsync(await DownloadAsync(cluster.Nodes[1])));
@@ -53,7 +53,7 @@ public sealed class SpreadBackupTests(ITestOutputHelper output) : IDisposable
     [Fact]
     public async Task After_a_recovery_parts_come_back_from_the_survivor_from_a_backup_or_empty()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 4, settings: FaultScenario.CalmElections);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 4);
         var (node, whole, partial) = (cluster.Nodes[0], place.Sub("whole.backup"), place.Sub("partial.backup"));
         await node.WriteToAllAsync(Enumerable.Range(0, 100).Select(BulkLoad.KeyOf));
         await node.SpreadAsync(parts: 8);

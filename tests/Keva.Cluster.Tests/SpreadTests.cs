@@ -19,7 +19,7 @@ public sealed class SpreadTests(ITestOutputHelper output) : IDisposable
     [Fact]
     public async Task A_move_outlasts_the_death_of_its_mover_of_a_parts_leader_and_of_all_nodes_with_a_linearizable_history()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 4, settings: FaultScenario.CalmElections);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 4, settings: Elections.Quick);
         var leader = await cluster.LeaderAsync();
         var other = cluster.AllBut(leader)[0];
 
@@ -64,7 +64,7 @@ public sealed class SpreadTests(ITestOutputHelper output) : IDisposable
     [Fact]
     public async Task Spread_keys_are_imported_exported_and_verified_and_return_unchanged_while_a_watched_prefix_stays()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: FaultScenario.CalmElections);
+        await using var cluster = await ClusterUnderTest.StartAsync(output);
         var node = cluster.Nodes[0];
         await node.DoAsync("import", await WriteKeysAsync("user:", 1500));
         await node.DoAsync("kv", "set", "user:brief", "x", "--ttl", "1h");
@@ -99,7 +99,7 @@ public sealed class SpreadTests(ITestOutputHelper output) : IDisposable
     [Fact]
     public async Task A_space_is_made_from_live_keys_and_they_keep_their_revisions()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: FaultScenario.CalmElections);
+        await using var cluster = await ClusterUnderTest.StartAsync(output);
         var node = cluster.Nodes[0];
         await node.DoAsync("import", await WriteKeysAsync("shop/", 1500));
         var before = await ListAsync(node, "shop/");
@@ -121,7 +121,7 @@ public sealed class SpreadTests(ITestOutputHelper output) : IDisposable
     [Fact]
     public async Task The_plan_for_five_replicas_counts_their_memory_and_the_keys_then_survive_two_failures()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 5, settings: FaultScenario.CalmElections);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 5, settings: Elections.Quick);
         var node = cluster.Nodes[0];
         await node.SpreadAsync(parts: 5);
         await node.WaitForEndOfMoveAsync();

@@ -14,7 +14,7 @@ public sealed class StopTests(ITestOutputHelper output)
     [Trait(Tier.Name, Tier.Timed)]
     public async Task A_leader_that_is_told_to_stop_hands_over_and_writers_hardly_notice()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: FaultScenario.CalmElectionsUnlessTimed);
+        await using var cluster = await ClusterUnderTest.StartAsync(output);
         var leader = await cluster.LeaderAsync();
         var others = cluster.AllBut(leader);
         await using var load = new WriteLoad("handover", others);
@@ -87,7 +87,7 @@ public sealed class StopTests(ITestOutputHelper output)
     [Trait(Tier.Name, Tier.Timed)]
     public async Task All_nodes_stop_when_all_are_told_to(int size)
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size, settings: Elections.Quick);
         var moment = Stopwatch.GetTimestamp();
         var ends = await Task.WhenAll(cluster.Nodes.Select(node => node.StopAsync()));
         Assert.All(ends, end => Assert.Equal(0, end.ExitCode));

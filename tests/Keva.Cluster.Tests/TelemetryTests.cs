@@ -55,7 +55,7 @@ public sealed class TelemetryTests(ITestOutputHelper output)
     [Fact]
     public async Task A_member_that_is_gone_is_warned_of_by_the_others_and_the_warning_is_over_when_it_is_back()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: Elections.Quick);
         var gone = cluster.AllBut(await cluster.LeaderAsync())[0];
         var other = cluster.AllBut(gone)[0];
         Assert.DoesNotContain("member_down", await WarningsOfAsync(other), StringComparison.Ordinal);

@@ -13,7 +13,7 @@ public sealed class WipedNodeTests(ITestOutputHelper output)
     [Fact]
     public async Task Wiped_nodes_of_the_file_and_wiped_joiners_come_back_as_new_members_in_place_of_their_old_selves()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: Elections.Quick);
         var joiner = cluster.Add("joiner", cluster.Nodes[0]);
         joiner.Start();
         await cluster.Nodes.WaitForMembersAsync(cluster.Nodes, voters: 4);
@@ -43,7 +43,7 @@ public sealed class WipedNodeTests(ITestOutputHelper output)
     [Fact]
     public async Task A_wiped_node_that_comes_back_at_another_address_keeps_its_name_and_is_a_member_by_itself()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: Elections.Quick);
         var wiped = cluster.AllBut(await cluster.LeaderAsync())[0];
         Assert.True((await wiped.Client.SetAsync("before", "x")).IsSuccess);
         await wiped.KillAsync();
@@ -62,7 +62,7 @@ public sealed class WipedNodeTests(ITestOutputHelper output)
     public async Task A_wiped_node_does_not_help_others_to_a_majority_that_they_do_not_have()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(
-            output, settings: ["http.leader-wait=500ms", "http.request-timeout=1s"]);
+            output, settings: [.. Elections.Quick, "http.leader-wait=500ms", "http.request-timeout=1s"]);
         var (wiped, dead, last) = (cluster.Nodes[0], cluster.Nodes[1], cluster.Nodes[2]);
         await Eventually.BecomesTrueAsync(async () => (await last.Client.SetAsync("before", "x")).IsSuccess, "a write is in time");
         await Task.WhenAll(wiped.KillAsync(), dead.KillAsync());

@@ -10,7 +10,8 @@ public sealed class ApplicationTests(ITestOutputHelper output)
     private const int GivenUp = 75;
 
     // The smallest allowed value, to keep the tests short.
-    private static readonly string[] Quickly = ["cluster.down-after=5s"];
+    // An application needs ten election timeouts within down-after.
+    private static readonly string[] Quickly = ["cluster.down-after=5s", "raft.election-timeout=500ms"];
 
     private static readonly TimeSpan MoveLimit = TimeLimit.OfSeconds(25);
 

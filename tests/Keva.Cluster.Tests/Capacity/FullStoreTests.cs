@@ -14,7 +14,7 @@ public sealed class FullStoreTests(ITestOutputHelper output)
     [Fact]
     public async Task The_fullest_voter_limits_the_cluster_which_keeps_serving_and_resumes_after_a_delete()
     {
-        await using var cluster = new ClusterUnderTest(output, settings: Filling.ShortLog);
+        await using var cluster = new ClusterUnderTest(output, settings: [.. Elections.Quick, .. Filling.ShortLog]);
         var (large, away, small) = (cluster.Nodes[0], cluster.Nodes[1], cluster.Nodes[2]);
         large.Start();
         away.Start();

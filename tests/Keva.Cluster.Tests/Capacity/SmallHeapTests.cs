@@ -141,8 +141,7 @@ public sealed class SmallHeapTests(ITestOutputHelper output)
 
     private async Task<ClusterUnderTest> StartAsync(int size, params string[] settings)
     {
-        // On a busy machine, a node with a small heap stalls for seconds while it collects garbage. Elections would then stop all writes.
-        var cluster = new ClusterUnderTest(output, size, ["raft.election-timeout=3s", .. settings]);
+        var cluster = new ClusterUnderTest(output, size, settings);
         try
         {
             Array.ForEach(cluster.Nodes, node => node.Environment = SmallHeap);

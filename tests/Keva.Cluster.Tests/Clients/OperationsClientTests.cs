@@ -10,7 +10,7 @@ public sealed class OperationsClientTests(ITestOutputHelper output)
     [Fact]
     public async Task Members_lead_and_leave_and_events_tell_of_it_though_their_node_is_killed()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: FaultScenario.CalmElections);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: Elections.Quick);
         await using var keva = new KevaClient($"{cluster.Nodes[0].Url},{cluster.Nodes[1].Url}");
         Assert.True(await keva.Operations.TransferLeadershipAsync("host2"));
         await Eventually.BecomesTrueAsync(async () => (await keva.Operations.GetClusterAsync()).Leader == "host2", "host2 leads");
@@ -35,7 +35,7 @@ public sealed class OperationsClientTests(ITestOutputHelper output)
     [Fact]
     public async Task Spaces_are_created_shown_moved_and_deleted_through_any_node()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 4, settings: FaultScenario.CalmElections);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 4);
         await using var keva = new KevaClient(cluster.Nodes[3].Url);
         Assert.Empty(await keva.Operations.GetSpacesAsync());
         await keva.SetAsync("taken/x", "1");

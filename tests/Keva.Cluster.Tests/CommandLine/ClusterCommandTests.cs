@@ -10,7 +10,7 @@ public sealed class ClusterCommandTests(ITestOutputHelper output)
     [Fact]
     public async Task Members_are_shown_as_Petabridge_Cmd_shows_them_with_a_leader_and_without()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: Elections.Quick);
         var leader = await cluster.LeaderAsync();
         var witness = cluster.AllBut(leader)[0];
         await cluster.Nodes.WaitForActorClusterAsync();
@@ -47,7 +47,7 @@ public sealed class ClusterCommandTests(ITestOutputHelper output)
     [Fact]
     public async Task Status_counts_what_the_cluster_survives_and_says_what_to_do()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: Elections.Quick);
         var leader = await cluster.LeaderAsync();
         var (witness, victim) = (cluster.AllBut(leader)[0], cluster.AllBut(leader)[1]);
         Assert.True((await leader.Client.SetAsync("a", "b")).IsSuccess);
@@ -92,7 +92,7 @@ public sealed class ClusterCommandTests(ITestOutputHelper output)
     [Fact]
     public async Task Tail_goes_on_with_another_member_when_the_node_that_it_follows_is_killed()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: Elections.Quick);
         var leader = await cluster.LeaderAsync();
         await using var tail = KevaProcess.Start(["cluster", "tail", "--since", "all", "--address", leader.Url]);
         await Eventually.BecomesTrueAsync(

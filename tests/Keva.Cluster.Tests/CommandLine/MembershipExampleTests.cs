@@ -9,7 +9,7 @@ public sealed class MembershipExampleTests(ITestOutputHelper output)
     [FactOnLinux]
     public async Task They_work_one_after_the_other()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: FaultScenario.CalmElections, name: "orders");
+        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: Elections.Quick, name: "orders");
         var place = new ExamplePlace(cluster);
         var victim = cluster["host3"];
         var run = new List<string>();

@@ -31,7 +31,7 @@ public sealed partial class OperatorPageTests(ITestOutputHelper output)
     [FactOnLinux]
     public async Task Those_about_operations_work()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, name: "orders");
+        await using var cluster = await ClusterUnderTest.StartAsync(output, name: "orders", settings: Elections.Quick);
         situations["scripts/keva start"] = () => StopAsync(cluster.Nodes);
         situations["keva start --config-file keva.toml --node-identity host3"] = cluster["host3"].KillAsync;
         situations["keva start --config-file keva.toml --node-identity host2"] = cluster["host2"].KillAsync;
@@ -60,7 +60,7 @@ public sealed partial class OperatorPageTests(ITestOutputHelper output)
     [FactOnLinux]
     public async Task Those_about_backups_and_losses_work()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, name: "orders");
+        await using var cluster = await ClusterUnderTest.StartAsync(output, name: "orders", settings: Elections.Quick);
         var client = cluster.Nodes[0].Client;
         situations["keva backup check"] = () =>
         {
@@ -97,7 +97,7 @@ public sealed partial class OperatorPageTests(ITestOutputHelper output)
     [FactOnLinux]
     public async Task Those_about_members_work()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, name: "orders");
+        await using var cluster = await ClusterUnderTest.StartAsync(output, name: "orders", settings: Elections.Quick);
         situations["keva cluster down"] = async () =>
         {
             await cluster["host3"].KillAsync();

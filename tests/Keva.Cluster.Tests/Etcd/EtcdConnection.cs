@@ -35,7 +35,7 @@ internal sealed class EtcdConnection : IDisposable
     public static async Task<ClusterUnderTest> StartClusterAsync(
         ITestOutputHelper output, int size, string[]? settings = null, Dictionary<string, string>? environment = null)
     {
-        var cluster = new ClusterUnderTest(output, size, [.. FaultScenario.CalmElections, .. settings ?? []]);
+        var cluster = new ClusterUnderTest(output, size, settings);
         try
         {
             Array.ForEach(cluster.Nodes, node => (node.EtcdAddress, node.Environment) = (NewAddress(), environment));

@@ -24,7 +24,7 @@ public sealed class EtcdFaultTests(ITestOutputHelper output)
     [Fact]
     public async Task While_leaders_are_killed_the_history_is_linearizable_a_lease_lasts_and_a_watch_misses_nothing()
     {
-        await using var cluster = await StartClusterAsync(output, size: 3);
+        await using var cluster = await StartClusterAsync(output, size: 3, Elections.Quick);
         using var first = new EtcdConnection(cluster.Nodes[0].EtcdAddress);
         var start = (await first.PutAsync("held", lease: await first.GrantAsync())).Header.Revision;
         using var stop = new CancellationTokenSource(10 * Eventually.Deadline);

@@ -13,6 +13,8 @@ internal sealed class ClusterUnderTest : IAsyncDisposable
 {
     private const int ShownLogCharacters = 6_000;
 
+    private static readonly string[] FixedAddresses = ["membership.fixed-addresses=on"];
+
     private readonly ITestOutputHelper output;
     private readonly TemporaryDirectory directory = new();
     private readonly string[] settings;
@@ -21,7 +23,7 @@ internal sealed class ClusterUnderTest : IAsyncDisposable
 
     /// <param name="output">Where the logs go in the end.</param>
     /// <param name="size">How many nodes.</param>
-    /// <param name="settings">Settings of all nodes, as for <c>--set</c>.</param>
+    /// <param name="settings">Settings of all nodes, as for <c>--set</c>. They override <see cref="Elections.Calm"/>.</param>
     /// <param name="directoryOf">Where a node keeps its data; <c>workdir1</c> and so on in <see cref="Place"/> if null.</param>
     /// <param name="canBeCut">Whether the nodes reach each other through <see cref="Network"/>.</param>
     /// <param name="program">See <see cref="NodeUnderTest.Program"/>.</param>
@@ -37,7 +39,7 @@ internal sealed class ClusterUnderTest : IAsyncDisposable
     {
         this.output = output;
         this.name = name;
-        this.settings = canBeCut ? [.. settings ?? [], "membership.fixed-addresses=on"] : settings ?? [];
+        this.settings = [.. Elections.Calm, .. settings ?? [], .. canBeCut ? FixedAddresses : []];
         ConfigFile = directory.Sub("keva.toml");
         Nodes = Enumerable.Range(1, size)
             .Select(number => (Name: $"host{number}", Directory: directory.Sub($"workdir{number}")))

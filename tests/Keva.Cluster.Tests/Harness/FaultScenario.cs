@@ -10,12 +10,6 @@ namespace Keva.Cluster.Tests.Harness;
 /// </summary>
 internal sealed class FaultScenario : IAsyncDisposable
 {
-    /// <summary>For tests that expect a stable leader: a busy machine must not trigger an election.</summary>
-    public static readonly string[] CalmElections = ["raft.election-timeout=1s"];
-
-    /// <summary>For tests that expect a stable leader, and whose <see cref="TimeLimit"/> is meant for the default settings.</summary>
-    public static readonly string[] CalmElectionsUnlessTimed = TimeLimit.AreEnforced ? [] : CalmElections;
-
     private const int WritesBefore = 75;
     private const int WritesAfter = 150;
 

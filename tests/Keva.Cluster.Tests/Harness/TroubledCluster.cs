@@ -17,7 +17,7 @@ internal sealed class TroubledCluster : IAsyncDisposable
         Cluster = new ClusterUnderTest(
             output,
             size,
-            FaultScenario.CalmElections,
+            Elections.Quick,
             name => name == "host1" && disk is not null ? Path.Combine(disk.Path, "data") : null,
             canBeCut: true);
         Victim.Environment = clock?.Environment;

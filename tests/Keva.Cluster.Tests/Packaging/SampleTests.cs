@@ -17,7 +17,7 @@ public sealed class SampleTests(PackedPackages packed, ITestOutputHelper output)
     {
         using var directory = new TemporaryDirectory();
         var building = BuildAsync(directory);
-        await using var cluster = await ClusterUnderTest.StartAsync(output);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: Elections.Quick);
         await building;
         var environment = new Dictionary<string, string>(StringComparer.Ordinal)
         {

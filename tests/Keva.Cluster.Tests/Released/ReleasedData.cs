@@ -53,7 +53,8 @@ internal static class ReleasedData
     /// <summary>Creates the working directories and the backup with the program under test, and packs them.</summary>
     public static async Task LeaveAsync(ITestOutputHelper output, string archive)
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: ["journal.checkpoint-interval=200ms"]);
+        await using var cluster = await ClusterUnderTest.StartAsync(
+            output, settings: [.. Elections.Quick, "journal.checkpoint-interval=200ms"]);
         var node = cluster.Nodes[0];
         await cluster.CreateSpacesAsync([DeletedSpace, .. Spaces.Select(Uri.EscapeDataString)]);
         Assert.True((await node.Client.SetAsync(DeletedSpace + "key", "value")).IsSuccess);

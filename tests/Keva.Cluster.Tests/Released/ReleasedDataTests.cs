@@ -22,7 +22,7 @@ public sealed class ReleasedDataTests(ITestOutputHelper output)
 
         using var data = new TemporaryDirectory();
         var groups = await ReleasedData.UnpackAsync(archive, data.Path);
-        await using var cluster = await ClusterUnderTest.StartAsync(output, directoryOf: data.Sub);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, directoryOf: data.Sub, settings: Elections.Quick);
         var keys = groups.SelectMany(group => group.Keys).Append(new ExpectedKey(ReleasedData.DeletedSpace + "key", null, 0)).ToList();
         await AssertAllIsThereAsync(cluster, groups, keys);
 

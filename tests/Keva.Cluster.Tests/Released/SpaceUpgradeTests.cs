@@ -17,7 +17,7 @@ public sealed class SpaceUpgradeTests(ITestOutputHelper output)
     {
         string[] spaces = [.. Enumerable.Range(1, 20).Select(number => $"s{number:d2}/")];
         var older = (await ReleasedBuild.OfAsync(Former, Repository.Root, CancellationToken.None)).Program;
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 5, FaultScenario.CalmElections, program: older);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 5, program: older);
         await cluster.CreateSpacesAsync(spaces);
         await using var load = new WriteLoad([.. spaces.Select(space => $"{space}load")], cluster.Nodes)
         {

@@ -13,7 +13,7 @@ public sealed class TokenClusterTests(ITestOutputHelper output)
     [Fact]
     public async Task Every_node_asks_from_the_first_token_on_also_new_ones_and_those_that_start_alone()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: Elections.Quick);
         using var files = new TemporaryDirectory();
         Assert.True((await cluster.Nodes[0].Client.SetAsync("before", "1")).IsSuccess);
         var admin = await CreateAsync(

@@ -42,7 +42,7 @@ public sealed class TokensAfterRestartTests(ITestOutputHelper output)
     [Fact]
     public async Task A_node_that_starts_again_tells_nobody_that_a_token_is_missing_while_such_requests_have_rights()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: Elections.Quick);
         var node = cluster.Nodes[0];
         Assert.True((await node.Client.SetAsync("a", "1")).IsSuccess);
         await SucceedsAsync(node.OperateAsync(
@@ -76,7 +76,7 @@ public sealed class TokensAfterRestartTests(ITestOutputHelper output)
     [Fact]
     public async Task A_node_that_starts_without_a_majority_can_be_looked_at_with_the_tokens_that_it_has()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: Elections.Quick);
         var node = cluster.Nodes[0];
         var made = await node.OperateAsync(
             "token", "create", "admin", "--allow", "admin", "--bootstrap", "--working-directory", node.DataDirectory);

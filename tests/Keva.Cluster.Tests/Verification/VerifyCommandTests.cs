@@ -20,21 +20,21 @@ public sealed class VerifyCommandTests(ITestOutputHelper output)
     [FactOnLinux]
     public async Task Everything_holds_while_the_leader_is_killed_and_no_key_is_left()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: Elections.Quick);
         await AssertHoldsAsync(cluster, leader => leader.KillAsync(), leader => leader.Start());
     }
 
     [FactOnLinux]
     public async Task Everything_holds_while_the_leader_hangs()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: Elections.Quick);
         await AssertHoldsAsync(cluster, leader => Task.Run(leader.Pause), leader => leader.Resume());
     }
 
     [FactOnLinux]
     public async Task Everything_holds_while_the_leader_is_cut_off_from_the_other_nodes()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, canBeCut: true);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, canBeCut: true, settings: Elections.Quick);
         await AssertHoldsAsync(cluster, leader => Task.Run(() => cluster.Network.Isolate(leader)), _ => cluster.Network.Heal());
     }
 
@@ -108,7 +108,7 @@ public sealed class VerifyCommandTests(ITestOutputHelper output)
     [FactOnLinux]
     public async Task Without_the_last_reads_nothing_is_called_certain()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: Elections.Quick);
         await using var run = KevaProcess.Start(["verify", "--address", cluster.Nodes[0].Url]);
         await SaysAsync(run, Enough);
         await Task.WhenAll(cluster.Nodes.Select(node => node.KillAsync()));
@@ -194,7 +194,7 @@ public sealed class VerifyCommandTests(ITestOutputHelper output)
     [InlineData(true, 0, "everything held")]
     public async Task A_member_that_is_missing_at_the_end_is_a_doubt_until_it_is_removed(bool isRemoved, int exitCode, string verdict)
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: Elections.Quick);
         var leader = await cluster.LeaderAsync();
         var missing = cluster.AllBut(leader).First();
         await using var run = KevaProcess.Start(["verify", "--address", leader.Url]);

@@ -55,7 +55,7 @@ public sealed class SpreadBackupTests(ITestOutputHelper output) : IDisposable
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 4);
         var (node, whole, partial) = (cluster.Nodes[0], place.Sub("whole.backup"), place.Sub("partial.backup"));
-        await node.WriteToAllAsync(Enumerable.Range(0, 100).Select(BulkLoad.KeyOf));
+        await BulkLoad.RunAsync([node.UserPort], connections: 8, count: 100, "value"u8.ToArray());
         await node.SpreadAsync(parts: 8);
         await node.WaitForEndOfMoveAsync();
         await node.WaitForWholeSpacesAsync();

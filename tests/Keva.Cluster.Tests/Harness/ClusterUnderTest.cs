@@ -148,21 +148,22 @@ internal sealed class ClusterUnderTest : IAsyncDisposable
     /// <summary>
     /// Transfers leadership to this node unless it already leads. The first leader depends on how fast each node started.
     /// </summary>
-    /// <remarks>On a machine that stalls, another node may win the election that the transfer begins. Then ask again.</remarks>
-    public Task LetLeadAsync(NodeUnderTest node) => Eventually.BecomesTrueAsync(
-        async () => await LeaderAsync() == node
-            || ((await node.OperateAsync("cluster", "transfer", node.Name)).ExitCode == 0 && await LeaderAsync() == node),
-        $"{node.Name} leads");
+    public async Task LetLeadAsync(NodeUnderTest node)
+    {
+        if (await LeaderAsync() != node)
+        {
+            await node.DoAsync("cluster", "transfer", node.Name);
+            Assert.Same(node, await LeaderAsync());
+        }
+    }
 
-    /// <summary>Creates a space for each prefix, as soon as the first node knows that enough members serve.</summary>
+    /// <summary>Creates a space for each prefix, as soon as the first node knows that all members serve.</summary>
     public async Task CreateSpacesAsync(params string[] prefixes)
     {
-        var node = Nodes[0].Client;
-        await Eventually.BecomesTrueAsync(
-            async () => (await node.SendAsync(HttpMethod.Put, $"/v1/spaces/{prefixes[0]}")).IsSuccess, $"{prefixes[0]} is a space");
-        foreach (var prefix in prefixes.Skip(1))
+        await Nodes[0].WaitUntilMembersServeAsync();
+        foreach (var prefix in prefixes)
         {
-            var created = await node.SendAsync(HttpMethod.Put, $"/v1/spaces/{prefix}");
+            var created = await Nodes[0].Client.SendAsync(HttpMethod.Put, $"/v1/spaces/{prefix}");
             Assert.True(created.IsSuccess, created.Text);
         }
     }

@@ -40,12 +40,13 @@ internal static class SpaceSteps
         Eventually.BecomesTrueAsync(
             async () => (await node.Client.SetAsync($"{prefix}probe", "x")).IsSuccess, $"{prefix} takes a write through {node.Name}")));
 
-    /// <summary>Begins to spread all keys, as soon as the node knows that enough members serve.</summary>
-    public static Task SpreadAsync(this NodeUnderTest node, int parts)
+    /// <summary>Begins to spread all keys, as soon as the node knows that all members serve.</summary>
+    public static async Task SpreadAsync(this NodeUnderTest node, int parts)
     {
+        await node.WaitUntilMembersServeAsync();
         var body = JsonSerializer.SerializeToUtf8Bytes(new { parts, force = true });
-        return Eventually.BecomesTrueAsync(
-            async () => (await node.Client.SendAsync(HttpMethod.Put, "/v1/spread", body)).IsSuccess, "the move has begun");
+        var begun = await node.Client.SendAsync(HttpMethod.Put, "/v1/spread", body);
+        Assert.True(begun.IsSuccess, begun.ToString());
     }
 
     public static async Task<bool> IsMovingAsync(this NodeUnderTest node) =>

@@ -6,6 +6,8 @@ using Xunit.Abstractions;
 namespace Keva.Cluster.Tests;
 
 /// <summary><c>keva lock</c> while nobody renews its lock.</summary>
+/// <remarks>A command that ends too late runs beside the next holder. So every tier checks that limit, on a quiet machine.</remarks>
+[Collection(nameof(WholeMachine))]
 [Trait(Tier.Name, Tier.Timed)]
 public sealed class LostLockTests(ITestOutputHelper output)
 {
@@ -38,7 +40,7 @@ public sealed class LostLockTests(ITestOutputHelper output)
         }
 
         var end = await holder.WaitForEndAsync();
-        Assert.InRange(took, TimeSpan.Zero, TimeLimit.OfSeconds(SecondsToLive));
+        Assert.InRange(took, TimeSpan.Zero, TimeSpan.FromSeconds(SecondsToLive));
         Assert.Equal(137, end.ExitCode);
         Assert.StartsWith("keva: no node has confirmed the lock for ", Assert.Single(end.ErrorLines));
         output.WriteLine($"The command ended {took.TotalSeconds:f1} s after the nodes fell silent.");
@@ -65,7 +67,7 @@ public sealed class LostLockTests(ITestOutputHelper output)
         var took = Stopwatch.GetElapsedTime(asked);
         cluster.Nodes[0].Resume();
         output.WriteLine($"The command ended {took.TotalSeconds:f1} s after it was asked to.");
-        Assert.InRange(took, TimeSpan.Zero, TimeLimit.OfSeconds(SecondsToLive - 9));
+        Assert.InRange(took, TimeSpan.Zero, TimeSpan.FromSeconds(SecondsToLive - 9));
     }
 
     [FactOnLinux]

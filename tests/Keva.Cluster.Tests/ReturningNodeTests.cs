@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Globalization;
 using System.Net;
 using Keva.Cluster.Tests.Harness;
@@ -32,21 +31,20 @@ public sealed class ReturningNodeTests(ITestOutputHelper output)
         await cluster.LetLeadAsync(leader);
         var known = (await leader.Client.SetAsync("k", "old")).Revision;
         using var http = new HttpClient();
-        using var request = new HttpRequestMessage(HttpMethod.Get, $"{cut.Url}/v1/storage/key/k?wait=8s");
+        using var request = new HttpRequestMessage(HttpMethod.Get, $"{cut.Url}/v1/storage/key/k?wait=15s");
         request.Headers.TryAddWithoutValidation("If-None-Match", $"\"{known}\"");
 
         // The node has a watch of its own, for the tokens.
         var before = await WatchersAsync();
-        var clock = Stopwatch.StartNew();
         var waiting = http.SendAsync(request);
         await Eventually.BecomesTrueAsync(async () => waiting.IsCompleted || await WatchersAsync() > before, "the read waits");
 
         cluster.Network.Isolate(cut);
-        var wasWaiting = clock.Elapsed < TimeSpan.FromSeconds(8);
+        Assert.False(waiting.IsCompleted, "the read has ended before the node was cut off");
         Assert.True((await leader.Client.SetAsync("k", "new")).IsSuccess);
 
         using var answer = await waiting;
-        Assert.True(!wasWaiting || answer.StatusCode == HttpStatusCode.ServiceUnavailable, $"the node has answered {answer.StatusCode}");
+        Assert.Equal(HttpStatusCode.ServiceUnavailable, answer.StatusCode);
 
         async Task<int> WatchersAsync() => (await cut.Client.SendAsync(HttpMethod.Get, "/metrics")).Text.Split('\n')
             .Where(line => line.StartsWith("keva_store_watchers", StringComparison.Ordinal))

@@ -82,11 +82,9 @@ public sealed class DiskFullTests(ITestOutputHelper output)
     }
 
     [FactIfMayMount]
-    [Trait(Tier.Name, Tier.Release)]
     public Task A_node_whose_checkpoint_has_filled_its_disk_deletes_the_keys_and_gives_the_space_back() => FillAndDeleteAsync(Settings);
 
     [FactIfMayMount]
-    [Trait(Tier.Name, Tier.Release)]
     public Task A_node_whose_journal_has_filled_its_disk_deletes_the_keys_and_gives_the_space_back() =>
         FillAndDeleteAsync([.. Settings, "journal.checkpoint-interval=30s"]);
 

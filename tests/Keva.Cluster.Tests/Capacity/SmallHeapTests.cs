@@ -8,7 +8,6 @@ using Xunit.Abstractions;
 namespace Keva.Cluster.Tests.Capacity;
 
 /// <summary>Nodes with the heap that .NET chooses in a container of 512 MiB, and loads that would need far more.</summary>
-[Trait(Tier.Name, Tier.Release)]
 public sealed class SmallHeapTests(ITestOutputHelper output)
 {
     private const string WithoutLimit = "332313e";
@@ -66,6 +65,7 @@ public sealed class SmallHeapTests(ITestOutputHelper output)
     }
 
     [FactIfCommit(WithoutLimit)]
+    [Trait(Tier.Name, Tier.Release)]
     public async Task A_directory_in_which_an_older_release_died_of_a_deletion_starts()
     {
         await using var cluster = new ClusterUnderTest(output, size: 1);

@@ -8,9 +8,6 @@ namespace Keva.Cluster.Tests.Released;
 /// <summary>Two neighbouring releases run in one cluster, so that it can be upgraded node by node.</summary>
 public sealed class NeighbourTests(ITestOutputHelper output)
 {
-    // The release before this one.
-    private const string Neighbour = "3c5bb33";
-
     // The last release without counters.
     private const string WithoutCounters = "332313e";
 
@@ -18,8 +15,9 @@ public sealed class NeighbourTests(ITestOutputHelper output)
     private static readonly string[] FrequentCheckpoints = ["journal.checkpoint-interval=1s"];
 
     /// <summary>Nobody uses a new command, so the command version stays.</summary>
-    [FactIfCommit(Neighbour)]
-    public Task A_cluster_is_upgraded_node_by_node_under_load_and_brought_back_in_the_same_way() => UpgradeAndGoBackAsync(Neighbour);
+    [FactIfCommit(Releases.Neighbour)]
+    public Task A_cluster_is_upgraded_node_by_node_under_load_and_brought_back_in_the_same_way() =>
+        UpgradeAndGoBackAsync(Releases.Neighbour);
 
     [FactIfCommit(WithoutCounters)]
     [Trait(Tier.Name, Tier.Release)]

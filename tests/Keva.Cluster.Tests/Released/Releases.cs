@@ -7,6 +7,9 @@ namespace Keva.Cluster.Tests.Released;
 /// </summary>
 internal static class Releases
 {
+    /// <summary>The last release. Its nodes run in one cluster with today's.</summary>
+    public const string Neighbour = "3c5bb33";
+
     /// <summary>A directory to write the lists and the data of today's program to, for a release that is being made.</summary>
     public const string WriteVariable = "KEVA_WRITE_RELEASED";
 

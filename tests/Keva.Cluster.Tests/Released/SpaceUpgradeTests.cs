@@ -6,17 +6,22 @@ using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Released;
 
-/// <summary>The first release with spaces is upgraded node by node, as UPGRADES.md says.</summary>
-[Trait(Tier.Name, Tier.Release)]
+/// <summary>A cluster with spaces is upgraded node by node, as UPGRADES.md says.</summary>
 public sealed class SpaceUpgradeTests(ITestOutputHelper output)
 {
-    private const string Former = "332313e";
+    private const string FirstWithSpaces = "332313e";
 
-    [FactIfCommit(Former)]
-    public async Task The_status_lets_a_rolling_upgrade_of_twenty_spaces_go_on_and_no_write_is_lost()
+    [FactIfCommit(Releases.Neighbour)]
+    public Task The_status_lets_a_rolling_upgrade_of_five_spaces_go_on_and_no_write_is_lost() => UpgradeAsync(Releases.Neighbour, count: 5);
+
+    [FactIfCommit(FirstWithSpaces)]
+    [Trait(Tier.Name, Tier.Release)]
+    public Task Twenty_spaces_of_the_first_release_with_spaces_are_upgraded_in_the_same_way() => UpgradeAsync(FirstWithSpaces, count: 20);
+
+    private async Task UpgradeAsync(string release, int count)
     {
-        string[] spaces = [.. Enumerable.Range(1, 20).Select(number => $"s{number:d2}/")];
-        var older = (await ReleasedBuild.OfAsync(Former, Repository.Root, CancellationToken.None)).Program;
+        string[] spaces = [.. Enumerable.Range(1, count).Select(number => $"s{number:d2}/")];
+        var older = (await ReleasedBuild.OfAsync(release, Repository.Root, CancellationToken.None)).Program;
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 5, program: older);
         await cluster.CreateSpacesAsync(spaces);
         await using var load = new WriteLoad([.. spaces.Select(space => $"{space}load")], cluster.Nodes)

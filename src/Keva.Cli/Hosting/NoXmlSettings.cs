@@ -1,4 +1,3 @@
-using System.Configuration;
 using System.Configuration.Internal;
 
 namespace Keva.Cli.Hosting;
@@ -11,14 +10,15 @@ namespace Keva.Cli.Hosting;
 internal sealed class NoXmlSettings : IInternalConfigSystem
 {
     // Hosts such as ASP.NET use this type to install a configuration system of their own. Its interface is public, but the type is not.
-    private const string FactoryType = "System.Configuration.Internal.InternalConfigSettingsFactory";
+    private const string FactoryType =
+        "System.Configuration.Internal.InternalConfigSettingsFactory, System.Configuration.ConfigurationManager";
 
     public bool SupportsUserConfig => false;
 
     /// <summary>Turns off XML settings for the whole process. Call this before any code tries to read them.</summary>
     public static void Use()
     {
-        var factory = typeof(ConfigurationManager).Assembly.GetType(FactoryType, throwOnError: true)!;
+        var factory = Type.GetType(FactoryType, throwOnError: true)!;
         ((IInternalConfigSettingsFactory)Activator.CreateInstance(factory, nonPublic: true)!)
             .SetConfigurationSystem(new NoXmlSettings(), initComplete: true);
     }

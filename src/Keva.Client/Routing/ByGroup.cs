@@ -1,10 +1,12 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
 using Keva.Client.Requests;
 
 namespace Keva.Client.Routing;
 
 /// <summary>Keeps one <typeparamref name="T"/> for each group of the layout, and one for the time without a layout.</summary>
-internal sealed class ByGroup<T>(Requester requester, Func<KeyGroup?, T> create)
+internal sealed class ByGroup<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicParameterlessConstructor)] T>(
+    Requester requester, Func<KeyGroup?, T> create)
     where T : class
 {
     private readonly T withoutLayout = create(null);

@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using Google.Protobuf;
 using Grpc.AspNetCore.Server.Model;
 using Grpc.Core;
@@ -8,6 +9,10 @@ namespace Keva.Etcd.Transport;
 /// <summary>Connects the handler of one call to gRPC and to the JSON gateway.</summary>
 internal abstract class EtcdMethod(string service, string name, string jsonPath)
 {
+    /// <summary>The members of a service class that gRPC may look up by reflection.</summary>
+    public const DynamicallyAccessedMemberTypes ServiceMembers = DynamicallyAccessedMemberTypes.PublicConstructors
+        | DynamicallyAccessedMemberTypes.PublicMethods | DynamicallyAccessedMemberTypes.NonPublicMethods;
+
     public string GrpcPath { get; } = $"/etcdserverpb.{service}/{name}";
 
     public string JsonPath => jsonPath;
@@ -16,7 +21,7 @@ internal abstract class EtcdMethod(string service, string name, string jsonPath)
 
     public abstract bool IsStream { get; }
 
-    public abstract void AddTo<TService>(ServiceMethodProviderContext<TService> grpc)
+    public abstract void AddTo<[DynamicallyAccessedMembers(ServiceMembers)] TService>(ServiceMethodProviderContext<TService> grpc)
         where TService : class;
 
     public abstract Task ServeJsonAsync(Exchange exchange, ReadOnlyMemory<byte> body);
@@ -38,8 +43,8 @@ internal sealed class UnaryMethod<TRequest, TAnswer>(
 {
     public override bool IsStream => false;
 
-    public override void AddTo<TService>(ServiceMethodProviderContext<TService> grpc) => grpc.AddUnaryMethod(
-        Describe<TRequest, TAnswer>(), [], (_, request, context) => handle(Exchange.Of(context).Call, request));
+    public override void AddTo<[DynamicallyAccessedMembers(ServiceMembers)] TService>(ServiceMethodProviderContext<TService> grpc) =>
+        grpc.AddUnaryMethod(Describe<TRequest, TAnswer>(), [], (_, request, context) => handle(Exchange.Of(context).Call, request));
 
     public override async Task ServeJsonAsync(Exchange exchange, ReadOnlyMemory<byte> body)
     {
@@ -58,10 +63,11 @@ internal sealed class StreamMethod<TRequest, TAnswer>(
 {
     public override bool IsStream => true;
 
-    public override void AddTo<TService>(ServiceMethodProviderContext<TService> grpc) => grpc.AddDuplexStreamingMethod(
-        Describe<TRequest, TAnswer>(),
-        [],
-        (_, requests, answers, context) => ServeAsync(Exchange.Of(context), requests.ReadAllAsync(), answers.WriteAsync));
+    public override void AddTo<[DynamicallyAccessedMembers(ServiceMembers)] TService>(ServiceMethodProviderContext<TService> grpc) =>
+        grpc.AddDuplexStreamingMethod(
+            Describe<TRequest, TAnswer>(),
+            [],
+            (_, requests, answers, context) => ServeAsync(Exchange.Of(context), requests.ReadAllAsync(), answers.WriteAsync));
 
     public override Task ServeJsonAsync(Exchange exchange, ReadOnlyMemory<byte> body)
     {

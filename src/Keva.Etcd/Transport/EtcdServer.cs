@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Net;
 using System.Net.Sockets;
 using Grpc.AspNetCore.Server.Model;
@@ -142,7 +143,7 @@ internal sealed class EtcdServer(FrontSetup node) : IFront
 
     private sealed class StreamCalls;
 
-    private sealed class Methods<TService> : IServiceMethodProvider<TService>
+    private sealed class Methods<[DynamicallyAccessedMembers(EtcdMethod.ServiceMembers)] TService> : IServiceMethodProvider<TService>
         where TService : class
     {
         public void OnServiceMethodDiscovery(ServiceMethodProviderContext<TService> context)

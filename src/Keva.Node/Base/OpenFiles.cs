@@ -66,6 +66,12 @@ internal static class OpenFiles
     /// </summary>
     public static void LoadProgram()
     {
+        if (!RuntimeFeature.IsDynamicCodeSupported)
+        {
+            // The native program has no assemblies.
+            return;
+        }
+
         Type[] parts =
         [
             typeof(IHttpRequestFeature), typeof(HttpContext), typeof(DefaultHttpContext), typeof(HttpRequestStreamReader),

@@ -16,9 +16,9 @@ internal sealed class JoinRepeater : ReceiveActor, IWithTimers
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
     // Akka's public methods do not send this message for a node that has been welcomed. The field is null if an application brings a
-    // version of Akka in which the message has changed. The node then joins as it does with Akka alone.
-    private static readonly ConstructorInfo? JoinMessage = typeof(Cluster).Assembly
-        .GetType("Akka.Cluster.InternalClusterAction+Join")
+    // version of Akka in which the message has changed. The node then joins as it does with Akka alone. The type's name is a constant,
+    // so that the native compiler keeps the constructor.
+    private static readonly ConstructorInfo? JoinMessage = Type.GetType("Akka.Cluster.InternalClusterAction+Join, Akka.Cluster")
         ?.GetConstructor([typeof(UniqueAddress), typeof(ImmutableHashSet<string>), typeof(AppVersion)]);
 
     private readonly Cluster cluster;

@@ -41,19 +41,23 @@ internal static class IgnoredAkkaSettings
         var given = ConfigurationFactory.ParseString(settings.Hocon);
         foreach (var (path, origin) in settings.Given)
         {
-            var replaced = Replaced.FirstOrDefault(entry =>
-                path == entry.Path || path.StartsWith(entry.Path + ".", StringComparison.Ordinal));
             if (isInApplication && !IsInForce(path, given, inForce))
             {
                 yield return new IgnoredAkkaSetting(
                     origin.ToString(), path, "In an application, set it where the application configures Akka.NET (AddHocon).");
             }
-            else if (!isInApplication && (replaced.Path is not null || !IsInForce(path, given, inForce)))
+            else if (!isInApplication && (IsReplaced(path) || !IsInForce(path, given, inForce)))
             {
-                yield return new IgnoredAkkaSetting(origin.ToString(), path, replaced.Instead ?? "Keva needs its own value there.");
+                yield return new IgnoredAkkaSetting(origin.ToString(), path, InsteadOf(path) ?? "Keva needs its own value there.");
             }
         }
     }
+
+    /// <summary>Whether Keva replaces the feature that the setting controls.</summary>
+    public static bool IsReplaced(string path) => InsteadOf(path) is not null;
+
+    private static string? InsteadOf(string path) =>
+        Replaced.FirstOrDefault(entry => path == entry.Path || path.StartsWith(entry.Path + ".", StringComparison.Ordinal)).Instead;
 
     private static bool IsInForce(string path, Config given, Config inForce) =>
         string.Equals(given.GetValue(path)?.ToString(), inForce.GetValue(path)?.ToString(), StringComparison.Ordinal);

@@ -1,7 +1,9 @@
+using System.Runtime.CompilerServices;
 using Akka.Configuration;
 using Keva.Journal;
 using Keva.Journal.Directories;
 using Keva.Node.Configuration;
+using Keva.Node.Hosting.Settings;
 using Keva.Node.Journaling;
 using Keva.Node.Journaling.Sql;
 using Keva.Node.Telemetry;
@@ -14,12 +16,19 @@ namespace Keva.Node.Hosting;
 internal abstract class NodeJournal : IDisposable
 {
     /// <summary>Selects the journal, and opens nothing yet.</summary>
-    /// <exception cref="KevaConfigurationException">The application lacks a package that the journal needs.</exception>
-    public static NodeJournal Of(NodeSettings settings) => settings.Journal.Plugin switch
+    /// <exception cref="KevaConfigurationException">The application lacks a package that the journal needs, or cannot load it.</exception>
+    public static NodeJournal Of(NodeSettings settings)
     {
-        JournalKind.Sql => new SqlPlugin(settings.Journal, settings.SqlJournal),
-        _ => new KevaPlugin(settings.Journal),
-    };
+        if (settings.Journal.Plugin != JournalKind.Sql)
+        {
+            return new KevaPlugin(settings.Journal);
+        }
+
+        // The native compiler knows this condition, and leaves the SQL journal out.
+        return RuntimeFeature.IsDynamicCodeSupported
+            ? new SqlPlugin(settings.Journal, settings.SqlJournal)
+            : throw new KevaConfigurationException(NativeProgramRules.NoSqlJournal);
+    }
 
     /// <summary>The configuration for this journal. It must be passed to the actor system when that system is created.</summary>
     public virtual Config ConfigurationFor(WorkingDirectory directory) => Config.Empty;

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Keva.Node.Configuration;
 using Keva.Node.Configuration.Hocon;
 using Keva.Node.Consensus;
@@ -27,6 +28,10 @@ internal sealed class SettingsRules(Func<string, ConfigurationOrigin> originOf, 
         CheckSizes(settings);
         CheckDatabase(settings.SqlJournal);
         CheckSecurity(settings.Security, settings.Gossip);
+        if (!RuntimeFeature.IsDynamicCodeSupported)
+        {
+            problems.AddRange(NativeProgramRules.Check(settings, originOf));
+        }
     }
 
     private void CheckSecurity(SecuritySettings security, GossipSettings gossip)

@@ -1,18 +1,27 @@
 using System.Globalization;
+using System.Runtime.InteropServices;
 using Keva.Cluster.Tests.Harness;
 
 namespace Keva.Cluster.Tests.Packaging;
 
-/// <summary>The program as a single-file bundle, in which parts of the base library do not work.</summary>
+/// <summary>The self-contained build: a single-file bundle, in which parts of the base library do not work.</summary>
+/// <remarks>Publishing changes the files from which other tests make the packages, so this test runs alone.</remarks>
+[Collection(nameof(WholeMachine))]
+[Trait(Tier.Name, Tier.Release)]
 public sealed class SingleFileTests
 {
-    [FactIfPublished]
+    [FactOnLinux]
     public async Task It_starts_nodes_that_serve()
     {
         using var directory = new TemporaryDirectory();
-        await DotnetProgram.RunAsync(
-            "publish src/Keva.Cli/Keva.Cli.csproj -p:AheadOfTime=true -p:PublishSingleFile=true", directory.Sub("program"));
-        Assert.Empty(Directory.GetFiles(directory.Sub("program"), "*.dll"));
+        var system = $"linux-{RuntimeInformation.OSArchitecture.ToString().ToLowerInvariant()}";
+        var published = await BashCommand.RunAsync(
+            $"scripts/publish --self-contained {system} '{directory.Sub("program")}'",
+            Repository.Root,
+            new Dictionary<string, string>(),
+            DotnetProgram.Deadline);
+        Assert.True(published.ExitCode == 0, published.Output + published.Errors);
+        Assert.Equal(directory.Sub("program/keva"), Assert.Single(Directory.GetFiles(directory.Sub("program"))));
 
         var port = FreePorts.NextRange(1);
         await using var dev = KevaProcess.Start(
@@ -24,18 +33,5 @@ public sealed class SingleFileTests
 
         dev.Send(UnixSignal.Interrupt);
         Assert.Equal(0, (await dev.WaitForEndAsync()).ExitCode);
-    }
-
-    /// <summary>A test that needs the output of <c>scripts/publish</c>, from which the single file is made.</summary>
-    [AttributeUsage(AttributeTargets.Method)]
-    private sealed class FactIfPublishedAttribute : FactAttribute
-    {
-        public FactIfPublishedAttribute()
-        {
-            if (Environment.GetEnvironmentVariable("KEVA_PROGRAM") is null)
-            {
-                Skip = "needs KEVA_PROGRAM to name what scripts/publish has made";
-            }
-        }
     }
 }

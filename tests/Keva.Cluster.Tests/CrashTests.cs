@@ -44,7 +44,9 @@ public sealed class CrashTests(ITestOutputHelper output)
     public async Task After_the_death_of_all_at_once_everything_acknowledged_is_there(string journal)
     {
         await using var scenario = await FaultScenario.StartAsync(
-            output, settings: [.. Elections.Quick, .. ShortLog, $"journal.plugin={journal}"]);
+            output,
+            settings: [.. Elections.Quick, .. ShortLog, $"journal.plugin={journal}"],
+            program: journal == "sql" ? KevaProcess.OrdinaryPath : null);
         await Task.WhenAll(scenario.Cluster.Nodes.Select(node => node.KillAsync()));
         scenario.Cluster.StartAll();
         await scenario.AssertNothingIsWrongAsync();

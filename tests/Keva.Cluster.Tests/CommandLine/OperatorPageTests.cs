@@ -133,6 +133,10 @@ public sealed partial class OperatorPageTests(ITestOutputHelper output)
             $"{node.Name} and all others vote");
     }
 
+    /// <summary>The page says that the SQL journal needs the ordinary build.</summary>
+    private static string WithFittingBuild(string line) =>
+        line.Contains("journal.plugin=sql", StringComparison.Ordinal) ? $"'{KevaProcess.OrdinaryPath}'{line["keva".Length..]}" : line;
+
     /// <summary>The node that the command starts; null if it does something else.</summary>
     private static NodeUnderTest? NodeStartedBy(string line, ClusterUnderTest cluster)
     {
@@ -197,7 +201,7 @@ public sealed partial class OperatorPageTests(ITestOutputHelper output)
                 output.WriteLine($"$ {line}");
                 if (NodeStartedBy(line, cluster) is { } node)
                 {
-                    node.Adopt(place.Start(line));
+                    node.Adopt(place.Start(WithFittingBuild(line)));
                     started.Add(node);
                 }
                 else

@@ -16,9 +16,16 @@ internal sealed record ProgramResult(int ExitCode, byte[] OutputBytes, string Er
 /// <summary>One run of the <c>keva</c> program under test. Disposing it kills the process.</summary>
 internal sealed class KevaProcess : IAsyncDisposable
 {
+    private static readonly string BuiltWithTests = Path.Combine(AppContext.BaseDirectory, "keva");
+
     /// <summary>The published program that KEVA_PROGRAM names. Defaults to the program that was built with the tests.</summary>
-    public static readonly string ProgramPath = Environment.GetEnvironmentVariable("KEVA_PROGRAM")
-        ?? Path.Combine(AppContext.BaseDirectory, "keva");
+    public static readonly string ProgramPath = Environment.GetEnvironmentVariable("KEVA_PROGRAM") ?? BuiltWithTests;
+
+    /// <summary>The native program that KEVA_NATIVE_PROGRAM names, if any. It may be the program under test.</summary>
+    public static readonly string? NativePath = Environment.GetEnvironmentVariable("KEVA_NATIVE_PROGRAM");
+
+    /// <summary>The ordinary build, for what the native program cannot do.</summary>
+    public static readonly string OrdinaryPath = ProgramPath == NativePath ? BuiltWithTests : ProgramPath;
 
     // If the tests are killed, their nodes end with them: see NodeProcess.StopWithInputVariable.
     private static readonly Dictionary<string, string> StopWithTests = new() { ["KEVA_STOP_WITH_INPUT"] = "1" };
@@ -125,9 +132,10 @@ internal sealed class KevaProcess : IAsyncDisposable
         IEnumerable<string> arguments,
         byte[]? input = null,
         IReadOnlyDictionary<string, string>? environment = null,
-        string? directory = null)
+        string? directory = null,
+        string? program = null)
     {
-        await using var run = Start(arguments, environment ?? new Dictionary<string, string>(), directory);
+        await using var run = Start(arguments, environment ?? new Dictionary<string, string>(), directory, program: program);
         if (input is not null)
         {
             await run.process.StandardInput.BaseStream.WriteAsync(input);

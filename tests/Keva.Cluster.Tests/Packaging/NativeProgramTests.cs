@@ -1,0 +1,102 @@
+using System.Text;
+using Keva.Benchmarks;
+using Keva.Cluster.Tests.Harness;
+using Keva.Cluster.Tests.Released;
+using Xunit.Abstractions;
+
+namespace Keva.Cluster.Tests.Packaging;
+
+/// <summary>What only the native program must do. <c>scripts/test --all</c> runs all other tests with real nodes on it, too.</summary>
+public sealed class NativeProgramTests(ITestOutputHelper output) : IDisposable
+{
+    private readonly TemporaryDirectory directory = new();
+
+    private static string Native => KevaProcess.NativePath!;
+
+    public void Dispose() => directory.Dispose();
+
+    [FactIfNative]
+    public Task The_SQL_journal_is_refused_with_the_name_of_the_build_that_has_it() => AssertRefusedAsync("journal.plugin", "sql");
+
+    [FactIfNative]
+    public Task A_class_that_was_not_compiled_in_is_refused_in_the_settings_of_Akka() =>
+        AssertRefusedAsync("akka.actor.serializers.other", "Akka.Persistence.Serialization.PersistenceMessageSerializer, Akka.Persistence");
+
+    [FactIfNative]
+    public async Task The_settings_of_Akka_may_name_the_classes_of_Akka()
+    {
+        string[] settings = ["akka.scheduler.implementation=Akka.Actor.HashedWheelTimerScheduler, Akka", "akka.loglevel=INFO"];
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1, settings, program: Native);
+        Assert.True((await cluster.Nodes[0].Client.SetAsync("key", "value")).IsSuccess);
+    }
+
+    [FactIfNative]
+    public async Task It_has_the_sources_of_SQLite_that_the_ordinary_build_has()
+    {
+        SQLitePCL.Batteries_V2.Init();
+        var source = Encoding.ASCII.GetBytes(SQLitePCL.raw.sqlite3_sourceid().utf8_to_string());
+
+        // A machine that cannot download SQLite's sources ships the library as a second file.
+        var library = Path.Combine(Path.GetDirectoryName(Native)!, "libe_sqlite3.so");
+        var code = await File.ReadAllBytesAsync(File.Exists(library) ? library : Native);
+
+        Assert.True(code.AsSpan().IndexOf(source) >= 0, $"it lacks SQLite {Encoding.ASCII.GetString(source)}");
+    }
+
+    [FactIfNative]
+    public async Task It_shares_a_cluster_and_its_files_with_ordinary_nodes_of_this_release_and_of_the_last()
+    {
+        var released = await ReleasedBuild.OfAsync(Releases.Neighbour, Repository.Root, CancellationToken.None);
+        string[] programs = [Native, KevaProcess.OrdinaryPath, released.Program];
+        await using var scenario = await FaultScenario.StartAsync(output, settings: ["journal.checkpoint-interval=1s"], program: Native);
+        var (cluster, nodes) = (scenario.Cluster, scenario.Cluster.Nodes);
+
+        // Each build gets the directory of another build, and leads the other two.
+        for (var shift = 0; shift < 2; shift++)
+        {
+            foreach (var (index, node) in nodes.Index())
+            {
+                Assert.Equal(0, (await node.StopAsync()).ExitCode);
+                node.Program = programs[(index + shift) % programs.Length];
+                node.Start();
+                await node.WaitUntilReadyAsync();
+            }
+
+            await nodes.WaitForActorClusterAsync();
+        }
+
+        foreach (var node in nodes)
+        {
+            await cluster.LetLeadAsync(node);
+            await scenario.Clients.WaitForMoreAsync(30);
+        }
+
+        await scenario.AssertNothingIsWrongAsync();
+    }
+
+    private async Task AssertRefusedAsync(string setting, string value)
+    {
+        string[] options = ["--set", $"{setting}={value}", "--working-directory", directory.Sub("data")];
+        foreach (var command in new[] { "config check", "start" })
+        {
+            var refused = await KevaProcess.RunAsync([.. command.Split(' '), .. options], program: Native);
+            Assert.Equal(2, refused.ExitCode);
+            Assert.Matches($"--set {setting}: .*ordinary build", Assert.Single(refused.ErrorLines));
+        }
+
+        Assert.False(Directory.Exists(directory.Sub("data")));
+        Assert.Equal(0, (await KevaProcess.RunAsync(["config", "check", .. options], program: KevaProcess.OrdinaryPath)).ExitCode);
+    }
+
+    [AttributeUsage(AttributeTargets.Method)]
+    private sealed class FactIfNativeAttribute : FactAttribute
+    {
+        public FactIfNativeAttribute()
+        {
+            if (KevaProcess.NativePath is null)
+            {
+                Skip = "needs KEVA_NATIVE_PROGRAM to name what scripts/publish --native has made";
+            }
+        }
+    }
+}

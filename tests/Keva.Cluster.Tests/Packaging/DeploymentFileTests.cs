@@ -29,13 +29,35 @@ public sealed class DeploymentFileTests
     public void The_image_asks_for_its_health_with_a_command_that_there_is()
     {
         const string Before = " CMD [\"keva\", ";
-        var line = File.ReadLines(DeploymentFiles.PathOf("Containerfile"))
-            .Single(line => line.StartsWith("HEALTHCHECK", StringComparison.Ordinal));
+        var line = DeploymentFiles.InstructionsOf("ordinary").Single(line => line.StartsWith("HEALTHCHECK", StringComparison.Ordinal));
         var arguments = JsonSerializer.Deserialize<string[]>(
             "[" + line[(line.IndexOf(Before, StringComparison.Ordinal) + Before.Length)..])!;
         var parsed = ProgramInternals.CreateRootCommand().Parse(arguments);
         Assert.Equal("health", parsed.CommandResult.Command.Name);
         Assert.Empty(parsed.Errors);
+    }
+
+    [Fact]
+    [Trait(Tier.Name, Tier.Quick)]
+    public void The_default_image_has_the_ordinary_build() => Assert.EndsWith(
+        " AS ordinary",
+        File.ReadLines(DeploymentFiles.PathOf("Containerfile")).Last(line => line.StartsWith("FROM ", StringComparison.Ordinal)),
+        StringComparison.Ordinal);
+
+    [Fact]
+    [Trait(Tier.Name, Tier.Quick)]
+    public void The_native_image_differs_from_the_ordinary_image_only_in_its_base_and_its_program() => Assert.Equal(
+        DeploymentFiles.InstructionsOf("ordinary")
+            .Select(line => line.Replace("--from=ordinary-build", "--from=native-build", StringComparison.Ordinal)),
+        DeploymentFiles.InstructionsOf("native"));
+
+    [Fact]
+    [Trait(Tier.Name, Tier.Quick)]
+    public void The_service_lets_a_self_contained_program_unpack_into_a_directory_that_systemd_makes_writable()
+    {
+        var unit = File.ReadAllLines(DeploymentFiles.PathOf("keva.service"));
+        Assert.Contains("CacheDirectory=keva", unit);
+        Assert.Contains("Environment=DOTNET_BUNDLE_EXTRACT_BASE_DIR=%C/keva", unit);
     }
 
     [Fact]

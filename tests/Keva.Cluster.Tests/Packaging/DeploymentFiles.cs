@@ -17,13 +17,23 @@ internal static class DeploymentFiles
     private const string EnvironmentLine = "KEVA__";
 
     /// <summary>The environment variables that the image sets in each container.</summary>
-    private static Dictionary<string, string> OfImage { get; } = File.ReadLines(PathOf("Containerfile"))
+    private static Dictionary<string, string> OfImage { get; } = InstructionsOf("ordinary")
         .Select(line => line.Trim().TrimEnd('\\').Trim())
         .Where(line => line.StartsWith(EnvironmentLine, StringComparison.Ordinal))
         .Select(line => line.Split('='))
         .ToDictionary(parts => parts[0], parts => parts[1], StringComparer.Ordinal);
 
     public static string PathOf(string file) => Repository.PathOf("deploy", file);
+
+    /// <summary>The lines of a stage of the Containerfile after its <c>FROM</c>, without comments.</summary>
+    public static string[] InstructionsOf(string stage) =>
+    [
+        .. File.ReadLines(PathOf("Containerfile"))
+            .SkipWhile(line => !line.EndsWith($" AS {stage}", StringComparison.Ordinal))
+            .Skip(1)
+            .TakeWhile(line => !line.StartsWith("FROM ", StringComparison.Ordinal))
+            .Where(line => line.Length > 0 && line[0] != '#'),
+    ];
 
     public static IEnumerable<NodeStart> AllStarts() =>
         [new("Containerfile", ["start"], OfImage), OfService(), .. OfCompose(), OfKubernetes()];

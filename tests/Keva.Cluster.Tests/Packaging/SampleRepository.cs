@@ -3,7 +3,7 @@ using Keva.Tests;
 
 namespace Keva.Cluster.Tests.Packaging;
 
-/// <summary>A git repository with Keva's build settings, and one empty project in place of the sources.</summary>
+/// <summary>A git repository with Keva's build settings and release script, and one empty project in place of the sources.</summary>
 internal sealed class SampleRepository : IDisposable
 {
     /// <summary>What every script may use. <c>last_release 1.2.0</c> writes that number into the build settings.</summary>
@@ -17,7 +17,7 @@ internal sealed class SampleRepository : IDisposable
           mkdir -p repository/src/Keva.Cli
           echo '<Project Sdk="Microsoft.NET.Sdk" />' > repository/src/Keva.Cli/Keva.Cli.csproj
           cd "$SOURCES"
-          cp --parents Directory.* .gitattributes .gitignore "$OLDPWD/repository"
+          cp --parents Directory.* .gitattributes .gitignore LICENSE deploy/keva.service scripts/release "$OLDPWD/repository"
           cd "$OLDPWD"
         fi
         cd repository

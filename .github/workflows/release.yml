@@ -1,0 +1,49 @@
+# Builds the files of a release, and attaches them to a draft. docs/development/RELEASING.md says how a release is made.
+name: Release
+
+on:
+  push:
+    tags: ['v[0-9]*']
+
+permissions:
+  contents: read
+
+jobs:
+  build:
+    runs-on: ubuntu-latest
+    timeout-minutes: 60
+    # A native program needs the glibc that it was linked with, or a later one. This image has 2.34, the oldest that the manual promises.
+    container: almalinux:9
+    steps:
+      - run: dnf install -y binutils findutils gcc git-core gzip libicu make tar
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: actions/setup-dotnet@v4
+        with:
+          dotnet-version: 10.0.x
+      - run: scripts/release --tag "$GITHUB_REF_NAME" --repository "$GITHUB_SERVER_URL/$GITHUB_REPOSITORY" artifacts/release
+      - uses: actions/upload-artifact@v4
+        with:
+          name: release
+          path: artifacts/release
+          compression-level: 0
+          if-no-files-found: error
+
+  # Only this job may write to the repository, and it runs no code of the build.
+  draft:
+    needs: build
+    runs-on: ubuntu-latest
+    timeout-minutes: 15
+    permissions:
+      contents: write
+    steps:
+      - uses: actions/download-artifact@v4
+        with:
+          name: release
+      - run: sha256sum --check SHA256SUMS
+      - run: gh release create "$GITHUB_REF_NAME" --draft --verify-tag --title "Keva ${GITHUB_REF_NAME#v}" --notes '' ./*
+        env:
+          GH_TOKEN: ${{ github.token }}
+          GH_REPO: ${{ github.repository }}

@@ -1,0 +1,116 @@
+using System.IO.Compression;
+using Keva.Cluster.Tests.Harness;
+
+namespace Keva.Cluster.Tests.Packaging;
+
+/// <summary>What <c>scripts/release</c> writes and refuses. Small scripts replace the compilers, so nothing is built.</summary>
+public sealed class ReleaseScriptTests : IDisposable
+{
+    /// <summary>Commits release 1.2.0 with a fake <c>scripts/publish</c>, and puts fakes of other tools on the path.</summary>
+    private const string Release = """
+        fake() { { echo '#!/usr/bin/env bash'; cat; } > "$1"; chmod +x "$1"; }
+        mkdir ../fakes
+        fake scripts/publish <<'END'
+          mkdir "${!#}" && cd "${!#}"
+          case $* in
+            --native*) printf '#!/bin/sh\n' > keva; chmod +x keva; touch keva.dbg library.so ;;
+            *win-x64*) touch keva.exe; exit "${WINDOWS_EXIT_CODE:-0}" ;;
+            *) touch keva; chmod +x keva ;;
+          esac
+        END
+        fake ../fakes/dotnet <<'END'
+          [ "$1" = pack ] || PATH=${PATH#*:} exec dotnet "$@"
+          while [ "$1" != -o ]; do shift; done
+          touch "$2/keva.nupkg"
+        END
+        fake ../fakes/objdump <<< 'printf "    0x0d696914 0x00 02 GLIBC_%s\n" 2.4 "${NEEDED_GLIBC:-2.34}" 2.17'
+        fake ../fakes/uname <<< 'echo Linux x86_64'
+        PATH=$PWD/../fakes:$PATH
+        last_release 1.2.0
+        commit 'Release 1.2.0'
+        git tag --annotate --message 1.2.0 v1.2.0
+
+        """;
+
+    private readonly SampleRepository repository = new();
+
+    public void Dispose() => repository.Dispose();
+
+    [FactIfCommit("HEAD")]
+    public async Task A_release_has_an_archive_for_each_system_and_a_checksum_for_each_file()
+    {
+        await repository.LinesOfAsync(Release + "scripts/release --tag v1.2.0 ../files");
+
+        Assert.Equal(
+            [
+                "keva-1.2.0-linux-arm64.tar.gz: OK",
+                "keva-1.2.0-linux-musl-x64.tar.gz: OK",
+                "keva-1.2.0-linux-x64-symbols.tar.gz: OK",
+                "keva-1.2.0-linux-x64.tar.gz: OK",
+                "keva-1.2.0-osx-arm64.tar.gz: OK",
+                "keva-1.2.0-win-x64.zip: OK",
+                "keva.nupkg: OK",
+            ],
+            (await repository.LinesOfAsync("cd ../files; LC_ALL=C sha256sum -c SHA256SUMS")).Order(StringComparer.Ordinal));
+        Assert.Equal(["644 LICENSE", "755 keva", "644 keva.service", "644 library.so"], await FilesOfAsync("keva-1.2.0-linux-x64"));
+        Assert.Equal(["644 LICENSE", "644 keva.dbg"], await FilesOfAsync("keva-1.2.0-linux-x64-symbols"));
+        Assert.Equal(["644 LICENSE", "755 keva"], await FilesOfAsync("keva-1.2.0-osx-arm64"));
+        await using var windows = await ZipFile.OpenReadAsync(repository.PathBeside("files/keva-1.2.0-win-x64.zip"));
+        Assert.Equal(
+            ["keva-1.2.0-win-x64/", "keva-1.2.0-win-x64/LICENSE", "keva-1.2.0-win-x64/keva.exe"],
+            windows.Entries.Select(entry => entry.FullName));
+    }
+
+    [FactIfCommit("HEAD")]
+    public async Task A_commit_that_is_no_release_is_built_without_a_tag_even_with_changes()
+    {
+        var files = await repository.LinesOfAsync(Release + "commit Later; touch New.cs; scripts/release >&2; ls artifacts/release");
+
+        Assert.Contains(files, file => file.StartsWith("keva-1.2.1-dev.", StringComparison.Ordinal));
+    }
+
+    [FactIfCommit("HEAD")]
+    public Task A_tag_with_another_number_is_refused() =>
+        AssertRefusedAsync("git tag v1.3.0; scripts/release --tag v1.3.0 ../files", naming: "v1.2.0");
+
+    [FactIfCommit("HEAD")]
+    public Task A_tag_on_a_commit_that_is_no_release_is_refused() =>
+        AssertRefusedAsync("commit Later; git tag v1.2.1; scripts/release --tag v1.2.1 ../files", naming: "1.2.1-dev.");
+
+    [FactIfCommit("HEAD")]
+    public Task A_tag_of_another_commit_is_refused() =>
+        AssertRefusedAsync("commit 'Release 1.2.0'; scripts/release --tag v1.2.0 ../files", naming: "another commit");
+
+    [FactIfCommit("HEAD")]
+    public Task A_release_with_a_file_that_is_not_committed_is_refused() =>
+        AssertRefusedAsync("touch src/Keva.Cli/New.cs; scripts/release ../files", naming: "src/Keva.Cli/New.cs");
+
+    [FactIfCommit("HEAD")]
+    public Task A_native_program_that_needs_a_later_glibc_than_promised_is_refused() =>
+        AssertRefusedAsync("NEEDED_GLIBC=2.38 scripts/release ../files", naming: "glibc 2.38");
+
+    [FactIfCommit("HEAD")]
+    public Task A_directory_with_files_is_refused() => AssertRefusedAsync("scripts/release ../fakes", naming: "not empty");
+
+    [FactIfCommit("HEAD")]
+    public async Task A_failed_build_leaves_no_files()
+    {
+        var result = await repository.RunAsync(Release + "WINDOWS_EXIT_CODE=7 scripts/release ../files");
+
+        Assert.Equal(7, result.ExitCode);
+        Assert.False(Path.Exists(repository.PathBeside("files")));
+    }
+
+    private async Task AssertRefusedAsync(string script, string naming)
+    {
+        var result = await repository.RunAsync(Release + script);
+
+        Assert.Equal(1, result.ExitCode);
+        Assert.Contains(naming, result.Errors, StringComparison.Ordinal);
+        Assert.False(Path.Exists(repository.PathBeside("files")));
+    }
+
+    /// <summary>The mode and the name of each file in an archive.</summary>
+    private Task<string[]> FilesOfAsync(string archive) => repository.LinesOfAsync(
+        $"cd ..; tar -xpzf files/{archive}.tar.gz; cd {archive}; LC_ALL=C; stat --format '%a %n' *");
+}

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Keva.Api;
 using Keva.Cli;
 using Keva.Cli.Commands.Gossip;
 
@@ -10,7 +11,7 @@ namespace Keva.Cluster.Tests;
 [Trait(Tier.Name, Tier.Quick)]
 public sealed class GossipTextTests
 {
-    private static readonly MemberModel[] Members =
+    private static readonly GossipMemberModel[] Members =
     [
         Member("a", 27950, "alive", ("zone", "eu"), ("role", "web")),
         Member("bravo-long", 27951, "alive", ("b", "2"), ("role", "db")),
@@ -148,10 +149,10 @@ public sealed class GossipTextTests
     public void Times_are_read_as_serf_reads_them(string text, int? milliseconds) =>
         Assert.Equal(milliseconds is { } expected ? TimeSpan.FromMilliseconds(expected) : null, GoDuration.Parse(text));
 
-    private static MemberModel Member(string name, int port, string status, params (string Name, string Value)[] tags) => new(
+    private static GossipMemberModel Member(string name, int port, string status, params (string Name, string Value)[] tags) => new(
         name, $"127.0.0.1:{port}", port, tags.ToDictionary(tag => tag.Name, tag => tag.Value), status, new ProtocolModel(5, 2, 5));
 
-    private static KeysModel Result(int answers, (string Node, string Reason)[] failures, params (string Key, int Count)[] keys) => new(
+    private static KeyringModel Result(int answers, (string Node, string Reason)[] failures, params (string Key, int Count)[] keys) => new(
         2,
         answers,
         failures.ToDictionary(failure => failure.Node, failure => failure.Reason),

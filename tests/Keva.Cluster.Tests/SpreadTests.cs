@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Text.Json;
+using Keva.Api;
 using Keva.Cli;
 using Keva.Cli.Commands.Spreading;
 using Keva.Cluster.Tests.Harness;
@@ -148,7 +149,7 @@ public sealed class SpreadTests(ITestOutputHelper output) : IDisposable
     /// <summary>Waits until the plan says that all nodes together grow by about this much.</summary>
     private static Task WaitForGrowthAsync(NodeUnderTest node, string replicas, double bytes) => Eventually.BecomesTrueAsync(
         async () => JsonSerializer.Deserialize(
-                await node.DoAsync("spread", "--replicas", replicas, "--dry-run", "--format", "json"), CliJson.Default.SpreadPlanModel)!
+                await node.DoAsync("spread", "--replicas", replicas, "--dry-run", "--format", "json"), ApiJson.Default.SpreadPlanModel)!
             .Nodes.Sum(one => one.BytesAfter - one.BytesBefore) / bytes is > 1 and < 1.2,
         $"the plan counts {replicas} replicas",
         pause: Eventually.BetweenPrograms);
@@ -232,7 +233,7 @@ public sealed class SpreadTests(ITestOutputHelper output) : IDisposable
     /// <summary>A node that cannot tell the layout counts as a node without one.</summary>
     private static async Task<SpreadModel> LayoutAsync(NodeUnderTest node) =>
         await node.Client.SendAsync(HttpMethod.Get, SpreadClient.Path) is { IsSuccess: true } answer
-            ? answer.Json.Deserialize(CliJson.Default.SpreadModel)!
+            ? answer.Json.Deserialize(ApiJson.Default.SpreadModel)!
             : SpreadModel.None;
 
     private static async Task<ListedKey[]> ListAsync(NodeUnderTest node, string prefix)

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
+using Keva.Api;
 
 namespace Keva.Cli.Commands;
 
@@ -21,9 +22,10 @@ internal static class ActorCommand
         node.AddTo(hierarchy);
         hierarchy.SetAction((parsed, cancellation) => node.RunAsync(parsed, async (connection, output) =>
         {
-            var tree = await connection.GetAsync("/v1/actors", CliJson.Default.ActorTree, cancellation);
+            var tree = await connection.GetAsync("/v1/actors", ApiJson.Default.ActorsModel, cancellation);
             var lines = (tree.Actors ?? []).Select(LineOf);
-            output.Show(tree, CliJson.Default.ActorTree, string.Join('\n', tree.More ? lines.Append("(the node has more actors)") : lines));
+            var text = string.Join('\n', tree.More ? lines.Append("(the node has more actors)") : lines);
+            output.Show(tree, CliJson.Default.ActorsModel, text);
             return ExitCode.Ok;
         }));
         return new Command("actor", "Shows the Akka.NET actors of a node.") { hierarchy };

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Keva.Api;
 using Keva.Client;
 
 namespace Keva.Cli.Commands;
@@ -32,7 +33,7 @@ internal static class HealthCommand
             async (connection, output) =>
             {
                 var health = await AskAsync(connection, parsed.GetValue(live) ? "/health/live" : "/health/ready", cancellation);
-                output.Show(health, CliJson.Default.HealthStatus, health.Status);
+                output.Show(health, CliJson.Default.ProbeModel, health.Status);
                 return ExitCode.Ok;
             },
             Timeout));
@@ -44,25 +45,25 @@ internal static class HealthCommand
     /// contains no secret. If such a local node refuses HTTP, the command also retries with HTTPS. So the health check of a container needs
     /// neither the CA certificate nor a certificate for 127.0.0.1.
     /// </summary>
-    private static async Task<HealthStatus> AskAsync(NodeConnection connection, string path, CancellationToken cancellation)
+    private static async Task<ProbeModel> AskAsync(NodeConnection connection, string path, CancellationToken cancellation)
     {
         if (!connection.Node.Url.IsLoopback)
         {
-            return await connection.GetAsync(path, CliJson.Default.HealthStatus, cancellation);
+            return await connection.GetAsync(path, ApiJson.Default.ProbeModel, cancellation);
         }
 
         var node = connection.Node with { TakesAnyCertificate = true, Token = null };
         try
         {
             using var local = new NodeConnection(node, Timeout);
-            return await local.GetAsync(path, CliJson.Default.HealthStatus, cancellation);
+            return await local.GetAsync(path, ApiJson.Default.ProbeModel, cancellation);
         }
         catch (KevaException refusal) when (refusal.Code == "bad_request" && node.Url.Scheme == Uri.UriSchemeHttp)
         {
             // The node accepts only HTTPS.
             using var secured = new NodeConnection(
                 node with { Url = new Uri(Uri.UriSchemeHttps + node.Url.OriginalString[Uri.UriSchemeHttp.Length..]) }, Timeout);
-            return await secured.GetAsync(path, CliJson.Default.HealthStatus, cancellation);
+            return await secured.GetAsync(path, ApiJson.Default.ProbeModel, cancellation);
         }
     }
 }

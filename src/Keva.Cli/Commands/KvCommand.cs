@@ -227,7 +227,7 @@ internal static class KvCommand
             if (parsed.GetValue(prefix) is { } begin)
             {
                 var path = SpreadClient.PathOfDeletion(begin, isAtomic: !parsed.GetValue(noAtomic));
-                var (deleted, last) = await connection.AskAsync(HttpMethod.Delete, path, CliJson.Default.DeletedKeys, cancellation);
+                var (deleted, last) = await connection.AskAsync(HttpMethod.Delete, path, KevaJson.Default.DeletedMessage, cancellation);
                 output.Show(
                     new PrefixDeletionOutput(begin, deleted, last),
                     CliJson.Default.PrefixDeletionOutput,

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
+using Keva.Api;
 using Keva.Cli.Commands.Spaces;
 using Keva.Cli.Commands.Spreading;
 using Keva.Cli.Outputs;

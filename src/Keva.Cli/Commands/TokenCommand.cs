@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
+using Keva.Api;
 using Keva.Cli.Outputs;
 using Keva.Client.Json;
 using Keva.Node.Access;
@@ -110,7 +111,7 @@ internal static class TokenCommand
                 return ExitCode.Failure;
             }
 
-            var wanted = new NewToken(parsed.GetValue(name)!, parsed.GetValue(allow)!, parsed.GetValue(ttl), rights);
+            var wanted = new TokenRequest(parsed.GetValue(name)!, parsed.GetValue(allow)!, parsed.GetValue(ttl), rights);
             return await node.RunAsync(
                 parsed,
                 (connection, output) => CreateAsync(connection, output, wanted, parsed.GetValue(file), cancellation),
@@ -124,21 +125,21 @@ internal static class TokenCommand
 
     /// <param name="path">The file that gets the token; null to print the token.</param>
     private static async Task<int> CreateAsync(
-        NodeConnection connection, CommandOutput output, NewToken token, string? path, CancellationToken cancellation)
+        NodeConnection connection, CommandOutput output, TokenRequest token, string? path, CancellationToken cancellation)
     {
-        var body = KevaJson.Write(token, CliJson.Default.NewToken);
+        var body = KevaJson.Write(token, ApiJson.Default.TokenRequest);
         if (path is null)
         {
-            var printed = await connection.PostAsync(Path, body, CliJson.Default.MadeToken, cancellation);
-            output.Show(printed, CliJson.Default.MadeToken, printed.Token);
+            var printed = await connection.PostAsync(Path, body, ApiJson.Default.NewTokenModel, cancellation);
+            output.Show(printed, CliJson.Default.NewTokenModel, printed.Token);
             return ExitCode.Ok;
         }
 
-        MadeToken? made = null;
+        NewTokenModel? made = null;
         try
         {
             using var file = new TokenFile(path);
-            made = await connection.PostAsync(Path, body, CliJson.Default.MadeToken, cancellation);
+            made = await connection.PostAsync(Path, body, ApiJson.Default.NewTokenModel, cancellation);
             file.Write(made.Token);
             output.Show(new TokenFileOutput(made.Name, path), CliJson.Default.TokenFileOutput, $"{path} has the token '{made.Name}'");
             return ExitCode.Ok;
@@ -149,7 +150,7 @@ internal static class TokenCommand
             Terminal.Error($"{exception.Message.TrimEnd('.')}; {outcome}");
             if (made is not null)
             {
-                output.Show(made, CliJson.Default.MadeToken, made.Token);
+                output.Show(made, CliJson.Default.NewTokenModel, made.Token);
             }
 
             return ExitCode.Failure;
@@ -175,10 +176,10 @@ internal static class TokenCommand
         node.AddTo(command);
         command.SetAction((parsed, cancellation) => node.RunAsync(parsed, async (connection, output) =>
         {
-            var list = await connection.GetAsync(Path, CliJson.Default.TokenList, cancellation);
+            var list = await connection.GetAsync(Path, ApiJson.Default.TokensModel, cancellation);
             output.Show(
                 list,
-                CliJson.Default.TokenList,
+                CliJson.Default.TokensModel,
                 () => string.Join(
                     '\n', list.Tokens.Select(token => $"{token.Name}  {string.Join(' ', token.Allow)}{EndOf(token, "  ends in ")}")),
                 () => TableOf(list));
@@ -187,7 +188,7 @@ internal static class TokenCommand
         return command;
     }
 
-    private static Table TableOf(TokenList list)
+    private static Table TableOf(TokensModel list)
     {
         var table = TerminalTable.Create("name", "rights", "made", "by", "ends in");
         foreach (var token in list.Tokens)
@@ -203,7 +204,7 @@ internal static class TokenCommand
         return table;
     }
 
-    private static string EndOf(ListedToken token, string before) =>
+    private static string EndOf(TokenModel token, string before) =>
         token.Ttl is not { } seconds ? ""
         : seconds >= 2 * 86_400 ? string.Create(CultureInfo.InvariantCulture, $"{before}{seconds / 86_400} days")
         : string.Create(CultureInfo.InvariantCulture, $"{before}{TimeSpan.FromSeconds(seconds):c}");
@@ -245,17 +246,17 @@ internal static class TokenCommand
                 IReadOnlyList<string> rights = wanted;
                 if (wanted.Length > 0 || parsed.GetValue(none))
                 {
-                    var body = KevaJson.Write(new AnonymousAccess(wanted), CliJson.Default.AnonymousAccess);
+                    var body = KevaJson.Write(new AnonymousRightsRequest(wanted), ApiJson.Default.AnonymousRightsRequest);
                     await connection.SendAsync(HttpMethod.Patch, Path, cancellation, body);
                 }
                 else
                 {
-                    rights = (await connection.GetAsync(Path, CliJson.Default.TokenList, cancellation)).Anonymous ?? [];
+                    rights = (await connection.GetAsync(Path, ApiJson.Default.TokensModel, cancellation)).Anonymous ?? [];
                 }
 
                 output.Show(
-                    new AnonymousAccess(rights),
-                    CliJson.Default.AnonymousAccess,
+                    new AnonymousRightsOutput(rights),
+                    CliJson.Default.AnonymousRightsOutput,
                     rights.Count == 0
                         ? "requests without a token are refused"
                         : $"requests without a token may: {string.Join(' ', rights)}");

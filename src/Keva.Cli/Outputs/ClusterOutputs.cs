@@ -1,12 +1,11 @@
 using System.Text.Json.Serialization;
+using Keva.Api;
 using Keva.Cli.Commands.Cluster;
-using Keva.Cli.Commands.Spaces;
-using Keva.Cli.Commands.Spreading;
 using Keva.Client.Operations;
 
 namespace Keva.Cli.Outputs;
 
-// What keva cluster and keva space print with --format json.
+// What keva cluster, keva space and keva spread print with --format json.
 
 /// <summary>A change of the members: the action that the command took, and the members affected.</summary>
 internal sealed record DoneOutput(string Result, IEnumerable<string> Members);
@@ -47,7 +46,7 @@ internal sealed record StatusOutput(
     IEnumerable<string> Advice,
     IEnumerable<string> MayStop,
     IReadOnlyList<NodeWarning> Warnings,
-    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] SpreadModel? Spread);
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] SpreadOutput? Spread);
 
 internal sealed record QuorumOutput(int Voters, int Up, int Needed, int Survives, bool HasQuorum, string Sentence);
 
@@ -59,10 +58,24 @@ internal sealed record StateHashOutput(string Hash, IEnumerable<string> Members)
 internal sealed record StatusFailureOutput(bool Healthy, string Error);
 
 /// <summary>A line of <c>keva cluster tail</c>.</summary>
-internal sealed record ClusterEventOutput(string Node, long? Id, string? Time, string Event, string? Member, long? Term, string? Sentence);
+internal sealed record ClusterEventOutput(
+    string Node,
+    long? Id,
+    [property: JsonConverter(typeof(EventTimeConverter))] DateTimeOffset? Time,
+    string Event,
+    string? Member,
+    long? Term,
+    string? Sentence);
 
 /// <summary><c>keva space list</c>.</summary>
 internal sealed record SpacesOutput(IReadOnlyList<KevaSpace> Spaces);
 
 /// <summary><c>keva space rebuild</c>.</summary>
 internal sealed record RebuildOutput(IReadOnlyList<RebuildModel> Spaces);
+
+/// <summary><c>keva spread --status</c>.</summary>
+internal sealed record SpreadOutput(
+    long Layout, int Parts, MoveModel? Move, IReadOnlyList<SpreadRuleModel> Rules, IReadOnlyList<SpreadNodeModel> Nodes)
+{
+    public static SpreadOutput Of(SpreadModel spread) => new(spread.Layout, spread.Parts, spread.Move, spread.Rules, spread.Nodes ?? []);
+}

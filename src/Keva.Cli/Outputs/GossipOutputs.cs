@@ -1,3 +1,5 @@
+using Keva.Api;
+
 namespace Keva.Cli.Outputs;
 
 // What the commands for gossip print with --format json.
@@ -17,3 +19,6 @@ internal sealed record ReachabilityOutput(
     IEnumerable<string> Unexpected,
     int Duplicates,
     bool Reachable);
+
+/// <summary><c>keva members</c>.</summary>
+internal sealed record GossipMembersOutput(IReadOnlyList<GossipMemberModel> Members);

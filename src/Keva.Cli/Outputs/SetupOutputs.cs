@@ -15,3 +15,6 @@ internal sealed record CertificateOutput(string Node, string File, IEnumerable<s
 
 /// <summary><c>keva token create</c>, if the token goes into a file.</summary>
 internal sealed record TokenFileOutput(string Name, string File);
+
+/// <summary><c>keva token anonymous</c>.</summary>
+internal sealed record AnonymousRightsOutput(IEnumerable<string> Anonymous);

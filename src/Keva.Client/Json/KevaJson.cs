@@ -2,7 +2,6 @@ using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
-using Keva.Client.Routing;
 
 namespace Keva.Client.Json;
 
@@ -19,7 +18,6 @@ namespace Keva.Client.Json;
 [JsonSerializable(typeof(SessionMessage))]
 [JsonSerializable(typeof(LockMessage))]
 [JsonSerializable(typeof(FenceMessage))]
-[JsonSerializable(typeof(LayoutMessage))]
 internal sealed partial class KevaJson : JsonSerializerContext
 {
     // Request bodies are not HTML, so text needs no HTML escapes.

@@ -16,7 +16,7 @@ internal abstract record ValueMessage
 
 internal sealed record RevisionMessage(long Revision);
 
-internal sealed record DeletedMessage(int Deleted);
+internal sealed record DeletedMessage(int Deleted, long Revision);
 
 internal sealed record KeyMessage(string Key, long Revision) : ValueMessage
 {

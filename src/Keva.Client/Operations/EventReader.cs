@@ -1,4 +1,5 @@
 using System.Globalization;
+using Keva.Api;
 using Keva.Client.Requests;
 using Keva.Client.Watching;
 
@@ -10,7 +11,7 @@ namespace Keva.Client.Operations;
 /// </summary>
 internal sealed class EventReader(Requester requester, long? since) : IAsyncDisposable
 {
-    private readonly NodeEvents<KevaClusterEvent> events = new(requester, OperationsJson.Default.KevaClusterEvent);
+    private readonly NodeEvents<ClusterEventModel> events = new(requester, ApiJson.Default.ClusterEventModel);
     private long? known = since;
 
     public async ValueTask<KevaClusterEvent> ReadAsync(CancellationToken cancellation)
@@ -29,9 +30,9 @@ internal sealed class EventReader(Requester requester, long? since) : IAsyncDisp
 
             if (await events.MoveNextAsync().ConfigureAwait(false))
             {
-                var next = events.Current.Data;
+                var next = events.Current.Data.ToPublic(events.Current.EventType);
                 known = next.Id > 0 ? next.Id : known;
-                return next with { Kind = events.Current.EventType };
+                return next;
             }
         }
     }

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Runtime.CompilerServices;
 using System.Text.Json.Serialization.Metadata;
+using Keva.Api;
 using Keva.Client.Json;
 using Keva.Client.Requests;
 using Keva.Client.Watching;
@@ -32,8 +33,8 @@ public sealed class KevaOperations
     internal KevaOperations(Requester requester) => this.requester = requester;
 
     /// <summary>Returns the cluster as a node sees it. This also works without a leader.</summary>
-    public Task<KevaCluster> GetClusterAsync(CancellationToken cancellationToken = default) =>
-        GetAsync("cluster", "/v1/cluster", OperationsJson.Default.KevaCluster, cancellationToken);
+    public async Task<KevaCluster> GetClusterAsync(CancellationToken cancellationToken = default) =>
+        (await GetAsync("cluster", "/v1/cluster", ApiJson.Default.ClusterModel, cancellationToken).ConfigureAwait(false)).ToPublic();
 
     /// <summary>Returns the events of the cluster as they happen. The watch continues even if nodes fail.</summary>
     /// <param name="since">
@@ -55,12 +56,11 @@ public sealed class KevaOperations
 
     /// <summary>Returns the participants in the gossip protocol, including their tags.</summary>
     public async Task<IReadOnlyList<KevaGossipMember>> GetGossipMembersAsync(CancellationToken cancellationToken = default) =>
-        (await GetAsync("gossip", "/v1/members", OperationsJson.Default.GossipMessage, cancellationToken).ConfigureAwait(false)).Members;
+        (await GetAsync("gossip", "/v1/members", ApiJson.Default.GossipMembersModel, cancellationToken).ConfigureAwait(false)).ToPublic();
 
     /// <summary>Returns the problems that a node has noticed and that an operator should look at.</summary>
     public async Task<IReadOnlyList<KevaWarning>> GetWarningsAsync(CancellationToken cancellationToken = default) =>
-        (await GetAsync("warnings", "/v1/warnings", OperationsJson.Default.WarningsMessage, cancellationToken)
-            .ConfigureAwait(false)).Warnings;
+        (await GetAsync("warnings", "/v1/warnings", ApiJson.Default.WarningsModel, cancellationToken).ConfigureAwait(false)).ToPublic();
 
     /// <summary>Makes the node at this address leave the cluster and stop. The client sends the request only to that node.</summary>
     /// <param name="address">The URL of the node.</param>
@@ -97,11 +97,11 @@ public sealed class KevaOperations
 
     /// <summary>Returns the spaces that the token may see. A space is a key prefix with a Raft group of its own.</summary>
     public async Task<IReadOnlyList<KevaSpace>> GetSpacesAsync(CancellationToken cancellationToken = default) =>
-        (await ListSpacesAsync(cancellationToken).ConfigureAwait(false)).Spaces;
+        (await ListSpacesAsync(cancellationToken).ConfigureAwait(false)).ToPublic();
 
     /// <summary>Returns the spaces that the token may see, and the number of the other spaces.</summary>
-    internal Task<SpacesMessage> ListSpacesAsync(CancellationToken cancellation) =>
-        GetAsync("spaces", SpacesPath, OperationsJson.Default.SpacesMessage, cancellation);
+    internal Task<SpacesModel> ListSpacesAsync(CancellationToken cancellation) =>
+        GetAsync("spaces", SpacesPath, ApiJson.Default.SpacesModel, cancellation);
 
     /// <summary>Returns the space with exactly this prefix; null if there is none.</summary>
     public async Task<KevaSpace?> GetSpaceAsync(string prefix, CancellationToken cancellationToken = default) =>
@@ -122,7 +122,7 @@ public sealed class KevaOperations
         var request = SpaceRequest("create", HttpMethod.Put, prefix);
         request = force ? request with { Path = request.Path + "?force=true" } : request;
         var answer = await requester.AskAsync(request, cancellation).ConfigureAwait(false);
-        return KevaJson.Read(answer.Body.Span, OperationsJson.Default.KevaSpace);
+        return KevaJson.Read(answer.Body.Span, ApiJson.Default.SpaceModel).ToPublic();
     }
 
     /// <summary>
@@ -136,10 +136,10 @@ public sealed class KevaOperations
     /// <returns>The space; null if there is none.</returns>
     public async Task<KevaSpace?> MoveSpaceAsync(string prefix, string from, string to, CancellationToken cancellationToken = default)
     {
-        var body = KevaJson.Write(new SpaceMoveMessage(new SpaceMove(from, to)), OperationsJson.Default.SpaceMoveMessage);
+        var body = KevaJson.Write(new SpaceChangeRequest(new ReplicaMoveRequest(from, to)), ApiJson.Default.SpaceChangeRequest);
         var request = SpaceRequest("move", HttpMethod.Post, prefix) with { Body = body, IsJson = true };
         var answer = await requester.AskAsync(request, cancellationToken, expected: NotFound).ConfigureAwait(false);
-        return answer.Status == NotFound ? null : KevaJson.Read(answer.Body.Span, OperationsJson.Default.KevaSpace);
+        return answer.Status == NotFound ? null : KevaJson.Read(answer.Body.Span, ApiJson.Default.SpaceModel).ToPublic();
     }
 
     /// <summary>Deletes a space with all its keys.</summary>
@@ -157,12 +157,8 @@ public sealed class KevaOperations
     }
 
     /// <summary>Returns all tokens, without their secrets.</summary>
-    public async Task<IReadOnlyList<KevaToken>> GetTokensAsync(CancellationToken cancellationToken = default)
-    {
-        var message = await GetAsync("tokens", "/v1/tokens", OperationsJson.Default.TokensMessage, cancellationToken).ConfigureAwait(false);
-        return [.. message.Tokens.Select(token => new KevaToken(
-            token.Name, token.Allow, token.Created, token.By, token.Ttl is { } seconds ? TimeSpan.FromSeconds(seconds) : null))];
-    }
+    public async Task<IReadOnlyList<KevaToken>> GetTokensAsync(CancellationToken cancellationToken = default) =>
+        (await GetAsync("tokens", "/v1/tokens", ApiJson.Default.TokensModel, cancellationToken).ConfigureAwait(false)).ToPublic();
 
     /// <summary>Creates a token.</summary>
     /// <param name="name">The name of the token. If another token has this name, the call fails with <c>precondition_failed</c>.</param>
@@ -173,14 +169,14 @@ public sealed class KevaOperations
     public async Task<string> CreateTokenAsync(
         string name, IReadOnlyCollection<string> allow, TimeSpan? ttl = null, CancellationToken cancellationToken = default)
     {
-        var message = new NewTokenMessage(name, allow, ttl is { } time ? KevaText.Of(time) : null);
+        var message = new TokenRequest(name, allow, ttl is { } time ? KevaText.Of(time) : null);
         var request = new NodeRequest("token.create", HttpMethod.Post, "/v1/tokens")
         {
-            Body = KevaJson.Write(message, OperationsJson.Default.NewTokenMessage),
+            Body = KevaJson.Write(message, ApiJson.Default.TokenRequest),
             IsJson = true,
         };
         var answer = await requester.AskAsync(request, cancellationToken).ConfigureAwait(false);
-        return KevaJson.Read(answer.Body.Span, OperationsJson.Default.SecretMessage).Token;
+        return KevaJson.Read(answer.Body.Span, ApiJson.Default.NewTokenModel).Token;
     }
 
     /// <summary>Revokes a token.</summary>
@@ -197,7 +193,7 @@ public sealed class KevaOperations
     /// </summary>
     public async Task<IReadOnlyList<string>> GetAnonymousRightsAsync(CancellationToken cancellationToken = default)
     {
-        var message = await GetAsync("tokens", "/v1/tokens", OperationsJson.Default.TokensMessage, cancellationToken).ConfigureAwait(false);
+        var message = await GetAsync("tokens", "/v1/tokens", ApiJson.Default.TokensModel, cancellationToken).ConfigureAwait(false);
         return message.Anonymous ?? [];
     }
 
@@ -209,7 +205,7 @@ public sealed class KevaOperations
     /// <param name="cancellationToken">Cancels the call.</param>
     public async Task SetAnonymousRightsAsync(IReadOnlyCollection<string> allow, CancellationToken cancellationToken = default)
     {
-        var body = KevaJson.Write(new AnonymousMessage(allow), OperationsJson.Default.AnonymousMessage);
+        var body = KevaJson.Write(new AnonymousRightsRequest(allow), ApiJson.Default.AnonymousRightsRequest);
         var request = new NodeRequest("token.anonymous", HttpMethod.Patch, "/v1/tokens") { Body = body, IsJson = true };
         await requester.AskAsync(request, cancellationToken).ConfigureAwait(false);
     }
@@ -265,7 +261,7 @@ public sealed class KevaOperations
     private static async Task<bool> ChangeAsync(
         Requester requester, string change, string? member, bool force, CancellationToken cancellation)
     {
-        var body = KevaJson.Write(new ChangeMessage(member, force), OperationsJson.Default.ChangeMessage);
+        var body = KevaJson.Write(new MemberChangeRequest(member, force), ApiJson.Default.MemberChangeRequest);
         var request = new NodeRequest("cluster." + change, HttpMethod.Post, "/v1/cluster/" + change)
         {
             Body = body,

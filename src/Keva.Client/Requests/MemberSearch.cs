@@ -1,5 +1,5 @@
+using Keva.Api;
 using Keva.Client.Json;
-using Keva.Client.Operations;
 
 namespace Keva.Client.Requests;
 
@@ -40,7 +40,7 @@ internal sealed class MemberSearch(NodeRing nodes, NodeConnections connections, 
                 .ConfigureAwait(false);
             var answer = await NodeConnections.ReadAsync(response, patience.Token).ConfigureAwait(false);
             Volatile.Write(ref hasEnded, 1);
-            var cluster = answer.Status == 200 ? KevaJson.Read(answer.Body.Span, OperationsJson.Default.KevaCluster) : null;
+            var cluster = answer.Status == 200 ? KevaJson.Read(answer.Body.Span, ApiJson.Default.ClusterModel) : null;
             var members = cluster?.Members;
             if (members is [])
             {
@@ -65,7 +65,7 @@ internal sealed class MemberSearch(NodeRing nodes, NodeConnections connections, 
         }
     }
 
-    private static Uri? UrlOf(Uri node, KevaMember member)
+    private static Uri? UrlOf(Uri node, ClusterMemberModel member)
     {
         var scheme = member.Tls switch
         {

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
+using Keva.Api;
 
 namespace Keva.Client.Requests;
 
@@ -24,14 +25,17 @@ internal sealed record Refusal(int Status, string Code, string Message)
     {
         try
         {
-            using var json = JsonDocument.Parse(body);
-            return new Refusal(
-                status, json.RootElement.GetProperty("code").GetString() ?? "", json.RootElement.GetProperty("error").GetString() ?? "");
+            if (JsonSerializer.Deserialize(body.Span, ApiJson.Default.ErrorModel) is { Code: { } code, Error: { } message })
+            {
+                return new Refusal(status, code, message);
+            }
         }
-        catch (Exception exception) when (exception is JsonException or KeyNotFoundException or InvalidOperationException)
+        catch (JsonException)
         {
-            return new Refusal(status, "", string.Create(CultureInfo.InvariantCulture, $"The node answered with status {status}."));
+            // The answer may be from a proxy.
         }
+
+        return new Refusal(status, "", string.Create(CultureInfo.InvariantCulture, $"The node answered with status {status}."));
     }
 
     public KevaException ToException() => new(Code, Message) { Status = Status };

@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
+using Keva.Api;
 
 namespace Keva.Client.Routing;
 
@@ -18,16 +19,16 @@ internal sealed class KeyLayout
     private readonly KeyGroup[] parts;
 
     /// <summary>The longest prefix comes first. A rule has no group if its keys are hashed onto the parts.</summary>
-    private readonly (LayoutRule Rule, KeyGroup? Group)[] rules;
+    private readonly (SpreadRuleModel Rule, KeyGroup? Group)[] rules;
 
-    public KeyLayout(LayoutMessage message)
+    public KeyLayout(SpreadModel layout)
     {
         parts =
         [
-            .. Enumerable.Range(0, message.Parts is > 0 and <= MaxParts ? message.Parts : 0)
+            .. Enumerable.Range(0, layout.Parts is > 0 and <= MaxParts ? layout.Parts : 0)
                 .Select(number => new KeyGroup(string.Create(CultureInfo.InvariantCulture, $"part:{number}")) { IsPart = true }),
         ];
-        rules = [.. (message.Rules ?? []).OrderByDescending(rule => rule.Prefix.Length).Select(rule => (rule, HomeOf(rule)))];
+        rules = [.. (layout.Rules ?? []).OrderByDescending(rule => rule.Prefix.Length).Select(rule => (rule, HomeOf(rule)))];
     }
 
     /// <summary>Whether all keys are in the main group.</summary>
@@ -73,16 +74,16 @@ internal sealed class KeyLayout
     public bool PlacesKeysLike(KeyLayout other) =>
         parts.Length == other.parts.Length && rules.Select(rule => rule.Rule).SequenceEqual(other.rules.Select(rule => rule.Rule));
 
-    private static ReadOnlySpan<char> StemOf(string key, LayoutRule rule) =>
+    private static ReadOnlySpan<char> StemOf(string key, SpreadRuleModel rule) =>
         rule.Together is { Length: > 0 } delimiter
         && key.IndexOf(delimiter, rule.Prefix.Length, StringComparison.Ordinal) is >= 0 and var at
             ? key.AsSpan(0, at + delimiter.Length)
             : key;
 
-    private KeyGroup? HomeOf(LayoutRule rule) => rule.Home switch
+    private KeyGroup? HomeOf(SpreadRuleModel rule) => rule.Home switch
     {
-        "parts" when parts.Length > 0 => null,
-        "space" => new KeyGroup(rule.Prefix),
+        SpreadRuleModel.InParts when parts.Length > 0 => null,
+        SpreadRuleModel.InSpace => new KeyGroup(rule.Prefix),
         _ => main,
     };
 }

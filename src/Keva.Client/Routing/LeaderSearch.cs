@@ -1,6 +1,6 @@
 using System.Diagnostics;
+using Keva.Api;
 using Keva.Client.Json;
-using Keva.Client.Operations;
 using Keva.Client.Requests;
 
 namespace Keva.Client.Routing;
@@ -84,10 +84,10 @@ internal sealed class LeaderSearch(NodeRing nodes, MemberSearch members, NodeCon
     {
         var message = await AskAsync(node, "/v1/spread", static answer => answer.Status switch
         {
-            200 => KevaJson.Read(answer.Body.Span, KevaJson.Default.LayoutMessage),
+            200 => KevaJson.Read(answer.Body.Span, ApiJson.Default.SpreadModel),
 
             // The node runs an older release.
-            404 => new LayoutMessage(0, [], []),
+            404 => SpreadModel.None,
             _ => null,
         }).ConfigureAwait(false);
         if (message is null)
@@ -104,7 +104,7 @@ internal sealed class LeaderSearch(NodeRing nodes, MemberSearch members, NodeCon
     }
 
     /// <summary>Returns whether a group has got another leader.</summary>
-    private bool AssignLeaders(IEnumerable<KeyGroup> groups, IReadOnlyList<LayoutGroup> told)
+    private bool AssignLeaders(IEnumerable<KeyGroup> groups, IReadOnlyList<GroupLeaderModel> told)
     {
         var found = new Dictionary<string, LeaderNode>(StringComparer.Ordinal);
         var isNews = false;
@@ -153,7 +153,7 @@ internal sealed class LeaderSearch(NodeRing nodes, MemberSearch members, NodeCon
         var cluster = await AskAsync(
             address,
             "/v1/cluster",
-            static answer => answer.Status == 200 ? KevaJson.Read(answer.Body.Span, OperationsJson.Default.KevaCluster) : null)
+            static answer => answer.Status == 200 ? KevaJson.Read(answer.Body.Span, ApiJson.Default.ClusterModel) : null)
             .ConfigureAwait(false);
         var isProven = cluster is { ClusterId: { } id } && id == members.ClusterId && cluster.Node == leader.Name;
         leader.Address = isProven ? address : null;

@@ -1,5 +1,5 @@
 using System.Text;
-using System.Text.Json;
+using Keva.Api;
 using Keva.Node.Gateway;
 using Keva.Node.Gateway.Http;
 using Keva.Node.Http;
@@ -55,7 +55,7 @@ internal sealed class TokensEndpoint(
     private async ValueTask<KevaFailure?> CreateAsync(HttpExchange exchange)
     {
         var failure = Read(await JsonRequest.ReadAsync(exchange, Form), out var wanted, out var timeToLive);
-        failure ??= exchange.Token is null && !wanted.Allow.Contains("admin")
+        failure ??= exchange.Token is null && !wanted.Allow.Contains("admin", StringComparer.Ordinal)
             ? new KevaFailure(
                 KevaError.BadRequest, "The first token needs the right 'admin': without it, nobody could create another token.")
             : null;
@@ -104,19 +104,9 @@ internal sealed class TokensEndpoint(
         await book.RefreshAsync();
         AccessLog.Created(
             logger, token.Name, string.Join(", ", token.Rights.Texts), token.CreatedBy ?? "somebody who can read this node's data");
-        await SendAsync(exchange, token.Name, secret);
-        return null;
-    }
-
-    private static ValueTask SendAsync(HttpExchange exchange, string name, string secret)
-    {
         exchange.ResponseHeaders.CacheControl = KevaHeaders.NoStore;
-        var json = exchange.StartJson();
-        json.WriteStartObject();
-        json.WriteString("name"u8, name);
-        json.WriteString("token"u8, secret);
-        json.WriteEndObject();
-        return exchange.SendJsonAsync();
+        await exchange.SendJsonAsync(new NewTokenModel(token.Name, secret), ApiJson.Default.NewTokenModel);
+        return null;
     }
 
     private async ValueTask<KevaFailure?> ListAsync(HttpExchange exchange)
@@ -129,50 +119,18 @@ internal sealed class TokensEndpoint(
         // Each read converts the tokens' expiry times to this node's clock. That clock may have been adjusted since the last read, so read
         // the tokens again.
         await book.RefreshAsync();
-        var json = exchange.StartJson();
-        json.WriteStartObject();
-        json.WriteStartArray("tokens"u8);
-        foreach (var token in book.Current.ByHash.Values.OrderBy(token => token.Name, StringComparer.Ordinal))
-        {
-            Write(json, token);
-        }
-
-        json.WriteEndArray();
-        WriteRights(json, "anonymous"u8, book.Current.Anonymous?.Rights);
-        json.WriteEndObject();
-        await exchange.SendJsonAsync();
+        var current = book.Current;
+        var tokens = current.ByHash.Values.OrderBy(token => token.Name, StringComparer.Ordinal).Select(ModelOf);
+        await exchange.SendJsonAsync(new TokensModel([.. tokens], [.. current.Anonymous?.Rights.Texts ?? []]), ApiJson.Default.TokensModel);
         return null;
     }
 
-    private static void WriteRights(Utf8JsonWriter json, ReadOnlySpan<byte> name, AccessRights? rights)
-    {
-        json.WriteStartArray(name);
-        foreach (var right in rights?.Texts ?? [])
-        {
-            json.WriteStringValue(right);
-        }
-
-        json.WriteEndArray();
-    }
-
-    private static void Write(Utf8JsonWriter json, AccessToken token)
-    {
-        json.WriteStartObject();
-        json.WriteString("name"u8, token.Name);
-        WriteRights(json, "allow"u8, token.Rights);
-        json.WriteString("created"u8, token.CreatedAt);
-        if (token.CreatedBy is { } creator)
-        {
-            json.WriteString("by"u8, creator);
-        }
-
-        if (token.EndsAt is { } end)
-        {
-            json.WriteNumber("ttl"u8, ReadHeaders.SecondsUntil(end));
-        }
-
-        json.WriteEndObject();
-    }
+    private static TokenModel ModelOf(AccessToken token) => new(
+        token.Name,
+        [.. token.Rights.Texts],
+        token.CreatedAt,
+        token.CreatedBy,
+        Ttl: token.EndsAt is { } end ? ReadHeaders.SecondsUntil(end) : null);
 
     private async ValueTask<KevaFailure?> RevokeAsync(HttpExchange exchange)
     {
@@ -228,7 +186,3 @@ internal sealed class TokensEndpoint(
             : null;
     }
 }
-
-/// <summary>The body of a request that creates a token.</summary>
-/// <param name="Anonymous">What requests without a token may do from now on. Only the request for the first token may contain this.</param>
-internal sealed record TokenRequest(string Name, string[] Allow, string? Ttl, string[]? Anonymous);

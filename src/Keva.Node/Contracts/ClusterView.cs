@@ -142,7 +142,7 @@ public sealed record ClusterView(
 
     internal IReadOnlyList<SpaceHealth> JudgeSpaces() => SpaceJudge(this);
 
-    internal OverallHealth JudgeAll() => new(Health, SpaceSummary.Of(JudgeSpaces()));
+    internal OverallHealth JudgeAll() => new(Health, SpaceSummaries.Of(JudgeSpaces()));
 
     /// <summary>Whether the node is in the Raft configuration. A node that only asks to join is not.</summary>
     internal bool IsMember(NodeId id) => FindMember(id) is { Status: not MemberStatus.Joining };

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Keva.Api;
 using Keva.Journal;
 using Keva.Node.Contracts.Health;
 using Keva.Node.Gateway;
@@ -42,16 +43,14 @@ internal static class DashboardJson
         json.WriteStartArray("warnings"u8);
         foreach (var warning in picture.Warnings)
         {
-            WarningsEndpoint.WriteWarning(json, warning);
+            JsonSerializer.Serialize(json, WarningsEndpoint.ModelOf(warning), ApiJson.Default.WarningModel);
         }
 
         json.WriteEndArray();
         json.WriteStartArray("events"u8);
         foreach (var happening in news)
         {
-            json.WriteStartObject();
-            ClusterEventsEndpoint.Write(json, happening);
-            json.WriteEndObject();
+            JsonSerializer.Serialize(json, ClusterEventsEndpoint.ModelOf(happening), ApiJson.Default.ClusterEventModel);
         }
 
         json.WriteEndArray();
@@ -76,12 +75,14 @@ internal static class DashboardJson
         }
 
         var spaces = view.JudgeSpaces();
-        HealthJson.Write(json, new OverallHealth(view.Health, SpaceSummary.Of(spaces)));
+        var health = HealthModels.Of(new OverallHealth(view.Health, SpaceSummaries.Of(spaces)));
+        json.WritePropertyName("health"u8);
+        JsonSerializer.Serialize(json, health, ApiJson.Default.HealthModel);
         WriteSizes(json, spaces);
         json.WriteStartArray("members"u8);
         foreach (var member in view.Members)
         {
-            ClusterEndpoint.WriteMember(json, member);
+            JsonSerializer.Serialize(json, ClusterEndpoint.ModelOf(member), ApiJson.Default.ClusterMemberModel);
         }
 
         json.WriteEndArray();

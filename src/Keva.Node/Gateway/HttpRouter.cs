@@ -17,7 +17,7 @@ internal sealed class HttpRouter
     private readonly MemberSharing sharing;
     private readonly FrozenDictionary<string, HttpRoute>.AlternateLookup<ReadOnlySpan<char>> routes;
     private readonly HttpRoute[] routesBelow;
-    private readonly (string Path, string Allow)[] listed;
+    private readonly SortedDictionary<string, string> listed = new(StringComparer.Ordinal);
 
     /// <param name="guard">Decides who may send which request; null to allow all requests.</param>
     public HttpRouter(KevaHttpOptions options, IKeyValueStore service, IEnumerable<HttpRoute> more, AccessGuard? guard = null)
@@ -47,7 +47,10 @@ internal sealed class HttpRouter
             new OpenApiEndpoint().Route,
         ];
         HttpRoute[] given = [.. own, .. more];
-        listed = [.. WithKeys(given).OrderBy(route => route.Path, StringComparer.Ordinal)];
+        foreach (var (path, allow) in WithKeys(given))
+        {
+            listed[path] = allow;
+        }
         HttpRoute[] all = [.. given, .. page.Files];
         routesBelow = [.. all.Where(route => route.HasName)];
         routes = all
@@ -157,7 +160,7 @@ internal sealed class HttpRouter
         {
             BodyReader.LeaveUnread(exchange);
             return exchange.SendErrorAsync(
-                new KevaFailure(KevaError.NotFound, "There is no such path; 'routes' lists all paths."), WriteRoutes);
+                new KevaFailure(KevaError.NotFound, "There is no such path; 'routes' lists all paths."), listed);
         }
 
         if (route.HandlerOf(exchange.Method) is { } handler)

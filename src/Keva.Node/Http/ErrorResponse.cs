@@ -1,5 +1,5 @@
 using System.Globalization;
-using System.Text.Json;
+using Keva.Api;
 using Keva.Node.Http;
 using Microsoft.AspNetCore.Http;
 
@@ -13,9 +13,9 @@ public static class ErrorResponse
 
     /// <param name="exchange">The request.</param>
     /// <param name="failure">The error.</param>
-    /// <param name="writeMore">Writes further properties of the answer.</param>
-    internal static ValueTask SendErrorAsync(this HttpExchange exchange, KevaFailure failure, Action<Utf8JsonWriter> writeMore) =>
-        SendAsync(exchange, ErrorMap.Of(failure.Error), failure, leaderUrl: null, writeMore);
+    /// <param name="routes">All paths, each with its methods.</param>
+    internal static ValueTask SendErrorAsync(this HttpExchange exchange, KevaFailure failure, IReadOnlyDictionary<string, string> routes) =>
+        SendAsync(exchange, ErrorMap.Of(failure.Error), failure, leaderUrl: null, routes);
 
     public static ValueTask SendErrorAsync(this HttpExchange exchange, KevaError error, string sentence) =>
         exchange.SendErrorAsync(new KevaFailure(error, sentence));
@@ -71,7 +71,7 @@ public static class ErrorResponse
         exchange.RequestHeaders["Sec-Fetch-Mode"] == "navigate" ? "Basic realm=\"keva\", charset=\"UTF-8\"" : "Bearer realm=\"keva\"";
 
     private static ValueTask SendAsync(
-        HttpExchange exchange, ErrorRow row, KevaFailure failure, string? leaderUrl, Action<Utf8JsonWriter>? writeMore = null)
+        HttpExchange exchange, ErrorRow row, KevaFailure failure, string? leaderUrl, IReadOnlyDictionary<string, string>? routes = null)
     {
         if (row.RetryAfterSeconds is { } seconds)
         {
@@ -83,43 +83,13 @@ public static class ErrorResponse
             exchange.ResponseHeaders.WWWAuthenticate = ChallengeFor(exchange);
         }
 
-        var json = exchange.StartJson();
-        json.WriteStartObject();
-        json.WriteString("error"u8, failure.Message);
-        json.WriteString("code"u8, row.Code);
-        if (failure.Limit is { } limit)
-        {
-            json.WriteNumber("limit"u8, limit);
-        }
-
-        if (failure.Used is { } used)
-        {
-            json.WriteNumber("used"u8, used);
-        }
-
         if (failure.Revision is { } revision)
         {
             exchange.ResponseHeaders.ETag = exchange.EntityTagOf(revision);
-            json.WriteNumber("revision"u8, revision);
         }
 
-        if (failure.Right is { } right)
-        {
-            json.WriteString("right"u8, right);
-        }
-
-        if (failure.Holder is { } holder)
-        {
-            json.WriteString("holder"u8, holder);
-        }
-
-        if (leaderUrl is not null)
-        {
-            json.WriteString("leader"u8, leaderUrl);
-        }
-
-        writeMore?.Invoke(json);
-        json.WriteEndObject();
-        return exchange.SendJsonAsync(row.Status);
+        var error = new ErrorModel(
+            failure.Message, row.Code, failure.Limit, failure.Used, failure.Revision, failure.Right, failure.Holder, leaderUrl, routes);
+        return exchange.SendJsonAsync(error, ApiJson.Default.ErrorModel, row.Status);
     }
 }

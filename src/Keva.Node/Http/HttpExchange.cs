@@ -3,6 +3,7 @@ using System.Diagnostics;
 using System.IO.Pipelines;
 using System.Net;
 using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
 using Keva.Node.Contracts.Tracing;
 using Keva.Node.Http;
 using Keva.Node.Security;
@@ -265,6 +266,12 @@ public sealed class HttpExchange
     {
         Body.EndValue();
         return HasRoomForAnswer(Body.Length) ? SendJsonAsync() : this.SendErrorAsync(BodySender.Busy);
+    }
+
+    internal ValueTask SendJsonAsync<T>(T answer, JsonTypeInfo<T> type, int status = StatusCodes.Status200OK)
+    {
+        JsonSerializer.Serialize(StartJson(), answer, type);
+        return SendJsonAsync(status);
     }
 
     /// <summary>Sends what was written since <see cref="StartJson"/>.</summary>

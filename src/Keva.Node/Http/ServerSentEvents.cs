@@ -2,6 +2,7 @@ using System.Globalization;
 using System.IO.Pipelines;
 using System.Text;
 using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
 using Keva.Node.Gateway.Http;
 
 namespace Keva.Node.Http;
@@ -44,10 +45,32 @@ internal sealed class ServerSentEvents(HttpExchange exchange)
         return FlushAsync();
     }
 
+    /// <summary>Sends an event whose data is a record.</summary>
+    public ValueTask SendAsync<T>(long? id, string name, T data, JsonTypeInfo<T> type)
+    {
+        JsonSerializer.Serialize(BeginEvent(id?.ToString(CultureInfo.InvariantCulture), name), data, type);
+        EndEvent();
+        return FlushAsync();
+    }
+
     /// <param name="id">The event's id; null for none. A client that reconnects sends this id to resume after the event.</param>
     /// <param name="name">The kind of the event.</param>
     /// <param name="properties">Writes the properties of the event's JSON object.</param>
     public void Add(string? id, string name, Action<Utf8JsonWriter> properties)
+    {
+        var json = BeginEvent(id, name);
+        json.WriteStartObject();
+        properties(json);
+        json.WriteEndObject();
+        EndEvent();
+    }
+
+    /// <exception cref="OperationCanceledException">The client has disconnected.</exception>
+    public ValueTask FlushAsync() => Unsent.Length == 0
+        ? ValueTask.CompletedTask
+        : exchange.WriteBodyAsync(writer ??= exchange.StartStream(KevaHeaders.EventStream));
+
+    private Utf8JsonWriter BeginEvent(string? id, string name)
     {
         Unsent.IsOfStream = true;
         if (id is not null)
@@ -56,18 +79,14 @@ internal sealed class ServerSentEvents(HttpExchange exchange)
         }
 
         Write($"event: {name}\ndata: ");
-        var json = Unsent.BeginValue();
-        json.WriteStartObject();
-        properties(json);
-        json.WriteEndObject();
+        return Unsent.BeginValue();
+    }
+
+    private void EndEvent()
+    {
         Unsent.EndValue();
         Write("\n\n");
     }
-
-    /// <exception cref="OperationCanceledException">The client has disconnected.</exception>
-    public ValueTask FlushAsync() => Unsent.Length == 0
-        ? ValueTask.CompletedTask
-        : exchange.WriteBodyAsync(writer ??= exchange.StartStream(KevaHeaders.EventStream));
 
     private void Write(string text) => Encoding.UTF8.GetBytes(text, Unsent);
 }

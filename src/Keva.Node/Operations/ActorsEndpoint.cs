@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Keva.Api;
 using Keva.Node.Access;
 using Keva.Node.Gateway.Http;
 
@@ -17,6 +18,9 @@ internal sealed class ActorsEndpoint(IActorRef node)
         ? parent.Children.Take(MaxActors).OrderBy(child => child.Path.Name, StringComparer.Ordinal).SelectMany(TreeOf).Prepend(parent)
         : [];
 
+    private static ActorModel ModelOf(ActorRefWithCell actor) =>
+        new(actor.Path.ToStringWithoutAddress(), actor.Underlying.Props.Type.Name, actor.Underlying.NumberOfMessages);
+
     private async ValueTask HandleAsync(HttpExchange exchange)
     {
         if (ReadParameters.RefuseAny(exchange.Target.Query) is { } refusal)
@@ -26,21 +30,7 @@ internal sealed class ActorsEndpoint(IActorRef node)
         }
 
         var actors = TreeOf(((IInternalActorRef)node).Parent).Take(MaxActors + 1).ToArray();
-        var json = exchange.StartJson();
-        json.WriteStartObject();
-        json.WriteStartArray("actors"u8);
-        foreach (var actor in actors.Take(MaxActors))
-        {
-            json.WriteStartObject();
-            json.WriteString("path"u8, actor.Path.ToStringWithoutAddress());
-            json.WriteString("type"u8, actor.Underlying.Props.Type.Name);
-            json.WriteNumber("messages"u8, actor.Underlying.NumberOfMessages);
-            json.WriteEndObject();
-        }
-
-        json.WriteEndArray();
-        json.WriteBoolean("more"u8, actors.Length > MaxActors);
-        json.WriteEndObject();
-        await exchange.SendJsonAsync();
+        var answer = new ActorsModel([.. actors.Take(MaxActors).Select(ModelOf)], More: actors.Length > MaxActors);
+        await exchange.SendJsonAsync(answer, ApiJson.Default.ActorsModel);
     }
 }

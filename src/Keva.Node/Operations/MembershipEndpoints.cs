@@ -1,6 +1,6 @@
+using Keva.Api;
 using Keva.Node.Access;
 using Keva.Node.Gateway;
-using Keva.Node.Gateway.Endpoints;
 using Keva.Node.Gateway.Http;
 using Keva.Node.Http;
 
@@ -28,14 +28,14 @@ internal sealed class MembershipEndpoints(IClusterOperations cluster)
         RouteOf("/v1/cluster/transfer", ["member"], async request => new RemovalEnded(await cluster.TransferAsync(request.Member))),
     ];
 
-    private static HttpRoute RouteOf(string path, string[] fields, Func<Request, Task<RemovalEnded>> execute) =>
+    private static HttpRoute RouteOf(string path, string[] fields, Func<MemberChangeRequest, Task<RemovalEnded>> execute) =>
         new(path, RouteAccess.Operators, ("POST", exchange => HandleAsync(exchange, fields, execute)));
 
     private static async ValueTask<KevaFailure?> HandleAsync(
-        HttpExchange exchange, string[] fields, Func<Request, Task<RemovalEnded>> execute)
+        HttpExchange exchange, string[] fields, Func<MemberChangeRequest, Task<RemovalEnded>> execute)
     {
         var body = await JsonRequest.ReadAsync(exchange, Form);
-        var request = new Request(
+        var request = new MemberChangeRequest(
             fields.Contains("member") ? body.Text("member") : null,
             fields.Contains("force") && body.Flag("force"),
             fields.Contains("abandon_spaces") && body.Flag("abandon_spaces"));
@@ -47,22 +47,12 @@ internal sealed class MembershipEndpoints(IClusterOperations cluster)
             return failure;
         }
 
-        var json = exchange.StartJson();
-        json.WriteStartObject();
-        json.WriteBoolean("done"u8, value: true);
-        if (spacesAtStake.Count > 0)
-        {
-            HealthJson.WriteTexts(json, "spaces_at_stake"u8, spacesAtStake);
-        }
-
-        json.WriteEndObject();
-        await exchange.SendJsonAsync();
+        var answer = new MemberChangeModel(Done: true, spacesAtStake.Count > 0 ? spacesAtStake : null);
+        await exchange.SendJsonAsync(answer, ApiJson.Default.MemberChangeModel);
         return null;
     }
 
-    private Task<RemovalEnded> RemoveAsync(Request request, bool onlyIfFailed) => request.Member is { } member
-        ? cluster.RemoveAsync(new RemoveMember(member, onlyIfFailed, request.Force) { AbandonsSpaces = request.AbandonsSpaces })
+    private Task<RemovalEnded> RemoveAsync(MemberChangeRequest request, bool onlyIfFailed) => request.Member is { } member
+        ? cluster.RemoveAsync(new RemoveMember(member, onlyIfFailed, request.Force) { AbandonsSpaces = request.AbandonSpaces })
         : Task.FromResult(new RemovalEnded(new KevaFailure(KevaError.BadRequest, "The request names no 'member'.")));
-
-    private readonly record struct Request(string? Member, bool Force, bool AbandonsSpaces = false);
 }

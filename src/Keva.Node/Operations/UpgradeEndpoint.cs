@@ -1,3 +1,4 @@
+using Keva.Api;
 using Keva.Node.Access;
 using Keva.Node.Gateway;
 using Keva.Node.Gateway.Http;
@@ -20,10 +21,6 @@ internal sealed class UpgradeEndpoint(ClusterUpgrade upgrade, ClusterViewHolder 
             return;
         }
 
-        var json = exchange.StartJson();
-        json.WriteStartObject();
-        json.WriteNumber("command_version"u8, views.Current.CommandVersion);
-        json.WriteEndObject();
-        await exchange.SendJsonAsync();
+        await exchange.SendJsonAsync(new UpgradeModel(views.Current.CommandVersion), ApiJson.Default.UpgradeModel);
     }
 }

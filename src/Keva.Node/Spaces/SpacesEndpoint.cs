@@ -1,6 +1,6 @@
 using System.Text;
-using System.Text.Json;
 using Akka.Actor;
+using Keva.Api;
 using Keva.Node.Access;
 using Keva.Node.Gateway;
 using Keva.Node.Gateway.Http;
@@ -55,22 +55,8 @@ internal sealed class SpacesEndpoint(
         var all = directory.Table.All;
         var spaces = all.Where(space => MaySee(exchange.Token, space)).ToArray();
         var states = await Task.WhenAll(spaces.Select(StatusOfAsync));
-        var json = exchange.StartJson();
-        json.WriteStartObject();
-        json.WriteStartArray("spaces"u8);
-        for (var i = 0; i < states.Length; i++)
-        {
-            Write(json, spaces[i], states[i], showsSize: MaySeeSize(exchange.Token, spaces[i]));
-        }
-
-        json.WriteEndArray();
-        if (spaces.Length < all.Length)
-        {
-            json.WriteNumber("hidden"u8, all.Length - spaces.Length);
-        }
-
-        json.WriteEndObject();
-        await exchange.SendJsonAsync();
+        var models = spaces.Zip(states, (space, status) => ModelOf(space, status, showsSize: MaySeeSize(exchange.Token, space)));
+        await exchange.SendJsonAsync(new SpacesModel([.. models], Hidden: all.Length - spaces.Length), ApiJson.Default.SpacesModel);
         return null;
     }
 
@@ -117,8 +103,7 @@ internal sealed class SpacesEndpoint(
         var (lost, failure) = await recovery.RebuildAsync(prefix, isDryRun: !nodesAreStopped, mayBeEmpty);
         if (failure is null)
         {
-            SpaceJson.Write(exchange.StartJson(), lost!, isRebuilt: nodesAreStopped);
-            await exchange.SendJsonAsync();
+            await exchange.SendJsonAsync(SpaceModels.Of(lost!, isRebuilt: nodesAreStopped), ApiJson.Default.RebuildModel);
         }
 
         return failure;
@@ -155,8 +140,7 @@ internal sealed class SpacesEndpoint(
         if (directory.Table.All.FirstOrDefault(space => space.Prefix.Span.SequenceEqual(prefix)) is { } space)
         {
             var status = await StatusOfAsync(space);
-            Write(exchange.StartJson(), space, status);
-            await exchange.SendJsonAsync();
+            await exchange.SendJsonAsync(ModelOf(space, status), ApiJson.Default.SpaceModel);
         }
         else
         {
@@ -188,9 +172,9 @@ internal sealed class SpacesEndpoint(
         }
     }
 
-    private void Write(Utf8JsonWriter json, Space space, SpaceStatus status, bool showsSize = true)
+    private SpaceModel ModelOf(Space space, SpaceStatus status, bool showsSize = true)
     {
         var health = SpaceJudge.Judge(space, directory.Table.SeedOf(space), status, views.Current);
-        SpaceJson.Write(json, space, showsSize ? health : health with { Keys = null, Bytes = null }, status.Error is null);
+        return SpaceModels.Of(space, showsSize ? health : health with { Keys = null, Bytes = null }, status.Error is null);
     }
 }

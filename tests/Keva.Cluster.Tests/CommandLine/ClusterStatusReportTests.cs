@@ -1,3 +1,4 @@
+using Keva.Api;
 using Keva.Cli;
 using Keva.Cli.Commands;
 using Keva.Cli.Commands.Cluster;
@@ -209,7 +210,8 @@ public sealed class ClusterStatusReportTests
         var answers = Answers("host1", "host2", "host3").ToArray();
         answers[1] = answers[1] with
         {
-            Warnings = [new WarningModel("slow_disk", "2026-01-02T12:00:00Z", "a write to the disk took 900 ms", "Look at the disk.")],
+            Warnings = [new WarningModel(
+                "slow_disk", new DateTime(2026, 1, 2, 12, 0, 0, DateTimeKind.Utc), "a write to the disk took 900 ms", "Look at the disk.")],
         };
 
         var report = ReportOf(Picture("host2", "host1"), answers);
@@ -229,7 +231,8 @@ public sealed class ClusterStatusReportTests
         var picture = Picture(leader, by, failed: silent is null ? [] : [silent]);
         return picture with
         {
-            Health = new HealthModel(leader, []),
+            Health = new HealthModel(
+                leader, Voters: 3, Serving: 3, Needed: 2, Survives: 1, HasQuorum: true, MayStop: [], BrokenLinks: [], "", [], []),
             Members = [.. picture.Members.Select(member => member with { Standing = member.Name == silent ? "silent" : "serves" })],
         };
     }
@@ -247,9 +250,11 @@ public sealed class ClusterStatusReportTests
     private static MemberAnswer Silent(string name) => new(name, Picture: null, "it is gone", []);
 
     private static ClusterModel Picture(string? leader, string by, string[]? failed = null) => new(
-        "demo", "00000000000000aa", by, leader, Term: 5, CommitIndex: 1100, AppliedIndex: 1100, Ready: true, NotReadyReason: null,
+        "demo", leader, Term: 5, CommitIndex: 1100, AppliedIndex: 1100, "00000000000000aa", by, Ready: true, NotReadyReason: null,
+        CommandVersion: null,
+        UpgradeWaitsFor: null,
         [
-            .. Enumerable.Range(1, 3).Select(number => $"host{number}").Select((name, i) => new ClusterMember(
+            .. Enumerable.Range(1, 3).Select(number => $"host{number}").Select((name, i) => new ClusterMemberModel(
                 $"{i}",
                 name,
                 $"127.0.0.1:{3700 + i}",
@@ -260,7 +265,8 @@ public sealed class ClusterStatusReportTests
                 1100,
                 failed?.Contains(name) == true ? null : $"{One}@1024",
                 "0.1.0")),
-        ]);
+        ],
+        Health: null);
 
     private static ClusterModel WithHash(ClusterModel picture, string name, string? hash) =>
         picture with { Members = [.. picture.Members.Select(member => member.Name == name ? member with { StateHash = hash } : member)] };

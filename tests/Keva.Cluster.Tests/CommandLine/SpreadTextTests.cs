@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Keva.Api;
 using Keva.Cli;
 using Keva.Cli.Commands;
 using Keva.Cli.Commands.Spreading;
@@ -18,7 +19,7 @@ public sealed class SpreadTextTests
              "nodes":[{"name":"host1","bytes_before":100,"bytes_after":40,"max_bytes":1000},{"name":"host2","bytes_before":7}],
              "failures_survived_before":2,"failures_survived_after":1}
             """,
-            CliJson.Default.SpreadPlanModel)!;
+            ApiJson.Default.SpreadPlanModel)!;
 
         Assert.Equal(
             """

@@ -1,3 +1,4 @@
+using Keva.Api;
 using Keva.Node.Gateway;
 using Keva.Node.Spaces.Spreading;
 using Keva.Simulator.Plans;

@@ -1,3 +1,4 @@
+using Keva.Api;
 using Keva.Client.Routing;
 
 namespace Keva.Tests.Clients;
@@ -32,13 +33,13 @@ public sealed class KeyLayoutTests
     [InlineData("future/1", "")]
     public void The_rule_with_the_longest_prefix_decides(string key, string group)
     {
-        LayoutRule[] rules =
+        SpreadRuleModel[] rules =
         [
             new("", "parts"), new("app/", "main"), new("app/hot/", "parts"), new("future/", "unknown"), new("order/", "parts", "/"),
             new("shop/", "space"), new("tag:", "parts", "::"),
         ];
 
-        Assert.Equal(group, new KeyLayout(new LayoutMessage(64, rules, [])).GroupOf(key).Name);
+        Assert.Equal(group, new KeyLayout(new SpreadModel(Layout: 1, 64, rules, [])).GroupOf(key).Name);
     }
 
     [Theory]
@@ -46,5 +47,5 @@ public sealed class KeyLayoutTests
     [InlineData(-1)]
     [InlineData(int.MaxValue)]
     public void A_layout_with_an_impossible_number_of_parts_leaves_the_keys_in_the_main_group(int parts) =>
-        Assert.True(new KeyLayout(new LayoutMessage(parts, [new("", "parts")], [])).IsPlain);
+        Assert.True(new KeyLayout(new SpreadModel(Layout: 1, parts, [new("", "parts")], [])).IsPlain);
 }

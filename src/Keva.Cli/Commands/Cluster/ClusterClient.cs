@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Keva.Api;
 using Keva.Cli.Commands.Copies;
 using Keva.Client;
 using Keva.Client.Json;
@@ -13,7 +14,7 @@ internal sealed class ClusterClient(NodeConnection node)
 
     public Task PostAsync(string change, MemberChangeRequest request, CancellationToken cancellation) =>
         node.SendAsync(
-            HttpMethod.Post, $"/v1/cluster/{change}", cancellation, KevaJson.Write(request, CliJson.Default.MemberChangeRequest));
+            HttpMethod.Post, $"/v1/cluster/{change}", cancellation, KevaJson.Write(request, ApiJson.Default.MemberChangeRequest));
 
     /// <summary>Removes a running member. Repeats the request while the member's replicas of spaces move to other nodes.</summary>
     public async Task RemoveAsync(string change, MemberChangeRequest request, CancellationToken cancellation)
@@ -39,14 +40,14 @@ internal sealed class ClusterClient(NodeConnection node)
     /// <summary>Removes a failed member. Returns the spaces that needed the member; there are none unless they are abandoned.</summary>
     public async Task<IReadOnlyList<string>> DownAsync(string member, bool force, bool abandonsSpaces, CancellationToken cancellation)
     {
-        var body = KevaJson.Write(new MemberChangeRequest(member, force, abandonsSpaces), CliJson.Default.MemberChangeRequest);
-        return (await node.PostAsync("/v1/cluster/down", body, CliJson.Default.RemovalModel, cancellation)).SpacesAtStake ?? [];
+        var body = KevaJson.Write(new MemberChangeRequest(member, force, abandonsSpaces), ApiJson.Default.MemberChangeRequest);
+        return (await node.PostAsync("/v1/cluster/down", body, ApiJson.Default.MemberChangeModel, cancellation)).SpacesAtStake ?? [];
     }
 
     /// <summary>Returns the cluster as the node sees it. This also works without a leader.</summary>
     public async Task<ClusterModel> GetAsync(CancellationToken cancellation)
     {
-        var cluster = await node.GetAsync("/v1/cluster", CliJson.Default.ClusterModel, cancellation);
+        var cluster = await node.GetAsync("/v1/cluster", ApiJson.Default.ClusterModel, cancellation);
         return cluster.Members is null || cluster.Members.Any(member => member.Name is null) ? throw KevaJson.NotReadable(null) : cluster;
     }
 
@@ -64,5 +65,5 @@ internal sealed class ClusterClient(NodeConnection node)
 
     /// <summary>Returns the problems that the node has noticed.</summary>
     public async Task<IReadOnlyList<WarningModel>> GetWarningsAsync(CancellationToken cancellation) =>
-        (await node.GetAsync("/v1/warnings", CliJson.Default.WarningsModel, cancellation)).Warnings ?? [];
+        (await node.GetAsync("/v1/warnings", ApiJson.Default.WarningsModel, cancellation)).Warnings ?? [];
 }

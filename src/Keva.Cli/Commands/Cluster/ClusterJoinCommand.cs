@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
+using Keva.Api;
 using Keva.Cli.Outputs;
 using Keva.Client.Json;
 
@@ -30,8 +31,8 @@ internal static class ClusterJoinCommand
             async (connection, output) =>
             {
                 var where = MemberNames.HostAndPortOf(parsed.GetValue(address)!);
-                var body = KevaJson.Write(new JoinRequest(where), CliJson.Default.JoinRequest);
-                var joined = await connection.PostAsync("/v1/cluster/join", body, CliJson.Default.JoinModel, cancellation);
+                var body = KevaJson.Write(new JoinRequest(where), ApiJson.Default.JoinRequest);
+                var joined = await connection.PostAsync("/v1/cluster/join", body, ApiJson.Default.JoinModel, cancellation);
                 output.Show(
                     new JoinOutput(where, joined.Contacted),
                     CliJson.Default.JoinOutput,

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Keva.Api;
 using Keva.Cli.Outputs;
 using Keva.Client;
 

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
+using Keva.Api;
 using Keva.Cli.Outputs;
 using Spectre.Console;
 using Spectre.Console.Rendering;
@@ -50,11 +51,14 @@ internal static class ClusterShowCommand
     internal static string TextOf(ClusterModel cluster) =>
         string.Join('\n', cluster.Members.Select(LineOf).Append(CountOf(cluster)));
 
-    private static string LineOf(ClusterMember member)
+    private static string LineOf(ClusterMemberModel member)
     {
-        var line = $"{member.KevaAddress} | [{member.Role}] | {member.Status} | {member.Reachability}";
+        var line = $"{member.KevaAddress} | [{member.Role}] | {member.Status} | {ReachabilityOf(member)}";
         return member.Version is null ? line : string.Join(" | ", new[] { line, member.Version, member.Akka }.OfType<string>());
     }
+
+    /// <summary>Uses the word of Petabridge.Cmd, the command-line tool for Akka.NET. Empty if the member is reachable.</summary>
+    private static string ReachabilityOf(ClusterMemberModel member) => member.Status == "failed" ? "unreachable" : "";
 
     private static string CountOf(ClusterModel cluster) =>
         string.Create(CultureInfo.InvariantCulture, $"Count: {cluster.Members.Count} nodes");
@@ -71,7 +75,7 @@ internal static class ClusterShowCommand
             HttpAddress: member.HttpAddress,
             Roles: [member.Role],
             Status: member.Status,
-            Reachability: member.Reachability,
+            Reachability: ReachabilityOf(member),
             Version: member.Version,
             Akka: member.Akka)));
 

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Keva.Api;
 using Keva.Cli.Commands.Spreading;
 using Keva.Cli.Outputs;
 using Keva.Node.Base;
@@ -31,7 +32,7 @@ internal sealed record MemberStatusLine(
     long? MaxBytes);
 
 /// <summary>A warning, together with the name of the node that reported it.</summary>
-internal sealed record NodeWarning(string Node, string Code, string? Since, string Text, string? Hint);
+internal sealed record NodeWarning(string Node, string Code, DateTime? Since, string Text, string? Hint);
 
 /// <summary>
 /// The state of a cluster: what is wrong, how many failures the cluster still tolerates, and what is safe to do. It combines what one node
@@ -189,9 +190,9 @@ internal sealed class ClusterStatusReport
         Advice: Advice,
         MayStop: MayStop,
         Warnings: Warnings,
-        Spread: Spread);
+        Spread: Spread is null ? null : SpreadOutput.Of(Spread));
 
-    private MemberStatusLine LineOf(ClusterMember member, MemberAnswer? answer)
+    private MemberStatusLine LineOf(ClusterMemberModel member, MemberAnswer? answer)
     {
         var picture = answer?.Picture;
         var own = picture?.Find(member.Name);
@@ -213,7 +214,7 @@ internal sealed class ClusterStatusReport
             picture?.NotReadyReason,
             member.Version ?? own?.Version,
             own?.Tls ?? member.Tls,
-            HealthJson.NameOf(Health.Members.First(known => known.Name == member.Name).Standing),
+            HealthModels.NameOf(Health.Members.First(known => known.Name == member.Name).Standing),
             own?.UsedBytes ?? member.UsedBytes,
             own?.MaxBytes ?? member.MaxBytes);
     }

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Keva.Api;
 using Keva.Cli.Commands.Spreading;
 using Spectre.Console;
 using Spectre.Console.Rendering;
@@ -109,7 +110,7 @@ internal sealed class ClusterStatusText(ClusterStatusReport report)
     ];
 
     private string[] SpreadCellsOf(string member) =>
-        HasSpreadKeys ? SpreadText.SizesOf(report.Spread?.Nodes.FirstOrDefault(node => node.Name == member)) : [];
+        HasSpreadKeys ? SpreadText.SizesOf(report.Spread?.Nodes?.FirstOrDefault(node => node.Name == member)) : [];
 
     /// <summary>The parts of the report that do not fit into columns.</summary>
     private IEnumerable<(string Text, Style Style)> Notes()
@@ -131,7 +132,9 @@ internal sealed class ClusterStatusText(ClusterStatusReport report)
         foreach (var same in warnings.GroupBy(warning => (warning.Text, warning.Hint)))
         {
             var nodes = string.Join(", ", same.Select(warning => warning.Node)) + (same.Count() == 1 ? " warns" : " warn");
-            var since = same.First().Since is { } time ? $" (since {time})" : "";
+            var since = same.First().Since is { } time
+                ? string.Create(CultureInfo.InvariantCulture, $" (since {time:yyyy-MM-ddTHH:mm:ss.FFFFFFFK})")
+                : "";
             var hint = same.Key.Hint is null ? "" : $". {same.Key.Hint}";
             yield return ($"{nodes}: {same.Key.Text.TrimEnd('.')}{since}{hint}", TerminalTable.Doubtful);
         }

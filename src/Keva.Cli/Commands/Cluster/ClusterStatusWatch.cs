@@ -1,3 +1,4 @@
+using Keva.Api;
 using Keva.Client;
 using Spectre.Console;
 

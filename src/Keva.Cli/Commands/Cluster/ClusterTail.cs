@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Keva.Api;
 using Keva.Client;
 using Keva.Client.Requests;
 using Keva.Client.Watching;
@@ -77,7 +78,7 @@ internal sealed class ClusterTail(NodeConnection first, ClusterTailPrinter print
         var itsClock = await NodeClock.AskAsync(connection, cancellation);
         var from = picture.Node != followed && lastSeen is > 0 and var moment ? itsClock.TimeOf(moment, clock) : lastSeen;
         var query = from is { } id ? FormattableString.Invariant($"?since={id}") : "";
-        await using var events = new NodeEvents<ClusterEventModel>(connection.Requester, CliJson.Default.ClusterEventModel);
+        await using var events = new NodeEvents<ClusterEventModel>(connection.Requester, ApiJson.Default.ClusterEventModel);
         await events.OpenAsync(new NodeRequest("cluster.watch", HttpMethod.Get, "/v1/cluster/events" + query), cancellation);
 
         // If this node stops before it sends an event, the next node must resume from the position at which this node's event stream began.

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Net.ServerSentEvents;
+using Keva.Api;
 using Keva.Cli.Outputs;
 using Spectre.Console;
 
@@ -41,7 +42,8 @@ internal sealed class ClusterTailPrinter(CommandOutput output)
         }
         else
         {
-            Terminal.Line($"{news.Time ?? "-"} {news.Sentence ?? kind}");
+            var time = news.Time is { } moment ? EventTimeConverter.TextOf(moment) : "-";
+            Terminal.Line($"{time} {news.Sentence ?? kind}");
         }
     }
 
@@ -54,8 +56,6 @@ internal sealed class ClusterTailPrinter(CommandOutput output)
         _ => Style.Plain,
     };
 
-    private static string LocalTime(string? time) =>
-        DateTimeOffset.TryParse(time, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var moment)
-            ? moment.ToLocalTime().ToString("HH:mm:ss.fff", CultureInfo.InvariantCulture)
-            : "            ";
+    private static string LocalTime(DateTimeOffset? time) =>
+        time?.ToLocalTime().ToString("HH:mm:ss.fff", CultureInfo.InvariantCulture) ?? "            ";
 }

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
+using Keva.Api;
 
 namespace Keva.Cli.Commands.Cluster;
 
@@ -23,7 +24,7 @@ internal static class ClusterUpgradeCommand
         node.AddTo(command);
         command.SetAction((parsed, cancellation) => node.RunAsync(parsed, async (connection, output) =>
         {
-            var upgraded = await connection.AskAsync(HttpMethod.Post, "/v1/cluster/upgrade", CliJson.Default.UpgradeModel, cancellation);
+            var upgraded = await connection.AskAsync(HttpMethod.Post, "/v1/cluster/upgrade", ApiJson.Default.UpgradeModel, cancellation);
             var text = string.Create(CultureInfo.InvariantCulture, $"the command version is {upgraded.CommandVersion}");
             output.Show(upgraded, CliJson.Default.UpgradeModel, text);
             return ExitCode.Ok;

@@ -1,3 +1,4 @@
+using Keva.Api;
 using Keva.Client;
 
 namespace Keva.Cli.Commands.Cluster;
@@ -20,7 +21,7 @@ internal static class MemberSurvey
         await Task.WhenAll(seen.Members.Select(member => AskAsync(asked, seen, member, cancellation)));
 
     private static async Task<MemberAnswer> AskAsync(
-        NodeConnection asked, ClusterModel seen, ClusterMember member, CancellationToken cancellation)
+        NodeConnection asked, ClusterModel seen, ClusterMemberModel member, CancellationToken cancellation)
     {
         var address = asked.Node.OfMember(member.HttpAddress, member.Tls);
         try

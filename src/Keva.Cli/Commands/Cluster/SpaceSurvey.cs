@@ -1,4 +1,5 @@
 using System.Globalization;
+using Keva.Api;
 using Keva.Client;
 using Keva.Client.Operations;
 using Keva.Node.Contracts.Health;

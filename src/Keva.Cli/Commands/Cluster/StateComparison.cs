@@ -1,4 +1,5 @@
 using System.Globalization;
+using Keva.Api;
 
 namespace Keva.Cli.Commands.Cluster;
 

@@ -1,3 +1,4 @@
+using Keva.Api;
 using Keva.Node.Contracts.Health;
 using Keva.Node.Gateway.Endpoints;
 using Keva.Raft;
@@ -45,10 +46,10 @@ internal static class SurveyedHealth
     }
 
     // Leaders of older releases report only whether a member is connected. Everything else comes from the members' own answers.
-    private static MemberStanding OfOlderRelease(ClusterMember member) => member.IsUp ? MemberStanding.Serves : MemberStanding.Silent;
+    private static MemberStanding OfOlderRelease(ClusterMemberModel member) => member.IsUp ? MemberStanding.Serves : MemberStanding.Silent;
 
     private static MemberStanding StandingOf(string? name) =>
-        Enum.GetValues<MemberStanding>().FirstOrDefault(standing => HealthJson.NameOf(standing) == name);
+        Enum.GetValues<MemberStanding>().FirstOrDefault(standing => HealthModels.NameOf(standing) == name);
 
     private static MemberStanding Combine(MemberStanding told, MemberAnswer? answer, bool hasLeader) => (told, answer) switch
     {

@@ -1,3 +1,4 @@
+using Keva.Api;
 using Keva.Cli.Commands.Spreading;
 using Keva.Client;
 using Keva.Client.Json;
@@ -128,7 +129,12 @@ internal sealed class ImportRun(Requester cluster, bool isCreation) : IDisposabl
             anyFree.Release(Math.Min(read.Parts, MaxLanesOfParts));
         }
 
-        return layout = read?.ToKeyLayout() ?? layout ?? SpreadModel.None.ToKeyLayout();
+        if (read is not null)
+        {
+            layout = new KeyLayout(read);
+        }
+
+        return layout ??= new KeyLayout(SpreadModel.None);
     }
 
     /// <summary>Sends the batch of a group, if the group has a batch.</summary>

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Keva.Api;
 using Keva.Client.Json;
 
 namespace Keva.Cli.Commands.Gossip;
@@ -28,9 +29,10 @@ internal static class EventCommand
         {
             var isCoalesced = parsed.GetValue(coalesce);
             var request = new UserEventRequest(parsed.GetValue(name)!, parsed.GetValue(payload) ?? "", isCoalesced);
-            var type = CliJson.Default.UserEventRequest;
-            await connection.SendAsync(HttpMethod.Post, "/v1/event", cancellation, KevaJson.Write(request, type));
-            output.Show(request, type, $"Event '{request.Name}' dispatched! Coalescing enabled: {(isCoalesced ? "true" : "false")}");
+            var body = KevaJson.Write(request, ApiJson.Default.UserEventRequest);
+            await connection.SendAsync(HttpMethod.Post, "/v1/event", cancellation, body);
+            var text = $"Event '{request.Name}' dispatched! Coalescing enabled: {(isCoalesced ? "true" : "false")}";
+            output.Show(request, CliJson.Default.UserEventRequest, text);
             return ExitCode.Ok;
         }));
         return command;

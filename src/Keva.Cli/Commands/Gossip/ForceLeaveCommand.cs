@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Keva.Api;
 using Keva.Client.Json;
 
 namespace Keva.Cli.Commands.Gossip;
@@ -26,7 +27,7 @@ internal static class ForceLeaveCommand
         command.SetAction((parsed, cancellation) => node.RunAsync(parsed, async (connection, output) =>
         {
             var who = parsed.GetValue(name)!;
-            var body = KevaJson.Write(new ForceLeaveRequest(who, parsed.GetValue(prune)), CliJson.Default.ForceLeaveRequest);
+            var body = KevaJson.Write(new ForceLeaveRequest(who, parsed.GetValue(prune)), ApiJson.Default.ForceLeaveRequest);
             await connection.SendAsync(HttpMethod.Post, "/v1/members/force-leave", cancellation, body);
 
             // Like the serf CLI, this command prints no text when it succeeds.

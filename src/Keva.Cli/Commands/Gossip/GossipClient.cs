@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
+using Keva.Api;
 using Keva.Client;
 using Keva.Client.Json;
 
@@ -13,16 +14,16 @@ internal sealed class GossipClient(NodeConnection node)
     /// <summary>No line in a Keva node's streamed response is longer than this.</summary>
     private const int MaxLineCharacters = 1 << 20;
 
-    public Task<MemberList> GetMembersAsync(IEnumerable<(string Name, string Value)> filters, CancellationToken cancellation)
+    public Task<GossipMembersModel> GetMembersAsync(IEnumerable<(string Name, string Value)> filters, CancellationToken cancellation)
     {
         var query = string.Join('&', filters.Select(filter => $"{filter.Name}={Uri.EscapeDataString(filter.Value)}"));
-        return node.GetAsync("/v1/members" + (query.Length > 0 ? "?" + query : ""), CliJson.Default.MemberList, cancellation);
+        return node.GetAsync("/v1/members" + (query.Length > 0 ? "?" + query : ""), ApiJson.Default.GossipMembersModel, cancellation);
     }
 
     /// <summary>Sends a query. The task completes when the node has accepted the query. The answers follow as they arrive.</summary>
     public async Task<IAsyncEnumerable<QueryLine>> QueryAsync(QueryRequest question, CancellationToken cancellation)
     {
-        var body = KevaJson.Write(question, CliJson.Default.QueryRequest);
+        var body = KevaJson.Write(question, ApiJson.Default.QueryRequest);
         var response = await node.OpenAsync(HttpMethod.Post, "/v1/query", cancellation, body);
         return ReadQueryAsync(response, cancellation);
     }
@@ -40,7 +41,7 @@ internal sealed class GossipClient(NodeConnection node)
         HttpResponseMessage response, [EnumeratorCancellation] CancellationToken cancellation)
     {
         var isWhole = false;
-        await foreach (var line in ReadLinesAsync(response, CliJson.Default.QueryLine, cancellation))
+        await foreach (var line in ReadLinesAsync(response, ApiJson.Default.QueryLine, cancellation))
         {
             isWhole |= line.Type == "done";
             yield return line;

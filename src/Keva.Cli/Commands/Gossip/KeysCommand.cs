@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Keva.Api;
 using Keva.Client.Json;
 
 namespace Keva.Cli.Commands.Gossip;
@@ -57,17 +58,18 @@ internal static class KeysCommand
             Terminal.Line(text.Beginning);
         }
 
-        var body = KevaJson.Write(new KeyringRequest(operation, key), CliJson.Default.KeyringRequest);
-        var result = await connection.PostAsync("/v1/keys", body, CliJson.Default.KeysModel, cancellation);
-        if (output.IsJson || result.Problem is null)
+        var body = KevaJson.Write(new KeyringRequest(operation, key), ApiJson.Default.KeyringRequest);
+        var result = await connection.PostAsync("/v1/keys", body, ApiJson.Default.KeyringModel, cancellation);
+        var hasSucceeded = KeysText.ProblemOf(result) is null;
+        if (output.IsJson || hasSucceeded)
         {
-            output.Show(result, CliJson.Default.KeysModel, text.Success(result));
+            output.Show(result, CliJson.Default.KeyringModel, text.Success(result));
         }
         else
         {
             Console.Error.WriteLine(text.Failure(result));
         }
 
-        return result.Problem is null ? ExitCode.Ok : ExitCode.Failure;
+        return hasSucceeded ? ExitCode.Ok : ExitCode.Failure;
     }
 }

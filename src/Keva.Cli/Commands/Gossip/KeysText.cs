@@ -1,4 +1,6 @@
+using System.Collections.ObjectModel;
 using System.Globalization;
+using Keva.Api;
 
 namespace Keva.Cli.Commands.Gossip;
 
@@ -13,7 +15,18 @@ internal sealed class KeysText(string operation)
         _ => "==> Asking all members for installed keys...",
     };
 
-    public string Success(KeysModel result) => operation switch
+    /// <summary>The error message that <c>serf keys</c> would print; null if all nodes reported success.</summary>
+    public static string? ProblemOf(KeyringModel result)
+    {
+        if (result.Failures.Count > 0)
+        {
+            return $"{result.Failures.Count}/{result.Nodes} nodes reported failure";
+        }
+
+        return result.Answers == result.Nodes ? null : $"{result.Answers}/{result.Nodes} nodes reported success";
+    }
+
+    public string Success(KeyringModel result) => operation switch
     {
         "install" => "==> Successfully installed key!",
         "use" => "==> Successfully changed primary key!",
@@ -21,7 +34,7 @@ internal sealed class KeysText(string operation)
         _ => $"==> Keys gathered, listing cluster keys...\n\n{List(result)}",
     };
 
-    public string Failure(KeysModel result)
+    public string Failure(KeyringModel result)
     {
         var nodes = Columns.Align([.. result.Failures
             .OrderBy(failure => failure.Key, StringComparer.Ordinal)
@@ -33,10 +46,10 @@ internal sealed class KeysText(string operation)
             "remove" => "Error removing key",
             _ => "Failed to gather member keys",
         };
-        return $"{(nodes.Length > 0 ? nodes + "\n" : "")}\n{what}: {result.Problem}";
+        return $"{(nodes.Length > 0 ? nodes + "\n" : "")}\n{what}: {ProblemOf(result)}";
     }
 
-    private static string List(KeysModel result) => Columns.Align([.. (result.Keys ?? new Dictionary<string, int>(StringComparer.Ordinal))
+    private static string List(KeyringModel result) => Columns.Align([.. (result.Keys ?? ReadOnlyDictionary<string, int>.Empty)
         .OrderBy(key => key.Key, StringComparer.Ordinal)
         .Select(key => new[] { key.Key, string.Create(CultureInfo.InvariantCulture, $"[{key.Value}/{result.Nodes}]") })]);
 }

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Keva.Cli.Outputs;
 
 namespace Keva.Cli.Commands.Gossip;
 
@@ -30,7 +31,8 @@ internal static class MembersCommand
                 .Where(filter => !string.IsNullOrEmpty(filter.Item2))
                 .Select(filter => (filter.Item1, filter.Item2!));
             var list = await new GossipClient(connection).GetMembersAsync(filters, cancellation);
-            output.Show(list, CliJson.Default.MemberList, MembersText.Of(list.Members, parsed.GetValue(detailed)));
+            var text = MembersText.Of(list.Members, parsed.GetValue(detailed));
+            output.Show(new GossipMembersOutput(list.Members), CliJson.Default.GossipMembersOutput, text);
             return ExitCode.Ok;
         }));
         return command;

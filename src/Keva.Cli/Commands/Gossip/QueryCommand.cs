@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
+using Keva.Api;
 using Keva.Cli.Outputs;
 
 namespace Keva.Cli.Commands.Gossip;

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Diagnostics;
+using Keva.Api;
 
 namespace Keva.Cli.Commands.Gossip;
 

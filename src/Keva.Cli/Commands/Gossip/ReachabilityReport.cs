@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using Keva.Api;
 using Keva.Cli.Outputs;
 
 namespace Keva.Cli.Commands.Gossip;
@@ -7,7 +8,7 @@ namespace Keva.Cli.Commands.Gossip;
 /// <summary>
 /// Compares the live members with those that answered, and explains the result with the same wording as <c>serf reachability</c>.
 /// </summary>
-internal sealed class ReachabilityReport(IReadOnlyList<MemberModel> members)
+internal sealed class ReachabilityReport(IReadOnlyList<GossipMemberModel> members)
 {
     private const string Hints = """
 

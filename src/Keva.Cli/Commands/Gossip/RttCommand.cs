@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
+using Keva.Api;
 
 namespace Keva.Cli.Commands.Gossip;
 
@@ -26,7 +27,7 @@ internal static class RttCommand
         {
             var to = parsed.GetValue(second) is { } name ? "&to=" + Uri.EscapeDataString(name) : "";
             var estimate = await connection.GetAsync(
-                $"/v1/rtt?from={Uri.EscapeDataString(parsed.GetValue(first)!)}{to}", CliJson.Default.RoundTripModel, cancellation);
+                $"/v1/rtt?from={Uri.EscapeDataString(parsed.GetValue(first)!)}{to}", ApiJson.Default.RoundTripModel, cancellation);
             output.Show(estimate, CliJson.Default.RoundTripModel, TextOf(estimate));
             return ExitCode.Ok;
         }));

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using Keva.Api;
 using Keva.Cli.Commands.Copies;
 using Keva.Client;
 using Keva.Client.Json;
@@ -34,13 +35,13 @@ internal sealed class SpaceClient(NodeConnection node)
         ];
         var path = $"{PathOf(prefix)}?{string.Join('&', parameters.OfType<string>())}".TrimEnd('?');
         var answer = await node.Requester.AskAsync(new NodeRequest("space.create", HttpMethod.Put, path) { Wait = Founding }, cancellation);
-        return KevaJson.Read(answer.Body.Span, OperationsJson.Default.KevaSpace);
+        return KevaJson.Read(answer.Body.Span, ApiJson.Default.SpaceModel).ToPublic();
     }
 
-    public Task<KevaSpace> CancelMoveAsync(string prefix, CancellationToken cancellation)
+    public async Task<KevaSpace> CancelMoveAsync(string prefix, CancellationToken cancellation)
     {
-        var body = KevaJson.Write(new CancelMoveRequest(CancelMove: true), CliJson.Default.CancelMoveRequest);
-        return node.PostAsync(PathOf(prefix), body, OperationsJson.Default.KevaSpace, cancellation);
+        var body = KevaJson.Write(new SpaceChangeRequest(CancelMove: true), ApiJson.Default.SpaceChangeRequest);
+        return (await node.PostAsync(PathOf(prefix), body, ApiJson.Default.SpaceModel, cancellation)).ToPublic();
     }
 
     /// <summary>The prefixes of the spaces that take no writes. Spaces that are not lost get time to finish an election first.</summary>
@@ -64,8 +65,9 @@ internal sealed class SpaceClient(NodeConnection node)
     /// <summary>Finds the surviving replicas of a space. If the removed nodes are stopped, also begins to rebuild the space.</summary>
     public Task<RebuildModel> RebuildAsync(string prefix, bool nodesAreStopped, bool mayBeEmpty, CancellationToken cancellation)
     {
-        var body = KevaJson.Write(new RebuildRequest(new RebuildTerms(nodesAreStopped, mayBeEmpty)), CliJson.Default.RebuildRequest);
-        return node.PostAsync(PathOf(prefix), body, CliJson.Default.RebuildModel, cancellation);
+        var request = new SpaceChangeRequest(Rebuild: new RebuildRequest(nodesAreStopped, mayBeEmpty));
+        var body = KevaJson.Write(request, ApiJson.Default.SpaceChangeRequest);
+        return node.PostAsync(PathOf(prefix), body, ApiJson.Default.RebuildModel, cancellation);
     }
 
     /// <summary>
@@ -110,21 +112,3 @@ internal sealed class SpaceClient(NodeConnection node)
 
     private static string PathOf(string prefix) => $"/v1/spaces/{KevaText.Escape(prefix)}";
 }
-
-/// <summary>What is left of a space that has lost its majority.</summary>
-/// <param name="Prefix">The space.</param>
-/// <param name="Rebuilt">Whether the node has begun to rebuild the space.</param>
-/// <param name="From">The node with the best replica; null if none is left.</param>
-/// <param name="Removed">The members of the space that are no longer in the cluster.</param>
-/// <param name="Replicas">The surviving replicas, the best one first.</param>
-/// <param name="MayBeLost">The risks of the rebuild, as sentences.</param>
-internal sealed record RebuildModel(
-    string Prefix,
-    bool Rebuilt,
-    string? From,
-    IReadOnlyList<string> Removed,
-    IReadOnlyList<SurvivorModel> Replicas,
-    IReadOnlyList<string> MayBeLost);
-
-/// <summary>A surviving replica, with the last entry of its log.</summary>
-internal sealed record SurvivorModel(string Node, long LastTerm, long LastIndex);

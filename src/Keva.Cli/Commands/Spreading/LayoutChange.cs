@@ -1,3 +1,5 @@
+using Keva.Api;
+
 namespace Keva.Cli.Commands.Spreading;
 
 /// <summary>Shows the plan of a change of the layout, asks the user, begins the change, and waits until the keys have moved.</summary>

@@ -1,3 +1,4 @@
+using Keva.Api;
 using Keva.Cli.Commands.Copies;
 using Keva.Cli.Commands.Gossip;
 using static Keva.Cli.Commands.Spreading.SpreadText;

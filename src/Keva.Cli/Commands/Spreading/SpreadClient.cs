@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Keva.Api;
 using Keva.Cli.Commands.Copies;
 using Keva.Client;
 using Keva.Client.Json;
@@ -24,7 +25,7 @@ internal sealed class SpreadClient(NodeConnection node)
     {
         const int NotFound = 404;
         var answer = await nodes.AskAsync(new NodeRequest("spread", HttpMethod.Get, Path), cancellation, expected: NotFound);
-        return answer.Status == NotFound ? SpreadModel.None : KevaJson.Read(answer.Body.Span, CliJson.Default.SpreadModel);
+        return answer.Status == NotFound ? SpreadModel.None : KevaJson.Read(answer.Body.Span, ApiJson.Default.SpreadModel);
     }
 
     /// <summary>Returns null if the node does not tell the layout. For commands that also work without the layout.</summary>

@@ -1,5 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
+using Keva.Api;
+using Keva.Cli.Outputs;
 using Keva.Client;
 using Keva.Client.Json;
 
@@ -72,25 +74,28 @@ internal static class SpreadCommand
             if (parsed.GetValue(status))
             {
                 var spread = await SpreadClient.GetAsync(connection.Requester, cancellation);
-                output.Show(spread, CliJson.Default.SpreadModel, SpreadText.Of(spread));
+                output.Show(SpreadOutput.Of(spread), CliJson.Default.SpreadOutput, SpreadText.Of(spread));
                 return ExitCode.Ok;
             }
 
-            var wish = new SpreadWish(parsed.GetValue(prefix) ?? "", parsed.GetValue(keep) ?? [], parsed.GetValue(force))
+            var request = new SpreadRequest
             {
+                Prefix = parsed.GetValue(prefix) ?? "",
+                Keep = parsed.GetValue(keep) ?? [],
+                Force = parsed.GetValue(force),
                 Together = parsed.GetValue(together),
                 Parts = parsed.GetValue(parts),
                 Replicas = parsed.GetValue(replicas),
             };
-            var change = new LayoutChange(connection, output, wish.Prefix, "spread")
+            var change = new LayoutChange(connection, output, request.Prefix, "spread")
             {
                 Ask = isDryRun => connection.AskAsync(
                     HttpMethod.Put,
                     SpreadClient.Path,
-                    CliJson.Default.SpreadPlanModel,
+                    ApiJson.Default.SpreadPlanModel,
                     cancellation,
-                    KevaJson.Write(wish with { DryRun = isDryRun }, CliJson.Default.SpreadWish)),
-                Describe = plan => PlanText.OfSpreading(plan, wish.Prefix, wish.Together),
+                    KevaJson.Write(request with { IsDryRun = isDryRun }, ApiJson.Default.SpreadRequest)),
+                Describe = plan => PlanText.OfSpreading(plan, request.Prefix, request.Together),
                 Outcome = PlanText.OutcomeOfSpreading,
             };
             return await change.RunAsync(parsed.GetValue(dryRun), parsed.GetValue(yes), cancellation);
@@ -111,7 +116,7 @@ internal static class SpreadCommand
             var change = new LayoutChange(connection, output, keys, "unspread")
             {
                 Ask = isDryRun => connection.AskAsync(
-                    HttpMethod.Delete, isDryRun ? path + "&dry-run=true" : path, CliJson.Default.SpreadPlanModel, cancellation),
+                    HttpMethod.Delete, isDryRun ? path + "&dry-run=true" : path, ApiJson.Default.SpreadPlanModel, cancellation),
                 Describe = plan => PlanText.OfUnspreading(plan, keys),
                 Outcome = _ => "the keys are back in the main group",
             };

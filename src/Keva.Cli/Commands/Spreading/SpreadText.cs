@@ -1,4 +1,5 @@
 using System.Globalization;
+using Keva.Api;
 using Keva.Cli.Commands.Copies;
 using Keva.Cli.Commands.Gossip;
 
@@ -16,7 +17,7 @@ internal static class SpreadText
         [
             rules.Length == 0 ? "all keys are in the main group" : Columns.Align([["prefix", "home"], .. rules]),
             spread.Move is { } move ? $"moving: {SentenceOf(move)}" : "no keys are moving",
-            spread.Parts == 0 || spread.Nodes.Count == 0 ? "" : Columns.Align(
+            spread.Parts == 0 || spread.Nodes is null or [] ? "" : Columns.Align(
             [
                 ["node", "parts", "leads", "spread keys", "size"],
                 .. spread.Nodes.Select(node => (string[])[node.Name, Number(node.Parts), Number(node.Leads), .. SizesOf(node)]),

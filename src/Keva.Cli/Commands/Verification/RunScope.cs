@@ -1,6 +1,6 @@
+using Keva.Api;
 using Keva.Cli.Commands.Spreading;
 using Keva.Client;
-using Keva.Client.Operations;
 using Keva.Client.Requests;
 
 namespace Keva.Cli.Commands.Verification;
@@ -43,7 +43,7 @@ internal sealed record RunScope(IReadOnlyList<VerifiedGroup> Groups, IReadOnlyLi
         // After the trial's linearizable read, this requester's node knows all spaces.
         var (cluster, first) = (connect(), new VerifiedGroup(Space: null, prefix));
         await TryAsync(cluster, first, cancellation);
-        SpacesMessage listed;
+        SpacesModel listed;
         try
         {
             listed = await new KevaClient(cluster).Operations.ListSpacesAsync(cancellation);

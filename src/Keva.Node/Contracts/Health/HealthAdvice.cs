@@ -1,4 +1,5 @@
 using System.Globalization;
+using Keva.Api;
 using Keva.Raft;
 using Keva.Raft.Messages;
 

@@ -1,3 +1,5 @@
+using Keva.Api;
+
 namespace Keva.Node.Contracts.Health;
 
 /// <summary>

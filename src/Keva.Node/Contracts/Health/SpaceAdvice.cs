@@ -1,4 +1,5 @@
 using System.Globalization;
+using Keva.Api;
 using Keva.Raft.Messages;
 
 namespace Keva.Node.Contracts.Health;
@@ -57,7 +58,7 @@ internal static class SpaceAdvice
     public static IEnumerable<string> StepsFor(SpaceHealth space) =>
     [
         .. space.Missing.Select(member => $"start {member.Name} again with its directory"),
-        .. RepairsOf(SpaceSummary.Of([space])),
+        .. RepairsOf(SpaceSummaries.Of([space])),
         "before you stop a node, see keva cluster status",
     ];
 

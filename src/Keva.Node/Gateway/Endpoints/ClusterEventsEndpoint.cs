@@ -1,5 +1,5 @@
 using System.Globalization;
-using System.Text.Json;
+using Keva.Api;
 using Keva.Node.Access;
 using Keva.Node.Base;
 using Keva.Node.Gateway.Events;
@@ -48,6 +48,9 @@ internal sealed class ClusterEventsEndpoint(IClusterEvents events, TimeSpan? kee
         _ => throw new ArgumentOutOfRangeException(nameof(kind), kind, "an event without a name"),
     };
 
+    public static ClusterEventModel ModelOf(ClusterEvent item) =>
+        new(item.Id, item.Time, NameOf(item.Change.Kind), item.Change.Member, item.Change.Term.Value, item.Change.Sentence);
+
     private async ValueTask<KevaFailure?> HandleAsync(HttpExchange exchange)
     {
         if (!TryReadSince(exchange, out var since, out var failure))
@@ -74,8 +77,8 @@ internal sealed class ClusterEventsEndpoint(IClusterEvents events, TimeSpan? kee
         await stream.SendCommentAsync("watching");
         if (watch.Missed.AreSomeLost)
         {
-            await stream.SendAsync(
-                id: null, "lost", json => json.WriteString("sentence"u8, "some events are missing here: the node no longer keeps them"u8));
+            var lost = new LostEventsModel("some events are missing here: the node no longer keeps them");
+            await stream.SendAsync(id: null, "lost", lost, ApiJson.Default.LostEventsModel);
         }
 
         foreach (var item in watch.Missed.Events)
@@ -114,18 +117,7 @@ internal sealed class ClusterEventsEndpoint(IClusterEvents events, TimeSpan? kee
     }
 
     private static ValueTask SendAsync(ServerSentEvents stream, ClusterEvent item) =>
-        stream.SendAsync(item.Id, NameOf(item.Change.Kind), json => Write(json, item));
-
-    /// <summary>Writes the properties of an event.</summary>
-    internal static void Write(Utf8JsonWriter json, ClusterEvent item)
-    {
-        json.WriteNumber("id"u8, item.Id);
-        json.WriteString("time"u8, item.Time.UtcDateTime.ToString("yyyy-MM-ddTHH:mm:ss.fff'Z'", CultureInfo.InvariantCulture));
-        json.WriteString("event"u8, NameOf(item.Change.Kind));
-        json.WriteString("member"u8, item.Change.Member);
-        json.WriteNumber("term"u8, item.Change.Term.Value);
-        json.WriteString("sentence"u8, item.Change.Sentence);
-    }
+        stream.SendAsync(item.Id, NameOf(item.Change.Kind), ModelOf(item), ApiJson.Default.ClusterEventModel);
 
     /// <summary>
     /// Reads the id of the last event that the client knows. When a browser reconnects, it sends this id in a header. The header takes

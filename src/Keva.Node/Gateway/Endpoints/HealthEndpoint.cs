@@ -1,3 +1,4 @@
+using Keva.Api;
 using Keva.Node.Gateway.Http;
 
 namespace Keva.Node.Gateway.Endpoints;
@@ -8,14 +9,14 @@ namespace Keva.Node.Gateway.Endpoints;
 /// </summary>
 internal sealed class HealthEndpoint(IKeyValueService service)
 {
-    public static ValueTask HandleLiveAsync(HttpExchange exchange) => SendStatusAsync(exchange, "live"u8);
+    public static ValueTask HandleLiveAsync(HttpExchange exchange) => SendStatusAsync(exchange, "live");
 
     public ValueTask HandleReadyAsync(HttpExchange exchange)
     {
         var view = service.View;
         if (view.IsReady && !view.IsStopping)
         {
-            return SendStatusAsync(exchange, "ready"u8);
+            return SendStatusAsync(exchange, "ready");
         }
 
         exchange.ResponseHeaders.CacheControl = KevaHeaders.NoCache;
@@ -28,7 +29,7 @@ internal sealed class HealthEndpoint(IKeyValueService service)
         return exchange.SendErrorAsync(error, view.NotReadyReason ?? sentence);
     }
 
-    private static ValueTask SendStatusAsync(HttpExchange exchange, ReadOnlySpan<byte> status)
+    private static ValueTask SendStatusAsync(HttpExchange exchange, string status)
     {
         if (ReadParameters.RefuseAny(exchange.Target.Query) is { } failure)
         {
@@ -36,10 +37,6 @@ internal sealed class HealthEndpoint(IKeyValueService service)
         }
 
         exchange.ResponseHeaders.CacheControl = KevaHeaders.NoCache;
-        var json = exchange.StartJson();
-        json.WriteStartObject();
-        json.WriteString("status"u8, status);
-        json.WriteEndObject();
-        return exchange.SendJsonAsync();
+        return exchange.SendJsonAsync(new ProbeModel(status), ApiJson.Default.ProbeModel);
     }
 }

@@ -51,7 +51,13 @@ internal static class KeysJson
 
         if (outcome.Skipped.Count > 0)
         {
-            HealthJson.WriteTexts(json, "skipped"u8, outcome.Skipped);
+            json.WriteStartArray("skipped"u8);
+            foreach (var group in outcome.Skipped)
+            {
+                json.WriteStringValue(group);
+            }
+
+            json.WriteEndArray();
         }
 
         json.WriteBoolean("more"u8, outcome.Next is not null);

@@ -1,5 +1,6 @@
+using System.Collections.ObjectModel;
 using System.Runtime.InteropServices;
-using System.Text.Json;
+using Keva.Api;
 using Keva.Node.Gateway;
 using Keva.Node.Gateway.Http;
 using Keva.Node.Hosting;
@@ -21,51 +22,32 @@ internal sealed class InfoEndpoint(IGossipService gossip)
 
         var view = await gossip.GetViewAsync(exchange.Aborted);
         exchange.ResponseHeaders.CacheControl = KevaHeaders.NoCache;
-        var json = exchange.StartJson();
-        json.WriteStartObject();
-        json.WriteStartObject("agent"u8);
-        json.WriteString("name"u8, view.Name);
-        json.WriteEndObject();
-        json.WriteStartObject("event_handlers"u8);
-        json.WriteEndObject();
-        WriteRuntime(json);
-        WriteGossip(json, view);
-        GossipJson.WriteTags(
-            json,
-            view.Members.FirstOrDefault(member => member.Name == view.Name)?.Tags
-                ?? new Dictionary<string, string>(StringComparer.Ordinal));
-        json.WriteEndObject();
-        await exchange.SendJsonAsync();
+        await exchange.SendJsonAsync(ModelOf(view), ApiJson.Default.InfoModel);
         return null;
     }
 
-    private static void WriteRuntime(Utf8JsonWriter json)
-    {
-        json.WriteStartObject("runtime"u8);
-        json.WriteString("arch"u8, ArchitectureName());
-        json.WriteNumber("cpu_count"u8, Environment.ProcessorCount);
-        json.WriteString("keva_version"u8, NodeVersion.Text);
-        json.WriteString("os"u8, OperatingSystemName());
-        json.WriteString("version"u8, RuntimeInformation.FrameworkDescription);
-        json.WriteEndObject();
-    }
-
-    private static void WriteGossip(Utf8JsonWriter json, GossipView view)
-    {
-        json.WriteStartObject("serf"u8);
-        json.WriteNumber("dropped"u8, view.Dropped);
-        json.WriteBoolean("encrypted"u8, view.IsEncrypted);
-        json.WriteNumber("event_time"u8, view.Clocks.Events);
-        json.WriteNumber("failed"u8, view.Members.Count(member => member.Status == GossipStatus.Failed));
-        json.WriteNumber("health_score"u8, view.HealthScore);
-        json.WriteNumber("left"u8, view.Members.Count(member => member.Status == GossipStatus.Left));
-        json.WriteNumber("malformed_peers"u8, view.MalformedPeers);
-        json.WriteNumber("member_time"u8, view.Clocks.Members);
-        json.WriteNumber("members"u8, view.Members.Count);
-        json.WriteNumber("query_time"u8, view.Clocks.Queries);
-        json.WriteNumber("refused_messages"u8, view.RefusedMessages);
-        json.WriteEndObject();
-    }
+    private static InfoModel ModelOf(GossipView view) => new(
+        Agent: new AgentInfoModel(view.Name),
+        EventHandlers: ReadOnlyDictionary<string, string>.Empty,
+        Runtime: new RuntimeInfoModel(
+            Arch: ArchitectureName(),
+            CpuCount: Environment.ProcessorCount,
+            KevaVersion: NodeVersion.Text,
+            Os: OperatingSystemName(),
+            Version: RuntimeInformation.FrameworkDescription),
+        Serf: new SerfInfoModel(
+            Dropped: view.Dropped,
+            Encrypted: view.IsEncrypted,
+            EventTime: view.Clocks.Events,
+            Failed: view.Members.Count(member => member.Status == GossipStatus.Failed),
+            HealthScore: view.HealthScore,
+            Left: view.Members.Count(member => member.Status == GossipStatus.Left),
+            MalformedPeers: view.MalformedPeers,
+            MemberTime: view.Clocks.Members,
+            Members: view.Members.Count,
+            QueryTime: view.Clocks.Queries,
+            RefusedMessages: view.RefusedMessages),
+        Tags: GossipModels.Sorted(view.Members.Where(member => member.Name == view.Name).Take(1).SelectMany(member => member.Tags)));
 
     /// <summary>The architecture, by the name that HashiCorp's <c>serf</c> command uses.</summary>
     private static string ArchitectureName() => RuntimeInformation.OSArchitecture switch

@@ -1,3 +1,4 @@
+using Keva.Api;
 using Keva.Node.Gateway;
 using Keva.Node.Gateway.Http;
 using Keva.Node.Http;
@@ -26,11 +27,7 @@ internal sealed class JoinEndpoint(IGossipService gossip)
             return new KevaFailure(KevaError.GossipUnavailable, $"'{address}' was not joined: {reason}.");
         }
 
-        var json = exchange.StartJson();
-        json.WriteStartObject();
-        json.WriteNumber("contacted"u8, outcome.Contacted);
-        json.WriteEndObject();
-        await exchange.SendJsonAsync();
+        await exchange.SendJsonAsync(new JoinModel(outcome.Contacted), ApiJson.Default.JoinModel);
         return null;
     }
 

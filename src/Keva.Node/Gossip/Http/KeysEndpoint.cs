@@ -1,4 +1,4 @@
-using System.Text.Json;
+using Keva.Api;
 using Keva.Node.Gateway;
 using Keva.Node.Gateway.Http;
 using Keva.Node.Http;
@@ -27,25 +27,10 @@ internal sealed class KeysEndpoint(IGossipService gossip)
             _ => gossip.ListKeysAsync(exchange.Aborted),
         });
         exchange.ResponseHeaders.CacheControl = KevaHeaders.NoStore;
-        var json = exchange.StartJson();
-        json.WriteStartObject();
-        json.WriteNumber("nodes"u8, result.Nodes);
-        json.WriteNumber("answers"u8, result.Answers);
-        json.WriteStartObject("failures"u8);
-        foreach (var (node, reason) in result.Failures)
-        {
-            json.WriteString(node, reason);
-        }
-
-        json.WriteEndObject();
-        if (operation == "list")
-        {
-            WriteCounts(json, "keys", result.Keys);
-            WriteCounts(json, "primary_keys", result.PrimaryKeys);
-        }
-
-        json.WriteEndObject();
-        await exchange.SendJsonAsync();
+        var isList = operation == "list";
+        var answer = new KeyringModel(
+            result.Nodes, result.Answers, result.Failures, isList ? result.Keys : null, isList ? result.PrimaryKeys : null);
+        await exchange.SendJsonAsync(answer, ApiJson.Default.KeyringModel);
         return null;
     }
 
@@ -58,15 +43,4 @@ internal sealed class KeysEndpoint(IGossipService gossip)
             new KevaFailure(KevaError.BadRequest, "The property 'key' must be 16, 24 or 32 bytes in base 64."),
         _ => new KevaFailure(KevaError.BadRequest, "The property 'operation' is one of install, use, remove and list."),
     };
-
-    private static void WriteCounts(Utf8JsonWriter json, string name, IReadOnlyDictionary<string, int> counts)
-    {
-        json.WriteStartObject(name);
-        foreach (var (key, count) in counts)
-        {
-            json.WriteNumber(key, count);
-        }
-
-        json.WriteEndObject();
-    }
 }

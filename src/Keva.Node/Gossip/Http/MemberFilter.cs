@@ -22,7 +22,7 @@ internal sealed class MemberFilter
     {
         var wanted = new MemberFilter();
         failure = parameters.All("name").Select(name => Add(wanted, "name", name, member => member.Name))
-            .Concat(parameters.All("status").Select(status => Add(wanted, "status", status, member => GossipJson.NameOf(member.Status))))
+            .Concat(parameters.All("status").Select(status => Add(wanted, "status", status, member => GossipModels.NameOf(member.Status))))
             .Concat(parameters.All("tag").Select(tag => AddTag(wanted, tag)))
             .FirstOrDefault(problem => problem is not null);
         filter = failure is null ? wanted : null;

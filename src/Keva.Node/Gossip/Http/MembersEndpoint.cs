@@ -1,3 +1,4 @@
+using Keva.Api;
 using Keva.Node.Gateway;
 using Keva.Node.Gateway.Http;
 using Keva.Node.Http;
@@ -21,18 +22,8 @@ internal sealed class MembersEndpoint(IGossipService gossip)
 
         var view = await gossip.GetViewAsync(exchange.Aborted);
         exchange.ResponseHeaders.CacheControl = KevaHeaders.NoCache;
-        var json = exchange.StartJson();
-        json.WriteStartObject();
-        json.WriteString("node"u8, view.Name);
-        json.WriteStartArray("members"u8);
-        foreach (var member in view.Members.Where(filter.Admits))
-        {
-            GossipJson.WriteMember(json, member);
-        }
-
-        json.WriteEndArray();
-        json.WriteEndObject();
-        await exchange.SendJsonAsync();
+        var answer = new GossipMembersModel(view.Name, [.. view.Members.Where(filter.Admits).Select(GossipModels.Of)]);
+        await exchange.SendJsonAsync(answer, ApiJson.Default.GossipMembersModel);
         return null;
     }
 }

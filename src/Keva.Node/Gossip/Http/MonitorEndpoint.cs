@@ -1,4 +1,4 @@
-using System.Text.Json;
+using Keva.Api;
 using Keva.Node.Gateway;
 using Keva.Node.Gateway.Http;
 using Keva.Serf;
@@ -23,49 +23,33 @@ internal sealed class MonitorEndpoint(IGossipService gossip)
         }
 
         using var watch = await gossip.StartWatchingAsync(exchange.Aborted);
-        var lines = new JsonLines(exchange);
+        var lines = new JsonLines<MonitorLine>(exchange, ApiJson.Default.MonitorLine);
 
         // This first line of the response tells the client that the subscription is active, so all later events will be reported.
-        await lines.WriteAsync(json => json.WriteString("event"u8, "watching"u8));
+        await lines.WriteAsync(new MonitorLine("watching"));
         await foreach (var news in watch.News.ReadAllAsync(exchange.Aborted))
         {
-            await lines.WriteAsync(json => Write(json, news));
+            await lines.WriteAsync(LineOf(news));
         }
 
         return null;
     }
 
-    private static void Write(Utf8JsonWriter json, GossipNews news)
+    private static MonitorLine LineOf(GossipNews news) => news switch
     {
-        switch (news)
-        {
-            case MemberNews changed:
-                json.WriteString("event"u8, NameOf(changed.Kind));
-                json.WritePropertyName("member"u8);
-                GossipJson.WriteMember(json, changed.Member);
-                break;
-            case UserEventNews received:
-                json.WriteString("event"u8, "user"u8);
-                json.WriteNumber("ltime"u8, received.LamportTime);
-                json.WriteString("name"u8, received.Name);
-                GossipJson.WritePayload(json, received.Payload.Span);
-                json.WriteBoolean("coalesce"u8, received.Coalesce);
-                break;
-            case QueryNews query:
-                json.WriteString("event"u8, "query"u8);
-                json.WriteNumber("ltime"u8, query.Id.LamportTime);
-                json.WriteNumber("id"u8, query.Id.Id);
-                json.WriteString("name"u8, query.Name);
-                GossipJson.WritePayload(json, query.Payload.Span);
-                json.WriteString("from"u8, query.From);
-                break;
-            case NewsLost lost:
-                json.WriteString("event"u8, "lost"u8);
-                json.WriteNumber("count"u8, lost.Count);
-                break;
-            default:
-                throw new InvalidOperationException($"news without a name: {news.GetType().Name}");
-        }
+        MemberNews changed => new MonitorLine(NameOf(changed.Kind), GossipModels.Of(changed.Member)),
+        UserEventNews received => WithPayload(
+            new MonitorLine("user", Ltime: received.LamportTime, Name: received.Name, Coalesce: received.Coalesce), received.Payload),
+        QueryNews query => WithPayload(
+            new MonitorLine("query", Ltime: query.Id.LamportTime, Id: query.Id.Id, Name: query.Name, From: query.From), query.Payload),
+        NewsLost lost => new MonitorLine("lost", Count: lost.Count),
+        _ => throw new InvalidOperationException($"news without a name: {news.GetType().Name}"),
+    };
+
+    private static MonitorLine WithPayload(MonitorLine line, ReadOnlyMemory<byte> payload)
+    {
+        var (text, bytes) = GossipModels.PayloadOf(payload);
+        return line with { Payload = text, Payload64 = bytes };
     }
 
     /// <summary>The name that Serf uses for this event.</summary>

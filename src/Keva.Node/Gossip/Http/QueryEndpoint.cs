@@ -1,4 +1,4 @@
-using System.Text.Json;
+using Keva.Api;
 using Keva.Node.Gateway;
 using Keva.Node.Gateway.Http;
 using Keva.Node.Http;
@@ -23,10 +23,10 @@ internal sealed class QueryEndpoint(IGossipService gossip)
             return failure;
         }
 
-        var lines = new JsonLines(exchange);
+        var lines = new JsonLines<QueryLine>(exchange, ApiJson.Default.QueryLine);
         await foreach (var progress in gossip.QueryAsync(name, payload, parameters, exchange.Aborted))
         {
-            await lines.WriteAsync(json => Write(json, progress));
+            await lines.WriteAsync(LineOf(progress));
         }
 
         return null;
@@ -50,26 +50,17 @@ internal sealed class QueryEndpoint(IGossipService gossip)
             ? null
             : new KevaFailure(KevaError.BadRequest, "A regular expression of 'tags' is malformed, too long, or looks back or ahead.");
 
-    private static void Write(Utf8JsonWriter json, QueryProgress progress)
+    private static QueryLine LineOf(QueryProgress progress) => progress switch
     {
-        switch (progress)
-        {
-            case QueryAcknowledgement acknowledgement:
-                json.WriteString("type"u8, "ack"u8);
-                json.WriteString("from"u8, acknowledgement.From);
-                break;
-            case QueryAnswer answer:
-                json.WriteString("type"u8, "response"u8);
-                json.WriteString("from"u8, answer.From);
-                GossipJson.WritePayload(json, answer.Payload.Span);
-                break;
-            case QueryEnded ended:
-                json.WriteString("type"u8, "done"u8);
-                json.WriteNumber("acks"u8, ended.Acknowledgements);
-                json.WriteNumber("responses"u8, ended.Answers);
-                break;
-            default:
-                throw new InvalidOperationException($"progress without a name: {progress.GetType().Name}");
-        }
+        QueryAcknowledgement acknowledgement => new QueryLine("ack", acknowledgement.From),
+        QueryAnswer answer => LineOf(answer),
+        QueryEnded ended => new QueryLine("done", Acks: ended.Acknowledgements, Responses: ended.Answers),
+        _ => throw new InvalidOperationException($"progress without a name: {progress.GetType().Name}"),
+    };
+
+    private static QueryLine LineOf(QueryAnswer answer)
+    {
+        var (text, bytes) = GossipModels.PayloadOf(answer.Payload);
+        return new QueryLine("response", answer.From, text, bytes);
     }
 }

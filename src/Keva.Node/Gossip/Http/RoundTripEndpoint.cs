@@ -1,3 +1,4 @@
+using Keva.Api;
 using Keva.Node.Gateway;
 using Keva.Node.Gateway.Http;
 using Keva.Node.Http;
@@ -40,13 +41,7 @@ internal sealed class RoundTripEndpoint(IGossipService gossip)
         }
 
         exchange.ResponseHeaders.CacheControl = KevaHeaders.NoCache;
-        var json = exchange.StartJson();
-        json.WriteStartObject();
-        json.WriteString("from"u8, from);
-        json.WriteString("to"u8, to);
-        json.WriteNumber("rtt_ms"u8, time.TotalMilliseconds);
-        json.WriteEndObject();
-        await exchange.SendJsonAsync();
+        await exchange.SendJsonAsync(new RoundTripModel(from, to, time.TotalMilliseconds), ApiJson.Default.RoundTripModel);
         return null;
     }
 }

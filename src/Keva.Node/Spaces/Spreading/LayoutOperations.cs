@@ -1,4 +1,6 @@
 using System.Text;
+using System.Text.Json;
+using Keva.Api;
 using Keva.Node.Base;
 using Keva.Node.Gateway;
 using Keva.Store;
@@ -19,7 +21,7 @@ internal sealed class LayoutOperations(GroupStores stores, SpaceDirectory direct
 
     private ClusterView View => stores.Main.View;
 
-    public async Task<(SpreadPlan? Plan, KevaFailure? Failure)> SpreadAsync(SpreadRequest request)
+    public async Task<(SpreadPlanModel? Plan, KevaFailure? Failure)> SpreadAsync(SpreadRequest request)
     {
         if ((await ConfirmTableAsync() ?? WhyNotAt(request.Prefix) ?? WhyNotKeep(request)) is { } refusal)
         {
@@ -43,17 +45,17 @@ internal sealed class LayoutOperations(GroupStores stores, SpaceDirectory direct
             : LayoutPlanner.Spread(rules, request.Prefix, together, parts, kept.Select(one => one.Prefix));
         var (plan, failure) = await ApplyAsync(table, wanted, request.Replicas ?? ReplicasOfParts(table), request.IsDryRun);
         var sizes = new MoveEstimate(stores, table, View);
-        var measured = new List<SpreadPlan.KeptKeys>();
+        var measured = new List<KeptModel>();
         foreach (var (prefix, reason) in plan is null ? [] : kept)
         {
             var (keys, bytes) = await sizes.MeasureAsync(KeyInterval.OfPrefix(Encoding.UTF8.GetBytes(prefix)));
-            measured.Add(new SpreadPlan.KeptKeys(prefix, reason, keys, bytes));
+            measured.Add(new KeptModel(prefix, JsonNamingPolicy.SnakeCaseLower.ConvertName(reason.ToString()), keys, bytes));
         }
 
         return (plan is null ? null : plan with { Kept = measured, CountedSeconds = use.Seconds, Uncounted = use.Uncounted }, failure);
     }
 
-    public async Task<(SpreadPlan? Plan, KevaFailure? Failure)> UnspreadAsync(string prefix, bool isDryRun)
+    public async Task<(SpreadPlanModel? Plan, KevaFailure? Failure)> UnspreadAsync(string prefix, bool isDryRun)
     {
         if ((await ConfirmTableAsync() ?? WhyNotAt(prefix)) is { } refusal)
         {
@@ -82,7 +84,7 @@ internal sealed class LayoutOperations(GroupStores stores, SpaceDirectory direct
     /// <summary>Checks that the cluster has room for the rules, and stores them unless this is a dry run.</summary>
     /// <param name="table">The table from which the rules were made. If its rules have changed since, nothing is done.</param>
     /// <param name="setsParts">Whether the existing parts get this number of replicas, too.</param>
-    public async Task<(SpreadPlan? Plan, KevaFailure? Failure)> ApplyAsync(
+    public async Task<(SpreadPlanModel? Plan, KevaFailure? Failure)> ApplyAsync(
         SpaceTable table, LayoutRules wanted, int replicas, bool isDryRun, bool setsParts = true)
     {
         var (view, layout) = (View, table.LayoutOrDefault);
@@ -98,7 +100,7 @@ internal sealed class LayoutOperations(GroupStores stores, SpaceDirectory direct
         var spares = wanted.Map.Groups.Where(name => name.Length > 0)
             .Select(name => table.Named(name) is { } space && !(space.IsPart && setsParts) ? space.Replicas : replicas)
             .Select(count => (Math.Min(count, view.Health.Members.Count) - 1) / 2);
-        var plan = new SpreadPlan
+        var plan = new SpreadPlanModel
         {
             DryRun = isDryRun,
             Changes = !wanted.IsSameAs(layout.Rules) || (setsParts && wanted.Parts > 0 && replicas != ReplicasOfParts(table)),
@@ -149,7 +151,7 @@ internal sealed class LayoutOperations(GroupStores stores, SpaceDirectory direct
         return [.. kept];
     }
 
-    private static KevaFailure? WhyNot(SpaceTable table, LayoutChange.Plan change, SpreadPlan plan) =>
+    private static KevaFailure? WhyNot(SpaceTable table, LayoutChange.Plan change, SpreadPlanModel plan) =>
         table.Layout is { IsInDoubt: true } or { Slice.IsRestore: true }
             ? new KevaFailure(
                 KevaError.ChangeUnderWay, "The cluster is being restored or recovered; see keva spread --status. Nothing was done.")

@@ -1,3 +1,4 @@
+using Keva.Api;
 using Keva.Node.Gateway;
 using Keva.Raft;
 using Keva.Raft.Membership;
@@ -15,9 +16,9 @@ internal sealed class MoveEstimate(GroupStores stores, SpaceTable table, Cluster
 
     public long Bytes { get; private set; }
 
-    public IReadOnlyList<SpreadPlan.NodeSize> Nodes =>
+    public IReadOnlyList<PlannedNodeModel> Nodes =>
     [
-        .. view.Members.Where(member => view.IsMember(member.Id)).Select(member => new SpreadPlan.NodeSize(
+        .. view.Members.Where(member => view.IsMember(member.Id)).Select(member => new PlannedNodeModel(
             member.Name,
             member.Capacity?.UsedBytes ?? 0,
             Math.Max(0, (member.Capacity?.UsedBytes ?? 0) + growth.GetValueOrDefault(member.Id)),

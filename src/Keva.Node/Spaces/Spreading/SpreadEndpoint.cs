@@ -1,7 +1,6 @@
 using System.Text;
-using System.Text.Json;
-using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
+using Keva.Api;
 using Keva.Node.Access;
 using Keva.Node.Gateway;
 using Keva.Node.Gateway.Http;
@@ -34,8 +33,7 @@ internal sealed class SpreadEndpoint(SpaceDirectory directory, ClusterViewHolder
     {
         if (failure is null)
         {
-            JsonSerializer.Serialize(exchange.StartJson(), body!, type);
-            await exchange.SendJsonAsync();
+            await exchange.SendJsonAsync(body!, type);
         }
 
         return failure;
@@ -43,8 +41,8 @@ internal sealed class SpreadEndpoint(SpaceDirectory directory, ClusterViewHolder
 
     private ValueTask<KevaFailure?> ShowAsync(HttpExchange exchange) => SendAsync(
         exchange,
-        SpreadStatus.Of(directory.Table, views.Current, exchange.Token?.Rights, exchange.IsSecured),
-        SpreadJson.Default.SpreadStatus,
+        SpreadModels.Of(directory.Table, views.Current, exchange.Token?.Rights, exchange.IsSecured),
+        ApiJson.Default.SpreadModel,
         ReadParameters.RefuseAny(exchange.Target.Query));
 
     private async ValueTask<KevaFailure?> SpreadAsync(HttpExchange exchange)
@@ -68,7 +66,7 @@ internal sealed class SpreadEndpoint(SpaceDirectory directory, ClusterViewHolder
             $"There are at most {LayoutRules.MaxCount} prefixes, of at most {LayoutRules.MaxPrefixBytes} bytes.");
         var refusal = WhyNotAdmin(exchange) ?? body.Failure;
         var (plan, failure) = refusal is null ? await operations.SpreadAsync(request) : (null, refusal);
-        return await SendAsync(exchange, plan, SpreadJson.Default.SpreadPlan, failure);
+        return await SendAsync(exchange, plan, ApiJson.Default.SpreadPlanModel, failure);
     }
 
     private async ValueTask<KevaFailure?> UnspreadAsync(HttpExchange exchange)
@@ -84,17 +82,6 @@ internal sealed class SpreadEndpoint(SpaceDirectory directory, ClusterViewHolder
             ?? (Fits(prefix, LayoutRules.MaxPrefixBytes) && given.Last("dry-run") is null or "true" or "false" ? null : new KevaFailure(
                 KevaError.BadRequest, $"'prefix' has at most {LayoutRules.MaxPrefixBytes} bytes, and 'dry-run' is true or false."));
         var (plan, failure) = refusal is null ? await operations.UnspreadAsync(prefix, given.Last("dry-run") == "true") : (null, refusal);
-        return await SendAsync(exchange, plan, SpreadJson.Default.SpreadPlan, failure);
+        return await SendAsync(exchange, plan, ApiJson.Default.SpreadPlanModel, failure);
     }
 }
-
-[JsonSourceGenerationOptions(
-    PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower,
-    DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull,
-    Converters = [typeof(KeepReasonConverter)],
-    GenerationMode = JsonSourceGenerationMode.Metadata)]
-[JsonSerializable(typeof(SpreadStatus))]
-[JsonSerializable(typeof(SpreadPlan))]
-internal sealed partial class SpreadJson : JsonSerializerContext;
-
-internal sealed class KeepReasonConverter() : JsonStringEnumConverter<KeepReason>(JsonNamingPolicy.SnakeCaseLower);

@@ -1,4 +1,5 @@
 using System.Diagnostics.Metrics;
+using Keva.Api;
 using Keva.Node.Clustering;
 using Keva.Node.Contracts.Health;
 using Keva.Node.Gateway;
@@ -60,7 +61,7 @@ internal static class ServerInstruments
             description: "How many more nodes may fail before writes stop, in a space or outside. Negative if writes have stopped. "
                 + "0 also if this node does not know.");
         meter.CreateObservableGauge(
-            "keva_server_spaces", () => Spaces(SpaceSummary.Of(views.Current.JudgeSpaces())), description: "All spaces by their health.");
+            "keva_server_spaces", () => Spaces(SpaceSummaries.Of(views.Current.JudgeSpaces())), description: "All spaces by their health.");
     }
 
     private static IEnumerable<Measurement<long>> Spaces(SpaceSummary spaces) =>

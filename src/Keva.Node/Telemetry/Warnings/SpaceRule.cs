@@ -23,7 +23,7 @@ internal sealed class SpaceRule : IWarningRule
 
         var worstFirst = atRisk.OrderBy(space => space.Spare).Select(space => space.Prefix);
         return new Finding(
-            $"{string.Join("; ", SpaceAdvice.ProblemsOf(SpaceSummary.Of(signs.Spaces)))}: {NameList.OfSpaces(worstFirst)}.",
+            $"{string.Join("; ", SpaceAdvice.ProblemsOf(SpaceSummaries.Of(signs.Spaces)))}: {NameList.OfSpaces(worstFirst)}.",
             $"To do: {string.Join("; ", new HealthAdvice(signs.Health).ToDo)}.");
     }
 }

@@ -1,4 +1,4 @@
-using System.Text.Json;
+using Keva.Api;
 using Keva.Node.Access;
 using Keva.Node.Gateway.Http;
 
@@ -11,6 +11,8 @@ internal sealed class WarningsEndpoint(string node, WarningBoard board)
 {
     public HttpRoute Route => new("/v1/warnings", RouteAccess.Operators, ("GET", HandleAsync));
 
+    public static WarningModel ModelOf(Warning warning) => new(warning.Code, warning.Since.UtcDateTime, warning.Text, warning.Hint);
+
     private ValueTask HandleAsync(HttpExchange exchange)
     {
         if (ReadParameters.RefuseAny(exchange.Target.Query) is { } failure)
@@ -19,27 +21,6 @@ internal sealed class WarningsEndpoint(string node, WarningBoard board)
         }
 
         exchange.ResponseHeaders.CacheControl = KevaHeaders.NoCache;
-        var json = exchange.StartJson();
-        json.WriteStartObject();
-        json.WriteString("node"u8, node);
-        json.WriteStartArray("warnings"u8);
-        foreach (var warning in board.Current)
-        {
-            WriteWarning(json, warning);
-        }
-
-        json.WriteEndArray();
-        json.WriteEndObject();
-        return exchange.SendJsonAsync();
-    }
-
-    internal static void WriteWarning(Utf8JsonWriter json, Warning warning)
-    {
-        json.WriteStartObject();
-        json.WriteString("code"u8, warning.Code);
-        json.WriteString("since"u8, warning.Since.UtcDateTime);
-        json.WriteString("text"u8, warning.Text);
-        json.WriteString("hint"u8, warning.Hint);
-        json.WriteEndObject();
+        return exchange.SendJsonAsync(new WarningsModel(node, [.. board.Current.Select(ModelOf)]), ApiJson.Default.WarningsModel);
     }
 }

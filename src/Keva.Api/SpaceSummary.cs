@@ -1,8 +1,8 @@
-namespace Keva.Node.Contracts.Health;
+namespace Keva.Api;
 
 /// <summary>
 /// The health of all spaces together. It names nodes, but no spaces, so every client may see it, and its size does not grow with the number
-/// of spaces. The names of the properties are part of the HTTP interface.
+/// of spaces.
 /// </summary>
 internal sealed record SpaceSummary
 {
@@ -29,24 +29,8 @@ internal sealed record SpaceSummary
     public int Spare { get; init; }
 
     /// <summary>The nodes that must not stop, because a space needs them.</summary>
-    public IReadOnlyList<string> Needed { get; init; } = [];
+    public IReadOnlyList<string> Needed { get; init => field = value ?? []; } = [];
 
     /// <summary>The members that have a replica, but do not answer.</summary>
-    public IReadOnlyList<string> Missing { get; init; } = [];
-
-    public static SpaceSummary Of(IReadOnlyList<SpaceHealth> spaces) => spaces.Count == 0 ? None : new SpaceSummary
-    {
-        Count = spaces.Count,
-        Whole = spaces.Count(space => space.IsWhole),
-        WithoutQuorum = spaces.Count(space => space is { HasMajority: false, IsRestoring: false }),
-        Lost = spaces.Count(space => space.IsLost),
-        Restoring = spaces.Count(space => space.IsRestoring),
-        Unknown = spaces.Count(space => space.HasMajority is null),
-        Spare = spaces.Min(space => space.Spare),
-        Needed = NamesOf(spaces.SelectMany(space => space.Needed)),
-        Missing = NamesOf(spaces.SelectMany(space => space.Missing)),
-    };
-
-    private static string[] NamesOf(IEnumerable<MemberHealth> members) =>
-        [.. members.Select(member => member.Name).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal)];
+    public IReadOnlyList<string> Missing { get; init => field = value ?? []; } = [];
 }

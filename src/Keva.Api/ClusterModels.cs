@@ -1,0 +1,85 @@
+using System.Text.Json.Serialization;
+
+namespace Keva.Api;
+
+/// <summary>The answer to <c>GET /v1/cluster</c>: the cluster as one node sees it.</summary>
+/// <param name="Node">The name of the answering node.</param>
+/// <param name="UpgradeWaitsFor">The members that hold back a higher command version; null if the node has an older release.</param>
+/// <param name="Health">Null if the node has an older release.</param>
+internal sealed record ClusterModel(
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.Never)] string? Cluster,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.Never)] string? Leader,
+    long Term,
+    long CommitIndex,
+    long? AppliedIndex,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.Never)] string? ClusterId,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.Never)] string? Node,
+    bool? Ready,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.Never)] string? NotReadyReason,
+    int? CommandVersion,
+    IReadOnlyList<string>? UpgradeWaitsFor,
+    IReadOnlyList<ClusterMemberModel> Members,
+    HealthModel? Health)
+{
+    public ClusterMemberModel? Find(string? name) => Members.FirstOrDefault(member => member.Name == name);
+}
+
+/// <summary>A member of the cluster. A value is null if the answering node does not know it, or has an older release.</summary>
+/// <param name="Akka">The member's status in Akka.Cluster; null if the member is not part of the Akka cluster.</param>
+/// <param name="Tls">The member's TLS mode: off, accept, send or required.</param>
+/// <param name="Standing">Says that the member serves requests, or gives the reason why it does not, such as <c>disk_full</c>.</param>
+/// <param name="UsedBytes">What the member's data counts towards its limit; null if the member has no limit.</param>
+internal sealed record ClusterMemberModel(
+    string Id,
+    string Name,
+    string KevaAddress,
+    string HttpAddress,
+    string Role,
+    string Status,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.Never)] long? MatchIndex,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.Never)] long? AppliedIndex,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.Never)] string? StateHash,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.Never)] string? Version,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.Never)] string? Akka = null,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.Never)] string? Tls = null,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.Never)] string? Standing = null,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.Never)] long? UsedBytes = null,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.Never)] long? MaxBytes = null)
+{
+    [JsonIgnore]
+    public bool IsVoter => Role is "leader" or "voter";
+
+    [JsonIgnore]
+    public bool IsUp => Status is "up" or "leaving";
+}
+
+/// <summary>An event of <c>GET /v1/cluster/events</c>. An event of the kind <c>lost</c> has only its sentence.</summary>
+internal sealed record ClusterEventModel(
+    long? Id,
+    [property: JsonConverter(typeof(EventTimeConverter))] DateTimeOffset? Time,
+    string? Event,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.Never)] string? Member,
+    long? Term,
+    string? Sentence);
+
+/// <summary>What a node writes for an event of the kind <c>lost</c>.</summary>
+internal sealed record LostEventsModel(string Sentence);
+
+/// <summary>The body of <c>POST /v1/cluster/leave</c>, <c>remove</c>, <c>down</c> and <c>transfer</c>.</summary>
+internal sealed record MemberChangeRequest(
+    string? Member,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool Force = false,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool AbandonSpaces = false);
+
+/// <summary>The answer to a <see cref="MemberChangeRequest"/>.</summary>
+/// <param name="SpacesAtStake">The spaces that needed a removed member; null if there are none.</param>
+internal sealed record MemberChangeModel(bool Done, IReadOnlyList<string>? SpacesAtStake);
+
+/// <summary>The body of <c>POST /v1/cluster/join</c>.</summary>
+internal sealed record JoinRequest(string Address);
+
+/// <summary>The answer to a <see cref="JoinRequest"/>.</summary>
+internal sealed record JoinModel(int Contacted);
+
+/// <summary>The answer to <c>POST /v1/cluster/upgrade</c>.</summary>
+internal sealed record UpgradeModel(int CommandVersion);

@@ -1,0 +1,38 @@
+using System.Text.Json.Serialization;
+
+namespace Keva.Api;
+
+/// <summary>The health of the cluster, or of one space.</summary>
+/// <param name="JudgedBy">The leader that has determined the health; null if the answering node had to estimate the health itself.</param>
+/// <param name="Survives">How many more failures the cluster or the space survives.</param>
+/// <param name="HasQuorum">Null if the answering node does not know.</param>
+/// <param name="MayStop">The members that can be stopped, one at a time, without interrupting writes.</param>
+/// <param name="BrokenLinks">Pairs of members that cannot reach each other.</param>
+/// <param name="Spaces">Null for a space, for a cluster without spaces, and if the node has an older release.</param>
+internal sealed record HealthModel(
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.Never)] string? JudgedBy,
+    int Voters,
+    int Serving,
+    int Needed,
+    int Survives,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.Never)] bool? HasQuorum,
+    IReadOnlyList<string> MayStop,
+    IReadOnlyList<IReadOnlyList<string>> BrokenLinks,
+    string Sentence,
+    IReadOnlyList<string> Problems,
+    IReadOnlyList<string> ToDo,
+    SpaceSummary? Spaces = null);
+
+/// <summary>The answer to <c>GET /health/live</c> and <c>GET /health/ready</c>.</summary>
+internal sealed record ProbeModel(string Status);
+
+/// <summary>The answer to <c>GET /v1/warnings</c>.</summary>
+internal sealed record WarningsModel(string Node, IReadOnlyList<WarningModel> Warnings);
+
+/// <summary>A problem that a node has noticed.</summary>
+/// <param name="Since">In UTC.</param>
+internal sealed record WarningModel(
+    string Code,
+    DateTime? Since,
+    string Text,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.Never)] string? Hint);

@@ -1,0 +1,51 @@
+using System.Text;
+using Keva.Api;
+using Keva.Node.Contracts.Health;
+using Keva.Node.Gateway.Endpoints;
+using Keva.Store;
+
+namespace Keva.Node.Spaces;
+
+/// <summary>Builds the answers of <see cref="SpacesEndpoint"/>.</summary>
+internal static class SpaceModels
+{
+    /// <param name="hasAnswered">Whether a member of the space has answered.</param>
+    public static SpaceModel Of(Space space, SpaceHealth health, bool hasAnswered)
+    {
+        var known = SpaceMembers.Known(space);
+        var removed = Sorted(health.Removed.Where(member => known.IsVoter(member.Id)).Select(member => member.Name));
+        var hasSize = health is { Keys: not null, Bytes: not null };
+        return new SpaceModel(
+            Prefix: Encoding.UTF8.GetString(space.Prefix.Span),
+            Leader: hasAnswered ? new ReportedLeader(health.Leader) : null,
+            Keys: hasSize ? health.Keys : null,
+            Bytes: hasSize ? health.Bytes : null,
+            Members: Sorted(known.Members.Select(member => member.Name)),
+            Removed: removed.Length > 0 ? removed : null,
+            MovingTo: space.IsSettled ? null : Sorted(SpaceMembers.Wanted(space).Members.Select(member => member.Name)),
+            IsEnding: space.IsEnding,
+            IsLost: health.IsLost,
+            IsRestoring: health.IsRestoring,
+            Health: HealthModels.Of(health));
+    }
+
+    public static RebuildModel Of(LostSpace lost, bool isRebuilt)
+    {
+        var replicas = new List<SurvivorModel>();
+        foreach (var (node, status) in lost.Survivors)
+        {
+            var last = status.LastEntry!.Value;
+            replicas.Add(new SurvivorModel(node.Name, last.Term.Value, last.Index.Value));
+        }
+
+        return new RebuildModel(
+            Prefix: Encoding.UTF8.GetString(lost.Space.Prefix.Span),
+            Rebuilt: isRebuilt,
+            From: lost.Best?.Node.Name,
+            Removed: Sorted(lost.Removed.Select(member => member.Name)),
+            Replicas: replicas,
+            MayBeLost: [.. lost.Best is null ? LostSpace.RisksOfEmpty : LostSpace.Risks]);
+    }
+
+    private static string[] Sorted(IEnumerable<string> names) => [.. names.Order(StringComparer.Ordinal)];
+}

@@ -1,0 +1,81 @@
+using System.Text;
+using System.Text.Json;
+using Keva.Api;
+using Keva.Client;
+using Keva.Client.Operations;
+using Keva.Client.Requests;
+
+namespace Keva.Tests.Api;
+
+/// <summary>The details of the shared JSON on which older nodes and existing programs depend.</summary>
+public sealed class ApiJsonTests
+{
+    [Theory]
+    [InlineData("""{"prefix":"cache/","members":["a"]}""")]
+    [InlineData("""{"prefix":"cache/","leader":null,"members":["a"]}""")]
+    [InlineData("""{"prefix":"cache/","leader":"a","keys":0,"bytes":0,"members":["a"]}""")]
+    [InlineData("""{"prefix":"cache/","members":["a"],"removed":["a"],"moving_to":["b"],"ending":true,"lost":true,"restoring":true}""")]
+    public void A_space_keeps_missing_properties_apart_from_those_that_are_null_or_zero(string json) =>
+        Assert.Equal(json, JsonSerializer.Serialize(SpaceOf(json), ApiJson.Default.SpaceModel));
+
+    [Fact]
+    public void A_request_has_no_property_that_the_caller_does_not_use()
+    {
+        var json = ApiJson.Default;
+        Assert.Equal("{}", JsonSerializer.Serialize(new MemberChangeRequest(Member: null), json.MemberChangeRequest));
+        Assert.Equal(
+            """{"member":"a","force":true}""",
+            JsonSerializer.Serialize(new MemberChangeRequest("a", Force: true), json.MemberChangeRequest));
+        Assert.Equal(
+            """{"name":"ci","allow":["admin"]}""",
+            JsonSerializer.Serialize(new TokenRequest("ci", ["admin"], Ttl: null), json.TokenRequest));
+        Assert.Equal(
+            """{"move":{"from":"a","to":"b"}}""",
+            JsonSerializer.Serialize(new SpaceChangeRequest(new ReplicaMoveRequest("a", "b")), json.SpaceChangeRequest));
+        Assert.Equal(
+            """{"rebuild":{"nodes_are_stopped":false}}""",
+            JsonSerializer.Serialize(new SpaceChangeRequest(Rebuild: new(NodesAreStopped: false, Empty: false)), json.SpaceChangeRequest));
+    }
+
+    [Fact]
+    public void The_time_of_an_event_is_in_UTC_and_has_three_decimals()
+    {
+        var time = new DateTimeOffset(2026, 1, 2, 13, 0, 0, TimeSpan.FromHours(1));
+
+        Assert.Equal(
+            """{"id":7,"time":"2026-01-02T12:00:00.000Z","event":"node_ready","member":null,"term":2,"sentence":"ready"}""",
+            JsonSerializer.Serialize(new ClusterEventModel(7, time, "node_ready", null, 2, "ready"), ApiJson.Default.ClusterEventModel));
+    }
+
+    [Fact]
+    public void A_space_of_an_older_node_has_an_unknown_health()
+    {
+        var space = SpaceOf("""{"prefix":"cache/","leader":"a","keys":1,"bytes":2,"members":["a"]}""").ToPublic();
+
+        Assert.Null(space.Health.HasQuorum);
+        Assert.Empty(space.Health.Problems);
+        Assert.Empty(space.Removed);
+    }
+
+    [Fact]
+    public void The_cluster_of_an_older_node_waits_for_no_upgrade() =>
+        Assert.Empty(ClusterOf("""{"cluster":"demo","node":"a","term":1,"members":[]}""").ToPublic().UpgradeWaitsFor);
+
+    [Fact]
+    public void An_answer_without_members_is_no_cluster() =>
+        Assert.Equal(KevaException.NoAnswer, Assert.Throws<KevaException>(() => ClusterOf("{}").ToPublic()).Code);
+
+    [Theory]
+    [InlineData("""{"error":"no","code":"busy","of_a_later_release":[1]}""", "busy")]
+    [InlineData("""{"error":"no","code":502}""", "")]
+    [InlineData("""{"message":"Bad Gateway"}""", "")]
+    [InlineData("<html>", "")]
+    [InlineData("null", "")]
+    [InlineData("", "")]
+    public void Only_the_error_of_a_node_has_a_code(string body, string code) =>
+        Assert.Equal(code, Refusal.Read(502, Encoding.UTF8.GetBytes(body)).Code);
+
+    private static SpaceModel SpaceOf(string json) => JsonSerializer.Deserialize(json, ApiJson.Default.SpaceModel)!;
+
+    private static ClusterModel ClusterOf(string json) => JsonSerializer.Deserialize(json, ApiJson.Default.ClusterModel)!;
+}

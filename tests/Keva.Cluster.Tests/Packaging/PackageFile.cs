@@ -32,6 +32,11 @@ internal sealed class PackageFile : IDisposable
     /// <summary>The package's metadata field with this name.</summary>
     public string Said(string name) => Element(name).Value;
 
+    /// <summary>The versions of another package that this package accepts; null if it does not depend on that package.</summary>
+    public string? RangeOf(string dependency) => about.Descendants()
+        .SingleOrDefault(element => element.Name.LocalName == "dependency" && (string?)element.Attribute("id") == dependency)
+        ?.Attribute("version")?.Value;
+
     public string TextOf(string file)
     {
         using var reader = new StreamReader(archive.GetEntry(file)!.Open());

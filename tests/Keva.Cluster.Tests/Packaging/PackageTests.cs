@@ -25,6 +25,17 @@ public sealed class PackageTests(PackedPackages packed)
     }
 
     [FactOnLinux]
+    public void The_client_and_the_node_accept_only_their_own_version_of_the_shared_records()
+    {
+        Assert.All(["Keva.Client.", "Keva.Node."], name =>
+        {
+            using var package = new PackageFile(
+                packed.Files.Single(file => Path.GetFileName(file).StartsWith(name, StringComparison.Ordinal)));
+            Assert.Equal($"[{package.Version}]", package.RangeOf("Keva.Api"));
+        });
+    }
+
+    [FactOnLinux]
     public void Each_says_what_it_is_whose_it_is_and_where_it_comes_from()
     {
         Assert.All(packed.Files, file =>

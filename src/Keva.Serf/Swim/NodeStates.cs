@@ -60,9 +60,15 @@ internal sealed class NodeStates
         listener.OnJoined(Self);
     }
 
-    /// <summary>Announces the new metadata of this node.</summary>
+    /// <summary>Announces the new metadata of this node, unless it has announced that it leaves.</summary>
     public void Redescribe(byte[] meta)
     {
+        if (IsLeaving)
+        {
+            // The new incarnation would override the farewell. The others would see this node come back, and then fail.
+            return;
+        }
+
         Self.Describe(Self.Address, Self.Port, meta, Self.VersionBytes);
         Self.Incarnation++;
         broadcasts.Add(MemberlistEncoder.Encode(Self.ToAlive()), Self.Name);

@@ -75,6 +75,25 @@ public sealed class MembershipTests(ITestOutputHelper output)
         Assert.Null(leaver.Serf.NextDue);
     }
 
+    [Theory]
+    [InlineData(2)]
+    [InlineData(5)]
+    public void A_node_whose_tags_change_at_any_moment_of_its_departure_is_seen_as_left(int count)
+    {
+        for (var delay = TimeSpan.Zero; delay < TimeSpan.FromSeconds(3); delay += TimeSpan.FromMilliseconds(100))
+        {
+            var cluster = GossipCluster.Of(count, seed: 11);
+            var leaver = cluster.Nodes[^1];
+            leaver.Do(node => node.Leave(cluster.Now));
+            cluster.RunFor(delay);
+
+            leaver.Do(node => node.SetTags(cluster.Now, Tags("changed", 1)));
+            cluster.RunFor(Minute);
+
+            Assert.True(cluster.AllSee([leaver], MemberStatus.Left), $"new tags after {delay}:\n{cluster}");
+        }
+    }
+
     [Fact]
     public void A_node_alone_leaves_without_waiting_for_anybody()
     {

@@ -53,11 +53,11 @@ internal sealed class ReleasedMove
     /// <summary>Creates the working directories and the backup with the program under test, and packs them.</summary>
     public static async Task LeaveAsync(ITestOutputHelper output, string archive)
     {
-        await using var cluster = await EtcdConnection.StartClusterAsync(output, size: 3, ["journal.checkpoint-interval=1h"]);
-        var acknowledged = await new ReleasedMove(cluster).WriteUntilKilledAsync();
-        var list = Path.Combine(cluster.Place, AcknowledgedName);
+        await using var started = await EtcdConnection.StartClusterAsync(output, size: 3, ["journal.checkpoint-interval=1h"]);
+        var acknowledged = await new ReleasedMove(started).WriteUntilKilledAsync();
+        var list = Path.Combine(started.Place, AcknowledgedName);
         await File.WriteAllTextAsync(list, JsonSerializer.Serialize(acknowledged));
-        await DataArchive.PackAsync(archive, cluster.Nodes, [Path.Combine(cluster.Place, ReleasedData.BackupName), list]);
+        await DataArchive.PackAsync(archive, started.Nodes, [Path.Combine(started.Place, ReleasedData.BackupName), list]);
     }
 
     /// <summary>Adds one to a counter, and returns the counter as the answer shows it.</summary>

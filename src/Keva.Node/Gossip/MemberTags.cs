@@ -31,9 +31,8 @@ internal static class MemberTags
     private const string ActorSeed = "akka";
     private const int MaxText = 300;
 
-    // Gossip limits the total size of a node's tags. If the tags exceed the limit, this short version number replaces the full one in the
-    // tag 'vsn'. People can still look up the full version elsewhere.
-    private const string ShortVersion = "0.2.0";
+    // Gossip limits the total size of a node's tags. The check of the settings leaves this much room for a short version number.
+    private const string LongestShortVersion = "99.99";
 
     public static SortedDictionary<string, string> Of(SerfActorSetup setup, ClusterId cluster, bool isJoining, NodeRun actorSeed = default)
     {
@@ -52,7 +51,8 @@ internal static class MemberTags
 
         if (SerfNode.ExcessOf(tags) > 0)
         {
-            tags[Version] = ShortVersion;
+            // Keep only the first two numbers. People can still look up the full version elsewhere.
+            tags[Version] = string.Join('.', tags[Version].Split('.').Take(2));
         }
 
         // The size check in ExcessOf leaves room for either the tag 'status' or the tag 'akka', but not for both. A node that has left and
@@ -75,7 +75,7 @@ internal static class MemberTags
             new ClusterId(1),
             node,
             (peerEndpoint.ToString(), httpEndpoint.ToString(), etcdUrl),
-            ShortVersion,
+            LongestShortVersion,
             zone,
             new NodeRun(node, 1)));
     }

@@ -27,6 +27,12 @@ internal static class NodeProcess
 
     public static async Task<int> RunAsync(NodeSettings settings, CancellationToken cancellation)
     {
+        if (HeapLimit.ApplyFromEnvironment() is { } problem)
+        {
+            Terminal.Error(problem);
+            return ExitCode.Usage;
+        }
+
         NoXmlSettings.Use();
         SocketThreads.AnswerOnTheirOwn();
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation);

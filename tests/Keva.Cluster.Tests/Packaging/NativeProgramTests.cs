@@ -31,6 +31,21 @@ public sealed class NativeProgramTests(ITestOutputHelper output) : IDisposable
     }
 
     [FactIfNative]
+    public async Task It_takes_a_limit_of_the_heap_in_each_form_that_the_ordinary_build_takes()
+    {
+        (string Variable, string Value)[] limits =
+        [
+            ("DOTNET_GCHeapHardLimit", "18000000"), ("DOTNET_GCHeapHardLimit", "0x18000000"), ("COMPlus_GCHeapHardLimit", "0X18000000"),
+            ("DOTNET_GCHeapHardLimitPercent", "0x19"),
+        ];
+        foreach (var (variable, value) in limits)
+        {
+            var ordinary = await PlannedMemoryAsync(KevaProcess.OrdinaryPath, variable, value);
+            Assert.Equal(ordinary, await PlannedMemoryAsync(Native, variable, value));
+        }
+    }
+
+    [FactIfNative]
     public async Task It_has_the_sources_of_SQLite_that_the_ordinary_build_has()
     {
         SQLitePCL.Batteries_V2.Init();
@@ -72,6 +87,17 @@ public sealed class NativeProgramTests(ITestOutputHelper output) : IDisposable
         }
 
         await scenario.AssertNothingIsWrongAsync();
+    }
+
+    /// <summary>The text in which a starting node tells how much memory it has.</summary>
+    private async Task<string> PlannedMemoryAsync(string program, string variable, string value)
+    {
+        await using var cluster = new ClusterUnderTest(output, size: 1, program: program);
+        var node = cluster.Nodes[0];
+        node.Environment = new Dictionary<string, string> { [variable] = value };
+        node.Start();
+        await node.WaitForLogAsync(" of memory");
+        return node.Log.Split("(store.max-bytes)")[1].Split(" of memory")[0];
     }
 
     private async Task AssertRefusedAsync(string setting, string value)

@@ -9,6 +9,9 @@ internal static class SpaceList
 {
     private const string MetricPrefix = "keva_space_";
 
+    // These metrics appear only after the space's leader has reported them, and the health can come before the size.
+    private static readonly string[] Late = ["failures_tolerated", "keys"];
+
     /// <param name="node">A node with a replica of the space.</param>
     /// <param name="prefix">The prefix of the space.</param>
     public static async Task<PromisedFields> TodayAsync(NodeUnderTest node, string prefix)
@@ -16,10 +19,10 @@ internal static class SpaceList
         var fields = new PromisedFields();
         var metrics = await Eventually.ResultOfAsync(
             async () => (await node.Client.SendAsync(HttpMethod.Get, "/metrics")).Text is var text
-                && text.Contains($"\n{MetricPrefix}failures_tolerated{{", StringComparison.Ordinal)
+                && Late.All(name => text.Contains($"\n{MetricPrefix}{name}{{", StringComparison.Ordinal))
                     ? text
                     : null,
-            "the node reports the health of the space");
+            "the node reports the health and the size of the space");
         fields.Lines.UnionWith(PrometheusParser.Parse(metrics).Values
             .Where(metric => metric.Name.StartsWith(MetricPrefix, StringComparison.Ordinal))
             .SelectMany(MetricList.LinesOf));

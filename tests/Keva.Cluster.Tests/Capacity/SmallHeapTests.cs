@@ -8,16 +8,21 @@ using Xunit.Abstractions;
 namespace Keva.Cluster.Tests.Capacity;
 
 /// <summary>Nodes with the heap that .NET chooses in a container of 512 MiB, and loads that would need far more.</summary>
+[Collection(nameof(WholeMachine))]
 public sealed class SmallHeapTests(ITestOutputHelper output)
 {
     private const string WithoutLimit = "332313e";
     private const long HeapBytes = 384 << 20;
     private static readonly Dictionary<string, string> SmallHeap = new(StringComparer.Ordinal) { ["DOTNET_GCHeapHardLimit"] = "18000000" };
 
-    [Theory]
-    [InlineData(4096)]
-    [InlineData(1 << 20)]
-    public async Task Full_nodes_survive_kill_9_overwrites_a_snapshot_and_the_deletion_of_everything(int valueBytes)
+    [Fact]
+    public Task Full_nodes_survive_kill_9_overwrites_a_snapshot_and_the_deletion_of_everything() => FillAndEmptyAsync(valueBytes: 4096);
+
+    [Fact]
+    [Trait(Tier.Name, Tier.Release)]
+    public Task Nodes_that_are_full_of_the_largest_values_survive_the_same() => FillAndEmptyAsync(valueBytes: 1 << 20);
+
+    private async Task FillAndEmptyAsync(int valueBytes)
     {
         await using var cluster = await StartAsync(size: 3, "raft.retained-log-entries=10");
         var keys = await Filling.UntilRefusedAsync(cluster.Nodes, "bulk/", valueBytes, connections: 48);
@@ -44,6 +49,7 @@ public sealed class SmallHeapTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait(Tier.Name, Tier.Release)]
     public async Task A_node_that_is_full_of_small_keys_deletes_them_all_at_once_and_starts_again()
     {
         await using var cluster = await StartAsync(size: 1, "http.request-timeout=20s");
@@ -90,6 +96,7 @@ public sealed class SmallHeapTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait(Tier.Name, Tier.Release)]
     public async Task Five_thousand_watchers_of_large_values_cost_the_node_nothing_if_a_tenth_of_them_never_read()
     {
         await using var cluster = await StartAsync(size: 1);

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Keva.Node.Base;
 using Keva.Node.Configuration;
+using Keva.Node.Hosting;
 using Keva.Node.Remoting;
 using Keva.Node.Remoting.Tcp;
 using Keva.Raft;
@@ -31,8 +32,9 @@ internal static class MemberTags
     private const string ActorSeed = "akka";
     private const int MaxText = 300;
 
-    // Gossip limits the total size of a node's tags. The check of the settings leaves this much room for a short version number.
-    private const string LongestShortVersion = "99.99";
+    // Gossip limits the total size of a node's tags. If the tags exceed the limit, this short version number replaces the full one in the
+    // tag 'vsn'. People can still look up the full version elsewhere. A longer text here would refuse host names that fit today.
+    private static readonly string ShortVersion = $"{NodeVersion.Text.Split('.')[0]}.x.x";
 
     public static SortedDictionary<string, string> Of(SerfActorSetup setup, ClusterId cluster, bool isJoining, NodeRun actorSeed = default)
     {
@@ -51,8 +53,7 @@ internal static class MemberTags
 
         if (SerfNode.ExcessOf(tags) > 0)
         {
-            // Keep only the first two numbers. People can still look up the full version elsewhere.
-            tags[Version] = string.Join('.', tags[Version].Split('.').Take(2));
+            tags[Version] = ShortVersion;
         }
 
         // The size check in ExcessOf leaves room for either the tag 'status' or the tag 'akka', but not for both. A node that has left and
@@ -75,7 +76,7 @@ internal static class MemberTags
             new ClusterId(1),
             node,
             (peerEndpoint.ToString(), httpEndpoint.ToString(), etcdUrl),
-            LongestShortVersion,
+            ShortVersion,
             zone,
             new NodeRun(node, 1)));
     }

@@ -138,6 +138,6 @@ public sealed class KvCommandTests(ITestOutputHelper output)
             word => Assert.Contains(word, help.Output, StringComparison.Ordinal));
         var version = await KevaProcess.RunAsync("--version");
         Assert.Equal(0, version.ExitCode);
-        Assert.Matches(@"^\d+\.\d+\.\d+(\+[0-9a-f]{7})?\n$", version.Output);
+        Assert.Matches(@"^\d+\.\d+\.\d+(-dev(\.\d{8}\.\d+)?)?(\+[0-9a-f]{7})?\n$", version.Output);
     }
 }

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Keva.Cluster.Tests.Capacity;
 using Keva.Cluster.Tests.Harness;
 using Xunit.Abstractions;
 
@@ -25,6 +26,7 @@ public sealed class CatchUpTests(ITestOutputHelper output)
         await BulkLoad.RunAsync(others.Select(node => node.UserPort).ToArray(), connections: 128, Keys, Value);
         Assert.True((await leader.Client.DeleteAsync("deleted meanwhile")).IsSuccess);
         output.WriteLine($"{Keys} keys in {loading.Elapsed.TotalSeconds:f1} s");
+        await leader.WaitUntilLogIsTrimmedPastAsync(away);
 
         await using var load = new WriteLoad("meanwhile", others, writers: 4);
         var before = Stopwatch.GetTimestamp();

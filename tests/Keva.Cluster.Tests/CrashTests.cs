@@ -1,3 +1,4 @@
+using Keva.Cluster.Tests.Capacity;
 using Keva.Cluster.Tests.Harness;
 using Xunit.Abstractions;
 
@@ -31,6 +32,7 @@ public sealed class CrashTests(ITestOutputHelper output)
         var term = (await leader.Client.ClusterAsync()).Term;
         await follower.KillAsync();
         await scenario.Clients.WaitForMoreAsync(300);
+        await leader.WaitUntilLogIsTrimmedPastAsync(follower);
         follower.Start();
 
         await scenario.AssertNothingIsWrongAsync();

@@ -1,3 +1,4 @@
+using Keva.Cluster.Tests.Capacity;
 using Keva.Cluster.Tests.Harness;
 using Xunit.Abstractions;
 
@@ -17,6 +18,7 @@ public sealed class SlowLineTests(ITestOutputHelper output)
         await slow.KillAsync();
         var value = new byte[LineBytesPerSecond / 20];
         await BulkLoad.RunAsync([leader.UserPort], connections: 4, count: 120, value);
+        await leader.WaitUntilLogIsTrimmedPastAsync(slow);
         cluster.Network.SlowDown(slow, LineBytesPerSecond);
 
         slow.Start();

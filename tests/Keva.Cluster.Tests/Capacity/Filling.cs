@@ -36,6 +36,22 @@ internal static class Filling
     public static async Task<long> MetricAsync(this NodeUnderTest node, string name) =>
         (long)PrometheusParser.Parse((await node.Client.SendAsync(HttpMethod.Get, "/metrics")).Text)[name].Value();
 
+    /// <summary>
+    /// Waits until the absent follower needs a snapshot. The leader keeps the follower's entries for an election timeout, and trims its log
+    /// only at the next checkpoint. So this method adds entries that change no key.
+    /// </summary>
+    public static Task WaitUntilLogIsTrimmedPastAsync(this NodeUnderTest leader, NodeUnderTest absent) => Eventually.BecomesTrueAsync(
+        async () =>
+        {
+            // The follower may have stored a few entries without acknowledging them.
+            const int Unacknowledged = 20;
+            Assert.True((await leader.Client.DeleteAsync("none")).IsSuccess);
+            var picture = await leader.Client.ClusterAsync();
+            var missed = picture.CommitIndex - picture[absent.Name].MatchIndex;
+            return missed > Unacknowledged + await leader.MetricAsync("keva_server_log_entries");
+        },
+        $"{absent.Name} needs a snapshot");
+
     public static Task WaitUntilTakesAsync(this NodeUnderTest node, int valueBytes) => Eventually.BecomesTrueAsync(
         async () => (await node.Client.SetAsync("again", ValueOf(valueBytes))).IsSuccess, $"{node.Name} takes writes again");
 

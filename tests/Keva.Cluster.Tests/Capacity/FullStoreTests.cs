@@ -32,6 +32,7 @@ public sealed class FullStoreTests(ITestOutputHelper output)
         await AssertOtherRequestsWorkAsync(small);
         await AssertOperatorsAreToldAsync(small);
 
+        await (await cluster.LeaderAsync()).WaitUntilLogIsTrimmedPastAsync(away);
         away.Start();
         await away.WaitForLogAsync("Installed the snapshot of entry");
         await cluster.WaitForEqualStatesAsync();

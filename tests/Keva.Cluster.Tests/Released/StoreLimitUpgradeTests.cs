@@ -36,6 +36,7 @@ public sealed class StoreLimitUpgradeTests(ITestOutputHelper output)
         var refused = await older.Client.SetAsync("more", Filling.ValueOf(65_536));
         Assert.Equal((HttpStatusCode.InsufficientStorage, "disk_full"), (refused.Status, refused.Code));
         await older.LockAsync("deploy");
+        await leader.WaitUntilLogIsTrimmedPastAsync(away);
         away.Start(limits);
         await away.WaitForLogAsync("Installed the snapshot of entry");
         await cluster.WaitForEqualStatesAsync();

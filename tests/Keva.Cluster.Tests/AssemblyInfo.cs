@@ -1,2 +1,2 @@
 // Tests that start processes mostly wait for them, so a few can run in parallel.
-[assembly: CollectionBehavior(MaxParallelThreads = 4)]
+[assembly: CollectionBehavior(MaxParallelThreads = 6)]

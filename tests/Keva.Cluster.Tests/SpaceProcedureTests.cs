@@ -74,15 +74,13 @@ public sealed class SpaceProcedureTests(ITestOutputHelper output)
             var running = cluster.Running.Select(node => node.Name).ToArray();
             var serving = groups.Where(group => IsMajority(group, running));
             var needed = running.Where(name => serving.Any(group => !IsMajority(group, running.Except([name])))).ToArray();
-            var (status, mayGoOn) = await witness.StatusAdviceAsync();
-            Assert.False(mayGoOn);
-            foreach (var advice in new[] { status, ToldAdvice.Of(await witness.HealthAsync()) })
-            {
-                output.WriteLine(advice.ToString());
-                Assert.InRange(advice.Survives, -2, 0);
-                Assert.Empty(advice.MayStop.Intersect(needed));
-                Assert.All(needed, name => Assert.Contains(name, advice.ToDo[^1], StringComparison.Ordinal));
-            }
+
+            // While a space elects a new leader, the advice is to stop no node at all.
+            await Eventually.BecomesTrueAsync(
+                async () => (await SafeAdviceAsync(witness, needed))
+                    .All(advice => needed.All(name => advice.ToDo[^1].Contains(name, StringComparison.Ordinal))),
+                $"the advice names {string.Join(", ", needed)}",
+                pause: Eventually.BetweenPrograms);
         }
 
         // The advice is to start both nodes again. Whoever removes them instead is stopped.
@@ -196,6 +194,22 @@ public sealed class SpaceProcedureTests(ITestOutputHelper output)
         {
             PauseAfterWrite = TimeSpan.FromMilliseconds(250),
         };
+
+    /// <summary>The advice of the command and of the node. Fails if either allows to stop a node that a group needs.</summary>
+    private async Task<ToldAdvice[]> SafeAdviceAsync(NodeUnderTest witness, string[] needed)
+    {
+        var (status, mayGoOn) = await witness.StatusAdviceAsync();
+        Assert.False(mayGoOn);
+        ToldAdvice[] both = [status, ToldAdvice.Of(await witness.HealthAsync())];
+        foreach (var advice in both)
+        {
+            output.WriteLine(advice.ToString());
+            Assert.InRange(advice.Survives, -2, 0);
+            Assert.Empty(advice.MayStop.Intersect(needed));
+        }
+
+        return both;
+    }
 
     private async Task<ClusterUnderTest> StartAsync()
     {

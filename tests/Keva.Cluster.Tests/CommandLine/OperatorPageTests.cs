@@ -131,6 +131,7 @@ public sealed partial class OperatorPageTests(ITestOutputHelper output)
         await Eventually.BecomesTrueAsync(
             async () => (await node.Client.ClusterAsync()).Members.All(member => member.IsVoter && member.Status == "up"),
             $"{node.Name} and all others vote");
+        await node.WaitUntilMembersServeAsync();
     }
 
     /// <summary>The page says that the SQL journal needs the ordinary build.</summary>
@@ -159,6 +160,14 @@ public sealed partial class OperatorPageTests(ITestOutputHelper output)
             await Eventually.BecomesTrueAsync(() => process.Errors.Contains("following", StringComparison.Ordinal), $"'{line}' has begun");
             process.Send(UnixSignal.Interrupt);
             Assert.Equal(0, (await process.WaitForEndAsync()).ExitCode);
+            return;
+        }
+
+        // The page tells scripts to wait until this check succeeds.
+        if (line.Contains("| jq -e", StringComparison.Ordinal))
+        {
+            await Eventually.BecomesTrueAsync(
+                async () => (await place.RunAsync(line)).ExitCode == 0, $"'{line}' succeeds", pause: Eventually.BetweenPrograms);
             return;
         }
 

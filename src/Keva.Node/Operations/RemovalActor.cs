@@ -55,7 +55,7 @@ internal sealed class RemovalActor : ReceiveActor, IWithTimers
         ConfigurationRefusal.ChangeUnderWay =>
             new KevaFailure(KevaError.ChangeUnderWay, "Another change of the members is under way, and did not end in time."),
         ConfigurationRefusal.TimedOut =>
-            new KevaFailure(KevaError.OutcomeUnknown, "The change has begun, but is not complete yet; check the list of members."),
+            new KevaFailure(KevaError.OutcomeUnknown, "The change may have begun, and may still take effect; check the list of members."),
         _ => throw new ArgumentOutOfRangeException(nameof(ended), ended.Refusal, "a refusal without a sentence"),
     };
 

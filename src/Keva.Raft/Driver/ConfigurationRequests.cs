@@ -7,7 +7,7 @@ namespace Keva.Raft.Driver;
 /// <summary>
 /// Tracks the Raft configuration changes that were requested on this server and are not complete yet. Any server accepts requests, but only
 /// the leader can begin a change, and only one at a time. So this server keeps resending each request to the current leader until the
-/// change is complete or invalid, or the request times out.
+/// change is complete or invalid, or the request times out. A request ends with a refusal only if every attempt was refused.
 /// </summary>
 internal sealed class ConfigurationRequests(RaftCore core, RaftOptions options, Action<NodeId, RaftMessage> send, IMembershipPort? port)
 {
@@ -39,7 +39,7 @@ internal sealed class ConfigurationRequests(RaftCore core, RaftOptions options, 
         {
             if (++request.Ticks >= MaximumTicks)
             {
-                End(id, request.LastRefusal == ConfigurationRefusal.None ? ConfigurationRefusal.TimedOut : request.LastRefusal, "");
+                End(id, request.MayTakeEffect ? ConfigurationRefusal.TimedOut : request.LastRefusal, request.Problem);
             }
             else if (request.Ticks % TicksBetweenAttempts == 0)
             {
@@ -62,14 +62,17 @@ internal sealed class ConfigurationRequests(RaftCore core, RaftOptions options, 
 
     public void OnForwarded(NodeId from, ForwardChange message)
     {
-        var refusal = BeginHere(message.Change, out var problem, out var isComplete);
+        // A request of an earlier term may have waited in a queue for any time.
+        var (problem, isComplete) = ("", false);
+        var refusal = message.Term == core.Term ? BeginHere(message.Change, out problem, out isComplete) : ConfigurationRefusal.NotLeader;
         send(from, new ForwardChangeAnswer(core.Term, message.RequestId, refusal, problem, isComplete));
     }
 
     public void OnAnswer(ForwardChangeAnswer message)
     {
-        if (pending.ContainsKey(message.RequestId))
+        if (pending.TryGetValue(message.RequestId, out var request))
         {
+            request.Unanswered--;
             OnOutcome(message.RequestId, message.Refusal, message.Problem, message.IsComplete);
         }
     }
@@ -83,10 +86,11 @@ internal sealed class ConfigurationRequests(RaftCore core, RaftOptions options, 
         }
         else if (core.Leader.IsNone)
         {
-            request.LastRefusal = ConfigurationRefusal.NotLeader;
+            OnOutcome(id, ConfigurationRefusal.NotLeader, "", isComplete: false);
         }
         else
         {
+            request.Unanswered++;
             send(core.Leader, new ForwardChange(core.Term, id, request.Change));
         }
     }
@@ -101,8 +105,11 @@ internal sealed class ConfigurationRequests(RaftCore core, RaftOptions options, 
 
     private void OnOutcome(long id, ConfigurationRefusal refusal, string problem, bool isComplete)
     {
-        pending[id].LastRefusal = refusal;
-        if (isComplete || refusal == ConfigurationRefusal.Invalid)
+        var request = pending[id];
+        request.LastRefusal = refusal;
+        request.Problem = problem;
+        request.HasBegun |= refusal == ConfigurationRefusal.None;
+        if (isComplete || (refusal == ConfigurationRefusal.Invalid && !request.MayTakeEffect))
         {
             End(id, refusal, problem);
         }
@@ -123,5 +130,15 @@ internal sealed class ConfigurationRequests(RaftCore core, RaftOptions options, 
         public int Ticks { get; set; }
 
         public ConfigurationRefusal LastRefusal { get; set; }
+
+        public string Problem { get; set; } = "";
+
+        /// <summary>Whether a leader has appended the change. A later leader may commit that entry, whatever happens in between.</summary>
+        public bool HasBegun { get; set; }
+
+        /// <summary>How many forwarded attempts have no answer yet.</summary>
+        public int Unanswered { get; set; }
+
+        public bool MayTakeEffect => HasBegun || Unanswered > 0;
     }
 }

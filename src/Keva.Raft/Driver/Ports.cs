@@ -133,7 +133,9 @@ public interface IMembershipPort
     /// given up on the change.
     /// </summary>
     /// <param name="requestId">The number of the request.</param>
-    /// <param name="refusal">Why the most recent attempt was refused.</param>
+    /// <param name="refusal">
+    /// <see cref="ConfigurationRefusal.TimedOut"/> if the change may still take effect. After any other refusal, it never does.
+    /// </param>
     /// <param name="problem">An error message if the refusal is <see cref="ConfigurationRefusal.Invalid"/>.</param>
     void ChangeEnded(long requestId, ConfigurationRefusal refusal, string problem);
 }

@@ -117,7 +117,46 @@ public sealed class ConfigurationRequestTests
                     leader.Term, 0, LogIndex.Zero, StateHashMark.None, CanPersist: true, ServerUnderTest.Options.LeaseTime));
         }
 
-        Assert.Equal(ConfigurationRefusal.ChangeUnderWay, Assert.Single(leader.EndedChanges).Refusal);
+        Assert.Equal(ConfigurationRefusal.TimedOut, Assert.Single(leader.EndedChanges).Refusal);
+    }
+
+    [Fact]
+    public void A_change_in_the_log_of_a_leader_that_has_stepped_down_is_said_to_be_open()
+    {
+        var leader = Clusters.LeaderOfThree();
+        leader.Do(driver => driver.RequestChange(7, WithoutThree));
+        leader.Tick(ServerUnderTest.Options.ElectionTicks * 10);
+
+        Assert.NotEqual(RoleKind.Leader, leader.Core.Role);
+        Assert.Equal(ConfigurationRefusal.TimedOut, Assert.Single(leader.EndedChanges).Refusal);
+    }
+
+    [Theory]
+    [InlineData(ConfigurationRefusal.NotLeader)]
+    [InlineData(ConfigurationRefusal.ChangeUnderWay)]
+    [InlineData(ConfigurationRefusal.Stopping)]
+    [InlineData(ConfigurationRefusal.DiskFull)]
+    [InlineData(ConfigurationRefusal.Invalid)]
+    public void No_refusal_ends_a_request_while_another_attempt_has_no_answer(ConfigurationRefusal refusal)
+    {
+        var follower = Clusters.FollowerOf2(ServerSetup.InTerm(3));
+        follower.Do(driver => driver.RequestChange(7, WithoutThree));
+        follower.Tick(2 * ServerUnderTest.Options.HeartbeatTicks);
+
+        follower.Receive(2, new ForwardChangeAnswer(new Term(3), 7, refusal, "", IsComplete: false));
+        follower.Tick(ServerUnderTest.Options.ElectionTicks * 10);
+
+        Assert.Equal(ConfigurationRefusal.TimedOut, Assert.Single(follower.EndedChanges).Refusal);
+    }
+
+    [Fact]
+    public void A_leader_begins_no_change_that_was_sent_in_an_earlier_term()
+    {
+        var leader = Clusters.LeaderOfThree();
+
+        leader.Receive(2, new ForwardChange(new Term(leader.Term.Value - 1), 7, WithoutThree));
+
+        Assert.False(leader.Core.Configuration.IsJoint);
     }
 
     [Fact]

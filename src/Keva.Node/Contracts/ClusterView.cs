@@ -51,6 +51,9 @@ public sealed record MemberView(
     /// <summary>The features that the member's release supports and earlier releases lack.</summary>
     internal NodeAbilities? Abilities { get; init; }
 
+    /// <summary>The highest command version that the member can read; the first version if the member does not answer.</summary>
+    internal int CommandVersion { get; init; } = CommandVersions.First;
+
     /// <summary>Whether the member is healthy, and if not, why. The same value as in <see cref="ClusterView.Health"/>.</summary>
     internal MemberStanding Standing { get; init; }
 
@@ -111,9 +114,6 @@ public sealed record ClusterView(
     /// </summary>
     public IReadOnlyList<string> CommandsHeldBackBy { get; init; } = [];
 
-    /// <summary>The members that would prevent the cluster from using the latest command version, if a user asked for it now.</summary>
-    internal IReadOnlyList<string> LatestHeldBackBy { get; init; } = [];
-
     /// <summary>The health of this view's own Raft group. For the whole cluster, use <see cref="JudgeAll"/>.</summary>
     internal ClusterHealth Health { get; init; } = ClusterHealth.Nothing;
 
@@ -139,6 +139,11 @@ public sealed record ClusterView(
 
     /// <summary>The leader; null if there is none.</summary>
     public MemberView? LeaderMember => Leader.IsNone ? null : FindMember(Leader);
+
+    /// <summary>The members that would prevent the cluster from using this command version, if a user asked for it now.</summary>
+    internal IReadOnlyList<string> HeldBackBy(int version) => CommandVersion >= version
+        ? []
+        : [.. Members.Where(member => IsMember(member.Id) && member.CommandVersion < version).Select(member => member.Name)];
 
     internal IReadOnlyList<SpaceHealth> JudgeSpaces() => SpaceJudge(this);
 

@@ -30,7 +30,7 @@ internal sealed class ClusterUpgrade(IKeyValueStore cluster, TimeProvider clock)
             return unreadable;
         }
 
-        if (cluster.View.CommandVersion >= version || HeldBack() is not null)
+        if (cluster.View.CommandVersion >= version || HeldBack(version) is not null)
         {
             return FailureOf(version);
         }
@@ -55,9 +55,10 @@ internal sealed class ClusterUpgrade(IKeyValueStore cluster, TimeProvider clock)
 
     private KevaFailure? FailureOf(int version) => cluster.View.CommandVersion >= version
         ? null
-        : HeldBack() ?? new KevaFailure(KevaError.NoLeader, "The leader has not raised the command version in time; nothing was done.");
+        : HeldBack(version)
+            ?? new KevaFailure(KevaError.NoLeader, "The leader has not raised the command version in time; nothing was done.");
 
-    private KevaFailure? HeldBack() => cluster.View.LatestHeldBackBy is { Count: > 0 } members
+    private KevaFailure? HeldBack(int version) => cluster.View.HeldBackBy(version) is { Count: > 0 } members
         ? new KevaFailure(
             KevaError.UpgradeNeeded,
             $"This needs a higher command version, and all members must run to raise it. Start {string.Join(", ", members)} with the "

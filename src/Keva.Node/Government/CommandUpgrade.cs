@@ -34,6 +34,6 @@ internal sealed class CommandUpgrade(NodeId self)
                 .Select(member => member.Name)
                 .Order(StringComparer.Ordinal)];
 
-    private int VersionOf(NodeId member, IReadOnlyDictionary<NodeId, PeerConnected> connected) =>
+    public int VersionOf(NodeId member, IReadOnlyDictionary<NodeId, PeerConnected> connected) =>
         member == self ? CommandVersions.Latest : connected.GetValueOrDefault(member)?.CommandVersion ?? CommandVersions.First;
 }

@@ -3,6 +3,7 @@ using Akka.Hosting;
 using Keva.Node.Dispatch;
 using Keva.Node.Gateway;
 using Keva.Node.State;
+using Keva.Store.Commands;
 
 namespace Keva.Node.Spaces.Spreading;
 
@@ -24,7 +25,8 @@ internal sealed class UseSurvey(IReadOnlyActorRegistry actors, ClusterViewHolder
     {
         var view = views.Current;
         var members = view.Members.Where(member => view.IsMember(member.Id)).ToArray();
-        var reports = await Task.WhenAll(members.Select(member => view.LatestHeldBackBy.Contains(member.Name, StringComparer.Ordinal)
+        var unable = view.HeldBackBy(CommandVersions.Layouts);
+        var reports = await Task.WhenAll(members.Select(member => unable.Contains(member.Name, StringComparer.Ordinal)
             ? Task.FromResult(NoAnswer)
             : actors.Get<SpacesActor>().AskLightly(new AskMember(member.Id, AskKeyUse.Instance), Timeout, inTurn: false, _ => NoAnswer)));
 

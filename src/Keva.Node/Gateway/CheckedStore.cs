@@ -18,10 +18,23 @@ internal sealed class CheckedStore(IKeyValueStore store, RequestRules rules) : I
     public Task<WriteOutcome> DeleteAsync(ReadOnlyMemory<byte> key, WriteRouting routing = WriteRouting.Forward) =>
         rules.CheckDelete(key.Span) is { } failure ? RefuseAsync(failure) : store.DeleteAsync(key, routing);
 
-    public Task<WriteOutcome> TransactAsync(Transaction transaction, WriteRouting routing = WriteRouting.Forward) =>
-        rules.CheckTransaction(transaction) is { } failure ? RefuseAsync(failure)
-        : Upgrade?.NeededFor(transaction) is { } version ? UpgradeAndTransactAsync(version, transaction, routing)
-        : store.TransactAsync(transaction, routing);
+    public Task<WriteOutcome> TransactAsync(Transaction transaction, WriteRouting routing = WriteRouting.Forward)
+    {
+        if (rules.CheckTransaction(transaction) is { } failure)
+        {
+            return RefuseAsync(failure);
+        }
+
+        if (Upgrade?.NeededFor(transaction) is not { } version)
+        {
+            return store.TransactAsync(transaction, routing);
+        }
+
+        // A client that may only read must not end the way back to an older release. A read can be repeated, so it needs no kept answer.
+        return transaction.IsConditionalRead
+            ? store.TransactAsync(transaction with { BypassesLog = true, IdempotencyKey = default }, routing)
+            : UpgradeAndTransactAsync(version, transaction, routing);
+    }
 
     public Task<ReadOutcome> GetAsync(ReadOnlyMemory<byte> key, ReadConsistency consistency = ReadConsistency.Linearizable) =>
         rules.CheckRead(key.Span, consistency) is { } failure

@@ -260,14 +260,23 @@ internal sealed class SpaceOperations(IKeyValueStore cluster, IKeyValueStore sto
             return null;
         }
 
-        var wish = new Transaction(
-            [Condition.RevisionIs(SystemKeys.Spaces, 0)], [TransactionStep.Set(SystemKeys.Spaces, new byte[sizeof(uint)])], []);
-        return (await cluster.TransactAsync(wish)).Error ?? await WaitAsync(() => Task.FromResult(
-            cluster.View.CommandVersion >= needed ? null
-            : cluster.View.CommandsHeldBackBy is { Count: > 0 } old ? new KevaFailure(
+        if (WhyHeldBack() is { } refusal)
+        {
+            return refusal;
+        }
+
+        // The wish expires unless a space is created. Otherwise a refused request would end the way back when the last node is upgraded.
+        var counter = TransactionStep.Set(SystemKeys.Spaces, new byte[sizeof(uint)]) with { TimeToLive = (long)Timeout.TotalMilliseconds };
+        var wish = new Transaction([Condition.RevisionIs(SystemKeys.Spaces, 0)], [counter], []);
+        var tooSlow = new KevaFailure(KevaError.NoLeader, "No leader was found in time; nothing was done.");
+        return (await cluster.TransactAsync(wish)).Error
+            ?? await WaitAsync(() => Task.FromResult(cluster.View.CommandVersion >= needed ? null : WhyHeldBack() ?? tooSlow));
+
+        KevaFailure? WhyHeldBack() => cluster.View.HeldBackBy(needed) is { Count: > 0 } old
+            ? new KevaFailure(
                 KevaError.UpgradeNeeded,
                 $"Not all nodes of the cluster know spaces: {string.Join(", ", old)} must be started with the release of this node.")
-            : new KevaFailure(KevaError.NoLeader, "No leader was found in time; nothing was done.")));
+            : null;
     }
 
     /// <summary>Calls <paramref name="look"/> repeatedly until it returns no failure. On timeout, returns the last failure.</summary>

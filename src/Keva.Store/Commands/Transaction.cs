@@ -92,6 +92,13 @@ public sealed record Transaction(ImmutableArray<Condition> If, ImmutableArray<Tr
     /// <summary>Whether the transaction only reads keys and has no conditions. It then need not go through the log.</summary>
     public bool OnlyReads => If.IsEmpty && IdempotencyKey.IsEmpty && Then.All(static step => step.Kind == StepKind.Get);
 
+    /// <summary>Whether the transaction changes nothing in either branch, and its conditions need only the records of their keys.</summary>
+    internal bool IsConditionalRead =>
+        If.All(ConditionCheck.NeedsOnlyItsRecord) && Then.Concat(Else).All(static step => step.Kind == StepKind.Get);
+
+    /// <summary>Whether this node must answer a <see cref="IsConditionalRead"/> from one read, without the log.</summary>
+    internal bool BypassesLog { get; init; }
+
     /// <summary>Creates a transaction with one step and no condition.</summary>
     public static Transaction Of(TransactionStep step) => new([], [step], []);
 

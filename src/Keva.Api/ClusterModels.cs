@@ -69,7 +69,8 @@ internal sealed record LostEventsModel(string Sentence);
 internal sealed record MemberChangeRequest(
     string? Member,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool Force = false,
-    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool AbandonSpaces = false);
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool AbandonSpaces = false,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool Cancel = false);
 
 /// <summary>The answer to a <see cref="MemberChangeRequest"/>.</summary>
 /// <param name="SpacesAtStake">The spaces that needed a removed member; null if there are none.</param>

@@ -31,6 +31,9 @@ internal sealed record SpaceSummary
     /// <summary>The nodes that must not stop, because a space needs them.</summary>
     public IReadOnlyList<string> Needed { get; init => field = value ?? []; } = [];
 
+    /// <summary>The members whose removal has begun. They get no replicas.</summary>
+    public IReadOnlyList<string> Leaving { get; init => field = value ?? []; } = [];
+
     /// <summary>The members that have a replica, but do not answer.</summary>
     public IReadOnlyList<string> Missing { get; init => field = value ?? []; } = [];
 }

@@ -113,7 +113,7 @@ internal sealed class DerivedState
         }
         else if (SystemKeys.IsLeavingMember(key, out var node))
         {
-            var mark = new LeavingMark(node, record.ModRevision);
+            var mark = new LeavingMark(node, record.ModRevision, AbandonsSpaces: !record.Value.IsEmpty);
             Spaces = change > 0 ? Spaces.With(mark) : Spaces.Without(mark);
         }
     }

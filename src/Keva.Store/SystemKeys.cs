@@ -15,7 +15,7 @@ namespace Keva.Store;
 /// ff 'h' | …                                                 only in checkpoints: a <see cref="Checkpoints.ChangeRecord"/>
 /// ff 'i'                                                     only among changes of keys: a <see cref="Layouts.SliceEvent"/>
 /// ff 'l'                                                     the group's name and its layout (<see cref="Layouts.LayoutCodec"/>)
-/// ff 'm' | node : uint64                                     a member that is about to leave, and gets no replicas of spaces; no value
+/// ff 'm' | node : uint64                                     a member that is about to leave (<c>LeavingMark</c>)
 /// ff 'k' | name                                              a token, as the gateway writes it; an empty name means tokens are required
 /// ff 'o' | prefix                                            a <see cref="SpaceSeed"/>: where the data of a space comes from
 /// ff 'p' | prefix                                            a <see cref="Space"/>; with no prefix: the last group number used, uint32

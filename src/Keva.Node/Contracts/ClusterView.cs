@@ -114,11 +114,14 @@ public sealed record ClusterView(
     /// </summary>
     public IReadOnlyList<string> CommandsHeldBackBy { get; init; } = [];
 
-    /// <summary>The health of this view's own Raft group. For the whole cluster, use <see cref="JudgeAll"/>.</summary>
+    /// <summary>The health of this view's own Raft group. For the whole cluster, use <see cref="JudgeAll()"/>.</summary>
     internal ClusterHealth Health { get; init; } = ClusterHealth.Nothing;
 
     /// <summary>Judges the spaces by what this node has last heard of them. The cost grows with the number of spaces.</summary>
     internal Func<ClusterView, IReadOnlyList<SpaceHealth>> SpaceJudge { get; init; } = static _ => [];
+
+    /// <summary>Whether the table of spaces marks the member as about to leave.</summary>
+    internal Func<NodeId, bool> IsLeaving { get; init; } = static _ => false;
 
     /// <summary>The size of each Raft group of the cluster, as far as the leader knows.</summary>
     internal IReadOnlyList<GroupSize> GroupSizes { get; init; } = [];
@@ -147,7 +150,13 @@ public sealed record ClusterView(
 
     internal IReadOnlyList<SpaceHealth> JudgeSpaces() => SpaceJudge(this);
 
-    internal OverallHealth JudgeAll() => new(Health, SpaceSummaries.Of(JudgeSpaces()));
+    internal OverallHealth JudgeAll() => JudgeAll(JudgeSpaces());
+
+    internal OverallHealth JudgeAll(IReadOnlyList<SpaceHealth> spaces)
+    {
+        var leaving = Members.Where(member => IsLeaving(member.Id)).Select(member => member.Name);
+        return new OverallHealth(Health, SpaceSummaries.Of(spaces) with { Leaving = [.. leaving] });
+    }
 
     /// <summary>Whether the node is in the Raft configuration. A node that only asks to join is not.</summary>
     internal bool IsMember(NodeId id) => FindMember(id) is { Status: not MemberStatus.Joining };

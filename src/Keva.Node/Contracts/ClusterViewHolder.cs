@@ -1,5 +1,6 @@
 using Keva.Node.Consensus;
 using Keva.Node.Contracts.Health;
+using Keva.Raft;
 
 namespace Keva.Node.Gateway;
 
@@ -30,7 +31,7 @@ public sealed class ClusterViewHolder(ClusterView initial)
     public void Publish(ViewPublished view)
     {
         wasReady |= view.View.IsReady;
-        view = SpaceJudge is { } judge ? view with { View = view.View with { SpaceJudge = judge } } : view;
+        view = SpaceJudge is { } judge ? view with { View = view.View with { SpaceJudge = judge, IsLeaving = IsLeaving } } : view;
         latest = view.View is { IsReady: false, NotReadyReason: { } reason } && Isolation is not null
             ? view with { View = view.View with { NotReadyReason = $"{reason}; {Isolation}" } }
             : view;
@@ -38,6 +39,9 @@ public sealed class ClusterViewHolder(ClusterView initial)
 
     /// <summary>Each view that is published from now on gets this <see cref="ClusterView.SpaceJudge"/>.</summary>
     internal Func<ClusterView, IReadOnlyList<SpaceHealth>>? SpaceJudge { get; set; }
+
+    /// <inheritdoc cref="ClusterView.IsLeaving"/>
+    internal Func<NodeId, bool> IsLeaving { get; set; } = static _ => false;
 
     /// <summary>Why other nodes cannot reach this one; null if they can.</summary>
     public string? Isolation { get; private set; }

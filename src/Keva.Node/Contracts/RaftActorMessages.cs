@@ -132,6 +132,11 @@ public sealed record CandidatesChanged(IReadOnlyList<GossipPeer> Peers);
 /// <summary>Ask the leader to change the Raft configuration. The answer is <see cref="ConfigurationChangeEnded"/>.</summary>
 public sealed record ChangeConfiguration(ConfigurationChange Change);
 
+/// <summary>
+/// Begin this change now, or never: only if this node leads in the term, and still has the configuration. There is no answer.
+/// </summary>
+internal sealed record BeginChange(Term Term, ClusterConfiguration From, ConfigurationChange Change);
+
 /// <param name="Refusal">Why the change was refused; <see cref="ConfigurationRefusal.None"/> if it is complete.</param>
 /// <param name="Problem">For <see cref="ConfigurationRefusal.Invalid"/>: the reason, for people to read.</param>
 public sealed record ConfigurationChangeEnded(ConfigurationRefusal Refusal, string Problem);

@@ -75,7 +75,7 @@ internal static class DashboardJson
         }
 
         var spaces = view.JudgeSpaces();
-        var health = HealthModels.Of(new OverallHealth(view.Health, SpaceSummaries.Of(spaces)));
+        var health = HealthModels.Of(view.JudgeAll(spaces));
         json.WritePropertyName("health"u8);
         JsonSerializer.Serialize(json, health, ApiJson.Default.HealthModel);
         WriteSizes(json, spaces);

@@ -100,7 +100,7 @@ internal sealed class GroupHost : IDisposable
             Group = group,
             JournalBusyFor = setup.JournalBusyFor,
             Memory = memory,
-            IsNeededBySpace = members.IsNeededBySpace,
+            Guard = members.Guard,
         };
         var state = new StoreActorSetup(
             Checkpoint!.State,

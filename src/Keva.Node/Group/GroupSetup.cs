@@ -4,7 +4,6 @@ using Keva.Node.Government;
 using Keva.Node.Journaling;
 using Keva.Node.Membership;
 using Keva.Node.State;
-using Keva.Raft;
 using Keva.Raft.Membership;
 using Microsoft.Extensions.Logging;
 
@@ -34,6 +33,6 @@ internal sealed record MemberPolicy(MembershipSettings Rules, IActorRef Listener
     /// <summary>If a node is out of contact for this long, the application's actors on that node count as dead.</summary>
     public TimeSpan DownAfter { get; init; }
 
-    /// <inheritdoc cref="MembershipPicture.IsNeededBySpace"/>
-    public Func<NodeId, bool> IsNeededBySpace { get; init; } = static _ => false;
+    /// <summary>Protects the spaces; null in the group of a space.</summary>
+    public IPlacementGuard? Guard { get; init; }
 }

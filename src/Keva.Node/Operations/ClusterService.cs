@@ -31,7 +31,7 @@ internal sealed class ClusterService(
     public async Task<RemovalEnded> RemoveAsync(RemoveMember request)
     {
         var ended = await AskAsync<RemovalEnded>(node, request) ?? new RemovalEnded(NoAnswer);
-        if (request.Name is null && ended.Failure is null)
+        if (request is { Name: null, Cancels: false } && ended.Failure is null)
         {
             hasLeft();
         }

@@ -22,8 +22,8 @@ internal sealed class MembershipEndpoints(IClusterOperations cluster)
 
     public IEnumerable<HttpRoute> Routes =>
     [
-        RouteOf("/v1/cluster/leave", ["force"], async request => new RemovalEnded(await cluster.LeaveAsync(request.Force))),
-        RouteOf("/v1/cluster/remove", ["member", "force"], request => RemoveAsync(request, onlyIfFailed: false)),
+        RouteOf("/v1/cluster/leave", ["force", "cancel"], LeaveAsync),
+        RouteOf("/v1/cluster/remove", ["member", "force", "cancel"], request => RemoveAsync(request, onlyIfFailed: false)),
         RouteOf("/v1/cluster/down", ["member", "force", "abandon_spaces"], request => RemoveAsync(request, onlyIfFailed: true)),
         RouteOf("/v1/cluster/transfer", ["member"], async request => new RemovalEnded(await cluster.TransferAsync(request.Member))),
     ];
@@ -38,7 +38,8 @@ internal sealed class MembershipEndpoints(IClusterOperations cluster)
         var request = new MemberChangeRequest(
             fields.Contains("member") ? body.Text("member") : null,
             fields.Contains("force") && body.Flag("force"),
-            fields.Contains("abandon_spaces") && body.Flag("abandon_spaces"));
+            fields.Contains("abandon_spaces") && body.Flag("abandon_spaces"),
+            fields.Contains("cancel") && body.Flag("cancel"));
         var ended = body.Failure is { } unread ? new RemovalEnded(unread) : await execute(request);
         var (failure, spacesAtStake) = (ended.Failure, ended.SpacesAtStake);
 
@@ -52,7 +53,12 @@ internal sealed class MembershipEndpoints(IClusterOperations cluster)
         return null;
     }
 
+    private async Task<RemovalEnded> LeaveAsync(MemberChangeRequest request) => request.Cancel
+        ? await cluster.RemoveAsync(new RemoveMember(Name: null, OnlyIfFailed: false, Force: false) { Cancels = true })
+        : new RemovalEnded(await cluster.LeaveAsync(request.Force));
+
     private Task<RemovalEnded> RemoveAsync(MemberChangeRequest request, bool onlyIfFailed) => request.Member is { } member
-        ? cluster.RemoveAsync(new RemoveMember(member, onlyIfFailed, request.Force) { AbandonsSpaces = request.AbandonSpaces })
+        ? cluster.RemoveAsync(
+            new RemoveMember(member, onlyIfFailed, request.Force) { AbandonsSpaces = request.AbandonSpaces, Cancels = request.Cancel })
         : Task.FromResult(new RemovalEnded(new KevaFailure(KevaError.BadRequest, "The request names no 'member'.")));
 }

@@ -16,6 +16,9 @@ internal abstract record RemovalStep
 
     public sealed record Refuse(KevaFailure Failure) : RemovalStep;
 
+    /// <summary>The member is not leaving any more.</summary>
+    public sealed record Cancelled : RemovalStep;
+
     /// <summary>Writes to the main Raft group, and goes on with a view that is newer than the write.</summary>
     public sealed record Write(Transaction Change) : RemovalStep;
 
@@ -27,6 +30,7 @@ internal abstract record RemovalStep
 /// Decides whether and when a member may be removed, so that no Raft group loses its majority through the removal. A running member first
 /// gives its replicas of spaces to other nodes. In a cluster with spaces, each removal marks its member in the main Raft group, and then
 /// judges the spaces as if all marked members were gone. So of two removals at the same time, the later one takes the other into account.
+/// The leader checks the result against its log (<see cref="PlacementGuard"/>).
 /// </summary>
 /// <param name="request">What the operator wants.</param>
 /// <param name="began">When the request arrived, in monotonic time.</param>
@@ -41,6 +45,7 @@ internal sealed class Removal(RemoveMember request, TimeSpan began)
     private readonly TimeSpan began = began;
     private TimeSpan waitsSince = began;
     private NodeId marked;
+    private bool hasUnmarked;
 
     /// <param name="view">The main Raft group.</param>
     /// <param name="table">The spaces; null if this node has not caught up since its start, so that it may not know all spaces.</param>
@@ -50,7 +55,14 @@ internal sealed class Removal(RemoveMember request, TimeSpan began)
         var member = view.Members.FirstOrDefault(one => request.Name is { } name ? one.Name == name : one.Id == view.Self);
         if (member is null)
         {
-            return request.Name is null ? new RemovalStep.Remove(view.Self, []) : new RemovalStep.Refuse(NoSuchMember(view, request.Name));
+            return request is { Name: null, Cancels: false }
+                ? new RemovalStep.Remove(view.Self, [])
+                : new RemovalStep.Refuse(NoSuchMember(view, request.Name ?? view.SelfName));
+        }
+
+        if (request.Cancels)
+        {
+            return Cancel(view, member);
         }
 
         // This node has lost its connection to the member, but other nodes may still reach it. Gossip finds out within seconds.
@@ -69,6 +81,16 @@ internal sealed class Removal(RemoveMember request, TimeSpan began)
         return member.Status == MemberStatus.Joining || table is { IsEmpty: true } ? new RemovalStep.Remove(member.Id, [])
             : table is null ? WaitOr(mayWait, NotCaughtUp(view))
             : NextWithSpaces(view, table, member, mayWait);
+    }
+
+    /// <summary>
+    /// The write that takes back this removal's mark, so that a refusal leaves nothing behind. Null if there is no mark, or if the removal
+    /// goes on: then its outcome is unknown, or the operator repeats the request while the replicas move.
+    /// </summary>
+    public Transaction? UndoAfter(KevaFailure failure, SpaceTable table)
+    {
+        var goesOn = failure.Error == KevaError.OutcomeUnknown || (failure.Error == KevaError.ChangeUnderWay && !request.OnlyIfFailed);
+        return !goesOn && table.Leaving.Contains(marked.Value) ? SpaceChanges.Unmark(marked) : null;
     }
 
     public static KevaFailure NoSuchMember(ClusterView view, string name) => new(
@@ -119,18 +141,21 @@ internal sealed class Removal(RemoveMember request, TimeSpan began)
                 + "To remove the member anyway, add --yes (in HTTP: \"force\":true).");
     }
 
-    /// <summary>Whether a space that does not seem to need the member may need it after all.</summary>
-    private static bool MayComeToNeed(SpaceHealth judged, SpaceTable table, MemberView member)
-    {
-        // A replica reports new voters as soon as they are in its log. Until the table confirms them, a crash may bring the old ones back.
-        var known = table.All.FirstOrDefault(space => space.Group == judged.Group && SpaceMembers.Known(space).IsVoter(member.Id));
-        var mayReturn = known is not null && !judged.IsRestoring
-            && (judged.IsOutdated || (!known.IsSettled && (judged.Planned is null || !judged.IsOn(member.Id))));
+    private string HowToStay(MemberView member) =>
+        request.OnlyIfFailed ? "" : $" '{member.Name}' is leaving now. To keep it: keva cluster remove {member.Name} --cancel.";
 
-        // A leader may still follow an order that the table has undone. So only a current report shows that a running node gets no vote.
-        var mayGetVote = judged.IsOutdated || judged.HasMajority is null
-            || (judged.HasMajority == true && judged.Replicas.Members.Any(one => one.Id == member.Id && !one.IsVoter));
-        return judged.HasUnknownVoters || mayReturn || (mayGetVote && member.Status != MemberStatus.Failed);
+    // The leader begins no removal of a member with replicas once the mark is gone. But it may have begun one before.
+    private RemovalStep Cancel(ClusterView view, MemberView member)
+    {
+        if (!hasUnmarked)
+        {
+            hasUnmarked = true;
+            return new RemovalStep.Write(SpaceChanges.Unmark(member.Id));
+        }
+
+        return view.Health.Members.Any(one => one.Id == member.Id && one.Part == VotingPart.OutgoingVoter)
+            ? new RemovalStep.Refuse(new KevaFailure(KevaError.NotFound, $"It is too late: '{member.Name}' is being removed already."))
+            : new RemovalStep.Cancelled();
     }
 
     private KevaFailure? WhyUp(MemberView member) => request.OnlyIfFailed && (member.Status == MemberStatus.Up || member.IsSuspected)
@@ -149,21 +174,22 @@ internal sealed class Removal(RemoveMember request, TimeSpan began)
         var atStake = spaces.Where(space => space.Needs(member.Id, table.Leaving.Select(id => new NodeId(id)))).ToArray();
         if (request.AbandonsSpaces)
         {
-            return MarkOr(member, new RemovalStep.Remove(member.Id, [.. atStake.Select(space => space.Prefix)]));
+            return MarkOr(view, member, new RemovalStep.Remove(member.Id, [.. atStake.Select(space => space.Prefix)]));
         }
 
         var needing = atStake.Where(space => space.IsOn(member.Id)).ToArray();
-        if (needing.Length == 0 && spaces.Where(space => MayComeToNeed(space, table, member)).ToArray() is { Length: > 0 } changing)
+        var changing = spaces.Where(space => space.Possible is null && GuessedVoters.MayComeToNeed(space, table, member)).ToArray();
+        if (needing.Length == 0 && changing.Length > 0)
         {
-            return MarkOr(member, WaitOr(mayWait, new KevaFailure(
+            return MarkOr(view, member, WaitOr(mayWait, new KevaFailure(
                 KevaError.ChangeUnderWay,
                 $"The members of {NamesOf(changing)} are changing, or are not known. Repeat the request. "
-                + "If a space has no majority, repair that space first: see keva cluster status.")));
+                + "If a space has no majority, repair that space first: see keva cluster status." + HowToStay(member))));
         }
 
         if (needing.Length == 0 && (held.Length == 0 || request.Force || member.Status == MemberStatus.Failed))
         {
-            return MarkOr(member, new RemovalStep.Remove(member.Id, []));
+            return MarkOr(view, member, new RemovalStep.Remove(member.Id, []));
         }
 
         var stopped = needing.Where(space => space.HasMajority == false).ToArray();
@@ -202,7 +228,7 @@ internal sealed class Removal(RemoveMember request, TimeSpan began)
             var rest = SpacePlacement.Shrink(view, space, member.Id);
             if (rest.Voters.Count(id => view.FindMember(id)!.Standing == MemberStanding.Serves) > rest.Voters.Length / 2)
             {
-                return MarkOr(member, new RemovalStep.Write(SpaceChanges.Move(space, rest)));
+                return MarkOr(view, member, new RemovalStep.Write(SpaceChanges.Move(space, rest)));
             }
         }
 
@@ -210,12 +236,13 @@ internal sealed class Removal(RemoveMember request, TimeSpan began)
             ? WaitOr(mayWait, new KevaFailure(
                 KevaError.QuorumAtRisk,
                 $"Without '{member.Name}', {names} would have no majority, and no other node can take the replica. The node stays."))
-            : MarkOr(member, WaitOr(mayWait, new KevaFailure(KevaError.ChangeUnderWay, string.Create(
+            : MarkOr(view, member, WaitOr(mayWait, new KevaFailure(KevaError.ChangeUnderWay, string.Create(
                 CultureInfo.InvariantCulture,
-                $"The replicas of '{member.Name}' are moving to other nodes; {held.Length} left. Repeat the request until none is."))));
+                $"The replicas of '{member.Name}' are moving to other nodes; {held.Length} left. Repeat the request until none is.")
+                + HowToStay(member))));
     }
 
-    private RemovalStep MarkOr(MemberView member, RemovalStep step)
+    private RemovalStep MarkOr(ClusterView view, MemberView member, RemovalStep step)
     {
         if (marked == member.Id)
         {
@@ -223,6 +250,6 @@ internal sealed class Removal(RemoveMember request, TimeSpan began)
         }
 
         marked = member.Id;
-        return new RemovalStep.Write(SpaceChanges.Mark(member.Id));
+        return new RemovalStep.Write(SpaceChanges.Mark(member.Id, view.CommandVersion, request.AbandonsSpaces));
     }
 }

@@ -31,6 +31,9 @@ internal sealed class RemovalActor : ReceiveActor, IWithTimers
     private ClusterView? outdated;
     private IReadOnlyList<string> spacesAtStake = [];
 
+    // The refusal to report once the mark is taken back.
+    private KevaFailure? refused;
+
     public RemovalActor(RemovalSetup setup, RemoveMember request, IActorRef asker)
     {
         (this.setup, this.request, this.asker) = (setup, request, asker);
@@ -48,6 +51,8 @@ internal sealed class RemovalActor : ReceiveActor, IWithTimers
     private static KevaFailure? FailureOf(ConfigurationChangeEnded ended) => ended.Refusal switch
     {
         ConfigurationRefusal.None => null,
+        ConfigurationRefusal.Invalid when ended.Problem == PlacementGuard.Overtaken =>
+            new KevaFailure(KevaError.ChangeUnderWay, $"The member was not removed: {ended.Problem}."),
         ConfigurationRefusal.Invalid => new KevaFailure(KevaError.BadRequest, $"This change is not possible: {ended.Problem}."),
         ConfigurationRefusal.NotLeader => new KevaFailure(KevaError.NoLeader, "No leader was found in time; nothing was changed."),
         ConfigurationRefusal.DiskFull => new KevaFailure(KevaError.DiskFull, "The leader's disk takes no writes; nothing was changed."),
@@ -71,6 +76,9 @@ internal sealed class RemovalActor : ReceiveActor, IWithTimers
             case RemovalStep.Refuse refusal:
                 End(refusal.Failure);
                 break;
+            case RemovalStep.Cancelled:
+                End(null);
+                break;
             case RemovalStep.Write write:
                 setup.Gateway.Tell(new ClientWrite(write.Change, WriteRouting.Forward));
                 break;
@@ -86,19 +94,37 @@ internal sealed class RemovalActor : ReceiveActor, IWithTimers
 
     private void OnWritten(WriteOutcome outcome)
     {
-        if (outcome.Error is { } failure)
+        if (refused is not null)
         {
-            End(failure.Error == KevaError.OutcomeUnknown
-                ? new KevaFailure(KevaError.NoLeader, "The leader did not answer in time; the member was not removed.")
-                : failure);
+            Answer(outcome.Error is null ? refused : MayBeLeaving(refused.Message));
+        }
+        else if (outcome.Error is { } failure)
+        {
+            End(failure.Error == KevaError.OutcomeUnknown ? MayBeLeaving("The leader did not answer in time.") : failure);
+        }
+        else
+        {
+            outdated = setup.Views.Current;
+            OnLook();
+        }
+    }
+
+    private static KevaFailure MayBeLeaving(string cause) => new(
+        KevaError.OutcomeUnknown, $"{cause} The member was not removed, but may be marked as leaving; see keva cluster status.");
+
+    private void End(KevaFailure? failure)
+    {
+        if (failure is not null && removal.UndoAfter(failure, setup.Spaces.Table) is { } undo)
+        {
+            refused = failure;
+            setup.Gateway.Tell(new ClientWrite(undo, WriteRouting.Forward));
             return;
         }
 
-        outdated = setup.Views.Current;
-        OnLook();
+        Answer(failure);
     }
 
-    private void End(KevaFailure? failure)
+    private void Answer(KevaFailure? failure)
     {
         asker.Tell(new RemovalEnded(failure) { SpacesAtStake = spacesAtStake });
         Context.Stop(Self);

@@ -10,6 +10,9 @@ internal sealed record RemoveMember(string? Name, bool OnlyIfFailed, bool Force)
 {
     /// <summary>Accept that spaces lose their majority for good.</summary>
     public bool AbandonsSpaces { get; init; }
+
+    /// <summary>Remove nobody, but let a member that is leaving stay.</summary>
+    public bool Cancels { get; init; }
 }
 
 /// <param name="Failure">Why the member was not removed; null if it was.</param>

@@ -4,8 +4,8 @@ using Keva.Store.Spaces;
 namespace Keva.Node.Spaces;
 
 /// <summary>
-/// Finds the marks of removals that an operator has given up, so that their members can get replicas again. This class uses monotonic
-/// time. A short time to live would not do: a new leader whose clock is ahead would expire the mark of a removal that is under way.
+/// Below command version 11, finds the marks of removals that an operator has given up, so that their members can get replicas again. This
+/// class uses monotonic time. With a short time to live, a new leader whose clock is ahead would expire the mark of a running removal.
 /// </summary>
 internal sealed class MarkExpiry
 {

@@ -14,15 +14,33 @@ namespace Keva.Node.Spaces;
 /// </summary>
 internal static class SpaceChanges
 {
-    // Usually the leader deletes an old mark much earlier (MarkExpiry). A leader of an older release does not.
+    // Below command version 11, the leader deletes an old mark much earlier (MarkExpiry). A leader of release 332313e does not.
     private const long MarkMilliseconds = 24 * 60 * 60 * 1000;
 
-    /// <summary>Sets the members that the space should have. The space's leader then changes the group's members to match.</summary>
-    public static Transaction Move(Space space, ClusterConfiguration wanted) =>
-        Replace(space, space with { Wanted = ClusterConfigurationCodec.Encode(wanted) });
+    /// <summary>
+    /// Sets the members that the space should have, unless a new one is about to leave. The space's leader then changes the group's members
+    /// to match.
+    /// </summary>
+    public static Transaction Move(Space space, ClusterConfiguration wanted)
+    {
+        var order = Replace(space, space with
+        {
+            Wanted = ClusterConfigurationCodec.Encode(wanted),
+            EarlierOrders = PossibleVoters.AfterNewOrder(space, wanted.CommandVersion),
+        });
+        var newcomers = wanted.Voters.Except(SpaceMembers.Possible(space));
+        return order with { If = order.If.AddRange(newcomers.Select(id => Condition.RevisionIs(SystemKeys.LeavingMember(id.Value), 0))) };
+    }
 
-    /// <summary>Records that the space's Raft group now has the wanted members.</summary>
-    public static Transaction Settle(Space space) => Replace(space, space with { Configuration = space.Wanted, HasMoved = true });
+    /// <summary>Records that the space's Raft group now has the wanted members, and that no leader will follow an earlier order.</summary>
+    /// <param name="space">The space.</param>
+    /// <param name="recordsVoters">Whether the record keeps the <see cref="PossibleVoters"/> from now on, if it does not yet.</param>
+    public static Transaction Settle(Space space, bool recordsVoters = false) => Replace(space, space with
+    {
+        Configuration = space.Wanted,
+        HasMoved = space.HasMoved || !space.IsSettled,
+        EarlierOrders = recordsVoters || space.EarlierOrders is not null ? [] : null,
+    });
 
     /// <summary>Begins to delete the space.</summary>
     public static Transaction BeginEnd(Space space) => Replace(space, space with { IsEnding = true });
@@ -85,9 +103,13 @@ internal static class SpaceChanges
         [TransactionStep.Set(SystemKeys.Space(space.Prefix.Span), (space with { HasMoved = true }).Encode()), DeleteSeed(space)],
         []);
 
-    /// <summary>Marks a member as about to leave. If it has not left when the mark expires, it can get replicas again.</summary>
-    public static Transaction Mark(NodeId member) =>
-        Transaction.Of(TransactionStep.Set(SystemKeys.LeavingMember(member.Value), default) with { TimeToLive = MarkMilliseconds });
+    /// <summary>Marks a member as about to leave. Below command version 11, the mark expires if nobody renews it.</summary>
+    public static Transaction Mark(NodeId member, int commandVersion, bool abandonsSpaces = false)
+    {
+        byte[] value = abandonsSpaces ? [1] : [];
+        var mark = TransactionStep.Set(SystemKeys.LeavingMember(member.Value), value);
+        return Transaction.Of(PossibleVoters.AreEnabled(commandVersion) ? mark : mark with { TimeToLive = MarkMilliseconds });
+    }
 
     public static Transaction Unmark(NodeId member) => Transaction.Of(TransactionStep.Delete(SystemKeys.LeavingMember(member.Value)));
 

@@ -30,6 +30,13 @@ internal sealed record SpacePicture(
 
     /// <summary>Whether a member's clock is wrong. If such a member led, keys would expire too early or too late.</summary>
     public Func<NodeId, bool> IsClockOff { get; init; } = static _ => false;
+
+    /// <summary>The command version of the main Raft group.</summary>
+    public int CommandVersion { get; init; }
+
+    /// <summary>Whether the table names the wanted voters as the only possible ones, as far as its format allows.</summary>
+    public bool IsRecorded => Space is { IsSettled: true, EarlierOrders: null or [] }
+        && (PossibleVoters.AreRecorded(Space, CommandVersion) || !PossibleVoters.AreEnabled(CommandVersion));
 }
 
 /// <summary>What the leader of a space does next.</summary>
@@ -76,7 +83,7 @@ internal static class SpaceDuties
 
         if (current.Members.Length == wanted.Voters.Length && wanted.Voters.All(current.IsVoter))
         {
-            return !picture.Space.IsSettled ? new SpaceDuty.Settle()
+            return !picture.IsRecorded ? new SpaceDuty.Settle()
                 : picture.PreferredLeader != picture.Self
                     && current.IsVoter(picture.PreferredLeader)
                     && picture.Serves(picture.PreferredLeader)

@@ -34,13 +34,15 @@ internal sealed class SpaceJudge(SpaceDirectory directory, Func<TimeSpan> now)
             Judge = heard.Judge,
         };
         var isUpToDate = replicas is { HasLeader: true, HasMajority: true };
+        var isRecorded = seed is null && PossibleVoters.AreRecorded(space, view.CommandVersion);
         return new SpaceHealth(Encoding.UTF8.GetString(space.Prefix.Span), space.Group, replicas)
         {
             Planned = seed is null ? Planned(SpaceMembers.Wanted(space), replicas, view) : null,
+            Possible = isRecorded ? [.. PossibleVoters.Of(space).Select(voters => HealthOf(voters, replicas, view))] : null,
             Removed = [.. replicas.Members.Where(member => member.IsVoter && IsRemoved(member.Id, view))],
             WantedReplicas = Math.Min(space.Replicas, view.Health.Members.Count),
             IsRestoring = seed is not null,
-            HasUnknownVoters = seed is null && heard.Judge.IsNone && !Confirms(space, heard),
+            HasUnknownVoters = seed is null && !isRecorded && heard.Judge.IsNone && !Confirms(space, heard),
             Leader = reported?.Leader,
             Keys = isUpToDate ? reported!.Keys : null,
             Bytes = isUpToDate ? reported!.Bytes : null,
@@ -95,17 +97,35 @@ internal sealed class SpaceJudge(SpaceDirectory directory, Func<TimeSpan> now)
         _ => member,
     };
 
-    // A group promotes a replica only when that replica has caught up. So a new voter is as healthy as its node.
     private static ClusterHealth? Planned(ClusterConfiguration wanted, ClusterHealth replicas, ClusterView view)
     {
-        var voters = replicas.Members.Where(member => member.IsVoter).ToDictionary(member => member.Id, member => member.Standing);
-        return voters.Count == wanted.Voters.Length && wanted.Voters.All(voters.ContainsKey)
+        var voters = replicas.Members.Where(member => member.IsVoter).Select(member => member.Id).ToHashSet();
+        return voters.SetEquals(wanted.Voters)
             ? null
-            : new ClusterHealth([.. UnheardOf(wanted).Select(member => member with { Standing = StandingOf(member.Id) })], [], true);
+            : new ClusterHealth([.. UnheardOf(wanted).Select(one => one with { Standing = StandingOf(one.Id, replicas, view) })], [], true);
+    }
 
-        MemberStanding StandingOf(NodeId node) => voters.TryGetValue(node, out var standing) ? standing
-            : view.IsMember(node) ? view.FindMember(node)!.Standing
-            : MemberStanding.Silent;
+    private static ClusterHealth HealthOf(IEnumerable<NodeId> voters, ClusterHealth replicas, ClusterView view)
+    {
+        return new ClusterHealth([.. voters.Select(Describe)], [], hasLeader: true);
+
+        MemberHealth Describe(NodeId id)
+        {
+            var member = view.FindMember(id);
+            var name = member?.Name ?? replicas.Members.FirstOrDefault(one => one.Id == id)?.Name ?? id.ToString();
+            return new MemberHealth(id, name, member?.PeerAddress ?? "", VotingPart.Voter, StandingOf(id, replicas, view));
+        }
+    }
+
+    // A group promotes a replica only when that replica has caught up. So a new voter is as healthy as its node.
+    private static MemberStanding StandingOf(NodeId node, ClusterHealth replicas, ClusterView view)
+    {
+        if (replicas.Members.FirstOrDefault(member => member.Id == node && member.IsVoter) is { } voter)
+        {
+            return voter.Standing;
+        }
+
+        return view.IsMember(node) ? view.FindMember(node)!.Standing : MemberStanding.Silent;
     }
 
     private bool IsOutdated(Space space) => directory.Find(space)?.OwnStatus is null

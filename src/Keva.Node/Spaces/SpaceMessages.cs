@@ -1,4 +1,5 @@
 using Keva.Journal.Checkpoints;
+using Keva.Node.Gateway;
 using Keva.Raft;
 using Keva.Raft.Driver;
 using Keva.Store;
@@ -27,6 +28,12 @@ internal sealed record LookAtSpace
 {
     public static readonly LookAtSpace Instance = new();
 }
+
+/// <summary>Group 0 has answered a read of the space's record, which the space's leader began in this term.</summary>
+internal sealed record OrderRead(Term Term, ReadOutcome Outcome);
+
+/// <summary>The space has answered a linearizable read, which its leader began in this term after it had seen this record.</summary>
+internal sealed record LeadershipRead(Term Term, long RecordRevision, ReadOutcome Outcome);
 
 /// <summary>The replica has loaded its data from the disk.</summary>
 /// <param name="Route">The route to the replica.</param>

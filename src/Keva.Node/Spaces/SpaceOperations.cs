@@ -83,7 +83,7 @@ internal sealed class SpaceOperations(IKeyValueStore cluster, IKeyValueStore sto
 
         var outcome = await cluster.TransactAsync(
             Transaction.Of(TransactionStep.CreateSpace(prefix, ClusterConfigurationCodec.Encode(founders))));
-        return outcome.Error ?? await WaitUntilServingAsync(prefix);
+        return WhyNotFounded(outcome) ?? await WaitUntilServingAsync(prefix);
     }
 
     /// <summary>Returns null as soon as the space answers a read; otherwise the error of the last read.</summary>
@@ -231,6 +231,11 @@ internal sealed class SpaceOperations(IKeyValueStore cluster, IKeyValueStore sto
     public static KevaFailure? WhyUnchanged(WriteOutcome outcome) => outcome.Transaction is { Succeeded: false }
         ? new KevaFailure(KevaError.ChangeUnderWay, "Somebody else has just changed the space; nothing was done, try again.")
         : null;
+
+    /// <summary>The leader answers "busy" if a founder of the new group is leaving (<see cref="PlacementGuard"/>).</summary>
+    public static KevaFailure? WhyNotFounded(WriteOutcome outcome) => outcome.Error is { Error: KevaError.Busy }
+        ? new KevaFailure(KevaError.ChangeUnderWay, "A member is leaving, or the leader is busy. Nothing was done; try again.")
+        : outcome.Error;
 
     public Space? FindExactly(byte[] prefix) => directory.Table.Named(Encoding.UTF8.GetString(prefix));
 

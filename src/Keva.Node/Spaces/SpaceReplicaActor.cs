@@ -63,7 +63,7 @@ internal sealed class SpaceReplicaActor : ReceiveActor
         views = new ClusterViewHolder(setup.InitialView);
         var options = setup.Gateway with { IsOfSpace = true, NeedsLayout = first.Space.IsFilledByMove };
         host = new GroupHost(Context, setup.Groups, group, options, checkpoints, views, statistics);
-        stewardship = new SpaceStewardship(setup, first, views, host.Gateway);
+        stewardship = new SpaceStewardship(setup, first, views, host.Gateway, Self);
         Receive<object>(OnLoaded, GroupHost.IsLoadResult);
         Receive<ConsensusStarted>(_ => OnMayTakePart(() => hasConsensusStarted = true));
         Receive<TableConfirmed>(_ => OnMayTakePart(() => isConfirmed = true));
@@ -82,7 +82,8 @@ internal sealed class SpaceReplicaActor : ReceiveActor
         Receive<ConfigurationInForce>(stewardship.OnConfiguration);
         Receive<MembershipHasEnded>(_ => stewardship.OnMembershipEnded());
         Receive<WriteOutcome>(outcome => stewardship.OnWritten(Sender, outcome));
-        Receive<ConfigurationChangeEnded>(_ => { });
+        Receive<OrderRead>(stewardship.OnOrderRead);
+        Receive<LeadershipRead>(stewardship.OnLeadershipRead);
         Receive<TransferBegun>(_ => { });
         Receive<GatewayDrained>(_ => StopActors());
         Receive<Terminated>(_ => OnActorStopped());

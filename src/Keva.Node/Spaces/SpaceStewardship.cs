@@ -18,11 +18,18 @@ namespace Keva.Node.Spaces;
 /// node, the replica finds out whether it may delete itself. The replica's actor owns this object and passes the relevant messages on to
 /// it.
 /// </summary>
+/// <remarks>
+/// Two reads make the <see cref="PossibleVoters"/> true. Before a leader first changes the members in its term, it reads the space's record
+/// linearizably. Before it settles an order, it confirms that it still leads. So every later leader knows that order, and follows no
+/// earlier one.
+/// </remarks>
 /// <param name="setup">What all replicas have in common.</param>
 /// <param name="first">The space's record in the table of spaces when the replica starts.</param>
 /// <param name="views">The members of the space's group, as this node sees them.</param>
 /// <param name="gateway">The gateway of the replica.</param>
-internal sealed class SpaceStewardship(SpaceReplicaSetup setup, SpaceChanged first, ClusterViewHolder views, IActorRef gateway)
+/// <param name="owner">The replica's actor.</param>
+internal sealed class SpaceStewardship(
+    SpaceReplicaSetup setup, SpaceChanged first, ClusterViewHolder views, IActorRef gateway, IActorRef owner)
 {
     /// <summary>
     /// After the table has changed, the leader waits for this many calls of <see cref="Look"/> before it removes a member. The delay gives
@@ -46,12 +53,15 @@ internal sealed class SpaceStewardship(SpaceReplicaSetup setup, SpaceChanged fir
     private SpaceChanged seen = first;
     private ConfigurationInForce inForce = new(ClusterConfiguration.Empty, IsCommitted: false);
     private bool isOut;
-    private bool isWriting;
+    private bool isWaiting;
     private int looksSinceChange;
     private int looksInOrder;
 
     // The members that this node has removed since it last became leader.
     private readonly HashSet<NodeId> removed = [];
+
+    // The revision of the space's record, from a linearizable read while this node led in that term.
+    private (Term Term, long Revision) latestOrder;
 
     public Space Space => seen.Space;
 
@@ -94,10 +104,11 @@ internal sealed class SpaceStewardship(SpaceReplicaSetup setup, SpaceChanged fir
     public void Look(SpaceTable own)
     {
         looksSinceChange++;
-        if (views.Current.Leader == self)
+        var view = views.Current;
+        if (view.Leader == self)
         {
             OpenSlice(own);
-            Lead();
+            Lead(view.Term);
             return;
         }
 
@@ -117,12 +128,32 @@ internal sealed class SpaceStewardship(SpaceReplicaSetup setup, SpaceChanged fir
     /// <summary>Handles the outcome of a write to the space's own group or to group 0.</summary>
     public void OnWritten(IActorRef writer, WriteOutcome outcome)
     {
-        isWriting = false;
+        isWaiting = false;
         if (writer.Equals(gateway) && outcome.Error is null && Space.IsEnding)
         {
             // Leave a gap in the revisions: the space's group refuses requests now, but its keys still expire, and each expiry uses up a
             // revision.
             WriteToCluster(SpaceChanges.Drop(Space, outcome.Revision + RevisionsAfterEnd));
+        }
+    }
+
+    public void OnOrderRead(OrderRead message)
+    {
+        isWaiting = false;
+        if (message.Outcome is { Error: null, Found: true } && LeadsIn(message.Term))
+        {
+            latestOrder = (message.Term, message.Outcome.ModRevision);
+            Lead(message.Term);
+        }
+    }
+
+    public void OnLeadershipRead(LeadershipRead message)
+    {
+        isWaiting = false;
+        var isUnchanged = message.RecordRevision == Space.RecordRevision && SpaceDuties.Next(Picture()) is SpaceDuty.Settle;
+        if (message.Outcome.Error is null && LeadsIn(message.Term) && isUnchanged)
+        {
+            WriteToCluster(SpaceChanges.Settle(Space, PossibleVoters.AreEnabled(setup.Views.Current.CommandVersion)));
         }
     }
 
@@ -144,39 +175,57 @@ internal sealed class SpaceStewardship(SpaceReplicaSetup setup, SpaceChanged fir
         }
     }
 
-    private void Lead()
+    private SpacePicture Picture() => new(self, Space, inForce.Configuration, inForce.IsCommitted, Serves, seen.PreferredLeader)
     {
-        var picture = new SpacePicture(self, Space, inForce.Configuration, inForce.IsCommitted, Serves, seen.PreferredLeader)
-        {
-            Removed = removed,
-            HasConfiguration = member => views.Current.FindMember(member)?.HasConfiguration == true,
-            IsClockOff = member => views.Current.FindMember(member)?.IsClockOff == true,
-        };
-        var duty = isWriting ? null : SpaceDuties.Next(picture);
+        Removed = removed,
+        HasConfiguration = member => views.Current.FindMember(member)?.HasConfiguration == true,
+        IsClockOff = member => views.Current.FindMember(member)?.IsClockOff == true,
+        CommandVersion = setup.Views.Current.CommandVersion,
+    };
+
+    private bool LeadsIn(Term term) => views.Current is var view && view.Leader == self && view.Term == term;
+
+    private void Lead(Term term)
+    {
+        var duty = isWaiting ? null : SpaceDuties.Next(Picture());
         looksInOrder = duty is SpaceDuty.HandOver && Space.IsSettled ? looksInOrder + 1 : 0;
         switch (duty)
         {
+            case SpaceDuty.Change when latestOrder.Term != term:
+                Read(setup.Cluster, SystemKeys.Space(Space.Prefix.Span), outcome => new OrderRead(term, outcome));
+                break;
+            case SpaceDuty.Change when Space.RecordRevision < latestOrder.Revision:
+                break;
             case SpaceDuty.Change { To: var change } when change.Remove.IsEmpty || looksSinceChange >= LooksBeforeRemoval:
                 removed.UnionWith(change.Remove);
-                Consensus.Tell(new ChangeConfiguration(change));
+                Consensus.Tell(new BeginChange(term, inForce.Configuration, change));
                 break;
             case SpaceDuty.HandOver { Target: var target } when !Space.IsSettled || looksInOrder >= LooksBeforeHandover:
                 looksInOrder = 0;
                 Consensus.Tell(new TransferLeadership(target));
                 break;
             case SpaceDuty.Settle:
-                WriteToCluster(SpaceChanges.Settle(Space));
+                var revision = Space.RecordRevision;
+                Read(gateway, SystemKeys.Layout, outcome => new LeadershipRead(term, revision, outcome));
                 break;
             case SpaceDuty.End:
-                isWriting = true;
+                isWaiting = true;
                 gateway.Tell(new ClientWrite(SpaceChanges.End(Space), WriteRouting.Forward));
                 break;
         }
     }
 
+    private void Read(IActorRef group, ReadOnlyMemory<byte> key, Func<ReadOutcome, object> toMessage)
+    {
+        isWaiting = true;
+        group.Tell(
+            new ClientRead(key, ReadConsistency.Linearizable),
+            new ReplyRef(((IInternalActorRef)owner).Provider, outcome => owner.Tell(toMessage((ReadOutcome)outcome), ActorRefs.NoSender)));
+    }
+
     private void WriteToCluster(Keva.Store.Commands.Transaction change)
     {
-        isWriting = true;
+        isWaiting = true;
         setup.Cluster.Tell(new ClientWrite(change, WriteRouting.Forward));
     }
 

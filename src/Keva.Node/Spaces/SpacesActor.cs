@@ -416,7 +416,7 @@ internal sealed class SpacesActor : ReceiveActor, IWithTimers
             return SpaceChanges.Sprout(planted, table.SeedOf(planted)!);
         }
 
-        var expired = marks.FindExpired(table, setup.Now());
+        var expired = PossibleVoters.AreEnabled(view.CommandVersion) ? null : marks.FindExpired(table, setup.Now());
         if (view.Leader != ThisNode)
         {
             placement.Forget();

@@ -9,7 +9,12 @@ namespace Keva.Raft.Driver;
 /// the leader can begin a change, and only one at a time. So this server keeps resending each request to the current leader until the
 /// change is complete or invalid, or the request times out. A request ends with a refusal only if every attempt was refused.
 /// </summary>
-internal sealed class ConfigurationRequests(RaftCore core, RaftOptions options, Action<NodeId, RaftMessage> send, IMembershipPort? port)
+internal sealed class ConfigurationRequests(
+    RaftCore core,
+    RaftOptions options,
+    Action<NodeId, RaftMessage> send,
+    IMembershipPort? port,
+    Func<ConfigurationChange, ChangeVeto?> check)
 {
     private readonly SortedDictionary<long, Request> pending = [];
 
@@ -100,7 +105,19 @@ internal sealed class ConfigurationRequests(RaftCore core, RaftOptions options, 
     {
         problem = "";
         isComplete = core.Role == RoleKind.Leader && IsComplete(change);
-        return isComplete ? ConfigurationRefusal.None : core.ChangeConfiguration(change, out problem);
+        if (isComplete)
+        {
+            return ConfigurationRefusal.None;
+        }
+
+        // While a change is under way, it may be an earlier attempt of this very request. A veto would then be a false refusal.
+        if (core is { Role: RoleKind.Leader, IsConfigurationCommitted: true, Configuration.IsJoint: false } && check(change) is { } veto)
+        {
+            problem = veto.Problem;
+            return veto.Refusal;
+        }
+
+        return core.ChangeConfiguration(change, out problem);
     }
 
     private void OnOutcome(long id, ConfigurationRefusal refusal, string problem, bool isComplete)

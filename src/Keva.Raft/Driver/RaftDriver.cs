@@ -1,3 +1,4 @@
+using Keva.Raft.Log;
 using Keva.Raft.Membership;
 using Keva.Raft.Messages;
 using Keva.Raft.Progress;
@@ -50,7 +51,7 @@ public sealed class RaftDriver
         writes = new PersistQueue(group, core.HardState, ports.Journal, Send);
         logForFollowers = new LogForFollowers(core, options);
         receiving = new SnapshotReceiving(ports.Snapshots);
-        changes = new ConfigurationRequests(core, options, SendWhenHardStateIsDurable, ports.Membership);
+        changes = new ConfigurationRequests(core, options, SendWhenHardStateIsDurable, ports.Membership, change => CheckChange(change));
         forwards = new ForwardQueue(
             core,
             options,
@@ -91,6 +92,9 @@ public sealed class RaftDriver
 
     /// <summary>Called with the follower and the reason when this server abandons the transfer of a snapshot.</summary>
     internal Action<NodeId, string>? SnapshotAbandoned { get; init; }
+
+    /// <summary>A leader calls this before it begins a change from <see cref="RequestChange"/>.</summary>
+    internal Func<ConfigurationChange, ChangeVeto?> CheckChange { get; init; } = static _ => null;
 
     // Whether this server should hand over its leadership. A leader must be able to write to its disk, and to send its checkpoint to
     // followers that lag far behind.
@@ -200,6 +204,24 @@ public sealed class RaftDriver
         writes.OnPersisted(sequence);
         core.OnPersisted(sequence, writes.DurableHardState);
         writes.Release();
+    }
+
+    /// <summary>
+    /// The commands that this server has accepted, and that the state machine has not reported as applied. Appends waiting proposals first.
+    /// </summary>
+    internal List<ReadOnlyMemory<byte>> UnappliedCommands()
+    {
+        ProposeFromInbox();
+        var commands = new List<ReadOnlyMemory<byte>>();
+        for (var index = LogIndex.Max(AppliedIndex, core.Log.Start.Index).Next(); index <= core.Log.LastIndex; index = index.Next())
+        {
+            if (core.Log[index] is { Kind: EntryKind.Command } entry)
+            {
+                commands.Add(entry.Payload);
+            }
+        }
+
+        return commands;
     }
 
     /// <summary>See <see cref="RaftCore.ChangeConfiguration"/>.</summary>

@@ -22,11 +22,14 @@ public static class CommandVersions
     /// <summary>The opt-in version that moves live keys between Raft groups.</summary>
     internal const int Layouts = 10;
 
-    // From version 4 on, each version adds exactly one kind of command: a transaction whose CommandKind is the version plus this offset.
+    /// <summary>The opt-in version in which group 0 records the possible voters of each space. It adds no command.</summary>
+    internal const int PossibleVoters = 11;
+
+    // From version 4 on, each version reserves one kind of command: a transaction whose CommandKind is the version plus this offset.
     private const int KindOffset = 2;
 
     /// <summary>The highest version that this release can read.</summary>
-    public static int Latest { get; } = Math.Max(Ranges, StepForm.All.Max(step => step.Version));
+    public static int Latest { get; } = Math.Max(PossibleVoters, StepForm.All.Max(step => step.Version));
 
     /// <summary>
     /// The version to which a cluster moves automatically once all its members can read it. A cluster moves to a later version only when

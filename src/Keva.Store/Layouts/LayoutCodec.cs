@@ -67,6 +67,9 @@ internal static class LayoutCodec
         return (Kind)reader.Count() == Kind.Install ? (reader.Name(), reader.Layout(), Revision: reader.Number()).Revision : null;
     }
 
+    /// <summary>Whether the change is a <see cref="LayoutChange.Plan"/>. Reads only the change's first field.</summary>
+    public static bool IsPlan(ReadOnlyMemory<byte> bytes) => (Kind)new FieldReader(bytes).Count() == Kind.Plan;
+
     public static LayoutChange? Decode(ReadOnlyMemory<byte> bytes)
     {
         var reader = new FieldReader(bytes);

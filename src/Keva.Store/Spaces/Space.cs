@@ -11,6 +11,7 @@ namespace Keva.Store;
 /// <code>
 /// group : uint32 | index : int64 | term : int64 | revision : int64 | flags : byte | length : uint32 | configuration | wanted configuration
 /// </code>
+/// From command version 11 on, a flag may announce <c>length : uint32 | earlier orders</c> in front of the wanted configuration.
 /// </summary>
 /// <param name="Prefix">The beginning of the space's keys. It ends with a slash.</param>
 /// <param name="Group">The number of the Raft group. No other space ever gets it.</param>
@@ -32,6 +33,7 @@ public sealed record Space(
     private const byte EndingFlag = 2;
     private const byte FilledByMoveFlag = 4;
     private const byte ManyReplicasFlag = 8;
+    private const byte OrdersFlag = 16;
 
     /// <summary>
     /// Whether the group's membership has changed since the group was created. If so, the first configuration is out of date. A replica
@@ -61,22 +63,40 @@ public sealed record Space(
 
     internal bool HasManyReplicas { get; init; }
 
+    /// <summary>
+    /// The voters that were wanted since <see cref="Configuration"/> was recorded, and are wanted no more. The group's leader may still
+    /// follow such an order. Null if the record does not keep the orders. The store does not interpret them.
+    /// </summary>
+    internal byte[]? EarlierOrders { get; init; }
+
+    /// <summary>Whether the record is still the one with which the group was founded, so that the group has never had an order.</summary>
+    internal bool IsAsFounded => RecordRevision == Start.Revision;
+
     /// <summary>How many replicas the group should have, if the cluster has that many nodes.</summary>
     internal int Replicas => HasManyReplicas ? ManyReplicas : DefaultReplicas;
 
     /// <summary>The value of the space's record (<see cref="SystemKeys.Space"/>).</summary>
     public byte[] Encode()
     {
-        var bytes = new byte[ConfigurationAt + Configuration.Length + Wanted.Length];
+        var ordersAt = ConfigurationAt + Configuration.Length;
+        var wantedAt = ordersAt + (EarlierOrders is null ? 0 : sizeof(int) + EarlierOrders.Length);
+        var bytes = new byte[wantedAt + Wanted.Length];
         BinaryPrimitives.WriteUInt32LittleEndian(bytes, Group);
         BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(4), Start.Index);
         BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(12), Start.Term);
         BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(20), Start.Revision);
         bytes[FlagsAt] = (byte)((HasMoved ? MovedFlag : 0) | (IsEnding ? EndingFlag : 0)
-            | (IsFilledByMove ? FilledByMoveFlag : 0) | (HasManyReplicas ? ManyReplicasFlag : 0));
+            | (IsFilledByMove ? FilledByMoveFlag : 0) | (HasManyReplicas ? ManyReplicasFlag : 0)
+            | (EarlierOrders is null ? 0 : OrdersFlag));
         BinaryPrimitives.WriteInt32LittleEndian(bytes.AsSpan(LengthAt), Configuration.Length);
         Configuration.Span.CopyTo(bytes.AsSpan(ConfigurationAt));
-        Wanted.Span.CopyTo(bytes.AsSpan(ConfigurationAt + Configuration.Length));
+        if (EarlierOrders is not null)
+        {
+            BinaryPrimitives.WriteInt32LittleEndian(bytes.AsSpan(ordersAt), EarlierOrders.Length);
+            EarlierOrders.CopyTo(bytes.AsSpan(ordersAt + sizeof(int)));
+        }
+
+        Wanted.Span.CopyTo(bytes.AsSpan(wantedAt));
         return bytes;
     }
 
@@ -89,6 +109,8 @@ public sealed record Space(
         StoreInvariant.Check(bytes.Length >= ConfigurationAt, "the record of a space can be read");
         var length = BinaryPrimitives.ReadInt32LittleEndian(bytes.AsSpan(LengthAt));
         StoreInvariant.Check(length >= 0 && length <= bytes.Length - ConfigurationAt, "the record of a space contains two configurations");
+        var rest = bytes.AsMemory(ConfigurationAt + length);
+        var orders = (bytes[FlagsAt] & OrdersFlag) != 0 ? TakeOrders(ref rest) : null;
         return new Space(
             prefix.ToArray(),
             BinaryPrimitives.ReadUInt32LittleEndian(bytes),
@@ -97,14 +119,24 @@ public sealed record Space(
                 BinaryPrimitives.ReadInt64LittleEndian(bytes.AsSpan(12)),
                 BinaryPrimitives.ReadInt64LittleEndian(bytes.AsSpan(20))),
             bytes.AsMemory(ConfigurationAt, length),
-            bytes.AsMemory(ConfigurationAt + length))
+            rest)
         {
             HasMoved = (bytes[FlagsAt] & MovedFlag) != 0,
             IsEnding = (bytes[FlagsAt] & EndingFlag) != 0,
             IsFilledByMove = (bytes[FlagsAt] & FilledByMoveFlag) != 0,
             HasManyReplicas = (bytes[FlagsAt] & ManyReplicasFlag) != 0,
+            EarlierOrders = orders,
             RecordRevision = recordRevision,
         };
+    }
+
+    private static byte[] TakeOrders(ref Memory<byte> rest)
+    {
+        var hasLength = BinaryPrimitives.TryReadInt32LittleEndian(rest.Span, out var length);
+        StoreInvariant.Check(hasLength && length >= 0 && length <= rest.Length - sizeof(int), "the orders of a space can be read");
+        var orders = rest.Slice(sizeof(int), length).ToArray();
+        rest = rest[(sizeof(int) + length)..];
+        return orders;
     }
 }
 

@@ -1,6 +1,7 @@
 using Keva.Node.Gateway;
 using Keva.Node.Operations;
 using Keva.Node.Spaces;
+using Keva.Store.Commands;
 using static Keva.Tests.Spaces.JudgedCluster;
 
 namespace Keva.Tests.Spaces;
@@ -167,11 +168,11 @@ public sealed class RemovalTests
     public void A_mark_expires_two_minutes_after_its_last_renewal_in_monotonic_time()
     {
         var (cluster, expiry) = (new JudgedCluster(5).With("a/", 1, 2, 3), new MarkExpiry());
-        cluster.Apply(SpaceChanges.Mark(Id(4)));
+        cluster.Apply(SpaceChanges.Mark(Id(4), CommandVersions.Layouts));
         Assert.Null(expiry.FindExpired(cluster.Table, TimeSpan.FromMinutes(10)));
         var first = Assert.NotNull(expiry.FindExpired(cluster.Table, TimeSpan.FromMinutes(12)));
 
-        cluster.Apply(SpaceChanges.Mark(Id(4)));
+        cluster.Apply(SpaceChanges.Mark(Id(4), CommandVersions.Layouts));
         cluster.Apply(SpaceChanges.Expire(first), succeeds: false);
 
         Assert.Null(expiry.FindExpired(cluster.Table, TimeSpan.FromMinutes(13)));

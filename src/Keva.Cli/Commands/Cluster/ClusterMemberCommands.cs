@@ -76,9 +76,16 @@ internal static class ClusterMemberCommands
 
     private static Command CreateLeave()
     {
-        var yes = Yes();
-        return Change("leave", LeaveDescription, [yes], async (parsed, client, output, cancellation) =>
+        var (yes, cancel) = (Yes(), Cancel());
+        return Change("leave", LeaveDescription, [yes, cancel], async (parsed, client, output, cancellation) =>
         {
+            if (parsed.GetValue(cancel))
+            {
+                await client.PostAsync("leave", new MemberChangeRequest(Member: null, Cancel: true), cancellation);
+                output.Done("stays", "the node stays a member");
+                return ExitCode.Ok;
+            }
+
             await client.RemoveAsync("leave", new MemberChangeRequest(Member: null, Force: parsed.GetValue(yes)), cancellation);
             output.Done("left", "the node has left the cluster and stops");
             return ExitCode.Ok;
@@ -87,10 +94,17 @@ internal static class ClusterMemberCommands
 
     private static Command CreateRemove()
     {
-        var (member, yes) = (Member(), Yes());
-        return Change("remove", RemoveDescription, [member, yes], async (parsed, client, output, cancellation) =>
+        var (member, yes, cancel) = (Member(), Yes(), Cancel());
+        return Change("remove", RemoveDescription, [member, yes, cancel], async (parsed, client, output, cancellation) =>
         {
             var who = await client.NameOfAsync(parsed.GetValue(member)!, cancellation);
+            if (parsed.GetValue(cancel))
+            {
+                await client.PostAsync("remove", new MemberChangeRequest(who, Cancel: true), cancellation);
+                output.Done("stays", $"{who} stays a member", who);
+                return ExitCode.Ok;
+            }
+
             await client.RemoveAsync("remove", new MemberChangeRequest(who, Force: parsed.GetValue(yes)), cancellation);
             output.Done("removed", $"{who} is no longer a member", who);
             return ExitCode.Ok;
@@ -237,6 +251,9 @@ internal static class ClusterMemberCommands
         member.CompletionSources.Add(MemberNames.Known);
         return member;
     }
+
+    private static Option<bool> Cancel() =>
+        new("--cancel") { Description = "remove nobody, but let a member stay whose replicas have begun to move away" };
 
     private static Option<bool> Force() => new("--force") { Description = "remove a failed member even if a space loses its majority" };
 

@@ -5,6 +5,8 @@ using Keva.Cli.Outputs;
 using Keva.Node.Base;
 using Keva.Node.Contracts.Health;
 using Keva.Node.Gateway.Endpoints;
+using Keva.Node.Hosting;
+using Keva.Node.Spaces;
 using Keva.Node.Telemetry.Warnings;
 
 namespace Keva.Cli.Commands.Cluster;
@@ -167,12 +169,21 @@ internal sealed class ClusterStatusReport
                     + "until then, the cluster refuses conditional writes and transactions";
             }
 
+            if (WaitsForUpgrade)
+            {
+                yield return "once you need no way back to an older release, run keva cluster upgrade: "
+                    + "until then, one space or part without a leader can block every removal";
+            }
+
             if (TlsProgress.Advise([.. Members.Select(member => (member.Name, member.Tls))]) is { } next)
             {
                 yield return next;
             }
         }
     }
+
+    private bool WaitsForUpgrade => Overall.Spaces.Count > 0 && !PossibleVoters.AreEnabled(basis.CommandVersion ?? 0)
+        && !advice.Problems.Any() && Members.All(member => member.Version == NodeVersion.Text);
 
     public StatusOutput ToOutput() => new(
         Cluster: Seen.Cluster,

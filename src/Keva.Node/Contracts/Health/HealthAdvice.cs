@@ -124,6 +124,11 @@ internal sealed class HealthAdvice(OverallHealth overall)
             yield return $"look at the network between {NameOf(link.One)} and {NameOf(link.Other)}, on keva_port";
         }
 
+        foreach (var member in spaces.Leaving)
+        {
+            yield return $"{member} is leaving, and gets no replicas: finish with keva cluster remove {member}, or add --cancel to keep it";
+        }
+
         if (spaces.Missing.Count == 0 && spaces.Count > spaces.Whole + spaces.Lost + spaces.Restoring)
         {
             yield return "wait until all spaces have their replicas (keva space list)";

@@ -15,6 +15,9 @@ internal sealed record SpaceHealth(string Prefix, uint Group, ClusterHealth Repl
     /// </summary>
     public ClusterHealth? Planned { get; init; }
 
+    /// <summary>Each set of voters that the group has or may get; null if the table of spaces does not record these sets.</summary>
+    public IReadOnlyList<ClusterHealth>? Possible { get; init; }
+
     /// <summary>The voters that were removed from the cluster, or whose node has lost its data and joined again.</summary>
     public IReadOnlyList<MemberHealth> Removed { get; init; } = [];
 
@@ -56,7 +59,8 @@ internal sealed record SpaceHealth(string Prefix, uint Group, ClusterHealth Repl
     public int Spare => IsRestoring ? -1 : Math.Min(Replicas.Spare, Math.Max(0, Planned?.Spare ?? int.MaxValue));
 
     /// <summary>All nodes that vote in the space, or that are about to.</summary>
-    public IEnumerable<MemberHealth> Holders => Voters.Concat(Planned?.Members ?? []).DistinctBy(member => member.Id);
+    public IEnumerable<MemberHealth> Holders =>
+        (Possible?.SelectMany(voters => voters.Members) ?? Voters.Concat(Planned?.Members ?? [])).DistinctBy(member => member.Id);
 
     /// <summary>The nodes that may be running, and that an operator must not stop.</summary>
     public IEnumerable<MemberHealth> Needed => Holders.Where(member => member.Standing != MemberStanding.Silent && Needs(member.Id));
@@ -74,6 +78,8 @@ internal sealed record SpaceHealth(string Prefix, uint Group, ClusterHealth Repl
     public bool Needs(NodeId node, params IEnumerable<NodeId> leaving)
     {
         NodeId[] gone = [node, .. leaving];
-        return HasUnknownVoters || (IsOn(node) && !(Replicas.GoesOnWithout(gone) && Planned?.GoesOnWithout(gone) != false));
+        var goesOn = Replicas.GoesOnWithout(gone) && Planned?.GoesOnWithout(gone) != false
+            && (Possible ?? []).All(voters => voters.GoesOnWithout(gone));
+        return HasUnknownVoters || (IsOn(node) && !goesOn);
     }
 }

@@ -75,6 +75,7 @@ public sealed class RaftActor : UntypedActor, IWithTimers
         driver = new RaftDriver(setup.Group, options, core, ports.AsPorts(), server.Reset)
         {
             SnapshotAbandoned = (peer, reason) => NodeLog.SnapshotAbandoned(setup.Logger, views!.NameOf(peer), reason),
+            CheckChange = change => setup.Guard?.CheckChange(driver!, change),
         };
         setup.Observer?.OnConsensusStarted(driver);
         journal = new JournalWatch(setup.JournalBusyFor);
@@ -83,7 +84,10 @@ public sealed class RaftActor : UntypedActor, IWithTimers
         var now = setup.Now();
         ticks = new TickCount(
             options.TickInterval, options.SharesHeartbeats ? new TimeSpan(now.Ticks - (now.Ticks % options.TickInterval.Ticks)) : now);
-        governor = new Governor(driver, setup.Membership, setup.Self, setup.DownAfter) { IsNeededBySpace = setup.IsNeededBySpace };
+        governor = new Governor(driver, setup.Membership, setup.Self, setup.DownAfter)
+        {
+            IsNeededBySpace = member => setup.Guard?.IsNeeded(driver, member) == true,
+        };
         standstill = new Standstill(setup.Clock, setup.Now, options.LeaseTime);
 
         // Request ids start at a random number. Otherwise, after a restart, this node could mistake a late answer to an old request for the
@@ -149,6 +153,7 @@ public sealed class RaftActor : UntypedActor, IWithTimers
             case SnapshotInstalled: driver.OnSnapshotInstalled(); break;
             case SnapshotReceiveFailed: driver.OnSnapshotReceiveFailed(); break;
             case ChangeConfiguration message: OnChangeRequested(message); break;
+            case BeginChange message: OnBeginChange(message); break;
             case TransferLeadership message: Sender.Tell(new TransferBegun(driver.RequestTransfer(message.Target))); break;
             case Campaign: driver.Core.Campaign(); break;
             case PrepareToStop: OnPrepareToStop(); break;
@@ -366,6 +371,14 @@ public sealed class RaftActor : UntypedActor, IWithTimers
         driver.RequestChange(lastChange, message.Change);
     }
 
+    private void OnBeginChange(BeginChange message)
+    {
+        if (driver.Core.Term == message.Term && driver.Core.Configuration.Equals(message.From))
+        {
+            driver.ChangeConfiguration(message.Change, out _);
+        }
+    }
+
     private void OnChangeEnded(long requestId, ConfigurationRefusal refusal, string problem)
     {
         if (changeRequesters.Remove(requestId, out var requester))
@@ -479,8 +492,8 @@ public sealed record RaftActorSetup(
     /// <summary>Returns how long the journal's current disk operation has lasted.</summary>
     public Func<TimeSpan> JournalBusyFor { get; init; } = () => TimeSpan.Zero;
 
-    /// <inheritdoc cref="MembershipPicture.IsNeededBySpace"/>
-    internal Func<NodeId, bool> IsNeededBySpace { get; init; } = static _ => false;
+    /// <summary>Protects the spaces; null in the group of a space.</summary>
+    internal IPlacementGuard? Guard { get; init; }
 
     /// <summary>The group's part of the node's memory.</summary>
     internal NodeMemory.Account Memory { get; init; } = NodeMemory.Account.Alone();

@@ -144,7 +144,7 @@ internal sealed class WriteAdmission : IGatedLog
     public void Pass(Submission submission)
     {
         var (from, term, proposals) = submission;
-        proposals = driver.IsLeader ? Clock.Stamp(proposals, Core.Term) : proposals;
+        proposals = driver.IsLeader ? Clock.Stamp(Guarded(submission), Core.Term) : proposals;
         if (from.IsNone)
         {
             driver.Propose(term, proposals);
@@ -184,6 +184,23 @@ internal sealed class WriteAdmission : IGatedLog
         }
 
         ports.Send(to, setup.Group, KnowsStoreLimit(to) ? report : CapacityWatch.RemoveFrom(report));
+    }
+
+    /// <summary>Refuses the proposals that the guard does not admit, and returns the others.</summary>
+    private IReadOnlyList<Proposal> Guarded(Submission submission)
+    {
+        var proposals = submission.Proposals;
+        for (var i = proposals.Count - 1; i >= 0; i--)
+        {
+            if (setup.Guard?.Admits(driver, proposals[i].Payload) == false)
+            {
+                // Every release knows this reason, and tells its client to try again.
+                Refuse(submission with { Proposals = [proposals[i]] }, ProposalRefusal.Busy);
+                proposals = [.. proposals.Take(i), .. proposals.Skip(i + 1)];
+            }
+        }
+
+        return proposals;
     }
 
     private bool KnowsStoreLimit(NodeId peer) => OwnAbilities.KnowsStoreLimit(connected.GetValueOrDefault(peer)?.Abilities);

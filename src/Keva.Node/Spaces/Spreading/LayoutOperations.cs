@@ -43,7 +43,8 @@ internal sealed class LayoutOperations(GroupStores stores, SpaceDirectory direct
         var wanted = kept.Any(one => one.Prefix == request.Prefix)
             ? rules
             : LayoutPlanner.Spread(rules, request.Prefix, together, parts, kept.Select(one => one.Prefix));
-        var (plan, failure) = await ApplyAsync(table, wanted, request.Replicas ?? ReplicasOfParts(table), request.IsDryRun);
+        var replicas = request.Replicas ?? ReplicasOfParts(table);
+        var (plan, failure) = await ApplyAsync(table, wanted, replicas, request.IsDryRun, upgradesFully: true);
         var sizes = new MoveEstimate(stores, table, View);
         var measured = new List<KeptModel>();
         foreach (var (prefix, reason) in plan is null ? [] : kept)
@@ -84,8 +85,9 @@ internal sealed class LayoutOperations(GroupStores stores, SpaceDirectory direct
     /// <summary>Checks that the cluster has room for the rules, and stores them unless this is a dry run.</summary>
     /// <param name="table">The table from which the rules were made. If its rules have changed since, nothing is done.</param>
     /// <param name="setsParts">Whether the existing parts get this number of replicas, too.</param>
+    /// <param name="upgradesFully">Whether to raise the command version as far as all members allow.</param>
     public async Task<(SpreadPlanModel? Plan, KevaFailure? Failure)> ApplyAsync(
-        SpaceTable table, LayoutRules wanted, int replicas, bool isDryRun, bool setsParts = true)
+        SpaceTable table, LayoutRules wanted, int replicas, bool isDryRun, bool setsParts = true, bool upgradesFully = false)
     {
         var (view, layout) = (View, table.LayoutOrDefault);
         if (LayoutPlanner.PlanOf(view, table, wanted, replicas, keys: 0) is not { } change)
@@ -116,7 +118,14 @@ internal sealed class LayoutOperations(GroupStores stores, SpaceDirectory direct
         if (failure is null && plan.Changes && !isDryRun)
         {
             var step = change with { KeysToMove = estimate.Keys };
-            failure = await upgrade.RaiseAsync(CommandVersions.Layouts) ?? (await stores.Main.TransactAsync(step.ToTransaction())).Error;
+            if (upgradesFully)
+            {
+                // If a member holds back the latest version, the move only needs the version with layouts.
+                await upgrade.RaiseAsync(CommandVersions.Latest);
+            }
+
+            failure = await upgrade.RaiseAsync(CommandVersions.Layouts)
+                ?? SpaceOperations.WhyNotFounded(await stores.Main.TransactAsync(step.ToTransaction()));
         }
 
         return (failure is null ? plan : null, failure);

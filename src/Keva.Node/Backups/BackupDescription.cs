@@ -38,6 +38,8 @@ public sealed record BackupDescription(string Cluster, string ClusterId, string 
     /// <summary>The spaces and the parts.</summary>
     internal IEnumerable<BackupSpace> Groups => (Spaces ?? []).Concat(Parts ?? []);
 
+    internal DateTimeOffset TakenAt => new(DateTime.SpecifyKind(Time, DateTimeKind.Utc));
+
     internal bool HasSpreadKeys => Parts is [_, ..];
 
     /// <param name="groups">The spaces and parts, in the order of their names.</param>

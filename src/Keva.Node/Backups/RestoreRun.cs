@@ -57,7 +57,7 @@ internal sealed class RestoreRun(Func<string, Transaction, Task<WriteOutcome>> t
         }
 
         var tokens = new List<KeyValueRecord>();
-        var pages = new Pages(this, closed, RestoredRevision.After(description.Revision, clock.GetUtcNow()));
+        var pages = new Pages(this, closed, RestoredRevision.After(description.Revision, clock.GetUtcNow(), description.TakenAt));
         var failure = WhyNotResume(closed, description) ?? (isResumed ? null : await CloseAllAsync(closed));
         while (failure is null && await backup.ReadAsync(cancellation) is { } records)
         {

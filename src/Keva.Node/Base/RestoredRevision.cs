@@ -16,6 +16,11 @@ internal static class RestoredRevision
 {
     public const long SmallestStep = 1_000_000_000_000;
 
-    public static long After(long revision, DateTimeOffset now) =>
-        Math.Max(checked(revision + SmallestStep), (now - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond);
+    /// <param name="revision">The last known revision.</param>
+    /// <param name="now">The present time.</param>
+    /// <param name="knownAt">The time of the backup that has this revision; null if the revision is from a replica.</param>
+    public static long After(long revision, DateTimeOffset now, DateTimeOffset? knownAt = null) =>
+        NumberJump.After(revision, SmallestStep, MicrosecondsOf(now), MicrosecondsOf(knownAt < now ? knownAt.Value : now));
+
+    private static long MicrosecondsOf(DateTimeOffset time) => (time - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond;
 }

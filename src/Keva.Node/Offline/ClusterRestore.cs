@@ -50,7 +50,7 @@ public sealed class ClusterRestore
         configuration = ClusterConfiguration.OfVoters(
             [new RaftMember(self.Node, self.Name, AddressUntilStart, HttpAddressUntilStart)],
             description.Spaces is [_, ..] ? CommandVersions.Of(CommandKind.SpaceTransaction) : CommandVersions.Automatic);
-        Revision = RestoredRevision.After(description.Revision, self.Time);
+        Revision = RestoredRevision.After(description.Revision, self.Time, description.TakenAt);
     }
 
     /// <summary>The revision of the restored state. The new cluster's revisions are higher.</summary>

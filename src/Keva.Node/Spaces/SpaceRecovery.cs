@@ -155,7 +155,8 @@ internal sealed class SpaceRecovery(
         byte[] prefix, BackupReader backup, BackupDescription description, bool force, CancellationToken cancellation)
     {
         var (space, failure) = await ReplaceAsync(prefix, description, force);
-        return space is null ? failure : await PlantAsync(space, backup, RevisionAfter(description.Revision), cancellation);
+        var revision = RestoredRevision.After(description.Revision, clock.GetUtcNow(), description.TakenAt);
+        return space is null ? failure : await PlantAsync(space, backup, revision, cancellation);
     }
 
     private async Task<KevaFailure?> PlantEmptyAsync(byte[] prefix, GroupCounter counter)

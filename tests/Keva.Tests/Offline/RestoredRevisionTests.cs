@@ -18,6 +18,22 @@ public sealed class RestoredRevisionTests
         Assert.True(RestoredRevision.After(first, Now) - first >= RestoredRevision.SmallestStep);
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    [InlineData(11)]
+    [InlineData(12)]
+    [InlineData(400)]
+    public void Each_restore_of_a_backup_of_a_restored_cluster_begins_above_the_one_before(int daysAfterRestore)
+    {
+        var (revision, taken) = (RestoredRevision.After(7, Now) + 500, Now.AddDays(daysAfterRestore));
+
+        var starts = Enumerable.Range(0, 1_000).Select(hour => RestoredRevision.After(revision, taken.AddHours(hour), taken)).ToArray();
+
+        Assert.True(starts[0] >= revision + RestoredRevision.SmallestStep);
+        Assert.All(starts.Zip(starts.Skip(1)), pair => Assert.Equal(3_600L * 1_000_000, pair.Second - pair.First));
+    }
+
     [Fact]
     public void Revisions_are_exact_in_JavaScript_for_two_hundred_years() =>
         Assert.True(RestoredRevision.After(7, Now.AddYears(200)) < LargestExactInJavaScript);

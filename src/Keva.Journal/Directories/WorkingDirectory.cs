@@ -21,7 +21,11 @@ public sealed class WorkingDirectory : IDisposable
         DirectoryPath = path;
         this.held = held;
         Identity = null!;
+        LastWrite = new DirectoryInfo(path).EnumerateFiles("journal*").Max(file => (DateTimeOffset?)file.LastWriteTimeUtc);
     }
+
+    /// <summary>When the journal was last written before this object opened the directory; null if there is no journal.</summary>
+    internal DateTimeOffset? LastWrite { get; }
 
     public string DirectoryPath { get; }
 

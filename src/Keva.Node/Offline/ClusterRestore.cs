@@ -1,4 +1,5 @@
 using Keva.Journal;
+using Keva.Journal.Checkpoints;
 using Keva.Journal.Directories;
 using Keva.Node.Backups;
 using Keva.Node.Base;
@@ -81,21 +82,27 @@ public sealed class ClusterRestore
     {
         using var directory = RestoringDirectory.Begin(path);
         StepDone?.Invoke();
+        directory.Complete(await WriteAsync(new RestoringFiles(directory), progress, cancellation));
+    }
+
+    /// <summary>Writes the checkpoints and the journal. Returns the identity that the node must get afterwards.</summary>
+    internal async Task<NodeIdentity> WriteAsync(INodeFiles files, Action? progress, CancellationToken cancellation)
+    {
         var without = new PrefixFilter(Without);
-        using var spaces = new RestoredSpaces(directory, description.Spaces ?? [], without, (First, Revision, configuration));
+        using var spaces = new RestoredSpaces(files, description.Spaces ?? [], without, (First, Revision, configuration));
         WaitingSpaces = [.. spaces.Waiting];
-        await WriteCheckpointsAsync(directory.CheckpointPath, spaces, without, progress, cancellation);
+        await WriteCheckpointsAsync(files, spaces, without, progress, cancellation);
         StepDone?.Invoke();
-        await WriteJournalAsync(directory.JournalPath, [GroupId.Zero, .. spaces.Groups]);
+        await WriteJournalAsync(files, [GroupId.Zero, .. spaces.Groups]);
         StepDone?.Invoke();
-        directory.Complete(
-            new NodeIdentity(self.Node, self.Name, self.Cluster.Value, ClusterConfigurationCodec.Encode(configuration), IsAdmitted: true));
+        var first = ClusterConfigurationCodec.Encode(configuration);
+        return new NodeIdentity(self.Node, self.Name, self.Cluster.Value, first, IsAdmitted: true);
     }
 
     private async Task WriteCheckpointsAsync(
-        string path, RestoredSpaces spaces, PrefixFilter without, Action? progress, CancellationToken cancellation)
+        INodeFiles files, RestoredSpaces spaces, PrefixFilter without, Action? progress, CancellationToken cancellation)
     {
-        using var checkpoints = SqliteCheckpointStore.Open(path);
+        using var checkpoints = files.OpenCheckpoints(GroupId.Zero);
         using var restored = await NewCheckpoint.BeginAsync(checkpoints);
         while (await backup.ReadAsync(cancellation) is { } records)
         {
@@ -129,14 +136,22 @@ public sealed class ClusterRestore
         return copies;
     }
 
-    private async Task WriteJournalAsync(string path, GroupId[] groups)
+    private async Task WriteJournalAsync(INodeFiles files, GroupId[] groups)
     {
-        using var journal = new StoppedJournal(path, StoppedJournal.Open);
+        using var journal = files.OpenJournal();
         foreach (var group in groups)
         {
             await journal.ReadAsync(group);
             await journal.WriteAsync(new JournalWrite(
                 group, Sequence: 1, new HardState(First.Term, NodeId.None), new LogReset(First, configuration), Entries: null));
         }
+    }
+
+    private sealed class RestoringFiles(RestoringDirectory directory) : INodeFiles
+    {
+        public StoppedJournal OpenJournal() => new(directory.JournalPath, StoppedJournal.Open);
+
+        public ICheckpointStore OpenCheckpoints(GroupId group) =>
+            SqliteCheckpointStore.Open(group == GroupId.Zero ? directory.CheckpointPath : directory.CheckpointPathOf(group));
     }
 }

@@ -12,20 +12,15 @@ internal sealed class JournalAnswers : IJournalEvents
 {
     private readonly ConcurrentDictionary<GroupId, TaskCompletionSource<IReadOnlyList<LogEvent>>> logs = [];
     private readonly ConcurrentDictionary<GroupId, TaskCompletionSource> written = [];
-    private readonly TaskCompletionSource<StorageException> failed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private volatile StorageException? failure;
 
     /// <summary>Completes after the first write to the log of a Raft group.</summary>
     /// <exception cref="StorageException">The journal has failed.</exception>
-    public Task WrittenAsync(GroupId group) => UnlessFailedAsync(WriteOf(group).Task);
+    public Task WrittenAsync(GroupId group) => UnlessFailed(WriteOf(group).Task);
 
     /// <summary>Waits until the journal has replayed the log of a Raft group, and returns the log's events.</summary>
     /// <exception cref="StorageException">The journal has failed.</exception>
-    public async Task<IReadOnlyList<LogEvent>> LogOfAsync(GroupId group)
-    {
-        var log = Of(group).Task;
-        await UnlessFailedAsync(log);
-        return await log;
-    }
+    public Task<IReadOnlyList<LogEvent>> LogOfAsync(GroupId group) => UnlessFailed(Of(group).Task);
 
     public void Replayed(GroupId group, IReadOnlyList<LogEvent> events) => Of(group).TrySetResult(events);
 
@@ -40,13 +35,13 @@ internal sealed class JournalAnswers : IJournalEvents
     }
 
     // A running node would let the journal retry. Here, fail at once: the operator can free up disk space and run the command again.
-    public void Stalled(StorageProblem problem) => failed.TrySetResult(new StorageException(problem));
+    public void Stalled(StorageProblem problem) => Fail(new StorageException(problem));
 
     public void Resumed()
     {
     }
 
-    public void Failed(StorageProblem problem, Exception cause) => failed.TrySetResult(new StorageException(problem, cause));
+    public void Failed(StorageProblem problem, Exception cause) => Fail(new StorageException(problem, cause));
 
     private TaskCompletionSource<IReadOnlyList<LogEvent>> Of(GroupId group) =>
         logs.GetOrAdd(
@@ -55,11 +50,29 @@ internal sealed class JournalAnswers : IJournalEvents
     private TaskCompletionSource WriteOf(GroupId group) =>
         written.GetOrAdd(group, static _ => new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
 
-    private async Task UnlessFailedAsync(Task answer)
+    // The journal may have failed before anybody waited for this answer.
+    private T UnlessFailed<T>(T answer)
+        where T : Task
     {
-        if (await Task.WhenAny(answer, failed.Task) != answer)
+        if (failure is { } earlier)
         {
-            throw await failed.Task;
+            Fail(earlier);
+        }
+
+        return answer;
+    }
+
+    private void Fail(StorageException exception)
+    {
+        var first = failure ??= exception;
+        foreach (var log in logs.Values)
+        {
+            log.TrySetException(first);
+        }
+
+        foreach (var write in written.Values)
+        {
+            write.TrySetException(first);
         }
     }
 }

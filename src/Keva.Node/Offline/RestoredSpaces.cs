@@ -1,7 +1,6 @@
 using System.Buffers.Binary;
 using System.Text;
-using Keva.Journal;
-using Keva.Journal.Directories;
+using Keva.Journal.Checkpoints;
 using Keva.Node.Backups;
 using Keva.Raft;
 using Keva.Raft.Membership;
@@ -15,22 +14,22 @@ namespace Keva.Node.Offline;
 /// </summary>
 internal sealed class RestoredSpaces : IDisposable
 {
-    private readonly RestoringDirectory directory;
+    private readonly INodeFiles files;
     private readonly (EntryId Entry, long Revision, ClusterConfiguration Configuration) start;
     private readonly (byte[] Prefix, GroupId Group, bool IsWaiting)[] spaces;
 
     // A backup has its keys in order, so only one checkpoint is open at a time.
     private int current;
-    private (SqliteCheckpointStore Store, NewCheckpoint Checkpoint)? open;
+    private (ICheckpointStore Store, NewCheckpoint Checkpoint)? open;
 
-    /// <param name="directory">The directory.</param>
+    /// <param name="files">The files of the restored node.</param>
     /// <param name="listed">The spaces of the backup, in order.</param>
     /// <param name="without">The keys that are left out.</param>
     /// <param name="start">Where each space's log and revisions begin, and its members.</param>
     public RestoredSpaces(
-        RestoringDirectory directory, IReadOnlyList<BackupSpace> listed, PrefixFilter without, (EntryId, long, ClusterConfiguration) start)
+        INodeFiles files, IReadOnlyList<BackupSpace> listed, PrefixFilter without, (EntryId, long, ClusterConfiguration) start)
     {
-        (this.directory, this.start) = (directory, start);
+        (this.files, this.start) = (files, start);
         spaces = [.. listed.Select((space, i) =>
         {
             var prefix = Encoding.UTF8.GetBytes(space.Prefix);
@@ -109,7 +108,7 @@ internal sealed class RestoredSpaces : IDisposable
 
         if (open is null)
         {
-            var store = SqliteCheckpointStore.Open(directory.CheckpointPathOf(spaces[current].Group));
+            var store = files.OpenCheckpoints(spaces[current].Group);
             try
             {
                 open = (store, await NewCheckpoint.BeginAsync(store));

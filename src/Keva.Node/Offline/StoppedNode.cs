@@ -28,13 +28,13 @@ public sealed class StoppedNode : IDisposable
 
     private static readonly RecoveredLog NoLog = new(HardState.Initial, EntryId.Zero, StartConfiguration: null, []);
 
-    private readonly WorkingDirectory directory;
+    private readonly IStoppedDirectory directory;
     private readonly StoppedJournal journal;
     private readonly ClusterRecovery recovery;
     private readonly IReadOnlyList<(Space Space, StoredGroup? Replica)> spaces;
 
     private StoppedNode(
-        WorkingDirectory directory,
+        IStoppedDirectory directory,
         StoppedJournal journal,
         ClusterRecovery recovery,
         IReadOnlyList<(Space Space, StoredGroup? Replica)> spaces)
@@ -46,7 +46,7 @@ public sealed class StoppedNode : IDisposable
         Survivor = recovery.Survivor with { Spaces = [.. spaces.Select(space => Describe(space.Space, space.Replica))] };
     }
 
-    public string DirectoryPath => directory.DirectoryPath;
+    public string DirectoryPath => directory.Path;
 
     /// <summary>What is known about the node before the recovery.</summary>
     public Survivor Survivor { get; }
@@ -67,15 +67,19 @@ public sealed class StoppedNode : IDisposable
     /// <param name="openJournal">Opens the journal, given the path of its file.</param>
     /// <param name="stepDone">See <see cref="StepDone"/>.</param>
     internal static async Task<StoppedNode> OpenAsync(
-        string path, Func<string, IJournalEvents, IJournal> openJournal, Action? stepDone = null)
+        string path, Func<string, IJournalEvents, IJournal> openJournal, Action? stepDone = null) =>
+        await OpenAsync(new StoppedDirectory(WorkingDirectory.OpenExisting(path), openJournal), stepDone);
+
+    /// <param name="held">The directory. The result disposes of it, and so does a failure.</param>
+    /// <param name="stepDone">See <see cref="StepDone"/>.</param>
+    internal static async Task<StoppedNode> OpenAsync(IStoppedDirectory held, Action? stepDone = null)
     {
-        var held = WorkingDirectory.OpenExisting(path);
         StoppedJournal? opened = null;
         try
         {
             RequireRecoverable(held);
-            opened = new StoppedJournal(held.JournalPath, openJournal);
-            var checkpoint = await LoadCheckpointAsync(held.CheckpointPath);
+            opened = held.OpenJournal();
+            var checkpoint = await LoadCheckpointAsync(held, GroupId.Zero);
             var plan = ClusterRecovery.Plan(held.Identity, await opened.ReadAsync(GroupId.Zero), checkpoint);
             var replicas = new List<(Space Space, StoredGroup? Replica)>();
             foreach (var space in plan.State.Spaces.All)
@@ -150,7 +154,7 @@ public sealed class StoppedNode : IDisposable
     /// <exception cref="IOException">The recovery failed. The message says why. The recovery can be repeated.</exception>
     public async Task RecoverAsync(ClusterId cluster, DateTimeOffset time)
     {
-        using var checkpoints = SqliteCheckpointStore.Open(directory.CheckpointPath);
+        using var checkpoints = directory.OpenCheckpoints(GroupId.Zero);
         using var state = await NewCheckpoint.BeginAsync(checkpoints);
         foreach (var records in recovery.Records.Chunk(RecordsAtOnce))
         {
@@ -181,12 +185,12 @@ public sealed class StoppedNode : IDisposable
     }
 
     /// <exception cref="ClusterRecoveryException">The node has no data, or keeps its log in a database.</exception>
-    internal static void RequireRecoverable(WorkingDirectory held)
+    internal static void RequireRecoverable(IStoppedDirectory held)
     {
         if (!held.Identity.IsFormed)
         {
             throw new ClusterRecoveryException(
-                $"{held.DirectoryPath} belongs to '{held.Identity.Name}', which has never been part of a cluster: "
+                $"{held.Path} belongs to '{held.Identity.Name}', which has never been part of a cluster: "
                 + "it has no data, and there is nothing to recover");
         }
 
@@ -198,11 +202,11 @@ public sealed class StoppedNode : IDisposable
         }
     }
 
-    private static async Task<StoredGroup?> ReadReplicaAsync(WorkingDirectory held, StoppedJournal journal, Space space)
+    private static async Task<StoredGroup?> ReadReplicaAsync(IStoppedDirectory held, StoppedJournal journal, Space space)
     {
         var group = new GroupId(space.Group);
         var log = await journal.ReadAsync(group);
-        var checkpoint = await LoadCheckpointAsync(held.CheckpointPathOf(group));
+        var checkpoint = await LoadCheckpointAsync(held, group);
         var stored = StoredReplica.Of(held.Identity.Node, space, log, checkpoint);
 
         // If the node crashed while the replica was being created or deleted, the log may be missing. A running node would then fetch the
@@ -217,14 +221,14 @@ public sealed class StoppedNode : IDisposable
         space.Group,
         replica is null ? null : new SurvivingReplica(replica.Server.Log.LastEntry, replica.State.Count));
 
-    private static async Task<CheckpointLoaded> LoadCheckpointAsync(string path)
+    private static async Task<CheckpointLoaded> LoadCheckpointAsync(IStoppedDirectory held, GroupId group)
     {
-        if (!File.Exists(path))
+        if (!held.HasCheckpoint(group))
         {
             return new CheckpointLoaded(new StateMachine(), Configuration: null);
         }
 
-        using var checkpoints = SqliteCheckpointStore.Open(path);
+        using var checkpoints = held.OpenCheckpoints(group);
         var loading = new TaskCompletionSource<object>(TaskCreationOptions.RunContinuationsAsynchronously);
         checkpoints.Load(new CheckpointLoading(loading.SetResult));
         return await loading.Task switch

@@ -1,4 +1,3 @@
-using Keva.Journal;
 using Keva.Journal.Directories;
 using Keva.Node.Backups;
 using Keva.Node.Remoting;
@@ -19,31 +18,30 @@ internal static class SurvivorAdoption
     /// <exception cref="IOException">The directory cannot be used. The message says why.</exception>
     public static NodeIdentity Check(string path, ClusterId cluster)
     {
-        using var directory = WorkingDirectory.OpenExisting(path);
+        using var directory = StoppedDirectory.Open(path);
         Require(directory, cluster);
         return directory.Identity;
     }
 
     /// <summary>Each step leaves a directory that can be read, so an interrupted adoption can be repeated.</summary>
     /// <exception cref="IOException">The directory cannot be used or written. The message says why.</exception>
-    public static async Task RunAsync(string path, ClusterId cluster)
+    public static async Task RunAsync(IStoppedDirectory directory, ClusterId cluster)
     {
-        using var directory = WorkingDirectory.OpenExisting(path);
         Require(directory, cluster);
-        using var journal = new StoppedJournal(directory.JournalPath, StoppedJournal.Open);
+        using var journal = directory.OpenJournal();
         await journal.ReadAsync(GroupId.Zero);
 
         // The node gets the new cluster's id last. With that id and its old log, it could mix two histories.
         directory.SetAdmitted(isAdmitted: false);
         var empty = new LogReset(EntryId.Zero, ClusterConfiguration.Empty);
         await journal.WriteAsync(new JournalWrite(GroupId.Zero, Sequence: 1, HardState: null, empty, Entries: null));
-        using var checkpoints = SqliteCheckpointStore.Open(directory.CheckpointPath);
+        using var checkpoints = directory.OpenCheckpoints(GroupId.Zero);
         using var checkpoint = await NewCheckpoint.BeginAsync(checkpoints);
         await checkpoint.InstallAsync(EntryId.Zero, revision: 0, ClusterConfiguration.Empty);
         directory.JoinAnew(cluster.Value);
     }
 
-    private static void Require(WorkingDirectory directory, ClusterId cluster)
+    private static void Require(IStoppedDirectory directory, ClusterId cluster)
     {
         StoppedNode.RequireRecoverable(directory);
         if (directory.Identity.Cluster == cluster.Value)

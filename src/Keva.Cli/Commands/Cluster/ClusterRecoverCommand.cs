@@ -121,7 +121,8 @@ internal static class ClusterRecoverCommand
 
         if (isConfirmed)
         {
-            await SurvivorAdoption.RunAsync(directory, cluster);
+            using var held = StoppedDirectory.Open(directory);
+            await SurvivorAdoption.RunAsync(held, cluster);
         }
 
         var text = isConfirmed

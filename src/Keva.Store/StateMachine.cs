@@ -310,6 +310,14 @@ public sealed class StateMachine
         table.Set(SystemKeys.Layout.Span, LayoutCodec.Encode(group, layout), default, Revision, out _);
     }
 
+    /// <summary>Only for a state from which a new group begins: keeps all keys, and closes them until the group adopts a layout.</summary>
+    internal void Doubt(string group, Layout layout)
+    {
+        table.Changes.Begin(null);
+        Revision++;
+        table.Set(SystemKeys.Layout.Span, LayoutCodec.Encode(group, layout.InDoubt()), default, Revision, out _);
+    }
+
     private ApplyResult ApplyRanges(ProposalOrigin origin, RangeTransaction transaction, long time, long index, long term)
     {
         Sessions.BeginTerm(table, time, term, Revision);

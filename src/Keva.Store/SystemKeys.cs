@@ -19,6 +19,7 @@ namespace Keva.Store;
 /// ff 'k' | name                                              a token, as the gateway writes it; an empty name means tokens are required
 /// ff 'o' | prefix                                            a <see cref="SpaceSeed"/>: where the data of a space comes from
 /// ff 'p' | prefix                                            a <see cref="Space"/>; with no prefix: the last group number used, uint32
+/// ff 'r'                                                     the entry from which the cluster was recovered: term, index as int64
 /// ff 't'                                                     the last term, int64, in which the store renewed all sessions
 /// ff 'v'                                                     the command version that a user has just asked for, uint16
 /// ff 'w' | node : uint64                                     a backup on that node keeps the next slice from beginning; no value
@@ -46,6 +47,7 @@ public static class SystemKeys
     public static readonly ReadOnlyMemory<byte> Spaces = new byte[] { Mark, (byte)'p' };
 
     internal static readonly ReadOnlyMemory<byte> WantedVersion = new byte[] { Mark, (byte)'v' };
+    internal static readonly ReadOnlyMemory<byte> RecoveredFrom = new byte[] { Mark, (byte)'r' };
     internal static readonly ReadOnlyMemory<byte> Layout = new byte[] { Mark, (byte)'l' };
 
     internal static readonly ReadOnlyMemory<byte> Changes = new byte[] { Mark, (byte)'h' };

@@ -8,6 +8,7 @@ using Keva.Raft.Driver;
 using Keva.Raft.Log;
 using Keva.Raft.Membership;
 using Keva.Store;
+using Keva.Store.Commands;
 
 namespace Keva.Node.Offline;
 
@@ -48,7 +49,7 @@ public sealed class ClusterRecovery
     /// copies of a slice stay, because they may be the only ones.
     /// </summary>
     public IEnumerable<KeyValueRecord> Records => State.From(default).Select(record => record.KeySpan.SequenceEqual(SystemKeys.Layout.Span)
-        ? LayoutRecord.Of("", State.Spaces.Layout! with { IsInDoubt = true }, record.ModRevision)
+        ? LayoutRecord.Of("", State.Spaces.Layout!.InDoubt(), record.ModRevision)
         : record);
 
     /// <summary>The journal write that resets the log for the new cluster. It must be atomic.</summary>
@@ -86,6 +87,29 @@ public sealed class ClusterRecovery
         var last = server.Log.LastEntry;
         var term = (server.HardState.Term > last.Term ? server.HardState.Term : last.Term).Next();
         return new ClusterRecovery(survivor, alone, new EntryId(last.Index.Next(), term), group.State);
+    }
+
+    /// <summary>Removes from the state what the lost nodes may have outdated. Call this once, before <see cref="Records"/>.</summary>
+    internal void PrepareState(DateTimeOffset now)
+    {
+        List<TransactionStep> steps = [TransactionStep.Set(SystemKeys.RecoveredFrom, RecoveryOrigin.Encode(Survivor.LastEntry))];
+
+        // Later orders may be lost, so only the spaces' leaders know the possible voters.
+        steps.AddRange(State.Spaces.All.Select(space =>
+            TransactionStep.Set(SystemKeys.Space(space.Prefix.Span), (space with { EarlierOrders = null }).Encode())));
+        steps.AddRange(State.Spaces.Leaving.Select(member => TransactionStep.Delete(SystemKeys.LeavingMember(member))));
+
+        // The counter's record would raise the command version of a cluster that does not know spaces.
+        if (Configuration.CommandVersion >= CommandVersions.Of(CommandKind.SpaceTransaction))
+        {
+            var last = State.TryGet(SystemKeys.Spaces.Span, out var counter) ? GroupCounter.Decode(counter.Value.Span) : 0;
+            steps.Add(TransactionStep.Set(SystemKeys.Spaces, GroupCounter.Encode(GroupCounter.AfterLoss(last, now))));
+        }
+
+        foreach (var step in steps)
+        {
+            State.Apply(State.AppliedIndex + 1, State.AppliedTerm, Transaction.Of(step).Encode(default));
+        }
     }
 
     // Returns the node's Raft configurations in the order of the log. The list is never empty.

@@ -5,6 +5,7 @@ using Keva.Node.Backups;
 using Keva.Node.Base;
 using Keva.Node.Copies;
 using Keva.Node.Remoting;
+using Keva.Node.Spaces;
 using Keva.Raft;
 using Keva.Raft.Driver;
 using Keva.Raft.Log;
@@ -89,7 +90,8 @@ public sealed class ClusterRestore
     internal async Task<NodeIdentity> WriteAsync(INodeFiles files, Action? progress, CancellationToken cancellation)
     {
         var without = new PrefixFilter(Without);
-        using var spaces = new RestoredSpaces(files, description.Spaces ?? [], without, (First, Revision, configuration));
+        var lastGroup = GroupCounter.AfterLoss(last: 0, self.Time);
+        using var spaces = new RestoredSpaces(files, description.Spaces ?? [], without, (First, Revision, configuration), lastGroup);
         WaitingSpaces = [.. spaces.Waiting];
         await WriteCheckpointsAsync(files, spaces, without, progress, cancellation);
         StepDone?.Invoke();

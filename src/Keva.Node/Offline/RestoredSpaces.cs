@@ -1,7 +1,7 @@
-using System.Buffers.Binary;
 using System.Text;
 using Keva.Journal.Checkpoints;
 using Keva.Node.Backups;
+using Keva.Node.Spaces;
 using Keva.Raft;
 using Keva.Raft.Membership;
 using Keva.Store;
@@ -26,14 +26,19 @@ internal sealed class RestoredSpaces : IDisposable
     /// <param name="listed">The spaces of the backup, in order.</param>
     /// <param name="without">The keys that are left out.</param>
     /// <param name="start">Where each space's log and revisions begin, and its members.</param>
+    /// <param name="lastGroup">The spaces get the group numbers after this one.</param>
     public RestoredSpaces(
-        INodeFiles files, IReadOnlyList<BackupSpace> listed, PrefixFilter without, (EntryId, long, ClusterConfiguration) start)
+        INodeFiles files,
+        IReadOnlyList<BackupSpace> listed,
+        PrefixFilter without,
+        (EntryId, long, ClusterConfiguration) start,
+        uint lastGroup)
     {
         (this.files, this.start) = (files, start);
         spaces = [.. listed.Select((space, i) =>
         {
             var prefix = Encoding.UTF8.GetBytes(space.Prefix);
-            return (prefix, new GroupId((uint)i + 1), without.Contains(prefix) || space.IsMissing);
+            return (prefix, new GroupId(lastGroup + (uint)i + 1), without.Contains(prefix) || space.IsMissing);
         })];
     }
 
@@ -73,13 +78,11 @@ internal sealed class RestoredSpaces : IDisposable
         }
 
         var members = ClusterConfigurationCodec.Encode(start.Configuration);
-        var counter = new byte[sizeof(uint)];
-        BinaryPrimitives.WriteUInt32LittleEndian(counter, (uint)spaces.Length);
         return spaces.Length == 0 ? [] :
         [
             .. spaces.Where(space => space.IsWaiting)
                 .Select(space => RecordOf(SystemKeys.Seed(space.Prefix), new SpaceSeed(space.Group.Value, Node: 0, Origin: null).Encode())),
-            RecordOf(SystemKeys.Spaces.ToArray(), counter),
+            RecordOf(SystemKeys.Spaces.ToArray(), GroupCounter.Encode(spaces[^1].Group.Value)),
             .. spaces.Select(space => RecordOf(
                 SystemKeys.Space(space.Prefix),
                 new Space(space.Prefix, space.Group.Value, new SpaceStart(0, 0, start.Revision), members, members) { HasMoved = true }

@@ -154,6 +154,7 @@ public sealed class StoppedNode : IDisposable
     /// <exception cref="IOException">The recovery failed. The message says why. The recovery can be repeated.</exception>
     public async Task RecoverAsync(ClusterId cluster, DateTimeOffset time)
     {
+        recovery.PrepareState(time);
         using var checkpoints = directory.OpenCheckpoints(GroupId.Zero);
         using var state = await NewCheckpoint.BeginAsync(checkpoints);
         foreach (var records in recovery.Records.Chunk(RecordsAtOnce))

@@ -134,7 +134,12 @@ internal sealed class SeedActor : ReceiveActor, IWithTimers
         state = StoredGroup.Of(log!, stored.Checkpoint, stored.First).State;
 
         // The replica may have missed the end of a move. With its old layout, it would serve keys that another group has by now.
-        if (setup.Directory.Table.Layout is { IsInDoubt: false } layout && !(state.Spaces.Layout?.Number > layout.Number))
+        var layout = setup.Directory.Table.Layout;
+        if (layout is { IsInDoubt: true })
+        {
+            state.Doubt(space.Name, state.Spaces.Layout ?? layout);
+        }
+        else if (layout is not null && !(state.Spaces.Layout?.Number > layout.Number))
         {
             state.Reset(space.Name, layout);
         }

@@ -1,4 +1,4 @@
-using System.Buffers.Binary;
+using System.Text;
 using Keva.Raft;
 using Keva.Raft.Membership;
 using Keva.Store;
@@ -72,12 +72,10 @@ internal static class SpaceChanges
             HasManyReplicas = old.HasManyReplicas,
         };
         TransactionStep[] reopen = hasLayout ? [new LayoutChange.Reopen().ToStep()] : [];
-        var number = new byte[sizeof(uint)];
-        BinaryPrimitives.WriteUInt32LittleEndian(number, counter.Next);
         return new Transaction(
             [IfUnchanged(old), counter.IfUnchanged],
             [
-                TransactionStep.Set(SystemKeys.Spaces, number),
+                TransactionStep.Set(SystemKeys.Spaces, GroupCounter.Encode(counter.Next)),
                 TransactionStep.Set(SystemKeys.Space(old.Prefix.Span), space.Encode()),
                 SetSeed(old.Prefix, new SpaceSeed(counter.Next, first.Voters[0].Value, isOrigin ? old : null)),
                 .. reopen,
@@ -93,6 +91,27 @@ internal static class SpaceChanges
             SetSeed(prefix, new SpaceSeed(counter.Next, first.Voters[0].Value, Origin: null)),
         ],
         []);
+
+    /// <summary>
+    /// Adds a space or a part that a later layout names, and that the recovered table lacks. It waits until an operator brings its keys.
+    /// </summary>
+    public static Transaction AddWaiting(string name, SpaceTable table, GroupCounter counter)
+    {
+        var (prefix, nobody) = (Encoding.UTF8.GetBytes(name), ClusterConfigurationCodec.Encode(ClusterConfiguration.Empty));
+        var space = new Space(prefix, counter.Next, new SpaceStart(0, 0, table.LayoutRevision), nobody, nobody)
+        {
+            HasMoved = true,
+            IsFilledByMove = true,
+        };
+        return new Transaction(
+            [counter.IfUnchanged, Condition.RevisionIs(SystemKeys.Space(prefix), table.Named(name)?.RecordRevision ?? 0)],
+            [
+                TransactionStep.Set(SystemKeys.Spaces, GroupCounter.Encode(counter.Next)),
+                TransactionStep.Set(SystemKeys.Space(prefix), space.Encode()),
+                SetSeed(prefix, new SpaceSeed(counter.Next, Node: 0, Origin: null)),
+            ],
+            []);
+    }
 
     /// <summary>
     /// Records that the first replica of a space is complete, so that the space can begin to serve. The space's record changes, too, so
@@ -133,14 +152,4 @@ internal static class SpaceChanges
         new([IfUnchanged(old)], [TransactionStep.Set(SystemKeys.Space(old.Prefix.Span), next.Encode())], []);
 
     private static Condition IfUnchanged(Space space) => Condition.RevisionIs(SystemKeys.Space(space.Prefix.Span), space.RecordRevision);
-}
-
-/// <summary>The record in group 0 that holds the last number of a Raft group.</summary>
-/// <param name="Last">The number.</param>
-/// <param name="RecordRevision">The revision of the record.</param>
-internal readonly record struct GroupCounter(uint Last, long RecordRevision)
-{
-    public uint Next => checked(Last + 1);
-
-    public Condition IfUnchanged => Condition.RevisionIs(SystemKeys.Spaces, RecordRevision);
 }

@@ -35,6 +35,9 @@ internal sealed record OrderRead(Term Term, ReadOutcome Outcome);
 /// <summary>The space has answered a linearizable read, which its leader began in this term after it had seen this record.</summary>
 internal sealed record LeadershipRead(Term Term, long RecordRevision, ReadOutcome Outcome);
 
+/// <summary>Group 0 has answered a read of its layout, which began after the space's own layout had this revision.</summary>
+internal sealed record LayoutRead(long OwnRevision, ReadOutcome Outcome);
+
 /// <summary>The replica has loaded its data from the disk.</summary>
 /// <param name="Route">The route to the replica.</param>
 /// <param name="IsComplete">False if this replica must first get the space's data from another member.</param>

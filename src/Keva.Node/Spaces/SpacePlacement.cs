@@ -157,7 +157,7 @@ internal sealed class SpacePlacement(TimeSpan replaceAfter)
     private (Space Space, ClusterConfiguration Wanted)? Repair(ClusterView view, SpaceTable spaces, TimeSpan now)
     {
         var (forSpaces, forParts) = (ByLoad(Candidates(view, spaces), spaces, false), ByLoad(Candidates(view, spaces), spaces, true));
-        foreach (var space in spaces.All.Where(space => !space.IsEnding))
+        foreach (var space in spaces.All.Where(space => !space.IsEnding && spaces.SeedOf(space) is null))
         {
             if (Repair(view, spaces, space, space.IsPart ? forParts : forSpaces, now) is { } wanted && !IsStuck(space))
             {

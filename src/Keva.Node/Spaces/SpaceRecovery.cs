@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using System.Text;
 using Akka.Actor;
 using Akka.Hosting;
@@ -197,7 +196,7 @@ internal sealed class SpaceRecovery(
         revision = Math.Max(revision, space.Start.Revision);
         if (layout is not null)
         {
-            await checkpoint.AddAsync([LayoutRecord.Of(space.Name, layout, revision)]).WaitAsync(cancellation);
+            await checkpoint.AddAsync([LayoutRecord.Of(space.Name, layout.IsInDoubt ? layout.InDoubt() : layout, revision)]).WaitAsync(cancellation);
         }
 
         await checkpoint.InstallAsync(Restored, revision, SpaceMembers.Known(space)).WaitAsync(cancellation);
@@ -271,9 +270,7 @@ internal sealed class SpaceRecovery(
     private async Task<(GroupCounter Counter, KevaFailure? Failure)> ReadCounterAsync()
     {
         var read = await cluster.GetAsync(SystemKeys.Spaces);
-        return read.Found
-            ? (new GroupCounter(BinaryPrimitives.ReadUInt32LittleEndian(read.Value.Span), read.ModRevision), read.Error)
-            : (default, read.Error);
+        return (GroupCounter.Of(read), read.Error);
     }
 
     private async Task<KevaFailure?> WriteAsync(Transaction change)

@@ -82,6 +82,7 @@ internal sealed class SpaceReplicaActor : ReceiveActor
         Receive<ConfigurationInForce>(stewardship.OnConfiguration);
         Receive<MembershipHasEnded>(_ => stewardship.OnMembershipEnded());
         Receive<WriteOutcome>(outcome => stewardship.OnWritten(Sender, outcome));
+        Receive<LayoutRead>(stewardship.OnLayoutRead);
         Receive<OrderRead>(stewardship.OnOrderRead);
         Receive<LeadershipRead>(stewardship.OnLeadershipRead);
         Receive<TransferBegun>(_ => { });

@@ -8,6 +8,7 @@ using Keva.Raft;
 using Keva.Raft.Membership;
 using Keva.Raft.Messages;
 using Keva.Store;
+using Keva.Store.Commands;
 using Keva.Store.Layouts;
 
 namespace Keva.Node.Spaces;
@@ -108,6 +109,7 @@ internal sealed class SpaceStewardship(
         if (view.Leader == self)
         {
             OpenSlice(own);
+            CheckLayout(own);
             Lead(view.Term);
             return;
         }
@@ -157,6 +159,21 @@ internal sealed class SpaceStewardship(
         }
     }
 
+    /// <summary>A layout that the cluster has forgotten would keep keys of this space closed for ever.</summary>
+    public void OnLayoutRead(LayoutRead message)
+    {
+        isWaiting = false;
+        if (message.Outcome is { Error: null, Found: false })
+        {
+            var isUnchanged = Condition.RevisionIs(SystemKeys.Layout, message.OwnRevision);
+            WriteAndForget(new Transaction([isUnchanged], [TransactionStep.Delete(SystemKeys.Layout)], []));
+        }
+    }
+
+    // The next check repeats the write if it has failed.
+    private void WriteAndForget(Transaction change) => gateway.Tell(
+        new ClientWrite(change, WriteRouting.Forward), new ReplyRef(((IInternalActorRef)gateway).Provider, static _ => { }));
+
     /// <summary>
     /// The mover may have died before it told this group how the slice has ended. The slice would then stay closed. And a group that was
     /// rebuilt during a recovery may have missed changes of its keys.
@@ -168,10 +185,16 @@ internal sealed class SpaceStewardship(
             && (old.Slice is not null || old.IsInDoubt
                 || old.RangesChangedBy(latest, Name).Concat(latest.RangesChangedBy(old, Name)).Any()))
         {
-            // The next check repeats the write if it has failed.
-            gateway.Tell(
-                new ClientWrite(new LayoutChange.Adopt(Name, latest).ToTransaction(), WriteRouting.Forward),
-                new ReplyRef(((IInternalActorRef)gateway).Provider, static _ => { }));
+            WriteAndForget(new LayoutChange.Adopt(Name, latest).ToTransaction());
+        }
+    }
+
+    // Group 0 never deletes its layout. So if it has none although this group has one, it was recovered from before the first move.
+    private void CheckLayout(SpaceTable own)
+    {
+        if (!isWaiting && own is { IsEmpty: true, Layout: not null } && setup.Directory.Table.Layout is null)
+        {
+            Read(setup.Cluster, SystemKeys.Layout, outcome => new LayoutRead(own.LayoutRevision, outcome));
         }
     }
 
@@ -223,7 +246,7 @@ internal sealed class SpaceStewardship(
             new ReplyRef(((IInternalActorRef)owner).Provider, outcome => owner.Tell(toMessage((ReadOutcome)outcome), ActorRefs.NoSender)));
     }
 
-    private void WriteToCluster(Keva.Store.Commands.Transaction change)
+    private void WriteToCluster(Transaction change)
     {
         isWaiting = true;
         setup.Cluster.Tell(new ClientWrite(change, WriteRouting.Forward));

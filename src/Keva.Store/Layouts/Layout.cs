@@ -6,6 +6,9 @@ internal sealed record Slice(KeyInterval Keys, Home From, Home To)
     /// <summary>Closes all keys while a backup is restored. The keys keep their homes, and only the restore opens them again.</summary>
     public static readonly Slice OfRestore = new(KeyInterval.UserKeys, Home.Main, Home.Main);
 
+    /// <summary>Closes all keys while a layout is in doubt. No key moves to its home: that only tells it from a restore.</summary>
+    public static readonly Slice OfDoubt = new(KeyInterval.UserKeys, Home.Main, Home.Spread(parts: 1));
+
     public bool IsRestore => From == To;
 
     public IEnumerable<string> Groups => From.Groups.Union(To.Groups, StringComparer.Ordinal);
@@ -32,7 +35,7 @@ internal sealed record Layout(long Number, HomeMap Homes, LayoutRules Rules)
 
     /// <summary>
     /// Whether group 0 was recovered from a survivor, so that other groups may have a later layout. Until all groups have shown theirs,
-    /// the number does not change, and group 0 serves no key that may have moved.
+    /// the number does not change.
     /// </summary>
     public bool IsInDoubt { get; init; }
 
@@ -75,6 +78,12 @@ internal sealed record Layout(long Number, HomeMap Homes, LayoutRules Rules)
 
     /// <summary>The next layout, in which the slice stays where it was. A restore goes on.</summary>
     public Layout Reopened() => this with { Number = Number + 1, Slice = Slice is { IsRestore: true } ? Slice : null };
+
+    /// <summary>
+    /// This layout for a group that may have missed later ones. Any of the group's keys may have moved, and the later layout would delete
+    /// a write to such a key. So all keys are closed.
+    /// </summary>
+    public Layout InDoubt() => this with { IsInDoubt = true, Slice = Slice is { IsRestore: true } ? Slice : Slice.OfDoubt };
 
     public Layout Closing(Slice slice) => this with { Number = Number + 1, Slice = slice };
 

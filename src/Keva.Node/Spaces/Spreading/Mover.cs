@@ -139,7 +139,11 @@ internal sealed class Mover(MoverRequests requests, int pageBytes, Func<Space, b
     {
         var highest = found.Prepend(own).MaxBy(layout => layout.Number)!;
         restUntil = now + FirstTimeout;
-        if (highest.Groups.All(name => name.Length == 0 || table.Named(name) is { IsEnding: false }))
+        if (highest.Groups.FirstOrDefault(name => name.Length > 0 && table.Named(name) is not { IsEnding: false }) is { } unknown)
+        {
+            requests.ReadCounter(counter => requests.Write(SpaceChanges.AddWaiting(unknown, table, counter), OnFailed), OnFailed);
+        }
+        else
         {
             // The lost mover may have given out the next number, too.
             Replace(own, highest.Reopened() with { Number = highest.Number + 2, IsInDoubt = false });

@@ -52,6 +52,11 @@ internal sealed class MoverRequests(Action<long, string, object> send)
         () => done([.. answers.Values.Select(read => LayoutCodec.DecodeRecord(((ReadOutcome)read).Value)?.Layout).OfType<Layout>()]),
         failed);
 
+    public void ReadCounter(Action<GroupCounter> done, Action<WriteOutcome?> failed) => Begin(
+        [("", new ClientRead(SystemKeys.Spaces, ReadConsistency.Linearizable))],
+        () => done(GroupCounter.Of((ReadOutcome)answers[""])),
+        failed);
+
     public void OnAnswer(MoverAnswer answer)
     {
         if (answer.Round == round)

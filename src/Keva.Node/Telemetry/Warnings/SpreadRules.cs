@@ -16,8 +16,8 @@ internal sealed class MoveRule : IWarningRule
     {
         { Slice.IsRestore: true } => "All keys wait for a restore. If it has broken off, repeat keva restore FILE --spread.",
         { IsInDoubt: true } =>
-            "After keva cluster recover, all spaces and parts must answer, so that the cluster learns where the keys are. "
-            + "Start their nodes, or rebuild them. If all answer, they know a group that this survivor did not: recover from a newer one.",
+            "After a recovery, keys stay closed until all spaces and parts answer, so that the cluster learns where the keys are. "
+            + "Go on with keva cluster repair.",
         { Obstacle.Length: > 0, IsSettled: false } => layout.Obstacle,
         _ => null,
     };

@@ -1,6 +1,7 @@
 using System.Text;
 using Keva.Node.Contracts;
 using Keva.Node.Gateway;
+using Keva.Node.Spaces;
 using Keva.Node.Spaces.Forwarding;
 using Keva.Store;
 using Keva.Store.Commands;
@@ -38,6 +39,10 @@ internal static class SpaceTargets
         {
             Covers = ["LayoutCodec.Decode", "LayoutCodec.DecodeRecord", "LayoutCodec.DecodeRange"],
             Limits = new FuzzLimits { BytesPerByte = 256 },
+        },
+        new FuzzTarget("records of a recovery", ReadRecoveryRecords, () => [GroupCounter.Encode(7), RecoveryOrigin.Encode(default)])
+        {
+            Covers = ["GroupCounter.Decode", "RecoveryOrigin.Decode"],
         },
         new FuzzTarget("watch cursor", ReadCursor, () => ["12"u8.ToArray(), "12,3:40,5:41"u8.ToArray()])
         {
@@ -80,6 +85,15 @@ internal static class SpaceTargets
         replica.Set("a/1/y", "2");
         replica.Machine.CheckInvariants();
         return change is null ? FuzzOutcome.Refused("") : FuzzOutcome.Accepted;
+    }
+
+    private static FuzzOutcome ReadRecoveryRecords(byte[] input, FuzzMeter meter)
+    {
+        using (meter.Measure())
+        {
+            _ = GroupCounter.Decode(input);
+            return RecoveryOrigin.Decode(input) is null ? FuzzOutcome.Refused("") : FuzzOutcome.Accepted;
+        }
     }
 
     private static FuzzOutcome ReadCursor(byte[] input, FuzzMeter meter)

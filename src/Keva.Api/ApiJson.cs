@@ -33,6 +33,7 @@ namespace Keva.Api;
 [JsonSerializable(typeof(LostEventsModel))]
 [JsonSerializable(typeof(MemberChangeModel))]
 [JsonSerializable(typeof(MemberChangeRequest))]
+[JsonSerializable(typeof(MissingKeysModel))]
 [JsonSerializable(typeof(MonitorLine))]
 [JsonSerializable(typeof(NewTokenModel))]
 [JsonSerializable(typeof(ProbeModel))]

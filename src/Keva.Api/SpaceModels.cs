@@ -49,13 +49,22 @@ internal sealed record RebuildRequest(
 /// <param name="Removed">The members of the space that are no longer in the cluster.</param>
 /// <param name="Replicas">The surviving replicas, the best one first.</param>
 /// <param name="MayBeLost">The risks of the rebuild, as sentences.</param>
+/// <param name="Prefixes">The prefixes under which the group has keys; null if the node has an older release.</param>
 internal sealed record RebuildModel(
     string Prefix,
     bool Rebuilt,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.Never)] string? From,
     IReadOnlyList<string> Removed,
     IReadOnlyList<SurvivorModel> Replicas,
-    IReadOnlyList<string> MayBeLost);
+    IReadOnlyList<string> MayBeLost,
+    IReadOnlyList<string>? Prefixes = null);
 
 /// <summary>A surviving replica, with the last entry of its log.</summary>
-internal sealed record SurvivorModel(string Node, long LastTerm, long LastIndex);
+/// <param name="Keys">Null if the replica's node has an older release.</param>
+/// <param name="NewestAt">No write after this time has reached the replica; null if that is not known.</param>
+internal sealed record SurvivorModel(string Node, long LastTerm, long LastIndex, long? Keys = null, DateTimeOffset? NewestAt = null);
+
+/// <summary>The answer to <c>PUT /v1/restore?missing=true</c>.</summary>
+/// <param name="Restored">How many keys of the backup did not exist, and were written.</param>
+/// <param name="Existing">How many keys of the backup existed, and were left alone.</param>
+internal sealed record MissingKeysModel(long Restored, long Existing);

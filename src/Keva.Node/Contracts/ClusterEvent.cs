@@ -38,6 +38,9 @@ public enum ClusterEventKind
     NodeReady,
     NodeNotReady,
     NodeStopping,
+
+    /// <summary>A space or a part was rebuilt, or restored from a backup.</summary>
+    SpaceReplaced,
 }
 
 /// <summary>An event in the cluster.</summary>

@@ -49,6 +49,9 @@ public sealed record NodePorts(
     /// <summary>Whether a checkpoint of the given space exists on disk, even one from before the node's last restart.</summary>
     public required Func<GroupId, bool> HasSpaceCheckpoint { get; init; }
 
+    /// <summary>When the journal was last written before this process started; null if that is not known.</summary>
+    internal DateTimeOffset? LastWriteBeforeStart { get; init; }
+
     /// <summary>Closes and deletes the checkpoint store of a space that no longer exists.</summary>
     public Action<GroupId> DeleteSpaceCheckpoints { get; init; } = static _ => { };
 }

@@ -59,6 +59,7 @@ internal sealed class NodeResources : IAsyncDisposable
             SpaceCheckpoints = OpenSpaceCheckpoints,
             HasSpaceCheckpoint = space => File.Exists(directory.CheckpointPathOf(space)),
             DeleteSpaceCheckpoints = DeleteSpaceCheckpoints,
+            LastWriteBeforeStart = directory.LastWrite,
         };
     }
 

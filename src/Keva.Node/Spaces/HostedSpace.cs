@@ -47,6 +47,12 @@ internal sealed class HostedSpace(SpaceChanged change, IActorRef remote, Cluster
     /// <summary>Whether this node waits for another member to report the status of the space.</summary>
     public bool IsAsking { get; set; }
 
+    /// <summary>The result of the last inspection of <see cref="Replica"/>; null if there was none.</summary>
+    public ReplicaInspected? Inspected { get; set; }
+
+    /// <summary>Whether an inspection of <see cref="Replica"/> is under way.</summary>
+    public bool IsInspecting { get; set; }
+
     /// <summary>Whether the status must come from another member.</summary>
     public bool LacksStatus => shown?.OwnStatus is null;
 
@@ -54,7 +60,7 @@ internal sealed class HostedSpace(SpaceChanged change, IActorRef remote, Cluster
         SpaceMembers.Wanted(Space).IsVoter(self) || (!HasLeft && (HadReplica || SpaceMembers.Known(Space).IsVoter(self)));
 
     /// <summary>The answer to <see cref="DescribeReplica"/>; null while the replica has not shown its log yet.</summary>
-    public SpaceStatus? Describe()
+    public SpaceStatus? Describe(SpaceReplicaSetup setup)
     {
         if (Replica is null)
         {
@@ -66,10 +72,21 @@ internal sealed class HostedSpace(SpaceChanged change, IActorRef remote, Cluster
             return null;
         }
 
-        var hasData = Loaded.IsComplete || route.Replica!.Statistics.AppliedIndex > 0;
-        return SpaceStatus.Of(route.Views.Current, route.Replica!.Statistics) with
+        var store = route.Replica!.Statistics;
+        var status = SpaceStatus.Of(route.Views.Current, store);
+        if (!Loaded.IsComplete && store.AppliedIndex == 0)
         {
-            LastEntry = hasData ? new EntryId(new LogIndex(log.LastIndex), new Term(log.LastTerm)) : null,
+            return status;
+        }
+
+        var last = new EntryId(new LogIndex(log.LastIndex), new Term(log.LastTerm));
+        var isApplied = status.Leader is not null || store.AppliedIndex >= log.LastIndex;
+        var inspected = Inspected?.LastEntry == last ? Inspected.Content : null;
+        return status with
+        {
+            LastEntry = last,
+            Content = isApplied ? ReplicaContent.Of(Space, store.Keys, Loaded.OwnTable()) : inspected,
+            NewestAt = setup.Clock.GetUtcNow() - route.Views.AgeAt(setup.Now()) ?? setup.LastWriteBeforeStart,
         };
     }
 

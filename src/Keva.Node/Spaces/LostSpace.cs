@@ -4,6 +4,7 @@ using Keva.Node.Remoting;
 using Keva.Raft;
 using Keva.Raft.Messages;
 using Keva.Store;
+using Keva.Store.Layouts;
 
 namespace Keva.Node.Spaces;
 
@@ -19,13 +20,15 @@ internal sealed class LostSpace
     private readonly ClusterView view;
     private readonly IReadOnlyList<ReplicaReport> reports;
     private readonly ClusterHealth members;
+    private readonly Layout? layout;
 
     /// <param name="space">The space's record.</param>
     /// <param name="view">The main Raft group.</param>
     /// <param name="reports">The answer of each member of the cluster.</param>
-    public LostSpace(Space space, ClusterView view, IReadOnlyList<ReplicaReport> reports)
+    /// <param name="layout">The latest layout; null if the cluster has none.</param>
+    public LostSpace(Space space, ClusterView view, IReadOnlyList<ReplicaReport> reports, Layout? layout = null)
     {
-        (Space, this.view, this.reports) = (space, view, reports);
+        (Space, this.view, this.reports, this.layout) = (space, view, reports, layout);
         Survivors =
         [
             .. reports.Where(report => report.Status.LastEntry is not null)
@@ -48,6 +51,16 @@ internal sealed class LostSpace
     /// <summary>The voters that are no longer in the cluster.</summary>
     public IEnumerable<MemberHealth> Removed => members.Members.Where(member => member.IsVoter && !view.IsMember(member.Id));
 
+    /// <summary>The prefixes under which the group has keys. The empty prefix stands for any key.</summary>
+    public IEnumerable<string> Prefixes => layout?.PrefixesOf(Space.Name) ?? [Space.Name];
+
+    /// <summary>What the operator must know before the space is rebuilt from a replica that <see cref="LacksMovedKeys"/>.</summary>
+    public static IEnumerable<string> RisksOfGaps =>
+    [
+        "The best replica has missed keys that moved into the group. Clients will take these keys for deleted.",
+        .. Risks,
+    ];
+
     /// <summary>What the operator must know before the space is rebuilt.</summary>
     public static IEnumerable<string> Risks =>
     [
@@ -60,8 +73,12 @@ internal sealed class LostSpace
     public static IEnumerable<string> RisksOfEmpty =>
     [
         "All its keys are lost, and clients will take them for deleted.",
-        "Afterwards, keva restore --space cannot bring the keys of a part back. If you have a backup, restore the part instead.",
+        "If you have a backup, restore the part instead. Later, only keva restore FILE --missing brings keys back.",
     ];
+
+    /// <summary>Whether the replica was cut off before some of the group's keys arrived, so that it has no version of them.</summary>
+    public bool LacksMovedKeys(ReplicaReport replica) =>
+        replica.Status.Content is { } content && layout?.HasBroughtKeys(Space.Name, content.Layout) == true;
 
     /// <summary>Why the space's Raft group must not be replaced; null if it may.</summary>
     public KevaFailure? WhyNotReplace()

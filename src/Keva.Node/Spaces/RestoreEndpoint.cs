@@ -1,6 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Text;
-using Akka.Actor;
+using Keva.Api;
 using Keva.Journal;
 using Keva.Node.Access;
 using Keva.Node.Backups;
@@ -19,11 +19,12 @@ namespace Keva.Node.Spaces;
 /// <c>PUT /v1/restore/cache/</c>: restores one space from the backup in the body. With <c>dry-run=true</c>, the node reads only the
 /// description of the backup, and says whether it would refuse. The body is streamed to the disk, and the store's limit bounds it.
 /// <c>PUT /v1/restore</c> fills an empty cluster. With <c>prepare=true</c>, the node reads only the description, and founds the groups.
+/// With <c>missing=true</c>, both routes only add the keys that the cluster lacks.
 /// </summary>
-internal sealed class RestoreEndpoint(SpaceRecovery recovery, SpreadRestore spread)
+internal sealed class RestoreEndpoint(SpaceRecovery recovery, SpreadRestore spread, MissingKeys missing)
 {
-    private static readonly string[] Parameters = ["dry-run", "force"];
-    private static readonly string[] SpreadParameters = ["prepare", "force"];
+    private static readonly string[] Parameters = ["dry-run", "force", "missing"];
+    private static readonly string[] SpreadParameters = ["prepare", "force", "missing"];
 
     private static readonly KevaFailure AnotherUnderWay = new(KevaError.Busy, "This node is already restoring a backup; try again later.");
 
@@ -43,6 +44,11 @@ internal sealed class RestoreEndpoint(SpaceRecovery recovery, SpreadRestore spre
     {
         if (TryRead(exchange, out var request, out var failure))
         {
+            if (request.OnlyMissing && !request.IsDryRun)
+            {
+                return await AddMissingAsync(exchange, Encoding.UTF8.GetString(request.Prefix));
+            }
+
             failure = await RestoreAloneAsync(exchange, (backup, description) => request.IsDryRun
                 ? recovery.WhyNotRestoreAsync(request.Prefix, description, request.Force)
                 : recovery.RestoreAsync(request.Prefix, backup, description, request.Force, exchange.Aborted));
@@ -56,12 +62,30 @@ internal sealed class RestoreEndpoint(SpaceRecovery recovery, SpreadRestore spre
         if (UrlParameters.TryParse(exchange.Target.Query, SpreadParameters, out var given, out var failure))
         {
             var (onlyPrepares, force) = (given.Last("prepare") == "true", given.Last("force") == "true");
+            if (given.Last("missing") == "true" && WhyNotFlags(SpreadParameters, given.Last) is null)
+            {
+                return await AddMissingAsync(exchange, group: null);
+            }
+
             failure = WhyNotFlags(SpreadParameters, given.Last) ?? await RestoreAloneAsync(exchange, (backup, description) => onlyPrepares
                 ? spread.PrepareAsync(description, force)
                 : spread.RestoreAsync(backup, description, force, exchange.Aborted));
         }
 
         return await AnswerAsync(exchange, failure);
+    }
+
+    private async ValueTask<KevaFailure?> AddMissingAsync(HttpExchange exchange, string? group)
+    {
+        MissingKeysModel? counts = null;
+        var failure = await RestoreAloneAsync(exchange, async (backup, _) =>
+        {
+            (counts, var problem) = await missing.RestoreAsync(group, backup, exchange.Aborted);
+            return problem;
+        });
+        BodyReader.LeaveUnread(exchange);
+        await (failure is null ? exchange.SendJsonAsync(counts!, ApiJson.Default.MissingKeysModel) : ValueTask.CompletedTask);
+        return failure;
     }
 
     private static async ValueTask<KevaFailure?> AnswerAsync(HttpExchange exchange, KevaFailure? failure)
@@ -85,7 +109,7 @@ internal sealed class RestoreEndpoint(SpaceRecovery recovery, SpreadRestore spre
         failure = WhyNotFlags(Parameters, given.Last) ?? (exchange.Token is { } token && !token.Rights.MayWriteAllBelow(keys)
             ? AccessGuard.LacksRight(token, $"write:{Encoding.UTF8.GetString(keys)}*")
             : null);
-        request = new Request(prefix, given.Last("dry-run") == "true", given.Last("force") == "true");
+        request = new Request(prefix, given.Last("dry-run") == "true", given.Last("force") == "true", given.Last("missing") == "true");
         return failure is null;
     }
 
@@ -109,10 +133,6 @@ internal sealed class RestoreEndpoint(SpaceRecovery recovery, SpreadRestore spre
         {
             return new KevaFailure(exception.Problem.IsTransient ? KevaError.DiskFull : KevaError.NotReady, exception.Message);
         }
-        catch (AskTimeoutException)
-        {
-            return new KevaFailure(KevaError.NotReady, "This node could not open the space's checkpoint in time; try again.");
-        }
         catch (IOException exception) when (exception is not ConnectionResetException)
         {
             return new KevaFailure(KevaError.BadRequest, exception.Message);
@@ -123,5 +143,5 @@ internal sealed class RestoreEndpoint(SpaceRecovery recovery, SpreadRestore spre
         }
     }
 
-    private sealed record Request(byte[] Prefix, bool IsDryRun, bool Force);
+    private sealed record Request(byte[] Prefix, bool IsDryRun, bool Force, bool OnlyMissing);
 }

@@ -41,7 +41,17 @@ internal sealed record LayoutRead(long OwnRevision, ReadOutcome Outcome);
 /// <summary>The replica has loaded its data from the disk.</summary>
 /// <param name="Route">The route to the replica.</param>
 /// <param name="IsComplete">False if this replica must first get the space's data from another member.</param>
-internal sealed record ReplicaLoaded(SpaceRoute Route, bool IsComplete);
+/// <param name="OwnTable">Returns the table in the replica's own state.</param>
+internal sealed record ReplicaLoaded(SpaceRoute Route, bool IsComplete, Func<SpaceTable> OwnTable);
+
+/// <summary>Asks a replica to start an <see cref="InspectionActor"/>.</summary>
+internal sealed record InspectReplica
+{
+    public static readonly InspectReplica Instance = new();
+}
+
+/// <param name="Content">What the replica has after this last entry; null if it could not be read.</param>
+internal sealed record ReplicaInspected(uint Group, EntryId LastEntry, ReplicaContent? Content);
 
 /// <summary>The replica has deleted its data, because the space no longer needs this replica.</summary>
 internal sealed record ReplicaGone
@@ -69,7 +79,11 @@ internal sealed record RetireReplica
 internal sealed record ReplicaRetired(RecoveredLog Log);
 
 /// <summary>Asks a node, which may be this one, for its replica of a space. The answer is a <see cref="SpaceStatus"/>.</summary>
-internal sealed record FindReplica(uint Group, NodeId Node);
+internal sealed record FindReplica(uint Group, NodeId Node)
+{
+    /// <summary>Whether this node describes its replica even if group 0 has not confirmed that the space still exists.</summary>
+    public bool AcceptsOldTable { get; init; }
+}
 
 /// <summary>
 /// Asks for the checkpoint of a space that waits for a backup on this node. The answer is the <see cref="ICheckpointStore"/>, as soon as it

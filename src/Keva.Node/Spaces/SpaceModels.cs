@@ -35,16 +35,23 @@ internal static class SpaceModels
         foreach (var (node, status) in lost.Survivors)
         {
             var last = status.LastEntry!.Value;
-            replicas.Add(new SurvivorModel(node.Name, last.Term.Value, last.Index.Value));
+            replicas.Add(new SurvivorModel(node.Name, last.Term.Value, last.Index.Value, status.Content?.Keys, status.NewestAt));
         }
 
+        var risks = lost.Best switch
+        {
+            null => LostSpace.RisksOfEmpty,
+            var best when lost.LacksMovedKeys(best) => LostSpace.RisksOfGaps,
+            _ => LostSpace.Risks,
+        };
         return new RebuildModel(
             Prefix: Encoding.UTF8.GetString(lost.Space.Prefix.Span),
             Rebuilt: isRebuilt,
             From: lost.Best?.Node.Name,
             Removed: Sorted(lost.Removed.Select(member => member.Name)),
             Replicas: replicas,
-            MayBeLost: [.. lost.Best is null ? LostSpace.RisksOfEmpty : LostSpace.Risks]);
+            MayBeLost: [.. risks],
+            Prefixes: [.. lost.Prefixes]);
     }
 
     private static string[] Sorted(IEnumerable<string> names) => [.. names.Order(StringComparer.Ordinal)];

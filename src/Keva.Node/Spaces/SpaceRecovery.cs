@@ -6,8 +6,8 @@ using Keva.Journal.Checkpoints;
 using Keva.Node.Backups;
 using Keva.Node.Base;
 using Keva.Node.Copies;
+using Keva.Node.Dispatch;
 using Keva.Node.Gateway;
-using Keva.Node.Remoting;
 using Keva.Raft;
 using Keva.Raft.Membership;
 using Keva.Store;
@@ -31,10 +31,10 @@ internal sealed class SpaceRecovery(
     // No entry of the new group's log has this index.
     private static readonly EntryId Restored = new(new LogIndex(1), new Term(1));
 
-    private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan OpenTimeout = TimeSpan.FromSeconds(30);
 
-    private static readonly SpaceStatus NoAnswer = SpaceStatus.Unknown(new KevaFailure(KevaError.NotReady, "The node does not answer."));
+    private static readonly KevaFailure NotOpened = new(
+        KevaError.NotReady, "This node could not open the space's checkpoint in time; try again.");
 
     private static readonly KevaFailure NoSurvivor = new(
         KevaError.PreconditionFailed,
@@ -48,7 +48,7 @@ internal sealed class SpaceRecovery(
         + "or give them up (keva space rebuild NAME --empty).");
 
     private static readonly KevaFailure PartServes = new(
-        KevaError.PreconditionFailed, "The part serves. Only a part that is lost for good can be restored. Nothing was done.");
+        KevaError.PreconditionFailed, "The part serves. Nothing was done. To add only the keys that the part lacks, add --missing.");
 
     private static readonly KevaFailure NotInMain = new(
         KevaError.PreconditionFailed,
@@ -57,12 +57,14 @@ internal sealed class SpaceRecovery(
 
     private static readonly KevaFailure Overtaken = new(KevaError.ChangeUnderWay, "Somebody else has just changed the space; try again.");
 
+    public required ReplicaSurvey Replicas { get; init; }
+
     private Layout? Layout => directory.Table.Layout;
 
     /// <summary>Finds the surviving replicas. Unless this is a dry run, then begins to rebuild the space from the best one.</summary>
     /// <param name="prefix">The space or part.</param>
     /// <param name="isDryRun">Whether to change nothing.</param>
-    /// <param name="mayBeEmpty">With a layout: whether a group without a survivor begins again without keys.</param>
+    /// <param name="mayBeEmpty">With a layout: whether the group may begin again without the keys that no survivor has.</param>
     public async Task<(LostSpace? Lost, KevaFailure? Failure)> RebuildAsync(byte[] prefix, bool isDryRun, bool mayBeEmpty = false)
     {
         var (counter, failure) = await ReadCounterAsync();
@@ -78,9 +80,8 @@ internal sealed class SpaceRecovery(
         }
 
         // A group that waits for its data has never run, so no node has a replica.
-        var lost = seed is null ? await SurveyAsync(space) : new LostSpace(space, cluster.View, []);
-        var unlessEmpty = lost.Best is not null ? null : Layout is null ? NoSurvivor : mayBeEmpty ? null : NoSurvivorWithLayout;
-        if (((seed is null ? lost.WhyNotReplace() : null) ?? unlessEmpty) is { } refusal)
+        var lost = seed is null ? await Replicas.SurveyAsync(space) : new LostSpace(space, cluster.View, [], Layout);
+        if (((seed is null ? lost.WhyNotReplace() : null) ?? WhyNoSurvivor(lost, mayBeEmpty)) is { } refusal)
         {
             return (null, refusal);
         }
@@ -127,7 +128,7 @@ internal sealed class SpaceRecovery(
             return isEmpty ? null : InUse;
         }
 
-        var lost = isRebuilding ? null : await SurveyAsync(space);
+        var lost = isRebuilding ? null : await Replicas.SurveyAsync(space);
         if (space.IsPart && lost?.Survivors.Any(survivor => survivor.Status.Leader is not null) == true)
         {
             return PartServes;
@@ -158,6 +159,19 @@ internal sealed class SpaceRecovery(
         return space is null ? failure : await PlantAsync(space, backup, revision, cancellation);
     }
 
+    private KevaFailure? WhyNoSurvivor(LostSpace lost, bool mayBeEmpty) => lost.Best switch
+    {
+        null when Layout is null => NoSurvivor,
+        _ when mayBeEmpty => null,
+        null => NoSurvivorWithLayout,
+        var best when lost.LacksMovedKeys(best) => new KevaFailure(
+            KevaError.PreconditionFailed,
+            $"The replica on {best.Node.Name} has only {best.Status.Content!.Keys} keys: it has missed keys that moved in later. Nothing "
+            + $"was done. Restore the keys from a backup (keva restore FILE --space {lost.Space.Name}), or give up the missing keys "
+            + $"(keva space rebuild {lost.Space.Name} --empty)."),
+        _ => null,
+    };
+
     private async Task<KevaFailure?> PlantEmptyAsync(byte[] prefix, GroupCounter counter)
     {
         try
@@ -166,7 +180,7 @@ internal sealed class SpaceRecovery(
                 ? await PlantAsync(space, backup: null, revision: 0, CancellationToken.None)
                 : Overtaken;
         }
-        catch (Exception exception) when (exception is StorageException or AskTimeoutException)
+        catch (StorageException exception)
         {
             return new KevaFailure(KevaError.NotReady, $"This node could not write the new checkpoint; try again. {exception.Message}");
         }
@@ -176,14 +190,19 @@ internal sealed class SpaceRecovery(
     private async Task<KevaFailure?> PlantAsync(Space space, BackupReader? backup, long revision, CancellationToken cancellation)
     {
         var spaces = actors.Get<SpacesActor>();
-        var checkpoints = await spaces.Ask<ICheckpointStore>(new OpenSeed(space.Group), OpenTimeout, cancellation);
+        if (await spaces.AskWithinAsync<ICheckpointStore>(new OpenSeed(space.Group), OpenTimeout, clock) is not { } checkpoints)
+        {
+            return NotOpened;
+        }
+
+        var latest = await Replicas.FindLatestLayoutAsync();
         using var checkpoint = await NewCheckpoint.BeginAsync(checkpoints).WaitAsync(cancellation);
 
         // No key moves into or out of a group that does not answer, so this layout stays right about the group's keys.
         var (view, added, layout) = (cluster.View, 0L, Layout);
         while (backup is not null && await backup.ReadAsync(cancellation) is { } records)
         {
-            var kept = LiveRecordsOf(records, space, layout);
+            var kept = LiveRecordsOf(records, space, layout, latest);
             added += kept.Sum(record => RecordCharge.Of(record));
             if (view.FindMember(view.Self)?.Capacity is { } capacity && added > capacity.Room)
             {
@@ -196,7 +215,8 @@ internal sealed class SpaceRecovery(
         revision = Math.Max(revision, space.Start.Revision);
         if (layout is not null)
         {
-            await checkpoint.AddAsync([LayoutRecord.Of(space.Name, layout.IsInDoubt ? layout.InDoubt() : layout, revision)]).WaitAsync(cancellation);
+            var record = LayoutRecord.Of(space.Name, layout.IsInDoubt ? layout.InDoubt() : layout, revision);
+            await checkpoint.AddAsync([record]).WaitAsync(cancellation);
         }
 
         await checkpoint.InstallAsync(Restored, revision, SpaceMembers.Known(space)).WaitAsync(cancellation);
@@ -212,7 +232,7 @@ internal sealed class SpaceRecovery(
         var old = Find(prefix);
         failure ??= await WhyNotRestoreAsync(prefix, description, force);
         if (failure is null && old is not null && directory.Table.SeedOf(old) is null
-            && (await SurveyAsync(old)).WhyNotReplace() is { } live)
+            && (await Replicas.SurveyAsync(old)).WhyNotReplace() is { } live)
         {
             // The space serves, but is empty. Its group must end before another group takes over.
             failure = !old.IsPart && await operations.IsEmptyAsync(prefix) == true ? await operations.DeleteAsync(prefix) : live;
@@ -242,7 +262,7 @@ internal sealed class SpaceRecovery(
 
     private Space? Find(byte[] name) => operations.FindExactly(name);
 
-    private List<KeyValueRecord> LiveRecordsOf(BackupRecords records, Space space, Layout? layout)
+    private List<KeyValueRecord> LiveRecordsOf(BackupRecords records, Space space, Layout? layout, Layout? latest)
     {
         var (now, name) = (clock.GetUtcNow().ToUnixTimeMilliseconds(), space.Name);
         var kept = new List<KeyValueRecord>();
@@ -259,7 +279,8 @@ internal sealed class SpaceRecovery(
         // If the layout is in doubt, keys may have arrived already. The group deletes the others when it adopts the next layout.
         bool IsOwn(ReadOnlySpan<byte> key) => layout is null
             ? key.StartsWith(space.Prefix.Span)
-            : layout.OwnerOf(key) == name || (layout.IsInDoubt && layout.Rules.Map.At(key).OwnerOf(key) == name);
+            : layout.OwnerOf(key) == name
+                || (layout.IsInDoubt && (layout.Rules.Map.At(key).OwnerOf(key) == name || latest!.OwnerOf(key) == name));
     }
 
     private long RevisionAfter(long revision) => RestoredRevision.After(revision, clock.GetUtcNow());
@@ -277,26 +298,5 @@ internal sealed class SpaceRecovery(
     {
         var outcome = await cluster.TransactAsync(change);
         return outcome.Error ?? SpaceOperations.WhyUnchanged(outcome);
-    }
-
-    private async Task<LostSpace> SurveyAsync(Space space)
-    {
-        var view = cluster.View;
-        var members = view.Members.Where(member => view.IsMember(member.Id));
-        return new LostSpace(space, view, await Task.WhenAll(members.Select(async node => new ReplicaReport(node, await AskAsync(node)))));
-
-        async Task<SpaceStatus> AskAsync(MemberView node)
-        {
-            try
-            {
-                return node.Abilities?.HasFlag(NodeAbilities.SpaceRebuild) == true
-                    ? await actors.Get<SpacesActor>().Ask<SpaceStatus>(new FindReplica(space.Group, node.Id), AnswerTimeout)
-                    : NoAnswer;
-            }
-            catch (AskTimeoutException)
-            {
-                return NoAnswer;
-            }
-        }
     }
 }

@@ -78,6 +78,7 @@ internal sealed class SpaceReplicaActor : ReceiveActor
         Receive<SpaceDropped>(_ => OnDropped());
         Receive<RetireReplica>(_ => OnRetire());
         Receive<RecoveredLog>(OnLogCopied);
+        Receive<InspectReplica>(_ => OnInspect());
         Receive<LookAtSpace>(_ => OnLook());
         Receive<ConfigurationInForce>(stewardship.OnConfiguration);
         Receive<MembershipHasEnded>(_ => stewardship.OnMembershipEnded());
@@ -126,7 +127,8 @@ internal sealed class SpaceReplicaActor : ReceiveActor
             table => Volatile.Write(ref moved, table));
         stewardship.Consensus = actors.Consensus;
         var replica = new SpaceReplica(statistics.Store, actors.Store, checkpoints);
-        Context.Parent.Tell(new ReplicaLoaded(new SpaceRoute(host.Gateway, views, replica), stored.IsComplete));
+        var route = new SpaceRoute(host.Gateway, views, replica);
+        Context.Parent.Tell(new ReplicaLoaded(route, stored.IsComplete, () => Volatile.Read(ref moved)));
 
         // All initial members of the space begin with the same empty log. If one of them starts an election at once, the space need not
         // wait for an election timeout.
@@ -152,6 +154,15 @@ internal sealed class SpaceReplicaActor : ReceiveActor
         {
             setup.MembershipActor.Tell(new ConsensusStarted(group), host.Actors!.Consensus);
             ServeOtherNodes();
+        }
+    }
+
+    private void OnInspect()
+    {
+        if (!isLeaving)
+        {
+            var (node, space, consensus, asker) = (setup.Identity.Self, stewardship.Space, host.Actors!.Consensus, Sender);
+            Context.ActorOf(ActorProps.Of(() => new InspectionActor(node, space, consensus, checkpoints, asker)));
         }
     }
 

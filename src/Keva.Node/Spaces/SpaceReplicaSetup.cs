@@ -56,6 +56,9 @@ internal sealed record SpaceReplicaSetup(
     /// <summary>Closes and deletes the checkpoint file of a Raft group that no longer exists.</summary>
     public Action<GroupId> DeleteCheckpoints { get; init; } = static _ => { };
 
+    /// <summary>When the journal was last written before this process started; null if that is not known.</summary>
+    public DateTimeOffset? LastWriteBeforeStart { get; init; }
+
     /// <summary>Is told about each replica that starts; may be null.</summary>
     public INodeObserver? Observer { get; init; }
 

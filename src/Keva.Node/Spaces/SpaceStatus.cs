@@ -32,6 +32,12 @@ internal sealed record SpaceStatus(KevaFailure? Error, string? Leader, long Keys
     /// </summary>
     public EntryId? LastEntry { get; init; }
 
+    /// <summary>Only with a <see cref="LastEntry"/>; null if the node has an older release.</summary>
+    public ReplicaContent? Content { get; init; }
+
+    /// <summary>Only with a <see cref="LastEntry"/>: no write after this time has reached the replica. Null if that is not known.</summary>
+    public DateTimeOffset? NewestAt { get; init; }
+
     /// <summary>
     /// The status as the replica on this node sees it; null while the replica catches up, because its size is wrong then.
     /// </summary>

@@ -6,6 +6,7 @@ using Keva.Node.Base;
 using Keva.Node.Consensus;
 using Keva.Node.Dispatch;
 using Keva.Node.Gateway;
+using Keva.Node.Gateway.Events;
 using Keva.Node.Remoting;
 using Keva.Node.Spaces.Forwarding;
 using Keva.Node.Spaces.Spreading;
@@ -85,6 +86,7 @@ internal sealed class SpacesActor : ReceiveActor, IWithTimers
         Receive<PeerDisconnected>(forwarding.OnDisconnected);
         Receive<RequestReceived>(message => forwarding.Responder.Tell(message));
         Receive<FindReplica>(OnFindReplica);
+        Receive<ReplicaInspected>(OnInspected);
         Receive<AskMember>(message => ForwarderActor.GatewayOf(forwarding.Forwarder, GroupId.Zero).Forward(message));
         Receive<CountWatches>(message => Sender.Tell(new WatchCount(setup.Directory.Watches.CountAbove(message.Prefix))));
         var started = setup.Now();
@@ -103,7 +105,32 @@ internal sealed class SpacesActor : ReceiveActor, IWithTimers
 
     private static string NameOf(string kind, Space space) => string.Create(CultureInfo.InvariantCulture, $"{kind}-{space.Group}");
 
-    private SpaceStatus Describe(uint group) => (isConfirmed == true ? hosted.GetValueOrDefault(group)?.Describe() : null) ?? NotLoaded;
+    private SpaceStatus Describe(FindReplica request)
+    {
+        var host = isConfirmed == true || request.AcceptsOldTable ? hosted.GetValueOrDefault(request.Group) : null;
+        var status = host?.Describe(setup);
+        if (status is not { LastEntry: not null, Content: null })
+        {
+            return status ?? NotLoaded;
+        }
+
+        // An inspection takes as much memory as the replica, so only one runs at a time.
+        if (!hosted.Values.Any(one => one.IsInspecting))
+        {
+            host!.IsInspecting = true;
+            host.Replica!.Tell(InspectReplica.Instance);
+        }
+
+        return NotLoaded;
+    }
+
+    private void OnInspected(ReplicaInspected message)
+    {
+        if (hosted.TryGetValue(message.Group, out var host))
+        {
+            (host.Inspected, host.IsInspecting) = (message, false);
+        }
+    }
 
     private void OnFindReplica(FindReplica message)
     {
@@ -113,13 +140,14 @@ internal sealed class SpacesActor : ReceiveActor, IWithTimers
         }
         else
         {
-            Sender.Tell(Describe(message.Group));
+            Sender.Tell(Describe(message));
         }
     }
 
     private void OnSpaces(SpacesChanged message)
     {
         var isOnlyLayout = message.Table.Layout is not null && message.Table.HasSameGroups(table);
+        ReportReplacements(message.Table);
         table = message.Table;
         mover ??= table.Layout is null ? null : Context.ActorOf(ActorProps.Of(() => new MoverActor(setup, judge)), "mover");
         if (isOnlyLayout)
@@ -155,6 +183,15 @@ internal sealed class SpacesActor : ReceiveActor, IWithTimers
         else if (!Timers.IsTimerActive(LookAtSpace.Instance))
         {
             Timers.StartPeriodicTimer(LookAtSpace.Instance, LookAtSpace.Instance, BetweenLooks, BetweenLooks);
+        }
+    }
+
+    // A node that starts replays old changes, which are no news.
+    private void ReportReplacements(SpaceTable next)
+    {
+        foreach (var sentence in setup.Views.WasReady ? SpaceNews.Replacements(table, next) : [])
+        {
+            setup.Cluster.Tell(new ReportEvent(ClusterEventKind.SpaceReplaced, sentence));
         }
     }
 
@@ -309,6 +346,7 @@ internal sealed class SpacesActor : ReceiveActor, IWithTimers
         {
             // If the space needs a replica here again, the next check starts a new one.
             (host.Replica, host.Loaded, host.HasLeft) = (null, null, true);
+            (host.Inspected, host.IsInspecting) = (null, false);
             host.ShowRoute(setup.Directory, ThisNode, isConfirmed == true);
         }
         else

@@ -52,6 +52,10 @@ internal sealed record Home(string Group, int Parts, string Together, int StemSt
         return PartNames[Jump(BinaryPrimitives.ReadUInt64LittleEndian(hash), Parts)];
     }
 
+    /// <summary>Whether the group had all keys that it has in this home. If parts are added, keys move only into the new parts.</summary>
+    public bool AddsNoKeys(string group, Home before) =>
+        before with { Parts = Parts } == this && before.Parts <= Parts && before.Groups.Contains(group, StringComparer.Ordinal);
+
     /// <summary>The length of the key up to the end of its delimiter; null if the key has none, and so is a stem by itself.</summary>
     public int? StemLengthOf(ReadOnlySpan<byte> key)
     {

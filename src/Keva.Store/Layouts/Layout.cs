@@ -70,6 +70,18 @@ internal sealed record Layout(long Number, HomeMap Homes, LayoutRules Rules)
         .SelectMany(range => other.Homes.In(range.Keys).Where(later => later.Home != range.Home))
         .Select(range => range.Keys);
 
+    /// <summary>Whether keys have moved into the group between the earlier layout and this one.</summary>
+    public bool HasBroughtKeys(string group, Layout earlier) => earlier.Number < Number && Homes.Ranges
+        .Where(range => range.Home.Groups.Contains(group, StringComparer.Ordinal))
+        .Any(range => earlier.Homes.In(range.Keys).Any(before => !range.Home.AddsNoKeys(group, before.Home)));
+
+    /// <summary>The prefixes under which the group has keys. The empty prefix stands for any key.</summary>
+    public IEnumerable<string> PrefixesOf(string group) => Homes.Ranges
+        .Where(range => range.Home.Groups.Contains(group, StringComparer.Ordinal))
+        .Select(range => Rules.All.LastOrDefault(rule => rule.Keys.Contains(range.Keys.Start.Span) && rule.Home.IsSpread)?.Prefix ?? "")
+        .Select(prefix => group.EndsWith('/') ? group : prefix)
+        .Distinct(StringComparer.Ordinal);
+
     public bool IsClosed(ReadOnlySpan<byte> key) =>
         Slice?.Keys.Contains(key) == true || (IsInDoubt && !SystemKeys.Contains(key) && Homes.At(key) != Rules.Map.At(key));
 

@@ -32,6 +32,9 @@ internal static class RestoreCommand
         With --spread, the command fills a running cluster that has no keys, and spreads the keys over its nodes (see 'keva spread'). So
         the backup may be larger than one node. The cluster serves no key until it has all keys.
 
+        With --missing, the command only writes the keys that a running cluster lacks: all of them, or those of the --space. Keys that
+        clients have deleted since the backup return, too.
+
         Example:
           keva restore nightly.backup --working-directory ./restored1 --node-identity host1
           keva restore nightly.backup --space cache/
@@ -73,8 +76,9 @@ internal static class RestoreCommand
         {
             Description = "accept a backup that lacks parts; with --space: give up a surviving replica that may be newer than the backup",
         };
+        var missing = new Option<bool>("--missing") { Description = "write only the keys that the running cluster lacks" };
         var node = new NodeOptions(printsNothing: true);
-        var restore = new Command("restore", Description) { file, directory, identity, without, space, spread, yes };
+        var restore = new Command("restore", Description) { file, directory, identity, without, space, spread, missing, yes };
         node.AddTo(restore);
         restore.SetAction((parsed, cancellation) =>
         {
@@ -88,6 +92,9 @@ internal static class RestoreCommand
             var (leftOut, force) = (parsed.GetRequiredValue(without), parsed.GetValue(yes));
             return (parsed.GetValue(directory), parsed.GetValue(space), parsed.GetValue(spread)) switch
             {
+                (null, var group, false) when parsed.GetValue(missing) && leftOut is [] => node.RunAsync(
+                    parsed, (connection, _) => MissingKeysRestore.RunAsync(connection, path, group, cancellation)),
+                _ when parsed.GetValue(missing) => Task.FromResult(RefuseTarget()),
                 ({ } target, null, false) => RunAsync(path, target, parsed.GetRequiredValue(identity), leftOut, force, cancellation),
                 (null, { } prefix, false) when leftOut is [] => node.RunAsync(
                     parsed, (connection, _) => new SpaceRestore(connection, path, prefix, force).RunAsync(cancellation)),
@@ -103,7 +110,7 @@ internal static class RestoreCommand
     {
         Terminal.Error(
             "where to restore the backup? Give --working-directory, and perhaps --without, for the first node of a new cluster, "
-            + "or only --space or --spread for a running cluster");
+            + "or only --space, --spread or --missing for a running cluster");
         return ExitCode.Usage;
     }
 

@@ -27,7 +27,7 @@ internal static class SpaceRebuildCommand
             Arity = ArgumentArity.ZeroOrOne,
         };
         var yes = new Option<bool>("--yes") { Description = "confirm that the removed nodes are stopped, and rebuild without asking" };
-        var empty = new Option<bool>("--empty") { Description = "if no replica of the named part is left, give up its keys" };
+        var empty = new Option<bool>("--empty") { Description = "give up the keys of the named part that no surviving replica has" };
         var node = new NodeOptions();
         var command = new Command("rebuild", Description) { prefix, yes, empty };
         command.Validators.Add(parsed =>
@@ -71,7 +71,8 @@ internal static class SpaceRebuildCommand
             if (!output.IsJson)
             {
                 var source = plan.From is null ? "without keys" : $"from {plan.From}";
-                Terminal.Line(space is null ? $"{plan.Prefix} was deleted meanwhile" : $"{plan.Prefix} serves again, {source}");
+                var outcome = space is null ? "was deleted meanwhile" : $"serves again, {source}";
+                Terminal.Line($"{plan.Prefix} {outcome}{KeysOf(plan)}");
             }
         }
 
@@ -114,15 +115,20 @@ internal static class SpaceRebuildCommand
     }
 
     private static string Describe(List<RebuildModel> plans) => string.Join('\n', [
-        .. plans.SelectMany(plan => plan.Replicas
-            .Select(replica => string.Create(
-                CultureInfo.InvariantCulture,
-                $"    {replica.Node}: last term {replica.LastTerm}, last index {replica.LastIndex}"))
-            .Prepend($"{plan.Prefix} has lost {string.Join(", ", plan.Removed)}. "
+        .. plans.SelectMany(plan => plan.Replicas.Select(Describe)
+            .Prepend($"{plan.Prefix}{KeysOf(plan)} has lost {string.Join(", ", plan.Removed)}. "
                 + (plan.From is null ? "No replica is left." : "These replicas are left, the best one first:"))),
         plans.Exists(plan => plan.From is null) ? "If you rebuild it empty:" : "If you rebuild from the best replica:",
         .. plans.SelectMany(plan => plan.MayBeLost).Distinct(StringComparer.Ordinal).Select(risk => $"- {risk}"),
     ]);
+
+    private static string Describe(SurvivorModel replica) =>
+        string.Create(CultureInfo.InvariantCulture, $"    {replica.Node}: last term {replica.LastTerm}, last index {replica.LastIndex}")
+        + (replica.Keys is { } keys ? string.Create(CultureInfo.InvariantCulture, $", {keys} keys") : "")
+        + (replica.NewestAt is { } time ? $", at least {CopyText.AgeOf(time)} old" : "");
+
+    private static string KeysOf(RebuildModel plan) =>
+        SpreadModel.IsPart(plan.Prefix) && plan.Prefixes is { } prefixes ? $" ({CopyText.KeysUnder(prefixes)})" : "";
 
     private static bool Confirm(List<RebuildModel> plans)
     {

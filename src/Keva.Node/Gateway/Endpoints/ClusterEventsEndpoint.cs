@@ -45,6 +45,7 @@ internal sealed class ClusterEventsEndpoint(IClusterEvents events, TimeSpan? kee
         ClusterEventKind.NodeReady => "node_ready",
         ClusterEventKind.NodeNotReady => "node_not_ready",
         ClusterEventKind.NodeStopping => "node_stopping",
+        ClusterEventKind.SpaceReplaced => "space_replaced",
         _ => throw new ArgumentOutOfRangeException(nameof(kind), kind, "an event without a name"),
     };
 

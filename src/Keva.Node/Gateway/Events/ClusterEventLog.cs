@@ -57,7 +57,7 @@ public sealed class ClusterEventLog(Func<DateTimeOffset> wallClock)
         watchers.Clear();
     }
 
-    private void Append(ClusterChange change)
+    internal void Append(ClusterChange change)
     {
         var time = wallClock();
         lastId = Math.Max(lastId + 1, time.ToUnixTimeMilliseconds());

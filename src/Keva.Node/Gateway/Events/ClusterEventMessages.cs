@@ -12,3 +12,6 @@ public sealed record ClusterEventsWatched(MissedEvents? Missed);
 
 /// <summary>The watcher does not need events any more.</summary>
 public sealed record UnwatchClusterEvents(ChannelWriter<ClusterEvent> Events);
+
+/// <summary>Asks the gateway to record an event that the view of the cluster does not show.</summary>
+internal sealed record ReportEvent(ClusterEventKind Kind, string Sentence);

@@ -4,6 +4,7 @@ using Keva.Node.Gateway;
 using Keva.Raft;
 using Keva.Raft.Messages;
 using Keva.Store;
+using Keva.Store.Layouts;
 
 namespace Keva.Node.Spaces.Forwarding;
 
@@ -176,6 +177,9 @@ internal static class AnswerCodec
                 Judge = status.Health.Judge.Value,
                 LastIndex = status.LastEntry?.Index.Value ?? 0,
                 LastTerm = status.LastEntry?.Term.Value ?? 0,
+                KeysAfterLog = status.Content?.Keys ?? 0,
+                Layout = Bytes(status.Content is { } content ? LayoutCodec.Encode("", content.Layout) : []),
+                NewestAt = status.NewestAt?.ToUnixTimeMilliseconds() ?? 0,
                 BrokenLinks = { status.Health.BrokenLinks.SelectMany(link => (ulong[])[link.One.Value, link.Other.Value]) },
                 Members =
                 {
@@ -200,6 +204,10 @@ internal static class AnswerCodec
         return new SpaceStatus(null, wire.Leader.Length > 0 ? wire.Leader : null, wire.Keys, wire.Bytes, health)
         {
             LastEntry = wire.LastIndex > 0 ? new EntryId(new LogIndex(wire.LastIndex), new Term(wire.LastTerm)) : null,
+            Content = LayoutCodec.DecodeRecord(wire.Layout.Memory) is var (_, layout) ? new(wire.KeysAfterLog, layout) : null,
+            NewestAt = wire.NewestAt > 0 && wire.NewestAt <= DateTimeOffset.MaxValue.ToUnixTimeMilliseconds()
+                ? DateTimeOffset.FromUnixTimeMilliseconds(wire.NewestAt)
+                : null,
         };
     }
 

@@ -40,6 +40,7 @@ namespace Keva.Api;
 [JsonSerializable(typeof(QueryLine))]
 [JsonSerializable(typeof(QueryRequest))]
 [JsonSerializable(typeof(RebuildModel))]
+[JsonSerializable(typeof(ReplicasModel))]
 [JsonSerializable(typeof(RoundTripModel))]
 [JsonSerializable(typeof(SpaceChangeRequest))]
 [JsonSerializable(typeof(SpacesModel))]

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Keva.Api;
 using Keva.Node.Backups;
 using Keva.Store.Layouts;
 
@@ -14,6 +15,11 @@ namespace Keva.Node.Copies;
 /// <param name="Release">The release of Keva that wrote the backup.</param>
 public sealed record BackupDescription(string Cluster, string ClusterId, string Node, DateTime Time, long Revision, string Release)
 {
+    /// <summary>The last log entry of group 0 that the backup includes; null if an older release wrote the backup.</summary>
+    [JsonInclude]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal LogEntryModel? Main { get; init; }
+
     /// <summary>The spaces of the cluster; null if it had none, or if an older release wrote the backup.</summary>
     [JsonInclude]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]

@@ -1,10 +1,8 @@
 using System.IO.Pipelines;
 using Keva.Journal.Checkpoints;
 using Keva.Node.Access;
-using Keva.Node.Copies;
 using Keva.Node.Gateway;
 using Keva.Node.Gateway.Http;
-using Keva.Node.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 
@@ -73,10 +71,7 @@ internal sealed class BackupEndpoint(
         var body = exchange.StartStream(KevaHeaders.OctetStream, isEndless: false);
         var pace = new BackupPace();
         using var writer = new BackupWriter();
-        var view = service.View;
-        var description = new BackupDescription(
-            view.ClusterName, view.ClusterId ?? "", view.SelfName, clock.GetUtcNow().UtcDateTime, revision, NodeVersion.Text);
-        await SendAsync(exchange, body, writer.Begin(description.With(opening.Groups ?? [], opening.Layout)), pace);
+        await SendAsync(exchange, body, writer.Begin(opening.Describe(service.View, clock.GetUtcNow())), pace);
         for (var (number, isLast) = (0L, false); !isLast; number++)
         {
             var begin = clock.GetTimestamp();

@@ -1,6 +1,9 @@
 using System.Text;
+using Keva.Api;
 using Keva.Journal.Checkpoints;
+using Keva.Node.Copies;
 using Keva.Node.Gateway;
+using Keva.Node.Hosting;
 using Keva.Store;
 using Keva.Store.Layouts;
 
@@ -13,6 +16,18 @@ internal readonly record struct BackupOpening(ICheckpointSnapshot? Snapshot, Kev
     public IReadOnlyList<BackupSpace>? Groups { get; init; }
 
     public Layout? Layout { get; init; }
+
+    /// <summary>The description of a backup that has the snapshot.</summary>
+    public BackupDescription Describe(ClusterView view, DateTimeOffset now)
+    {
+        var (applied, revision) = (Snapshot!.Metadata.Applied, Snapshot.Metadata.Revision);
+        var whole = new BackupDescription(
+            view.ClusterName, view.ClusterId ?? "", view.SelfName, now.UtcDateTime, revision, NodeVersion.Text)
+        {
+            Main = new LogEntryModel(applied.Term.Value, applied.Index.Value),
+        };
+        return whole.With(Groups ?? [], Layout);
+    }
 }
 
 /// <summary>What a backup needs to know about one Raft group.</summary>

@@ -49,6 +49,9 @@ public sealed class ClusterViewHolder(ClusterView initial)
     /// <summary>The time on the leader's clock, which decides when keys expire; null if this node does not know that time.</summary>
     public DateTimeOffset? LogTimeAt(TimeSpan now) => latest.LogTime?.TimeAt(now);
 
+    /// <summary>The time of day at which this node last heard from a leader; null if it never did.</summary>
+    internal DateTimeOffset? LastContact(TimeProvider clock) => clock.GetUtcNow() - AgeAt(clock.GetElapsedTime(0));
+
     /// <summary>Time since this node last heard from a leader; null if it never did.</summary>
     public TimeSpan? AgeAt(TimeSpan now) => latest.LeaderContact is { } contact ? now - contact : null;
 }

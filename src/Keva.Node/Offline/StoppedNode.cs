@@ -1,4 +1,5 @@
 using System.Text;
+using Keva.Api;
 using Keva.Journal;
 using Keva.Journal.Checkpoints;
 using Keva.Journal.Directories;
@@ -53,6 +54,12 @@ public sealed class StoppedNode : IDisposable
 
     /// <summary>Whether a backup was being restored into the cluster, so that the node has only some of the keys.</summary>
     internal bool IsRestoring => recovery.State.Spaces.Layout is { Slice.IsRestore: true };
+
+    /// <summary>The state of each Raft group that has a replica on this node, by the group's name.</summary>
+    internal IEnumerable<(string Name, StateMachine State)> States => spaces
+        .Where(space => space.Replica is not null)
+        .Select(space => (space.Space.Name, space.Replica!.State))
+        .Prepend((Name: "", recovery.State));
 
     /// <summary>Called after each step of a recovery, so that tests can simulate a crash there.</summary>
     internal Action? StepDone { get; init; }
@@ -109,11 +116,7 @@ public sealed class StoppedNode : IDisposable
     /// <param name="cancellation">Cancels the backup. In that case, the output is incomplete.</param>
     public async Task BackUpAsync(Stream target, DateTimeOffset time, CancellationToken cancellation)
     {
-        var replicas = spaces
-            .Where(space => space.Replica is not null)
-            .Select(space => (space.Space.Name, space.Replica!.State))
-            .Prepend((Name: "", recovery.State))
-            .ToArray();
+        var replicas = States.ToArray();
 
         // The replicas may lag behind by different amounts, so the latest layout decides whose copy of a key counts.
         var layout = replicas.Select(replica => replica.State.Spaces.Layout).OfType<Layout>().MaxBy(known => known.Number);
@@ -126,7 +129,10 @@ public sealed class StoppedNode : IDisposable
             identity.Name,
             time.UtcDateTime,
             whole.Metadata.Revision,
-            NodeVersion.Text);
+            NodeVersion.Text)
+        {
+            Main = OwnReplicas.ModelOf(Survivor.LastEntry),
+        };
         var listed = ListGroups(layout);
         listed.Sort((one, other) => Encoding.UTF8.GetBytes(one.Prefix).AsSpan().SequenceCompareTo(Encoding.UTF8.GetBytes(other.Prefix)));
         await target.WriteAsync(writer.Begin(description.With(listed, layout)), cancellation);
@@ -177,6 +183,35 @@ public sealed class StoppedNode : IDisposable
                 + $"Solve this problem, and recover the node again: {exception.Message}",
                 exception);
         }
+    }
+
+    /// <summary>What the node has of each Raft group, as a running node would describe it.</summary>
+    internal ReplicasModel DescribeReplicas()
+    {
+        var (state, cluster) = (recovery.State, Survivor.Configuration);
+        var main = ModelOf(Survivor.LastEntry, cluster, state.Count, state.Spaces.Layout) with { Revision = state.Revision };
+        List<StoredGroupModel> groups = [new("", 0, Seed: null, main)];
+        foreach (var (space, stored) in spaces.Where(one => !one.Space.IsEnding))
+        {
+            var content = stored is null ? null : ReplicaContent.Of(space, stored.State.Count, stored.State.Spaces);
+            var replica = stored is null ? null : ModelOf(stored.Server.Log.LastEntry, stored.Configuration, content!.Keys, content.Layout);
+            var seed = OwnReplicas.SeedOf(space, state.Spaces, node => node == Survivor.Node);
+            groups.Add(new StoredGroupModel(space.Name, space.Group, seed, replica));
+        }
+
+        var members = cluster.Members.Select(one => new KnownMemberModel(one.Id.ToString(), one.Name, one.PeerAddress, one.HttpAddress));
+        var origin = state.TryGet(SystemKeys.RecoveredFrom.Span, out var record) ? RecoveryOrigin.Decode(record.Value.Span) : null;
+        var recoveredFrom = origin is { } entry ? OwnReplicas.ModelOf(entry) : null;
+        return new ReplicasModel(Survivor.Name, Survivor.Node.ToString(), Survivor.Cluster.ToString(), [.. members], groups, recoveredFrom);
+
+        ReplicaModel ModelOf(EntryId last, ClusterConfiguration voters, long keys, Layout? layout) => new(
+            OwnReplicas.ModelOf(last),
+            OwnReplicas.SetsOf(voters.Voters, voters.OutgoingVoters),
+            Leader: null,
+            keys,
+            Revision: null,
+            directory.LastWrite,
+            OwnReplicas.Encode(layout));
     }
 
     public void Dispose()

@@ -86,7 +86,7 @@ internal sealed class HostedSpace(SpaceChanged change, IActorRef remote, Cluster
         {
             LastEntry = last,
             Content = isApplied ? ReplicaContent.Of(Space, store.Keys, Loaded.OwnTable()) : inspected,
-            NewestAt = setup.Clock.GetUtcNow() - route.Views.AgeAt(setup.Now()) ?? setup.LastWriteBeforeStart,
+            NewestAt = route.Views.LastContact(setup.Clock) ?? setup.LastWriteBeforeStart,
         };
     }
 

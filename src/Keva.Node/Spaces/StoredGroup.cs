@@ -18,6 +18,24 @@ namespace Keva.Node.Spaces;
 /// </param>
 internal sealed record StoredGroup(RecoveredServer Server, EntryId Checkpoint, long CheckpointKeys, StateMachine State)
 {
+    /// <summary>The latest configuration in the log, committed or not.</summary>
+    public ClusterConfiguration Configuration
+    {
+        get
+        {
+            for (var index = Server.Log.LastIndex; index > Server.Log.Start.Index; index = index.Previous())
+            {
+                if (Server.Log[index] is { Kind: EntryKind.Configuration } entry
+                    && ClusterConfigurationCodec.TryDecode(entry.Payload.Span, out var configuration))
+                {
+                    return configuration;
+                }
+            }
+
+            return Server.Configuration;
+        }
+    }
+
     /// <param name="journal">The content of the journal.</param>
     /// <param name="checkpoint">The content of the checkpoint. Its state machine is not copied: the result takes it over.</param>
     /// <param name="first">

@@ -86,7 +86,7 @@ public sealed class ClusterCommandTests(ITestOutputHelper output)
         Assert.Equal(0, alone.ExitCode);
         Assert.Contains("leader     NONE in term", alone.Output, StringComparison.Ordinal);
         Assert.Contains("NO QUORUM, nothing can be written until one more runs", alone.Output, StringComparison.Ordinal);
-        Assert.Contains("keva cluster recover", alone.Output, StringComparison.Ordinal);
+        Assert.Contains("keva cluster repair", alone.Output, StringComparison.Ordinal);
     }
 
     [Fact]

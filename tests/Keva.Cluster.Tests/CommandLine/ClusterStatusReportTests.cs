@@ -67,7 +67,7 @@ public sealed class ClusterStatusReportTests
 
         Assert.Equal("1 of 3 voters runs, 2 are needed: NO QUORUM, nothing can be written until one more runs", report.QuorumSentence);
         Assert.Contains("start host2 and host3 again", report.Advice.First(), StringComparison.Ordinal);
-        Assert.Contains("keva cluster recover", report.Advice.Last(), StringComparison.Ordinal);
+        Assert.Contains("keva cluster repair", report.Advice.Last(), StringComparison.Ordinal);
         Assert.Contains("NONE in term 5", new ClusterStatusText(report).ToText(), StringComparison.Ordinal);
     }
 

@@ -16,7 +16,7 @@ internal static class Examples
     public static readonly string[] Drastic =
     [
         "keva cluster leave", "keva cluster remove", "keva cluster down", "keva cluster down-unreachable", "keva cluster transfer",
-        "keva cluster recover", "keva force-leave",
+        "keva cluster recover", "keva cluster repair", "keva force-leave",
     ];
 
     /// <summary>These need a space, and a node that has no replica of it.</summary>

@@ -85,7 +85,7 @@ public sealed partial class OverallHealthTests
         var view = new JudgedCluster(5).With("a/", 1, 2, 3).Removing(1, 2).View;
 
         Assert.True(view.JudgeSpaces()[0].IsLost);
-        Assert.Contains(new HealthAdvice(view.JudgeAll()).ToDo, step => step.EndsWith("keva space rebuild", StringComparison.Ordinal));
+        Assert.Contains(new HealthAdvice(view.JudgeAll()).ToDo, step => step.EndsWith("keva cluster repair", StringComparison.Ordinal));
     }
 
     [Fact]

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Keva.Cli.Commands.Repairs;
 
 namespace Keva.Cli.Commands.Cluster;
 
@@ -18,6 +19,7 @@ internal static class ClusterCommand
         }
 
         command.Subcommands.Add(ClusterUpgradeCommand.Create());
+        command.Subcommands.Add(RepairCommand.Create());
         command.Subcommands.Add(ClusterRecoverCommand.Create());
         return command;
     }

@@ -1,10 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
 using System.Globalization;
-using Keva.Cli.Commands.Copies;
-using Keva.Cli.Files;
 using Keva.Cli.Outputs;
-using Keva.Node.Hosting;
 using Keva.Node.Offline;
 using Keva.Node.Remoting;
 
@@ -24,6 +21,8 @@ internal static class ClusterRecoverCommand
         The new cluster keeps its spaces (see 'keva space'). Prepare each other survivor with --into and the id of the new cluster, and
         start it with --join. It keeps its replicas of spaces. A space whose majority has survived then serves again, and has lost nothing.
         For the other spaces, use 'keva space rebuild'. In a cluster with spaces, the command first writes a backup into the directory.
+
+        'keva cluster repair' chooses the survivor for you, and takes all these steps in the right order.
 
         Example:
           keva cluster recover --working-directory ./workdir1
@@ -94,15 +93,8 @@ internal static class ClusterRecoverCommand
 
     private static async Task RecoverAsync(string directory, bool isConfirmed, CommandOutput output)
     {
-        using var node = await OpenAsync(directory);
-        var cluster = isConfirmed ? new ClusterId(RandomIdentity.Draw()) : ClusterId.None;
-        string? backup = null;
-        if (isConfirmed)
-        {
-            backup = node.Survivor.Spaces.Any(space => space.Replica is { Keys: > 0 }) ? await BackUpAsync(node) : null;
-            await Progress.ShowAsync("making a cluster of one", () => node.RecoverAsync(cluster, TimeProvider.System.GetUtcNow()));
-        }
-
+        using var node = await SurvivorSteps.OpenAsync(directory);
+        var (cluster, backup) = isConfirmed ? await SurvivorSteps.RecoverAsync(node) : (ClusterId.None, null);
         var report = new RecoveryReport(node.DirectoryPath, node.Survivor, cluster, backup);
         output.Show(report.ToOutput(), CliJson.Default.RecoveryOutput, report.ToText());
     }
@@ -110,38 +102,13 @@ internal static class ClusterRecoverCommand
     private static async Task AdoptAsync(string directory, ClusterId cluster, bool isConfirmed, CommandOutput output)
     {
         var identity = SurvivorAdoption.Check(directory, cluster);
-        string? backup = null;
-
-        // A node that is not admitted has been through an adoption already, so its backup exists and must not be replaced.
-        if (isConfirmed && identity.IsAdmitted)
-        {
-            using var node = await OpenAsync(directory);
-            backup = await BackUpAsync(node);
-        }
-
-        if (isConfirmed)
-        {
-            using var held = StoppedDirectory.Open(directory);
-            await SurvivorAdoption.RunAsync(held, cluster);
-        }
-
+        var backup = isConfirmed ? await SurvivorSteps.AdoptAsync(directory, cluster) : null;
         var text = isConfirmed
             ? $"'{identity.Name}' can now join the cluster {cluster}. Start it as always, and add --join with the recovered node."
                 + (backup is null ? "" : $"\nIts former data is in {backup}.")
-            : $"'{identity.Name}' would keep its replicas of spaces, and take all other data from the cluster {cluster}.";
+            : $"'{identity.Name}' would keep its replicas of spaces, and take all other data from the cluster {cluster}.\n"
+                + "It gives up its copy of the main group, even a newer one, and its replicas of groups that the cluster has rebuilt or "
+                + "does not know. 'keva cluster repair' compares these copies with the cluster, and names them.";
         output.Show(new AdoptionOutput(isConfirmed, identity.Name, cluster.ToString(), backup), CliJson.Default.AdoptionOutput, text);
-    }
-
-    private static Task<StoppedNode> OpenAsync(string directory) =>
-        Progress.ShowAsync("reading the node's log and checkpoint", () => StoppedNode.OpenAsync(directory));
-
-    /// <summary>Writes a backup into the node's directory, as a way back if the operator has chosen the wrong node or cluster.</summary>
-    private static async Task<string> BackUpAsync(StoppedNode node)
-    {
-        var path = Path.Combine(node.DirectoryPath, $"before-recovery-{node.Survivor.Cluster}.backup");
-        using var file = NewFile.Create(path);
-        await Progress.ShowAsync("writing a backup", () => DirectoryBackup.WriteAsync(node, file.Content, CancellationToken.None));
-        file.Complete();
-        return path;
     }
 }

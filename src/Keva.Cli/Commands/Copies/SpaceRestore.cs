@@ -23,6 +23,9 @@ internal sealed class SpaceRestore(NodeConnection connection, string path, strin
 
     private bool hasBegun;
 
+    /// <summary>Whether the command also waits until the space has all replicas that it can get.</summary>
+    public bool AwaitsReplicas { get; init; } = true;
+
     private string Name => BackupFile.NameOf(path);
 
     private bool IsPart => BackupSpace.IsPartName(prefix);
@@ -93,7 +96,9 @@ internal sealed class SpaceRestore(NodeConnection connection, string path, strin
 
         hasBegun = true;
         await UploadAsync(file, cancellation);
-        if (await new SpaceClient(connection).AwaitServiceAsync(prefix, cancellation) is not { } restored)
+        var spaces = new SpaceClient(connection);
+        var serving = AwaitsReplicas ? spaces.AwaitServiceAsync(prefix, cancellation) : spaces.AwaitKeysAsync(prefix, cancellation);
+        if (await serving is not { } restored)
         {
             return Fail($"somebody has deleted the space '{prefix}' meanwhile", ExitCode.NotFound);
         }

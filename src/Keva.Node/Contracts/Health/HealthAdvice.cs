@@ -174,7 +174,7 @@ internal sealed class HealthAdvice(OverallHealth overall)
         {
             yield return $"start {List(silent)} again, with the directories they had; "
                 + "reads with ?consistency=stale work meanwhile (keva kv get --stale)";
-            yield return "only if they are lost for good: stop what runs, and make a cluster of one survivor: keva cluster recover";
+            yield return "only if they are lost for good: keva cluster repair";
         }
         else
         {

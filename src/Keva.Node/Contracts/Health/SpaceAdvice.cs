@@ -68,12 +68,12 @@ internal static class SpaceAdvice
         if (spaces.WithoutQuorum > spaces.Lost && spaces.Missing.Count > 0)
         {
             yield return $"keep the data of {NameList.Of(spaces.Missing)}: a space without a quorum may have its last writes only there. "
-                + "Only if the data is lost for good: keva cluster down-unreachable --force, and then keva space rebuild";
+                + "Only if the data is lost for good: keva cluster repair";
         }
 
         if (spaces.Lost > 0)
         {
-            yield return "rebuild the lost spaces from their surviving replicas: keva space rebuild";
+            yield return "some groups are lost. Name all surviving directories and your newest backup, and run: keva cluster repair";
         }
 
         if (spaces.Restoring > 0)

@@ -159,6 +159,7 @@ internal static class DescribedRequests
         new("POST", "/v1/cluster/transfer", 404, """{"member":"none"}"""),
         new("POST", "/v1/cluster/transfer", 503),
         new("POST", "/v1/cluster/upgrade", 200),
+        new("GET", "/v1/replicas", 200),
         new("GET", "/v1/actors", 200),
     ];
 

@@ -1,0 +1,48 @@
+using Keva.Cli.Commands.Copies;
+using Keva.Cli.Files;
+using Keva.Node.Hosting;
+using Keva.Node.Offline;
+using Keva.Node.Remoting;
+
+namespace Keva.Cli.Commands.Cluster;
+
+/// <summary>Changes the directory of a stopped survivor. A backup comes first, as a way back if the operator has chosen wrongly.</summary>
+internal static class SurvivorSteps
+{
+    public static Task<StoppedNode> OpenAsync(string directory) =>
+        Progress.ShowAsync("reading the node's log and checkpoint", () => StoppedNode.OpenAsync(directory));
+
+    /// <summary>Makes a new cluster of the node. Returns the cluster's id, and the path of the backup if the node has spaces.</summary>
+    public static async Task<(ClusterId Cluster, string? Backup)> RecoverAsync(StoppedNode node)
+    {
+        var cluster = new ClusterId(RandomIdentity.Draw());
+        var backup = node.Survivor.Spaces.Any(space => space.Replica is { Keys: > 0 }) ? await BackUpAsync(node) : null;
+        await Progress.ShowAsync("making a cluster of one", () => node.RecoverAsync(cluster, TimeProvider.System.GetUtcNow()));
+        return (cluster, backup);
+    }
+
+    /// <summary>Prepares the node to join the cluster. Returns the path of the backup, if one was written.</summary>
+    public static async Task<string?> AdoptAsync(string directory, ClusterId cluster)
+    {
+        // A node that is not admitted has been through an adoption already, so its backup exists and must not be replaced.
+        string? backup = null;
+        if (SurvivorAdoption.Check(directory, cluster).IsAdmitted)
+        {
+            using var node = await OpenAsync(directory);
+            backup = await BackUpAsync(node);
+        }
+
+        using var held = StoppedDirectory.Open(directory);
+        await SurvivorAdoption.RunAsync(held, cluster);
+        return backup;
+    }
+
+    private static async Task<string> BackUpAsync(StoppedNode node)
+    {
+        var path = Path.Combine(node.DirectoryPath, $"before-recovery-{node.Survivor.Cluster}.backup");
+        using var file = NewFile.Create(path);
+        await Progress.ShowAsync("writing a backup", () => DirectoryBackup.WriteAsync(node, file.Content, CancellationToken.None));
+        file.Complete();
+        return path;
+    }
+}

@@ -1,0 +1,43 @@
+using System.CommandLine;
+
+namespace Keva.Cli.Commands.Repairs;
+
+/// <summary><c>keva cluster repair</c>: the one procedure after nodes have lost their data.</summary>
+internal static class RepairCommand
+{
+    private const string Description = """
+        Repairs a cluster whose nodes have lost their data. The command looks at the running nodes, at the directories of stopped nodes, and
+        at a backup. It shows for each Raft group the best source and what would be lost, and asks before it changes anything. Then it takes
+        the steps in the right order, or prints those that you must take.
+
+        Every node that neither runs nor is named counts as lost for good. Make sure that those nodes are stopped. Repeat the command until
+        it finds nothing to repair, also after an interruption. It exits with 0 only then.
+
+        Example:
+          keva cluster repair
+          keva cluster repair --working-directory ./workdir2 --backup nightly.backup
+        """;
+
+    /// <summary>A node may have to read all its replicas before it can describe them.</summary>
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(1);
+
+    public static Command Create()
+    {
+        var directories = new Option<string[]>("--working-directory")
+        {
+            HelpName = "directory",
+            Description = "the directory of a stopped node that has survived; may be repeated",
+        };
+        var backup = new Option<string?>("--backup") { HelpName = "file", Description = "the newest backup of the cluster" };
+        var yes = new Option<bool>("--yes") { Description = "confirm that the lost nodes are stopped, and repair without asking" };
+        var node = new NodeOptions(printsNothing: true);
+        var command = new Command("repair", Description) { directories, backup, yes };
+        node.AddTo(command);
+        command.SetAction((parsed, cancellation) => node.RunAsync(
+            parsed,
+            (connection, _) => new RepairRun(connection, parsed.GetValue(directories) ?? [], parsed.GetValue(backup))
+                .RunAsync(parsed.GetValue(yes), cancellation),
+            Timeout));
+        return command;
+    }
+}

@@ -1,0 +1,178 @@
+using System.Diagnostics;
+using System.Globalization;
+using Keva.Cli.Commands.Cluster;
+using Keva.Cli.Commands.Copies;
+using Keva.Cli.Commands.Spaces;
+using Keva.Node.Copies;
+using Keva.Node.Offline;
+using Keva.Node.Offline.Repairs;
+using Keva.Node.Remoting;
+
+namespace Keva.Cli.Commands.Repairs;
+
+/// <summary>Gathers what is left of a cluster, shows the <see cref="RepairPlan"/>, and takes the steps that Keva can take.</summary>
+/// <param name="connection">The nodes that the user has named.</param>
+/// <param name="directories">The directories of stopped nodes.</param>
+/// <param name="backupPath">Null if there is no backup.</param>
+internal sealed class RepairRun(NodeConnection connection, string[] directories, string? backupPath)
+{
+    /// <summary>The time in which nodes notice a loss, join a cluster, and elect their leaders.</summary>
+    private static readonly TimeSpan SettleTimeout = TimeSpan.FromSeconds(30);
+
+    private static readonly TimeSpan BetweenLooks = TimeSpan.FromMilliseconds(250);
+
+    private readonly RunningSurvivors running = new(connection.Node);
+    private readonly List<SurvivingNode> stopped = [];
+    private BackupEvidence? backup;
+    private SurvivingNode? leader;
+    private ClusterId recovered;
+
+    public async Task<int> RunAsync(bool isConfirmed, CancellationToken cancellation)
+    {
+        if (backupPath == "-" || directories.Any(string.IsNullOrWhiteSpace))
+        {
+            Terminal.Error("--backup takes a file, which is read several times, and --working-directory takes a directory");
+            return ExitCode.Usage;
+        }
+
+        if (directories.Length == 0 && backupPath is null)
+        {
+            // Only running nodes can help, so a wrong address must be reported as such.
+            await connection.CheckAsync(cancellation);
+        }
+
+        try
+        {
+            foreach (var directory in directories)
+            {
+                var held = StoppedDirectory.Open(directory);
+                stopped.Add(await Progress.ShowAsync("reading a directory", () => SurvivingNode.ReadAsync(held)));
+            }
+
+            return await RepairAsync(await PlanAsync(cancellation), isConfirmed, cancellation);
+        }
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
+        {
+            Terminal.Error(exception.Message);
+            return ExitCode.Failure;
+        }
+    }
+
+    private static bool Confirm()
+    {
+        if (Console.IsInputRedirected || Console.IsErrorRedirected)
+        {
+            return false;
+        }
+
+        Console.Error.Write("All lost nodes must be stopped. To repair now, type yes: ");
+        return Console.ReadLine()?.Trim() is "yes";
+    }
+
+    private async Task<int> RepairAsync(RepairPlan plan, bool isConfirmed, CancellationToken cancellation)
+    {
+        var text = new RepairText(backupPath);
+        Terminal.Line(text.Of(plan));
+        var own = plan.Steps.Where(step => step is not RepairStep.ByHand).ToArray();
+        if (own.Length == 0)
+        {
+            return plan.Steps.Count == 0 ? ExitCode.Ok : ExitCode.Failure;
+        }
+
+        if (!isConfirmed && !Confirm())
+        {
+            Terminal.Error("nothing was changed. If the lost nodes are stopped, give the same command with --yes");
+            return ExitCode.Usage;
+        }
+
+        Terminal.Line("");
+        foreach (var step in own)
+        {
+            if (await TakeAsync(step, cancellation) is not ExitCode.Ok and var exitCode)
+            {
+                return exitCode;
+            }
+        }
+
+        // A running cluster can tell whether the steps were enough. Stopped nodes must be started first.
+        var rest = leader is not null && stopped.Count == 0 ? (await PlanAsync(cancellation)).Steps : [.. plan.Steps.Except(own)];
+        Terminal.Line(text.OfRest(rest));
+        return rest.Count == 0 ? ExitCode.Ok : ExitCode.Failure;
+    }
+
+    private async Task<RepairPlan> PlanAsync(CancellationToken cancellation)
+    {
+        using var progress = new ProgressLine();
+        var waited = Stopwatch.StartNew();
+        while (true)
+        {
+            var planner = new RepairPlanner([.. stopped, .. await running.FindAsync(stopped, cancellation)]);
+            leader = planner.Leader;
+            if (backupPath is not null && backup is null)
+            {
+                await using var file = BackupFile.Open(backupPath);
+                using var reader = new BackupReader(file, backupPath);
+                backup = await BackupEvidence.ReadAsync(reader, planner, cancellation);
+            }
+
+            var plan = planner.Plan(backup);
+            if (plan.Steps.OfType<RepairStep.Wait>().FirstOrDefault() is not { } wait || waited.Elapsed > SettleTimeout)
+            {
+                return plan;
+            }
+
+            progress.Show(() => $"waiting until {wait.Until}");
+            await Task.Delay(BetweenLooks, cancellation);
+        }
+    }
+
+    private async Task<int> TakeAsync(RepairStep step, CancellationToken cancellation)
+    {
+        switch (step)
+        {
+            case RepairStep.Recover { Node: var node }:
+                using (var survivor = await SurvivorSteps.OpenAsync(node.Directory!))
+                {
+                    (recovered, _) = await SurvivorSteps.RecoverAsync(survivor);
+                }
+
+                Terminal.Line($"{node.Name} is now the cluster {recovered}");
+                return ExitCode.Ok;
+            case RepairStep.Adopt { Node: var node, ClusterId: var known }:
+                var id = known is null ? recovered : new(ulong.Parse(known, NumberStyles.HexNumber, CultureInfo.InvariantCulture));
+                var former = await SurvivorSteps.AdoptAsync(node.Directory!, id);
+                Terminal.Line($"{node.Name} can now join{(former is null ? "" : $"; its former data is in {former}")}");
+                return ExitCode.Ok;
+            default:
+                using (var cluster = new NodeConnection(running.AddressOf(leader!), SettleTimeout * 2))
+                {
+                    return await TakeInClusterAsync(step, cluster, cancellation);
+                }
+        }
+    }
+
+    private async Task<int> TakeInClusterAsync(RepairStep step, NodeConnection cluster, CancellationToken cancellation)
+    {
+        switch (step)
+        {
+            case RepairStep.RemoveLost { Members: var members }:
+                foreach (var member in members)
+                {
+                    await new ClusterClient(cluster).DownAsync(member, force: true, abandonsSpaces: true, cancellation);
+                    Terminal.Line($"{member} is no longer a member");
+                }
+
+                return ExitCode.Ok;
+            case RepairStep.Rebuild { Group: var group }:
+                var spaces = new SpaceClient(cluster);
+                var rebuilt = await spaces.RebuildAsync(group, nodesAreStopped: true, mayBeEmpty: false, cancellation);
+                await spaces.AwaitKeysAsync(group, cancellation);
+                Terminal.Line($"{Terminal.OneLine(group)} serves again, from {rebuilt.From}");
+                return ExitCode.Ok;
+            case RepairStep.Restore { Group: var group, Force: var force }:
+                return await new SpaceRestore(cluster, backupPath!, group, force) { AwaitsReplicas = false }.RunAsync(cancellation);
+            default:
+                throw new UnreachableException($"Keva cannot take the step {step}");
+        }
+    }
+}

@@ -1,0 +1,99 @@
+using System.Diagnostics;
+using System.Globalization;
+using Keva.Cli.Commands.Gossip;
+using Keva.Cli.Commands.Shell;
+using Keva.Cli.Commands.Spaces;
+using Keva.Node.Contracts.Health;
+using Keva.Node.Offline.Repairs;
+
+namespace Keva.Cli.Commands.Repairs;
+
+/// <summary>Describes a <see cref="RepairPlan"/>, so that a person can decide whether to carry it out.</summary>
+/// <param name="backupPath">Null if there is no backup.</param>
+internal sealed class RepairText(string? backupPath)
+{
+    private const string Again = "Then run this command again, without the directories of running nodes.";
+
+    private string Backup => backupPath is null ? "FILE" : ShellWords.Quote(backupPath);
+
+    public string Of(RepairPlan plan)
+    {
+        string[] sections =
+        [
+            Columns.Align([["group", "source", "keys", "age", "you lose"], .. plan.Sources.Select(CellsOf)]),
+            plan.Losses.Count == 0 ? "" : Listed("You also lose:", plan.Losses.Select(SentenceOf)),
+            Listed("Keva will:", plan.Steps.Where(step => step is not RepairStep.ByHand).Select(SentenceOf)),
+            plan.Steps.Count == 0 ? "nothing needs a repair" : OfOperator(plan.Steps),
+        ];
+        return string.Join("\n\n", sections.Where(section => section.Length > 0));
+    }
+
+    /// <param name="steps">The steps that are left after Keva has taken its own.</param>
+    public string OfRest(IReadOnlyList<RepairStep> steps) => steps switch
+    {
+        [] => "\nThe cluster is repaired. To replace the lost nodes, start new ones with empty directories and --join.",
+        [RepairStep.ByHand, ..] => $"\n{OfOperator(steps)}",
+        _ => "\nThe cluster has found further groups that need a repair. Run this command again.",
+    };
+
+    private static string Listed(string heading, IEnumerable<string> items) =>
+        items.Select(item => $"- {item}").ToArray() is [_, ..] lines ? string.Join('\n', [heading, .. lines]) : "";
+
+    private static string NameOf(string group) => group.Length == 0 ? "main" : Terminal.OneLine(group);
+
+    private static string[] CellsOf(GroupSource source)
+    {
+        var keys = source.Keys?.ToString(CultureInfo.InvariantCulture) ?? "?";
+        var age = source.NewestAt is { } time ? CopyText.AgeOf(time) : "?";
+        return source.Kind switch
+        {
+            SourceKind.Majority => [NameOf(source.Group), "its majority", keys, "-", "nothing"],
+            SourceKind.Replica =>
+                [NameOf(source.Group), source.Node ?? "a rebuild", keys, $"{age} or more", "writes that never reached this replica"],
+            SourceKind.Backup => [NameOf(source.Group), "the backup", keys, age, "writes after the backup"],
+            _ => [NameOf(source.Group), "none", "-", "-", "its keys, unless you have a backup"],
+        };
+    }
+
+    private static string PlaceOf(SurvivingNode node) => ShellWords.Quote(node.Directory ?? "DIRECTORY");
+
+    private string OfOperator(IReadOnlyList<RepairStep> steps) => steps.Any(step => step is RepairStep.ByHand)
+        ? $"{Listed("You must:", steps.OfType<RepairStep.ByHand>().Select(SentenceOf))}\n{Again}"
+        : "";
+
+    private string SentenceOf(RepairLoss loss)
+    {
+        var size = loss.Replica.Keys is { } keys ? string.Create(CultureInfo.InvariantCulture, $" with {keys} keys") : "";
+        var copy = $"the replica of {NameOf(loss.Group)} on {loss.Node}{size}";
+        return loss.Kind switch
+        {
+            LossKind.NewerReplica => $"{copy}. It has later writes than the source, but cannot be used",
+            LossKind.ForgottenGroup => $"{copy}. The cluster has replaced or deleted that Raft group, or never knew it",
+            _ => $"keys that moved into the main group after {loss.Node} stopped. "
+                + $"When the cluster serves, keva restore {Backup} --missing brings them back",
+        };
+    }
+
+    private string SentenceOf(RepairStep step) => step switch
+    {
+        RepairStep.Recover { Node: var node } =>
+            $"make a new cluster of {node.Name}. Never do this if a majority of the old cluster may still run, even out of reach",
+        RepairStep.Adopt { Node: var node } => $"prepare {node.Name} to join the recovered cluster, and first back up its data",
+        RepairStep.RemoveLost { Members: var members } => $"remove {NameList.Of(members)} as lost for good",
+        RepairStep.Rebuild { Group: var group } => $"rebuild {NameOf(group)} from its best replica",
+        RepairStep.Restore { Group: var group } => $"restore {NameOf(group)} from the backup",
+        RepairStep.Start { Node: var node, Seed: var seed } => $"start {node.Name} as always, with --working-directory {PlaceOf(node)}"
+            + (seed is null ? "" : $" and --join {seed.Self?.KevaAddress ?? "ADDRESS"}"),
+        RepairStep.RepairThere { Node: var node, Seed: var seed } =>
+            $"stop {node.Name}. On its machine, run: keva cluster repair --working-directory {PlaceOf(node)}"
+            + (seed is null ? "" : $" --address {seed.Self?.HttpAddress ?? "ADDRESS"}") + ". Then start the node as that command says",
+        RepairStep.RestoreCluster => "stop all nodes, and move their directories aside. Make the first node of a new cluster with: "
+            + $"keva restore {Backup} --working-directory DIRECTORY --node-identity NAME. If one node cannot hold all keys, start an empty "
+            + $"cluster instead, and run: keva restore {Backup} --spread",
+        RepairStep.GiveUp { Group: var group, HasLayout: var hasLayout } =>
+            $"add --backup with a backup that has {NameOf(group)}. Or give up its keys: keva space "
+            + (hasLayout ? $"rebuild {ShellWords.Quote(group)} --empty" : $"delete {ShellWords.Quote(group)} --force --yes"),
+        RepairStep.Wait { Until: var until } => $"wait until {until}",
+        _ => throw new UnreachableException($"the step {step} has no sentence"),
+    };
+}

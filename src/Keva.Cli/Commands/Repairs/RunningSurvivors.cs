@@ -1,0 +1,75 @@
+using Keva.Api;
+using Keva.Client;
+using Keva.Node.Offline.Repairs;
+
+namespace Keva.Cli.Commands.Repairs;
+
+/// <summary>Finds the running nodes: those that the user has named, and all members that these nodes know.</summary>
+/// <param name="given">The addresses that the user has named.</param>
+internal sealed class RunningSurvivors(NodeAddress given)
+{
+    private static readonly TimeSpan ContactTimeout = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan ReadTimeout = TimeSpan.FromMinutes(5);
+
+    private readonly Dictionary<string, NodeAddress> addresses = new(StringComparer.Ordinal);
+
+    /// <summary>The address at which a node has answered.</summary>
+    public NodeAddress AddressOf(SurvivingNode node) => addresses[node.Id];
+
+    /// <param name="stopped">The stopped nodes, which know further members.</param>
+    /// <param name="cancellation">Ends the search.</param>
+    /// <exception cref="KevaException">A node answers with an error. A plan without that node could lose its data.</exception>
+    public async Task<List<SurvivingNode>> FindAsync(IEnumerable<SurvivingNode> stopped, CancellationToken cancellation)
+    {
+        var (found, asked) = (new List<SurvivingNode>(), new HashSet<Uri>());
+        NodeAddress[] named = [.. given.Others.Prepend(given.Url).Select(url => given with { Url = url, Others = [] })];
+        var next = named.Concat(stopped.SelectMany(MembersOf)).Where(node => asked.Add(node.Url)).ToArray();
+        while (next.Length > 0)
+        {
+            foreach (var (address, node) in next.Zip(await Task.WhenAll(next.Select(address => AskAsync(address, cancellation)))))
+            {
+                if (node is not null && found.TrueForAll(other => other.Id != node.Id))
+                {
+                    found.Add(node);
+                    addresses[node.Id] = address;
+                }
+            }
+
+            next = [.. found.SelectMany(MembersOf).Where(node => asked.Add(node.Url))];
+        }
+
+        return found;
+    }
+
+    private static async Task<SurvivingNode?> AskAsync(NodeAddress address, CancellationToken cancellation)
+    {
+        try
+        {
+            using var contact = new NodeConnection(address, ContactTimeout);
+            await contact.SendAsync(HttpMethod.Get, "/health/live", cancellation);
+        }
+        catch (KevaException exception) when (exception.Code == KevaException.NoAnswer && !IsRefusedByTls(exception))
+        {
+            return null;
+        }
+
+        try
+        {
+            using var connection = new NodeConnection(address, ReadTimeout);
+            return new SurvivingNode(await connection.GetAsync("/v1/replicas", ApiJson.Default.ReplicasModel, cancellation), null);
+        }
+        catch (KevaException exception) when (exception.Code == "not_found")
+        {
+            throw new IOException(
+                $"the node at {address.Url} has an older release, and cannot describe its replicas. Start it with this release, "
+                + "or stop it and name its directory",
+                exception);
+        }
+    }
+
+    private static bool IsRefusedByTls(KevaException exception) =>
+        exception.InnerException is HttpRequestException { HttpRequestError: HttpRequestError.SecureConnectionError };
+
+    private IEnumerable<NodeAddress> MembersOf(SurvivingNode node) =>
+        node.Replicas.Members.Select(member => given.OfMember(member.HttpAddress, member.Tls)).OfType<NodeAddress>();
+}

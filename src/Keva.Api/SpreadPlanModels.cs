@@ -16,6 +16,9 @@ internal sealed record SpreadPlanModel
 
     public long BytesToMove { get; init; }
 
+    /// <summary>A stem that has most of the keys, which therefore stay in one part; null if there is none.</summary>
+    public string? LargeStem { get; init; }
+
     public IReadOnlyList<KeptModel> Kept { get; init => field = value ?? []; } = [];
 
     /// <summary>The shortest time for which a node has counted how clients use the keys.</summary>

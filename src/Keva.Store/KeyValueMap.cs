@@ -153,6 +153,14 @@ public sealed class KeyValueMap
     /// <summary>Reads only two paths of the tree, and the branches that have gained or lost a record since the last count.</summary>
     internal int CountOf(KeyInterval keys) => keys.IsEmpty ? 0 : CountBelow(keys.End.Span) - CountBelow(keys.Start.Span);
 
+    /// <summary>Records of the interval at even distances, in order. All records, if there are no more than the given number.</summary>
+    internal IEnumerable<KeyValueRecord> SampleOf(KeyInterval keys, int size)
+    {
+        var (below, count) = (CountBelow(keys.Start.Span), CountOf(keys));
+        var taken = Math.Min(size, count);
+        return Enumerable.Range(0, taken).Select(step => RecordAt(below + (int)(((2L * step) + 1) * count / (2L * taken))));
+    }
+
     /// <summary>Throws <see cref="StoreInvariantException"/> if a rule of the tree is violated. Reads the whole tree.</summary>
     public void CheckInvariants() => TreeChecks.Check(root, first, Count, ContentBytes);
 
@@ -167,6 +175,25 @@ public sealed class KeyValueMap
         }
 
         return count + node.Find(key, out _);
+    }
+
+    private KeyValueRecord RecordAt(int rank)
+    {
+        var node = root;
+        while (node is Branch branch)
+        {
+            var (low, high) = (0, branch.Count);
+            while (low < high)
+            {
+                var middle = (low + high + 1) / 2;
+                (low, high) = branch.RecordsBefore(middle) <= rank ? (middle, high) : (low, middle - 1);
+            }
+
+            rank -= branch.RecordsBefore(low);
+            node = branch.Child(low);
+        }
+
+        return ((Leaf)node)[rank];
     }
 
     private void ForgetCountsAbove(ReadOnlySpan<byte> key)

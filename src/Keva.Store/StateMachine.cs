@@ -296,6 +296,9 @@ public sealed class StateMachine
 
     internal int CountOf(KeyInterval keys) => table.Records.CountOf(keys);
 
+    /// <inheritdoc cref="KeyValueMap.SampleOf"/>
+    internal IEnumerable<KeyValueRecord> SampleOf(KeyInterval keys, int size) => table.Records.SampleOf(keys, size);
+
     /// <inheritdoc cref="LifetimeIndex.OfSessions"/>
     internal IEnumerable<ReadOnlyMemory<byte>> KeysOfSessions() => table.Derived.Lifetimes.OfSessions();
 

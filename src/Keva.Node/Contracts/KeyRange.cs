@@ -41,6 +41,9 @@ public sealed record KeyRange
     /// <summary>If set, only these keys are listed, and the group refuses unless its own layout gives them this home.</summary>
     internal HomeRange? Within { get; init; }
 
-    /// <summary>Whether the group answers with the keys that it has <see cref="Within"/>, even if they are moving.</summary>
+    /// <summary>
+    /// Whether the group answers with a sample of the keys that it has <see cref="Within"/>, even if they are moving. Release 3c5bb33 takes
+    /// the first page as its sample.
+    /// </summary>
     internal bool IsEstimate { get; init; }
 }

@@ -11,6 +11,9 @@ internal static class PlanText
     public static string OfSpreading(SpreadPlanModel plan, string prefix, string? together) => Join(
         $"{KeysOf(prefix)} will be spread over {Count(plan.Parts, "part")} with {Count(plan.Replicas, "replica")} each.\n"
         + AmountOf(plan),
+        plan.LargeStem is { } stem
+            ? $"Most of these keys begin with '{Terminal.OneLine(stem)}', so they stay in one part. Spread that prefix itself instead."
+            : "",
         LossesOf(together),
         KeptOf(plan),
         CountingOf(plan),

@@ -107,12 +107,13 @@ internal static class SpreadCommand
     {
         var prefix = PrefixArgument("only keys with this prefix (default: all spread keys)");
         var (yes, dryRun, node) = (YesOption(), DryRunOption(), new NodeOptions());
-        var command = new Command("unspread", UnspreadDescription) { prefix, yes, dryRun };
+        var force = new Option<bool>("--force") { Description = "begin even if the estimate exceeds a node's limit" };
+        var command = new Command("unspread", UnspreadDescription) { prefix, force, yes, dryRun };
         node.AddTo(command);
         command.SetAction((parsed, cancellation) => node.RunAsync(parsed, (connection, output) =>
         {
             var keys = parsed.GetValue(prefix) ?? "";
-            var path = $"{SpreadClient.Path}?prefix={KevaText.EscapePart(keys)}";
+            var path = $"{SpreadClient.Path}?prefix={KevaText.EscapePart(keys)}{(parsed.GetValue(force) ? "&force=true" : "")}";
             var change = new LayoutChange(connection, output, keys, "unspread")
             {
                 Ask = isDryRun => connection.AskAsync(

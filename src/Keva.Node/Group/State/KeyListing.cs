@@ -30,6 +30,17 @@ public static class KeyListing
     {
         var keys = KeyInterval.OfPrefix(range.Prefix);
         keys = range.Within?.Keys.Intersect(keys) ?? keys;
+        if (range.IsEstimate)
+        {
+            var sample = state.SampleOf(keys, Math.Clamp(range.Limit, 1, MaxLimit));
+            return new ListOutcome
+            {
+                Keys = [.. sample.Select(record => KeyOf(record, withValue: false, clockIsBehindBy))],
+                Count = state.CountOf(keys),
+                StoreRevision = state.Revision,
+            };
+        }
+
         if (range.Revision == 0 || range.Revision == state.Revision)
         {
             return Of(state, range, clockIsBehindBy) with { Count = range.WithCount ? state.CountOf(keys) : null };

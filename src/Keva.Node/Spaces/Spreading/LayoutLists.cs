@@ -53,7 +53,7 @@ internal sealed class LayoutLists(GroupStores stores, SpaceTable table, ReadCons
     }
 
     /// <summary>Asks all groups of one range in parallel. Each part is asked for twice its share of the page.</summary>
-    public async Task<ListOutcome> ListRangeAsync(KeyRange range)
+    private async Task<ListOutcome> ListRangeAsync(KeyRange range)
     {
         var names = range.Within!.Value.Home.Groups;
         var limit = Math.Clamp(range.Limit, 1, KeyRange.MaxLimit);
@@ -79,7 +79,8 @@ internal sealed class LayoutLists(GroupStores stores, SpaceTable table, ReadCons
             Skipped = [.. page.Skipped.Union(more.Skipped, StringComparer.Ordinal)],
         };
 
-    private async Task<ListOutcome> ListGroupAsync(string name, KeyRange range)
+    /// <summary>Asks one group of a range.</summary>
+    public async Task<ListOutcome> ListGroupAsync(string name, KeyRange range)
     {
         var space = table.Named(name);
         var maySkip = range.SkipsUnavailable && space is not null;

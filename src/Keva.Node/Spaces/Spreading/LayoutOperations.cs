@@ -44,7 +44,7 @@ internal sealed class LayoutOperations(GroupStores stores, SpaceDirectory direct
             ? rules
             : LayoutPlanner.Spread(rules, request.Prefix, together, parts, kept.Select(one => one.Prefix));
         var replicas = request.Replicas ?? ReplicasOfParts(table);
-        var (plan, failure) = await ApplyAsync(table, wanted, replicas, request.IsDryRun, upgradesFully: true);
+        var (plan, failure) = await ApplyAsync(table, new WantedLayout(wanted, replicas) { UpgradesFully = true }, request.IsDryRun);
         var sizes = new MoveEstimate(stores, table, View);
         var measured = new List<KeptModel>();
         foreach (var (prefix, reason) in plan is null ? [] : kept)
@@ -56,7 +56,8 @@ internal sealed class LayoutOperations(GroupStores stores, SpaceDirectory direct
         return (plan is null ? null : plan with { Kept = measured, CountedSeconds = use.Seconds, Uncounted = use.Uncounted }, failure);
     }
 
-    public async Task<(SpreadPlanModel? Plan, KevaFailure? Failure)> UnspreadAsync(string prefix, bool isDryRun)
+    /// <param name="ignoresRoom">Whether to begin although the estimate exceeds a node's limit. The move stops at a full node.</param>
+    public async Task<(SpreadPlanModel? Plan, KevaFailure? Failure)> UnspreadAsync(string prefix, bool isDryRun, bool ignoresRoom = false)
     {
         if ((await ConfirmTableAsync() ?? WhyNotAt(prefix)) is { } refusal)
         {
@@ -64,7 +65,8 @@ internal sealed class LayoutOperations(GroupStores stores, SpaceDirectory direct
         }
 
         var table = directory.Table;
-        return await ApplyAsync(table, LayoutPlanner.Unspread(table.LayoutOrDefault.Rules, prefix), ReplicasOfParts(table), isDryRun);
+        var wanted = LayoutPlanner.Unspread(table.LayoutOrDefault.Rules, prefix);
+        return await ApplyAsync(table, new WantedLayout(wanted, ReplicasOfParts(table)) { IgnoresRoom = ignoresRoom }, isDryRun);
     }
 
     /// <summary>Creates a space, and begins to move the keys with its prefix there. Returns null on success; otherwise the error.</summary>
@@ -79,16 +81,14 @@ internal sealed class LayoutOperations(GroupStores stores, SpaceDirectory direct
         var wanted = LayoutPlanner.MoveIntoSpace(table.LayoutOrDefault.Rules, prefix);
         return table.Overlapping(Encoding.UTF8.GetBytes(prefix)).Any(space => space.Name != prefix)
             ? TransactionRefusals.SpaceOverlaps
-            : (await ApplyAsync(table, wanted, replicas, isDryRun: false, setsParts: false)).Failure;
+            : (await ApplyAsync(table, new WantedLayout(wanted, replicas) { SetsParts = false }, isDryRun: false)).Failure;
     }
 
     /// <summary>Checks that the cluster has room for the rules, and stores them unless this is a dry run.</summary>
     /// <param name="table">The table from which the rules were made. If its rules have changed since, nothing is done.</param>
-    /// <param name="setsParts">Whether the existing parts get this number of replicas, too.</param>
-    /// <param name="upgradesFully">Whether to raise the command version as far as all members allow.</param>
-    public async Task<(SpreadPlanModel? Plan, KevaFailure? Failure)> ApplyAsync(
-        SpaceTable table, LayoutRules wanted, int replicas, bool isDryRun, bool setsParts = true, bool upgradesFully = false)
+    public async Task<(SpreadPlanModel? Plan, KevaFailure? Failure)> ApplyAsync(SpaceTable table, WantedLayout request, bool isDryRun)
     {
+        var (wanted, replicas, setsParts) = (request.Rules, request.Replicas, request.SetsParts);
         var (view, layout) = (View, table.LayoutOrDefault);
         if (LayoutPlanner.PlanOf(view, table, wanted, replicas, keys: 0) is not { } change)
         {
@@ -110,15 +110,16 @@ internal sealed class LayoutOperations(GroupStores stores, SpaceDirectory direct
             Replicas = replicas,
             KeysToMove = estimate.Keys,
             BytesToMove = estimate.Bytes,
+            LargeStem = estimate.LargeStem,
             Nodes = estimate.Nodes,
             FailuresSurvivedBefore = view.JudgeSpaces().Select(space => space.Spare).Append(view.Health.Spare).Min(),
             FailuresSurvivedAfter = spares.Append(view.Health.Spare).Min(),
         };
-        var failure = WhyNot(table, change, plan);
+        var failure = WhyNot(table, change, plan) ?? (request.IgnoresRoom ? null : WhyNoRoom(plan));
         if (failure is null && plan.Changes && !isDryRun)
         {
             var step = change with { KeysToMove = estimate.Keys };
-            if (upgradesFully)
+            if (request.UpgradesFully)
             {
                 // If a member holds back the latest version, the move only needs the version with layouts.
                 await upgrade.RaiseAsync(CommandVersions.Latest);
@@ -171,13 +172,16 @@ internal sealed class LayoutOperations(GroupStores stores, SpaceDirectory direct
                 KevaError.BadRequest,
                 $"A cluster has at most {SpaceOperations.MaxSpaces} spaces and parts, and {LayoutRules.MaxCount} prefixes that are spread, "
                 + "kept or spaces. Nothing was done.")
-        : plan.Nodes.FirstOrDefault(node => node.BytesAfter > node.MaxBytes && node.BytesAfter > node.BytesBefore) is { } full
+        : null;
+
+    private static KevaFailure? WhyNoRoom(SpreadPlanModel plan) =>
+        plan.Nodes.FirstOrDefault(node => node.BytesAfter > node.MaxBytes && node.BytesAfter > node.BytesBefore) is { } full
             ? new KevaFailure(
                 KevaError.StoreFull,
                 $"{full.Name} would hold about {RoundedSize.Of(full.BytesAfter)}, and its limit is {RoundedSize.Of(full.MaxBytes!.Value)} "
                 + "(store.max-bytes). Nothing was done.",
                 full.MaxBytes)
-        : null;
+            : null;
 
     // After a linearizable read, this node's table has every change that was acknowledged.
     private async Task<KevaFailure?> ConfirmTableAsync() => (await stores.Main.GetAsync(SystemKeys.Layout)).Error;

@@ -7,14 +7,22 @@ using Keva.Store.Layouts;
 
 namespace Keva.Node.Spaces.Spreading;
 
-/// <summary>Estimates sizes for a plan. The number of keys is exact, and their size comes from the first page of each range.</summary>
+/// <summary>Estimates sizes for a plan. It takes an even sample of each group's keys, and looks where each sampled key goes.</summary>
 internal sealed class MoveEstimate(GroupStores stores, SpaceTable table, ClusterView view)
 {
+    // Below this number of keys, an uneven spread does not matter.
+    private const int FewestKeysOfLargeStem = 100;
+
     private readonly Dictionary<NodeId, long> growth = [];
+    private double movingKeys;
+    private double movingBytes;
 
-    public long Keys { get; private set; }
+    public long Keys => (long)Math.Round(movingKeys);
 
-    public long Bytes { get; private set; }
+    public long Bytes => (long)Math.Round(movingBytes);
+
+    /// <summary>A stem that has most keys of a range that is spread; null if there is none. Such a stem stays in one part.</summary>
+    public string? LargeStem { get; private set; }
 
     public IReadOnlyList<PlannedNodeModel> Nodes =>
     [
@@ -30,15 +38,20 @@ internal sealed class MoveEstimate(GroupStores stores, SpaceTable table, Cluster
     {
         foreach (var pending in (table.LayoutOrDefault with { Rules = plan.Wanted }).Pending)
         {
-            var (keys, bytes) = await MeasureAsync(new HomeRange(pending.Keys, pending.From));
+            var sample = await SampleAsync(new HomeRange(pending.Keys, pending.From));
+            foreach (var route in sample.GroupBy(key => (From: key.Group, To: pending.To.OwnerOf(key.Key.Span))))
+            {
+                if (route.Key.From != route.Key.To)
+                {
+                    var bytes = route.Sum(key => key.Bytes);
+                    movingKeys += route.Sum(key => key.Keys);
+                    movingBytes += bytes;
+                    Grow(route.Key.From, plan, -(long)bytes);
+                    Grow(route.Key.To, plan, (long)bytes);
+                }
+            }
 
-            // If only the number of parts changes, consistent hashing moves only the keys of the added or removed parts.
-            var moving = pending.From.IsSpread && pending.From with { Parts = pending.To.Parts } == pending.To
-                ? 1 - ((double)Math.Min(pending.From.Parts, pending.To.Parts) / Math.Max(pending.From.Parts, pending.To.Parts))
-                : 1;
-            (Keys, Bytes) = (Keys + (long)(keys * moving), Bytes + (long)(bytes * moving));
-            Grow(pending.From, plan, -bytes);
-            Grow(pending.To, plan, bytes);
+            LargeStem ??= FindLargeStem(sample, pending.To);
         }
 
         await AddReplicasAsync(plan);
@@ -46,8 +59,17 @@ internal sealed class MoveEstimate(GroupStores stores, SpaceTable table, Cluster
 
     public async Task<(long Keys, long Bytes)> MeasureAsync(KeyInterval keys)
     {
-        var sizes = await Task.WhenAll(table.LayoutOrDefault.Homes.In(keys).Select(MeasureAsync));
-        return (sizes.Sum(size => size.Keys), sizes.Sum(size => size.Bytes));
+        var sample = (await Task.WhenAll(table.LayoutOrDefault.Homes.In(keys).Select(SampleAsync))).SelectMany(some => some).ToArray();
+        return ((long)Math.Round(sample.Sum(key => key.Keys)), (long)Math.Round(sample.Sum(key => key.Bytes)));
+    }
+
+    private static string? FindLargeStem(SampledKey[] sample, Home home)
+    {
+        var all = sample.Sum(key => key.Keys);
+        var stems = sample.Where(key => home.StemLengthOf(key.Key.Span) is not null)
+            .GroupBy(key => KeyGroups.Show(key.Key[..home.StemLengthOf(key.Key.Span)!.Value]), StringComparer.Ordinal);
+        var matters = home.Parts > 1 && all >= FewestKeysOfLargeStem;
+        return matters ? stems.FirstOrDefault(stem => stem.Sum(key => key.Keys) > all / 2)?.Key : null;
     }
 
     // The placement will even out the replicas that existing parts gain or lose, so each node gets an equal share of them.
@@ -74,21 +96,26 @@ internal sealed class MoveEstimate(GroupStores stores, SpaceTable table, Cluster
     }
 
     // A group that does not answer counts as empty. A move that takes keys back must be possible on a bad day, too.
-    private async Task<(long Keys, long Bytes)> MeasureAsync(HomeRange range)
+    private async Task<SampledKey[]> SampleAsync(HomeRange range)
     {
         var request = new KeyRange { Within = range, WithCount = true, SkipsUnavailable = true, IsEstimate = true };
-        var page = await new LayoutLists(stores, table, ReadConsistency.Stale).ListRangeAsync(request);
-        var mean = page.Keys.Select(key => RecordCharge.Of(key.Key.Length, key.ValueLength, key.EndsAt is not null, key.IsOfSession))
-            .DefaultIfEmpty()
-            .Average();
-        return (page.Count ?? 0, (long)((page.Count ?? 0) * mean));
+        var lists = new LayoutLists(stores, table, ReadConsistency.Stale);
+        var pages = await Task.WhenAll(range.Home.Groups.Select(name => lists.ListGroupAsync(name, request)));
+        return
+        [
+            .. from answer in range.Home.Groups.Zip(pages, (name, page) => (Group: name, Page: page))
+               from key in answer.Page.Keys
+               let weight = (double)(answer.Page.Count ?? 0) / answer.Page.Keys.Count
+               let bytes = RecordCharge.Of(key.Key.Length, key.ValueLength, key.EndsAt is not null, key.IsOfSession)
+               select new SampledKey(answer.Group, key.Key, weight, weight * bytes),
+        ];
     }
 
-    private void Grow(Home home, LayoutChange.Plan plan, long bytes)
+    private void Grow(string group, LayoutChange.Plan plan, long bytes)
     {
-        foreach (var node in home.Groups.SelectMany(name => HoldersOf(name, plan)))
+        foreach (var node in HoldersOf(group, plan))
         {
-            growth[node] = growth.GetValueOrDefault(node) + (bytes / home.Groups.Count);
+            growth[node] = growth.GetValueOrDefault(node) + bytes;
         }
     }
 
@@ -97,4 +124,7 @@ internal sealed class MoveEstimate(GroupStores stores, SpaceTable table, Cluster
         : plan.Groups.FirstOrDefault(group => group.Name == name) is { } founded
             && ClusterConfigurationCodec.TryDecode(founded.Configuration.Span, out var members) ? members.Voters
         : view.Members.Select(member => member.Id);
+
+    /// <summary>A key of a sample, with the number and the size of the keys for which it stands.</summary>
+    private sealed record SampledKey(string Group, ReadOnlyMemory<byte> Key, double Keys, double Bytes);
 }

@@ -13,7 +13,7 @@ namespace Keva.Node.Spaces.Spreading;
 /// <summary>Serves <c>/v1/spread</c>. GET shows where the keys are, PUT spreads keys, and DELETE brings them back to group 0.</summary>
 internal sealed class SpreadEndpoint(SpaceDirectory directory, ClusterViewHolder views, LayoutOperations operations)
 {
-    private static readonly string[] Parameters = ["prefix", "dry-run"];
+    private static readonly string[] Parameters = ["prefix", "dry-run", "force"];
 
     private static readonly JsonForm Form = new(128 * 1024)
     {
@@ -78,10 +78,11 @@ internal sealed class SpreadEndpoint(SpaceDirectory directory, ClusterViewHolder
         }
 
         var prefix = given.Last("prefix") ?? "";
-        refusal = WhyNotAdmin(exchange)
-            ?? (Fits(prefix, LayoutRules.MaxPrefixBytes) && given.Last("dry-run") is null or "true" or "false" ? null : new KevaFailure(
-                KevaError.BadRequest, $"'prefix' has at most {LayoutRules.MaxPrefixBytes} bytes, and 'dry-run' is true or false."));
-        var (plan, failure) = refusal is null ? await operations.UnspreadAsync(prefix, given.Last("dry-run") == "true") : (null, refusal);
+        var (dryRun, force) = (given.Last("dry-run"), given.Last("force"));
+        var isValid = Fits(prefix, LayoutRules.MaxPrefixBytes) && (dryRun, force) is (null or "true" or "false", null or "true" or "false");
+        refusal = WhyNotAdmin(exchange) ?? (isValid ? null : new KevaFailure(
+            KevaError.BadRequest, $"'prefix' has at most {LayoutRules.MaxPrefixBytes} bytes. 'dry-run' and 'force' are true or false."));
+        var (plan, failure) = refusal is null ? await operations.UnspreadAsync(prefix, dryRun == "true", force == "true") : (null, refusal);
         return await SendAsync(exchange, plan, ApiJson.Default.SpreadPlanModel, failure);
     }
 }

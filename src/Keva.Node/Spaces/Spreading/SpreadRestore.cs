@@ -88,7 +88,7 @@ internal sealed class SpreadRestore(
         }
 
         var replicas = backup.Groups.Any(group => group.Replicas == Space.ManyReplicas) ? Space.ManyReplicas : Space.DefaultReplicas;
-        return (await layouts.ApplyAsync(table, rules, replicas, isDryRun: false)).Failure
+        return (await layouts.ApplyAsync(table, new WantedLayout(rules, replicas), isDryRun: false)).Failure
             ?? (await directory.WaitUntilAsync(IsSettled, SettleTimeout, clock) ? null : NotSettled);
 
         bool IsSettled() => directory.Table.Layout is { IsSettled: true } layout && layout.Rules.IsSameAs(rules);

@@ -166,11 +166,11 @@ internal static class RestoreCommand
                     + $"run: keva restore {source} --space {Terminal.OneLine(ShellWords.Quote(prefix))}");
             }
 
-            if (description.HasSpreadKeys)
+            if (SpreadAdvice.CommandsFor(description).ToArray() is [_, ..] commands)
             {
-                Terminal.Line(
-                    "The keys were spread, and are now all on this node. When the nodes have joined, run 'keva spread' again. "
-                    + "If one node cannot hold all keys, start an empty cluster instead, and use 'keva restore FILE --spread'.");
+                Terminal.Line("The keys were spread, and are now all on this node. When the nodes have joined, spread them as before:");
+                Array.ForEach(commands, command => Terminal.Line($"    {command}"));
+                Terminal.Line("If one node cannot hold all keys, start an empty cluster instead, and use 'keva restore FILE --spread'.");
             }
 
             return ExitCode.Ok;

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Net;
 using System.Net.NetworkInformation;
 using System.Net.Sockets;
@@ -8,6 +9,31 @@ namespace Keva.Cli.Hosting;
 internal sealed class LocalNetwork : ILocalNetwork
 {
     private const int AnyPort = 9;
+
+    private static readonly TimeSpan NameTimeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan BetweenLookups = TimeSpan.FromMilliseconds(250);
+
+    /// <exception cref="InputException">A name that does not resolve is this machine's host name.</exception>
+    public void AwaitNames(IReadOnlyList<string> hosts)
+    {
+        var waited = Stopwatch.StartNew();
+        while (!hosts.Any(IsThisMachine) && hosts.Where(host => AddressesOf(host).Length == 0).ToArray() is [_, ..] unresolved)
+        {
+            if (waited.Elapsed < NameTimeout)
+            {
+                Thread.Sleep(BetweenLookups);
+                continue;
+            }
+
+            var machine = Environment.MachineName;
+            if (unresolved.FirstOrDefault(host => host.Split('.')[0].Equals(machine, StringComparison.OrdinalIgnoreCase)) is { } own)
+            {
+                throw new InputException($"'{own}' in --join is the name of this machine, but that name does not resolve");
+            }
+
+            return;
+        }
+    }
 
     public bool IsThisMachine(string host) => AddressesOf(host).Any(address => IPAddress.IsLoopback(address)
         || NetworkInterface.GetAllNetworkInterfaces()

@@ -10,6 +10,9 @@ internal interface ILocalNetwork
     /// <summary>Whether the host is a name or an address of this machine.</summary>
     bool IsThisMachine(string host);
 
+    /// <summary>Waits some seconds, until all these names resolve, or one of them turns out to be this machine.</summary>
+    void AwaitNames(IReadOnlyList<string> hosts);
+
     /// <summary>Whether this machine resolves the host to loopback addresses only.</summary>
     bool IsLoopback(string host);
 
@@ -81,8 +84,19 @@ internal static class SeedList
         };
     }
 
+    // A new machine's name may resolve only some seconds after its start. The node must not take its IP address as its name meanwhile.
+    private static HostAndPort[] SeedsOnThisMachine(HostAndPort[] seeds, ILocalNetwork network)
+    {
+        if (seeds.Length > 1)
+        {
+            network.AwaitNames([.. seeds.Select(seed => seed.Host)]);
+        }
+
+        return [.. seeds.Where(seed => network.IsThisMachine(seed.Host))];
+    }
+
     private static HostAndPort FindOwn(HostAndPort[] seeds, ILocalNetwork network) =>
-        seeds.Where(seed => network.IsThisMachine(seed.Host)).ToArray() switch
+        SeedsOnThisMachine(seeds, network) switch
         {
             [var own] when seeds.Length > 1 => own,
             [] when AddressTowards(seeds, network) is { } own => new HostAndPort(own, PeerPort),

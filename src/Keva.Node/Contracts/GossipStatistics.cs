@@ -1,3 +1,4 @@
+using Keva.Node.Contracts;
 using Keva.Serf;
 
 namespace Keva.Node.Gossip;
@@ -33,6 +34,9 @@ public sealed class GossipStatistics
     /// Called with the time that another node took to answer a ping. The callback blocks the gossip actor, so it must be quick.
     /// </summary>
     public Action<string, TimeSpan>? RoundTripMeasured { get; set; }
+
+    /// <summary>The seeds that are in another cluster with this cluster's name.</summary>
+    internal RivalSeeds Rivals { get; } = new();
 
     /// <summary>The number of members with this status, including Serf agents.</summary>
     public long Members(MemberStatus status) => Volatile.Read(ref members[(int)status]);

@@ -374,6 +374,7 @@ public sealed class SerfActor : ReceiveActor, IWithTimers
                 break;
             case JoinFinished finished when joins.Remove(finished.Join, out var attempt):
                 NoteOtherClusters(finished.Failures);
+                NoteRivals(finished.Failures);
                 attempt.OnFinished(finished with { Failures = [.. finished.Failures.Select(Explain)] });
                 break;
             case KeyOperationFinished finished when keyOperations.Remove(finished.Query, out var asker):
@@ -410,6 +411,10 @@ public sealed class SerfActor : ReceiveActor, IWithTimers
             (otherClusters, areOtherClustersNews) = (names, true);
         }
     }
+
+    // A seed that has the right name refuses this node only if the ids of the clusters differ.
+    private void NoteRivals(IEnumerable<JoinFailure> failures) => setup.Statistics.Rivals.Note(
+        [.. failures.Where(failure => OtherClusterOf(failure) == setup.ClusterName).Select(failure => failure.Address.ToString())], Now());
 
     private JoinFailure Explain(JoinFailure failure) => OtherClusterOf(failure) is { } other && other != setup.ClusterName
         ? failure with { Reason = $"it is in the cluster '{other}', but this node is configured for '{setup.ClusterName}'" }

@@ -53,7 +53,10 @@ internal sealed class ClusterEntry(MembershipOptions options)
         else
         {
             Greeting = own with { FounderSet = FounderSet.Undecided };
-            search = new ClusterSearch(options.ClusterName, options.Identity, options.Rules.BootstrapExpect, options.AdoptsClusterName);
+            search = new ClusterSearch(options.ClusterName, options.Identity, options.Rules.BootstrapExpect, options.AdoptsClusterName)
+            {
+                Seeds = options.JoinAddresses.Distinct().Count(),
+            };
         }
 
         return Greeting;

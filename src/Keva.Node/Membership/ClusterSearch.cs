@@ -20,6 +20,9 @@ public sealed class ClusterSearch(string clusterName, string self, int expected,
 {
     private const string NobodyFound = "no other node was found yet; check that a node to join is running, and that this node can reach it";
 
+    /// <summary>The number of nodes in this node's seed list.</summary>
+    internal int Seeds { get; init; }
+
     /// <summary>The cluster to join; none until it is found.</summary>
     public ClusterId Found { get; private set; }
 
@@ -90,13 +93,14 @@ public sealed class ClusterSearch(string clusterName, string self, int expected,
     private void Wait(GossipPeer[] known, IReadOnlyList<string> otherClusters)
     {
         var founders = known.Take(expected).ToArray();
-        if (expected > 0 && founders.Length == expected && founders.Any(founder => founder.Name == self))
+        var mayForm = expected > Seeds / 2;
+        if (mayForm && founders.Length == expected && founders.Any(founder => founder.Name == self))
         {
             Founders = founders;
             var failed = string.Join(
                 ", ", founders.Where(founder => founder.Status == GossipStatus.Failed).Select(founder => founder.Name));
             Obstacle = failed.Length == 0
-                ? "all nodes that are to form the cluster must reach each other"
+                ? $"all nodes that are to form the cluster must reach each other, and must all expect {expected} nodes (--expect)"
                 : $"{failed} failed, and may have formed the cluster before: start it again. "
                     + $"Only if its directory is lost, give its place to another node (keva force-leave {failed.Split(',')[0]})";
             return;
@@ -109,6 +113,16 @@ public sealed class ClusterSearch(string clusterName, string self, int expected,
         {
             Obstacle = $"the nodes to join are in the cluster '{string.Join("', '", otherClusters)}', and this node was given the name "
                 + $"'{clusterName}': correct cluster.name, or the addresses";
+        }
+        else if (expected > 0 && !mayForm)
+        {
+            Obstacle = $"no node that was found is in a cluster, and this node forms none: membership.bootstrap-expect ({expected}) must "
+                + $"be more than half of the {Seeds} nodes to join; otherwise these nodes could form two clusters";
+        }
+        else if (expected > 0 && founders.Length == expected)
+        {
+            Obstacle = $"this node expects {expected} nodes, so it waits until {string.Join(", ", founders.Select(one => one.Name))} have "
+                + "formed the cluster; if they do not, check that all nodes have the same --expect";
         }
         else if (expected > 0)
         {

@@ -48,9 +48,21 @@ public sealed class SeedListTests
         Assert.Contains(problem, refusal.Message, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void A_listed_node_whose_own_name_resolves_late_takes_that_name()
+    {
+        var options = SeedList.Complete(new StartOptions { Join = ["db1,db2,late3"] }, expected: 3, new Machine("late3"));
+
+        Assert.Equal("late3", options.NodeIdentity);
+    }
+
     private sealed class Machine(string name) : ILocalNetwork
     {
-        public bool IsThisMachine(string host) => host == name;
+        private bool resolvesOwnName = !name.StartsWith("late", StringComparison.Ordinal);
+
+        public void AwaitNames(IReadOnlyList<string> hosts) => resolvesOwnName = true;
+
+        public bool IsThisMachine(string host) => resolvesOwnName && host == name;
 
         public bool IsLoopback(string host) => host == "debian";
 

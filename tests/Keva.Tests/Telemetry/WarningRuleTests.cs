@@ -32,6 +32,7 @@ public sealed class WarningRuleTests
         new DamagedCheckpointRule(), new MailboxRule(1_000), new LaggingPeerRule(1_000),
         new MissingMemberRule(), new QuorumRule(), new LeaderRule(), new IsolationRule(), new OpenNodeRule(), new AnonymousRightsRule(),
         new CertificateEndRule(), new CertificateFileRule(), new ClockRule(), new ClockDifferenceRule(), new PauseRule(),
+        new OtherClusterRule(),
     ];
 
     [Fact]

@@ -83,6 +83,18 @@ internal sealed class IsolationRule : IWarningRule
         : null;
 }
 
+/// <summary>Warns if the nodes of one seed list have formed two clusters. Clients then see different keys on different nodes.</summary>
+internal sealed class OtherClusterRule : IWarningRule
+{
+    public string Code => "other_cluster";
+
+    public Finding? Judge(VitalSigns signs) => signs.RivalSeeds.Count > 0
+        ? new Finding(
+            $"Another cluster of the same name runs at {string.Join(", ", signs.RivalSeeds)}, which this node was told to join.",
+            "Send clients to only one cluster. Export the keys of the other cluster, and let its nodes join with empty directories.")
+        : null;
+}
+
 /// <summary>Warns if the cluster has no leader.</summary>
 internal sealed class LeaderRule : IWarningRule
 {

@@ -39,6 +39,9 @@ internal sealed record VitalSigns(
     /// <summary>Why other nodes cannot reach this one; null if they can.</summary>
     public string? Isolation { get; init; }
 
+    /// <summary>The seeds that are in another cluster with this cluster's name.</summary>
+    public IReadOnlyList<string> RivalSeeds { get; init; } = [];
+
     /// <summary>The leader's current time, which decides when keys expire; null if the node does not know it.</summary>
     public DateTimeOffset? LogTime { get; init; }
 

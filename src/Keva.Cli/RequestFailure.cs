@@ -13,6 +13,8 @@ internal static class RequestFailure
         return failure.Code switch
         {
             "unauthenticated" => $"{failure.Message.TrimEnd('.')}; pass a valid token with --token-file or {ClientToken.Variable}",
+            KevaException.NoAnswer when failure.MayHaveTakenEffect =>
+                $"the answer was lost, so the change may or may not have happened; check before you repeat it: {ReasonOf(failure)}",
             KevaException.NoAnswer => ReasonOf(failure) + AdviceOn(failure.InnerException, node),
             _ => failure.Message,
         };

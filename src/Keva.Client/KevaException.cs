@@ -33,4 +33,7 @@ public sealed class KevaException : Exception
     /// unless the code is <c>store_full</c>.
     /// </summary>
     public bool IsTransient => Code is NoAnswer or "change_under_way" || Status is 421 or 429 or 500 or 503 or 504 or 507;
+
+    /// <summary>Whether a request that changes something may have reached a node, and no answer came.</summary>
+    internal bool MayHaveTakenEffect { get; set; }
 }

@@ -14,6 +14,10 @@ internal static class NodeFailure
     public static KevaException Of(Uri node, Exception exception, TimeSpan timeout) =>
         new(KevaException.NoAnswer, Describe(node, exception, timeout), exception);
 
+    /// <summary>Whether the request may have changed something, although no answer came.</summary>
+    public static bool MayHaveTakenEffect(NodeRequest request, KevaException failure) =>
+        request.Method != HttpMethod.Get && failure.Code == KevaException.NoAnswer && !IsUnsent(failure.InnerException);
+
     /// <summary>Returns the failure that is most informative, when several attempts have failed.</summary>
     /// <param name="earlier">The failure of an earlier attempt; null if there was none.</param>
     /// <param name="latest">The failure of the latest attempt.</param>

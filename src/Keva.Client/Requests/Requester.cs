@@ -218,6 +218,7 @@ internal sealed class Requester(
             request = trouble.Code == "busy" && request.Number is { } refused
                 ? request with { Number = numbering.MakeRoom(refused) }
                 : request;
+            trouble.MayHaveTakenEffect = NodeFailure.MayHaveTakenEffect(request, trouble);
             reason = NodeFailure.MoreTelling(reason, trouble, request.NeedsIdempotencyKey);
             if (trouble.Code == StoreFull && reason == trouble)
             {

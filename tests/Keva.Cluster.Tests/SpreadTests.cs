@@ -134,11 +134,8 @@ public sealed class SpreadTests(ITestOutputHelper output) : IDisposable
         await WaitForGrowthAsync(node, replicas: "5", bytes: 2_000_000);
         var said = await node.DoAsync("spread", "--replicas", "5", "--yes");
 
-        Assert.Contains("may still be getting replicas", said, StringComparison.Ordinal);
-        await Eventually.BecomesTrueAsync(
-            async () => (await node.SpacesAsync()).All(part => ToldAdvice.TextsOf(part, "members").Count() == 5),
-            "each part has five replicas",
-            SpaceSteps.Patience);
+        Assert.Contains("done: the keys are spread", said, StringComparison.Ordinal);
+        Assert.All(await node.SpacesAsync(), part => Assert.Equal(5, ToldAdvice.TextsOf(part, "members").Count()));
         await node.WaitForWholeSpacesAsync();
         await WaitForGrowthAsync(node, replicas: "3", bytes: -2_000_000);
         await node.SeeKilledAsync(cluster.Nodes[3], cluster.Nodes[4]);

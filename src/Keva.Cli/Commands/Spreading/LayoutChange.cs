@@ -15,7 +15,10 @@ internal sealed class LayoutChange(NodeConnection connection, CommandOutput outp
     public required Func<SpreadPlanModel, string> Describe { private get; init; }
 
     /// <summary>What is true when the keys have moved.</summary>
-    public required Func<SpreadPlanModel, string> Outcome { private get; init; }
+    public required string Outcome { private get; init; }
+
+    /// <summary>Whether the keys are wanted in the parts.</summary>
+    public required bool Spreads { private get; init; }
 
     public async Task<int> RunAsync(bool isDryRun, bool isConfirmed, CancellationToken cancellation)
     {
@@ -58,14 +61,36 @@ internal sealed class LayoutChange(NodeConnection connection, CommandOutput outp
         }
 
         // Even without a change, an earlier command may have left a move under way.
-        var exitCode = await new SpreadClient(connection).AwaitMoveAsync(plan.Changes ? layout + 1 : layout, cancellation);
-        ShowJson(plan with { DryRun = false });
+        var client = new SpreadClient(connection);
+        var exitCode = await client.AwaitMoveAsync(plan.Changes ? layout + 1 : layout, cancellation);
         if (exitCode == ExitCode.Ok && plan.Changes)
         {
-            Say($"done: {Outcome(plan)}");
+            exitCode = await ConcludeAsync(client, plan, cancellation);
         }
 
+        ShowJson(plan with { DryRun = false });
         return exitCode;
+    }
+
+    /// <summary>Says "done" only if the cluster is now as the plan has promised.</summary>
+    private async Task<int> ConcludeAsync(SpreadClient client, SpreadPlanModel plan, CancellationToken cancellation)
+    {
+        var isKept = plan.Kept.Any(kept => kept.Prefix == prefix);
+        if (!isKept && (client.Settled!.RuleOf(prefix)?.Home == SpreadRuleModel.InParts) != Spreads)
+        {
+            Terminal.Error("another command has called this move off; 'keva spread --status' shows where the keys are");
+            return ExitCode.Failure;
+        }
+
+        var replicas = (2 * plan.FailuresSurvivedAfter) + 1;
+        if (Spreads && plan.FailuresSurvivedAfter > plan.FailuresSurvivedBefore && !await client.AwaitReplicasAsync(replicas, cancellation))
+        {
+            Terminal.Error($"{Outcome}, but not all parts have {SpreadText.Count(replicas, "replica")}; 'keva cluster status' says why");
+            return ExitCode.Failure;
+        }
+
+        Say($"done: {Outcome}");
+        return ExitCode.Ok;
     }
 
     /// <summary>The use by a program that keeps all keys with the prefix from moving; null if there is none.</summary>

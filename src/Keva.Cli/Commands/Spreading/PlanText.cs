@@ -20,11 +20,6 @@ internal static class PlanText
         NodesOf(plan),
         FailuresOf(plan));
 
-    /// <summary>The command waits for the keys, but not for further replicas of existing parts.</summary>
-    public static string OutcomeOfSpreading(SpreadPlanModel plan) => plan.FailuresSurvivedAfter > plan.FailuresSurvivedBefore
-        ? "the keys are spread. The parts may still be getting replicas: keva cluster status shows how many failures they survive"
-        : "the keys are spread";
-
     public static string OfUnspreading(SpreadPlanModel plan, string prefix) => Join(
         $"{KeysOf(prefix)} will return to the main group.\n{AmountOf(plan)}",
         "Watches, sessions, prefix deletes, transactions and etcd's clients will work on these keys again.\n"

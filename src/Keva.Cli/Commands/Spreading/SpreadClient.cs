@@ -17,8 +17,14 @@ internal sealed class SpreadClient(NodeConnection node)
     private static readonly TimeSpan BetweenLooks = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan LookTimeout = TimeSpan.FromSeconds(5);
 
+    /// <summary>If the cluster has moved no replica for this long, it has no node for the missing ones.</summary>
+    private static readonly TimeSpan BetweenMoves = TimeSpan.FromSeconds(30);
+
     /// <summary>Long enough for a restart of all nodes.</summary>
     private static readonly TimeSpan MaxSilence = TimeSpan.FromMinutes(5);
+
+    /// <summary>The layout with which the move has ended; null until then.</summary>
+    public SpreadModel? Settled { get; private set; }
 
     /// <summary>Returns the layout. A node whose release cannot spread keys counts as a cluster that has spread nothing.</summary>
     public static async Task<SpreadModel> GetAsync(Requester nodes, CancellationToken cancellation)
@@ -72,6 +78,34 @@ internal sealed class SpreadClient(NodeConnection node)
         }
     }
 
+    /// <summary>Waits until each part has this many replicas. Returns false if the cluster stops adding replicas before that.</summary>
+    public async Task<bool> AwaitReplicasAsync(int replicas, CancellationToken cancellation)
+    {
+        using var progress = new ProgressLine();
+        await using var cluster = new KevaClient(node.ForCluster(MaxSilence));
+        var (calm, fewest) = (Stopwatch.StartNew(), int.MaxValue);
+        while (calm.Elapsed < BetweenMoves)
+        {
+            var parts = (await cluster.Operations.GetSpacesAsync(cancellation)).Where(space => SpreadModel.IsPart(space.Prefix)).ToArray();
+            var missing = parts.Sum(part => part.IsEnding ? 0 : Math.Max(0, replicas - part.Members.Count));
+            if (missing == 0)
+            {
+                return true;
+            }
+
+            if (missing < fewest || parts.Any(part => part.MovingTo is not null))
+            {
+                fewest = Math.Min(fewest, missing);
+                calm.Restart();
+            }
+
+            progress.Show(() => $"waiting for {SpreadText.Count(missing, "replica")}");
+            await Task.Delay(BetweenLooks, cancellation);
+        }
+
+        return false;
+    }
+
     private async Task FollowAsync(long layout, CancellationToken cancellation)
     {
         using var progress = new ProgressLine();
@@ -93,6 +127,7 @@ internal sealed class SpreadClient(NodeConnection node)
             {
                 if (seen.Move is not { } move)
                 {
+                    Settled = seen;
                     return;
                 }
 

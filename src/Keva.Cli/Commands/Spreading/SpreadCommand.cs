@@ -96,7 +96,8 @@ internal static class SpreadCommand
                     cancellation,
                     KevaJson.Write(request with { IsDryRun = isDryRun }, ApiJson.Default.SpreadRequest)),
                 Describe = plan => PlanText.OfSpreading(plan, request.Prefix, request.Together),
-                Outcome = PlanText.OutcomeOfSpreading,
+                Outcome = "the keys are spread",
+                Spreads = true,
             };
             return await change.RunAsync(parsed.GetValue(dryRun), parsed.GetValue(yes), cancellation);
         }, Timeout));
@@ -119,7 +120,8 @@ internal static class SpreadCommand
                 Ask = isDryRun => connection.AskAsync(
                     HttpMethod.Delete, isDryRun ? path + "&dry-run=true" : path, ApiJson.Default.SpreadPlanModel, cancellation),
                 Describe = plan => PlanText.OfUnspreading(plan, keys),
-                Outcome = _ => "the keys are back in the main group",
+                Outcome = "the keys are back in the main group",
+                Spreads = false,
             };
             return change.RunAsync(parsed.GetValue(dryRun), parsed.GetValue(yes), cancellation);
         }, Timeout));

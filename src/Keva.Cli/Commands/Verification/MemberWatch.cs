@@ -21,6 +21,9 @@ internal sealed class MemberWatch(NodeConnection connection, NodeRoster roster, 
     /// <summary>The name of the cluster; null if the user's access token lacks the right to read the name.</summary>
     public string? Cluster { get; private set; }
 
+    /// <summary>The members that have not been ready since the run has known them.</summary>
+    public IReadOnlyList<string> NotReady { get; private set; } = [];
+
     /// <summary>Finds the nodes for the first time.</summary>
     /// <exception cref="KevaException">No node answers.</exception>
     public async Task FindAsync(CancellationToken cancellation)
@@ -111,22 +114,26 @@ internal sealed class MemberWatch(NodeConnection connection, NodeRoster roster, 
             ? [.. before]
             : [.. cluster.Members.Select(NodeOf).OfType<VerifiedNode>()];
 
-        // A node that joins during the run refuses requests until it has caught up. Like a load balancer, the run waits for that node.
-        var added = known.Where(node => before.Count > 0 && members.Contains(node.Value) && !before.Contains(node.Value)).ToArray();
-        var joining = await Task.WhenAll(added.Select(async node => await IsNotReadyAsync(node.Key.Url, cancellation) ? node.Value : null));
-        roster.Update([.. members.Where(member => !joining.Contains(member))], cluster.Leader);
+        // A node that joins refuses requests until it has caught up. Like a load balancer, the run waits for that node. A member that is
+        // silent at the start is tested like any other, so that the report shows its outage.
+        var added = known.Where(node => members.Contains(node.Value) && !before.Contains(node.Value)).ToArray();
+        var readiness = await Task.WhenAll(added.Select(node => IsReadyAsync(node.Key.Url, cancellation)));
+        var waiting = added.Where((_, place) => !(readiness[place] ?? before.Count == 0)).Select(node => node.Value).ToArray();
+        waiting = waiting.Length < members.Length ? waiting : [];
+        NotReady = [.. waiting.Select(node => node.Name)];
+        roster.Update([.. members.Except(waiting)], cluster.Leader);
     }
 
-    /// <summary>Whether the node itself says that it is not ready. A node that does not answer is tested like any other.</summary>
-    private async Task<bool> IsNotReadyAsync(Uri url, CancellationToken cancellation)
+    /// <summary>Whether the node itself says that it is ready; null if the node does not answer.</summary>
+    private async Task<bool?> IsReadyAsync(Uri url, CancellationToken cancellation)
     {
         try
         {
-            return !(await connection.ForNode(url, Timeout).Operations.GetClusterAsync(cancellation)).IsReady;
+            return (await connection.ForNode(url, Timeout).Operations.GetClusterAsync(cancellation)).IsReady;
         }
         catch (KevaException)
         {
-            return false;
+            return null;
         }
     }
 

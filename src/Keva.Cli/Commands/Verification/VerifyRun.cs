@@ -101,6 +101,11 @@ internal sealed class VerifyRun
             yield return $"{node.Name} was not verified: it has never answered at {node.Url}";
         }
 
+        foreach (var name in members.NotReady)
+        {
+            yield return $"{name} was not verified: it has never become ready";
+        }
+
         if (members.Cluster is null)
         {
             yield return "Only the nodes in --address were verified. To find the other nodes, the token needs the right 'operate'.";

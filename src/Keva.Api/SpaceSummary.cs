@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace Keva.Api;
 
 /// <summary>
@@ -9,6 +11,14 @@ internal sealed record SpaceSummary
     public static readonly SpaceSummary None = new();
 
     public int Count { get; init; }
+
+    /// <summary>How many of the spaces are parts, which hold spread keys.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public int Parts { get; init; }
+
+    /// <summary>What to call one of these groups in a sentence.</summary>
+    [JsonIgnore]
+    public string Noun => NounOf(Count, Parts);
 
     /// <summary>How many spaces have all their replicas.</summary>
     public int Whole { get; init; }
@@ -36,4 +46,15 @@ internal sealed record SpaceSummary
 
     /// <summary>The members that have a replica, but do not answer.</summary>
     public IReadOnlyList<string> Missing { get; init => field = value ?? []; } = [];
+
+    /// <summary>A user who has only spread keys has never heard of spaces.</summary>
+    public static string NounOf(int count, int parts)
+    {
+        if (parts == 0)
+        {
+            return "space";
+        }
+
+        return parts == count ? "part" : "group";
+    }
 }

@@ -6,6 +6,7 @@ using System.Text;
 using System.Text.Unicode;
 using Keva.Cli.Outputs;
 using Keva.Client;
+using Keva.Node.Contracts.Health;
 
 namespace Keva.Cli.Commands;
 
@@ -36,7 +37,7 @@ internal static class KvListCommand
             CustomParser = ParseLimit,
         };
         var stale = new Option<bool>("--stale") { Description = "list the node's local copy, which may be out of date; needs no leader" };
-        var skip = new Option<bool>("--skip-unavailable") { Description = "leave out the spaces that do not serve, and name them" };
+        var skip = new Option<bool>("--skip-unavailable") { Description = "leave out spaces and parts that do not serve, and name them" };
         var list = new Command("list", Description) { prefix, values, limit, stale, skip };
         list.SetAction((parsed, cancellation) => node.RunAsync(parsed, async (connection, output) =>
         {
@@ -68,7 +69,7 @@ internal static class KvListCommand
             var page = await client.ListPageAsync(range with { Limit = Math.Min(most, range.Limit) }, cancellation);
             foreach (var space in page.Skipped?.Where(skipped.Add) ?? [])
             {
-                Terminal.Error($"the list lacks the keys of the space '{Terminal.OneLine(space)}', which does not serve");
+                Terminal.Error($"the list lacks the keys of {Terminal.OneLine(NameList.OfSpaces([space]))}, which does not serve");
             }
 
             yield return page.Keys;

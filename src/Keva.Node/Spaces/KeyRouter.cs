@@ -78,7 +78,7 @@ internal sealed class KeyRouter(
         IdempotentWrites.OnlyForgets(transaction) ? ForgetAsync(transaction)
         : transaction is { IsBatch: true, If: [], Then: [{ Kind: StepKind.DeletePrefix } step], IdempotencyKey.IsEmpty: true }
             && directory.Table.Layout is not null ? DeleteEachAsync(new PrefixDeletion(stores, step.Key))
-        : RepeatAsync(() => AttemptAsync(transaction, routing), outcome => outcome.Error);
+        : RepeatWriteAsync(transaction.FirstKey, () => AttemptAsync(transaction, routing));
 
     private async Task<WriteOutcome> DeleteEachAsync(PrefixDeletion deletion) =>
         deletion.Conclude(await RepeatAsync(() => deletion.AttemptAsync(directory.Table), outcome => outcome.Error));
@@ -171,15 +171,24 @@ internal sealed class KeyRouter(
         return deletion.Then.IsEmpty ? default : await store.TransactAsync(deletion);
     }
 
-    private Task<WriteOutcome> WriteAsync(ReadOnlyMemory<byte> key, Func<IKeyValueStore, Task<WriteOutcome>> ask) => RepeatAsync(
-        async () => await stores.OfAsync(Groups.Find(key)) is { } store ? await ask(store) : Refused(GroupStores.StillLoading),
-        outcome => outcome.Error);
+    private Task<WriteOutcome> WriteAsync(ReadOnlyMemory<byte> key, Func<IKeyValueStore, Task<WriteOutcome>> ask) => RepeatWriteAsync(
+        key, async () => await stores.OfAsync(Groups.Find(key)) is { } store ? await ask(store) : Refused(GroupStores.StillLoading));
 
-    private Task<ReadOutcome> ReadAsync(ReadOnlyMemory<byte> key, ReadConsistency consistency) => RepeatAsync(
-        async () => await stores.OfAsync(Groups.Find(key)) is { } store
-            ? await store.GetAsync(key, consistency)
-            : new ReadOutcome(GroupStores.StillLoading, false, default, 0, 0, consistency, null),
-        outcome => outcome.Error);
+    private async Task<WriteOutcome> RepeatWriteAsync(ReadOnlyMemory<byte> key, Func<Task<WriteOutcome>> attempt)
+    {
+        var written = await RepeatAsync(attempt, outcome => outcome.Error);
+        return written.Error is null ? written : written with { Error = UnservedKeys.Explain(written.Error, directory.Table, key.Span) };
+    }
+
+    private async Task<ReadOutcome> ReadAsync(ReadOnlyMemory<byte> key, ReadConsistency consistency)
+    {
+        var read = await RepeatAsync(
+            async () => await stores.OfAsync(Groups.Find(key)) is { } store
+                ? await store.GetAsync(key, consistency)
+                : new ReadOutcome(GroupStores.StillLoading, false, default, 0, 0, consistency, null),
+            outcome => outcome.Error);
+        return read.Error is null ? read : read with { Error = UnservedKeys.Explain(read.Error, directory.Table, key.Span) };
+    }
 
     /// <summary>
     /// Retries a request if its keys have changed their Raft group, or are about to. Retrying is safe because the attempt changed nothing

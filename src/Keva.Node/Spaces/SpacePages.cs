@@ -1,3 +1,4 @@
+using Keva.Node.Contracts.Health;
 using Keva.Node.Gateway;
 using Keva.Store;
 
@@ -11,7 +12,7 @@ internal static class SpacePages
 
     public static KevaFailure Needing(string space, KevaFailure failure) => failure with
     {
-        Message = $"The list needs the space '{space}': {failure.Message.TrimEnd('.')}. "
+        Message = $"The list needs {NameList.OfSpaces([space])}: {failure.Message.TrimEnd('.')}. "
             + "To list the other keys, add --skip-unavailable (in HTTP: skip-unavailable=true).",
     };
 

@@ -41,6 +41,11 @@ internal static class MemberSurvey
             using var connection = new NodeConnection(address, Timeout);
             var client = new ClusterClient(connection);
             var picture = await client.GetAsync(cancellation);
+            if (picture.Find(picture.Node) is { } self && self.Name == member.Name && self.Id != member.Id)
+            {
+                return Silent("its node runs, but has lost its directory");
+            }
+
             return picture.ClusterId is { } id && seen.ClusterId is { } own && id != own
                 ? Silent($"the node at {address.Url} belongs to another cluster ({picture.Cluster}, {id})")
                 : new MemberAnswer(member.Name, picture, null, await client.GetWarningsAsync(cancellation));

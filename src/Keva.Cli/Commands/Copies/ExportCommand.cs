@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using Keva.Client;
+using Keva.Node.Contracts.Health;
 
 namespace Keva.Cli.Commands.Copies;
 
@@ -27,24 +28,29 @@ internal static class ExportCommand
             Arity = ArgumentArity.ZeroOrOne,
         };
         var node = new NodeOptions(printsNothing: true);
-        var export = new Command("export", Description) { prefix };
+        var skip = new Option<bool>("--skip-unavailable") { Description = "leave out spaces and parts that do not serve, and name them" };
+        var export = new Command("export", Description) { prefix, skip };
         node.AddTo(export);
-        export.SetAction((parsed, cancellation) =>
-            node.RunAsync(parsed, (connection, _) => RunAsync(connection, parsed.GetValue(prefix) ?? "", cancellation)));
+        export.SetAction((parsed, cancellation) => node.RunAsync(parsed, (connection, _) =>
+        {
+            var range = new KevaRange { Prefix = parsed.GetValue(prefix) ?? "", WithValues = true };
+            return RunAsync(connection, range with { SkipsUnavailable = parsed.GetValue(skip) }, cancellation);
+        }));
         return export;
     }
 
-    private static async Task<int> RunAsync(NodeConnection connection, string prefix, CancellationToken cancellation)
+    private static async Task<int> RunAsync(NodeConnection connection, KevaRange range, CancellationToken cancellation)
     {
         await using var cluster = new KevaClient(connection.ForCluster(Timeout));
         using var progress = new ProgressLine(isAlone: Console.IsOutputRedirected);
         var (exported, ofSessions, ended) = (0L, 0L, 0L);
-        var range = new KevaRange { Prefix = prefix, WithValues = true };
+        var skipped = new SortedSet<string>(StringComparer.Ordinal);
         do
         {
             // If the cluster cannot serve the first page, the user should learn that at once. For later pages, retry until the cluster is
             // available again.
             var page = await (range.After is null ? connection.Keys : cluster).ListPageAsync(range, cancellation);
+            skipped.UnionWith(page.Skipped ?? []);
             var lines = new ExportLines();
             foreach (var key in page.Keys)
             {
@@ -70,6 +76,11 @@ internal static class ExportCommand
         while (range.After is not null);
 
         progress.Dispose();
+        foreach (var space in skipped)
+        {
+            Terminal.Error($"the export lacks the keys of {Terminal.OneLine(NameList.OfSpaces([space]))}, which does not serve");
+        }
+
         if (ended > 0)
         {
             // Usually the cluster deletes these expired keys a moment later, so the export loses nothing by omitting them. But if a clock

@@ -97,6 +97,11 @@ internal static class PlanText
     private static string FailuresOf(SpreadPlanModel plan)
     {
         var (before, after) = (plan.FailuresSurvivedBefore, plan.FailuresSurvivedAfter);
+        if (Math.Min(before, after) < 0)
+        {
+            return "Some keys are not available now: see keva cluster status.";
+        }
+
         return before == after
             ? $"All keys stay available with {Count(after, "failed node")}, as they do now."
             : $"All keys stay available with {Count(after, "failed node")}, instead of {Number(before)} now."

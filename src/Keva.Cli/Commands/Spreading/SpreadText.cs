@@ -13,10 +13,13 @@ internal static class SpreadText
     public static string Of(SpreadModel spread)
     {
         string[][] rules = [.. spread.Rules.Select(rule => new[] { NameOf(rule.Prefix), HomeOf(rule, spread.Parts) })];
+        var where = spread.Move is null ? "are in" : "are on their way to";
+        string[] leaderless = [.. spread.Groups.Where(group => group is { Leader: null, Name.Length: > 0 }).Select(group => group.Name)];
         string[] sections =
         [
-            rules.Length == 0 ? "all keys are in the main group" : Columns.Align([["prefix", "home"], .. rules]),
+            rules.Length == 0 ? $"all keys {where} the main group" : Columns.Align([["prefix", "home"], .. rules]),
             spread.Move is { } move ? $"moving: {SentenceOf(move)}" : "no keys are moving",
+            leaderless.Length == 0 ? "" : $"without a leader: {Terminal.OneLine(string.Join(", ", leaderless))}; see keva cluster status",
             spread.Parts == 0 || spread.Nodes is null or [] ? "" : Columns.Align(
             [
                 ["node", "parts", "leads", "spread keys", "size"],

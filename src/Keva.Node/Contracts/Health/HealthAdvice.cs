@@ -25,7 +25,7 @@ internal sealed class HealthAdvice(OverallHealth overall)
             $"{health}: NO QUORUM, nothing can be written until {Count(-health.Spare)} more {(health.Spare == -1 ? "serves" : "serve")}",
         _ when spaces.WithoutQuorum + spaces.Restoring + spaces.Unknown > 0 => $"{health}, but {SpaceAdvice.ProblemsOf(spaces).First()}",
         _ => $"{health}: {SpaceAdvice.SurvivalOf(overall.Spare)}"
-            + (overall.Spare < health.Spare ? ", because a space has fewer voters" : ""),
+            + (overall.Spare < health.Spare ? $", because a {spaces.Noun} has fewer voters" : ""),
     };
 
     /// <summary>What is wrong. Empty if all voters are healthy and reach each other, and all spaces are whole.</summary>
@@ -131,7 +131,7 @@ internal sealed class HealthAdvice(OverallHealth overall)
 
         if (spaces.Missing.Count == 0 && spaces.Count > spaces.Whole + spaces.Lost + spaces.Restoring)
         {
-            yield return "wait until all spaces have their replicas (keva space list)";
+            yield return $"wait until all {spaces.Noun}s have their replicas (keva space list)";
         }
     }
 

@@ -1,3 +1,5 @@
+using Keva.Api;
+
 namespace Keva.Node.Contracts.Health;
 
 /// <summary>Puts the names of nodes or spaces into a sentence.</summary>
@@ -14,8 +16,9 @@ internal static class NameList
     /// <summary>Names the first few spaces, such as "the space 'a/'" or "the spaces 'a/', 'b/', 'c/' and 7 more".</summary>
     public static string OfSpaces(IEnumerable<string> prefixes)
     {
-        var all = prefixes.Select(prefix => $"'{prefix}'").ToArray();
+        var names = prefixes.ToArray();
+        var all = names.Select(prefix => $"'{prefix}'").ToArray();
         var shown = all.Length > MaxSpaces ? [.. all[..MaxSpaces], FormattableString.Invariant($"{all.Length - MaxSpaces} more")] : all;
-        return $"the {(all.Length == 1 ? "space" : "spaces")} {Of(shown)}";
+        return $"the {SpaceSummary.NounOf(names.Length, names.Count(SpreadModel.IsPart))}{(all.Length == 1 ? "" : "s")} {Of(shown)}";
     }
 }

@@ -34,7 +34,7 @@ internal static class SpaceAdvice
         ];
         return problems.Where(problem => problem.Count > 0).Select(problem => string.Create(
             CultureInfo.InvariantCulture,
-            $"{problem.Count} of {spaces.Count} {(spaces.Count == 1 ? "space" : "spaces")} "
+            $"{problem.Count} of {spaces.Count} {spaces.Noun}{(spaces.Count == 1 ? "" : "s")} "
             + $"{(problem.Count == 1 ? problem.One : problem.Several)}"));
     }
 
@@ -48,10 +48,11 @@ internal static class SpaceAdvice
                 .Where(member => member is { IsVoter: true, Standing: not MemberStanding.Serves })
                 .Select(member => member.Problem),
         ];
+        var noun = SpreadModel.IsPart(space.Prefix) ? "part" : "space";
         return space.IsWhole ? []
-            : space.IsRestoring ? ["the space waits for its keys"]
+            : space.IsRestoring ? [$"the {noun} waits for its keys"]
             : problems.Length > 0 ? problems
-            : [space.Replicas.BrokenLinks.Count > 0 ? "some replicas do not reach each other" : "the space lacks a replica"];
+            : [space.Replicas.BrokenLinks.Count > 0 ? "some replicas do not reach each other" : $"the {noun} lacks a replica"];
     }
 
     /// <summary>What to do about one space. Which nodes may stop depends on all groups, so these steps never call a stop safe.</summary>
@@ -67,8 +68,8 @@ internal static class SpaceAdvice
     {
         if (spaces.WithoutQuorum > spaces.Lost && spaces.Missing.Count > 0)
         {
-            yield return $"keep the data of {NameList.Of(spaces.Missing)}: a space without a quorum may have its last writes only there. "
-                + "Only if the data is lost for good: keva cluster repair";
+            yield return $"keep the data of {NameList.Of(spaces.Missing)}: a {spaces.Noun} without a quorum may have its last writes "
+                + "only there. Only if the data is lost for good: keva cluster repair";
         }
 
         if (spaces.Lost > 0)
@@ -78,7 +79,7 @@ internal static class SpaceAdvice
 
         if (spaces.Restoring > 0)
         {
-            yield return "if no rebuild or restore is under way, restore the spaces that wait: keva restore FILE --space PREFIX";
+            yield return $"if no rebuild or restore is under way, restore the {spaces.Noun}s that wait: keva restore FILE --space PREFIX";
         }
     }
 }

@@ -8,6 +8,7 @@ internal static class SpaceSummaries
     public static SpaceSummary Of(IReadOnlyList<SpaceHealth> spaces) => spaces.Count == 0 ? SpaceSummary.None : new SpaceSummary
     {
         Count = spaces.Count,
+        Parts = spaces.Count(space => SpreadModel.IsPart(space.Prefix)),
         Whole = spaces.Count(space => space.IsWhole),
         WithoutQuorum = spaces.Count(space => space is { HasMajority: false, IsRestoring: false }),
         Lost = spaces.Count(space => space.IsLost),

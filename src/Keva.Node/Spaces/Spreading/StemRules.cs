@@ -32,7 +32,8 @@ internal static class StemRules
         return !isSpread && Stray(Wanted(layout), transaction) is null
             ? TransactionRefusals.Elsewhere
             : Refusal(layout, HasSpread(layout, first, isPrefix: false) ? first : stray.Key, stray.IsPrefix
-                ? $"The keys under '{KeyGroups.Show(stray.Key)}' are not together, so only atomic=false can delete them"
+                ? $"The keys under '{KeyGroups.Show(stray.Key)}' are not together, so only --no-atomic (in HTTP: atomic=false) can "
+                    + "delete them"
                 : $"'{KeyGroups.Show(first)}' and '{KeyGroups.Show(stray.Key)}' are not together, so one transaction cannot change both");
     }
 

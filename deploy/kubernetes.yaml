@@ -28,7 +28,7 @@ spec:
   ports:
     - { name: http, port: 3800, targetPort: http }
 ---
-# If somebody drains machines, Kubernetes stops one node at a time.
+# Kubernetes evicts a ready node only while all other nodes are ready. A node that is not ready can always be evicted.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -36,6 +36,7 @@ metadata:
   labels: { app.kubernetes.io/name: keva }
 spec:
   maxUnavailable: 1
+  unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels: { app.kubernetes.io/name: keva }
 ---
@@ -47,11 +48,10 @@ metadata:
 spec:
   serviceName: keva-nodes
   replicas: 3
-  # Start all nodes at once, because none becomes ready before all have met. Updates still restart one node at a time.
+  # Start all nodes at once, because none becomes ready before all have met.
   podManagementPolicy: Parallel
-  updateStrategy: { type: RollingUpdate }
-  # During an update, a node must be ready for 10 s before Kubernetes restarts the next one.
-  minReadySeconds: 10
+  # A rolling update would stop a pod even while another one is down. After a change, run deploy/kubernetes-restart instead.
+  updateStrategy: { type: OnDelete }
   selector:
     matchLabels: { app.kubernetes.io/name: keva }
   template:

@@ -70,7 +70,8 @@ internal sealed record MemberChangeRequest(
     string? Member,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool Force = false,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool AbandonSpaces = false,
-    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool Cancel = false);
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool Cancel = false,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool Drain = false);
 
 /// <summary>The answer to a <see cref="MemberChangeRequest"/>.</summary>
 /// <param name="SpacesAtStake">The spaces that needed a removed member; null if there are none.</param>

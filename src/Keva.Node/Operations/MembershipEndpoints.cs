@@ -23,7 +23,7 @@ internal sealed class MembershipEndpoints(IClusterOperations cluster)
     public IEnumerable<HttpRoute> Routes =>
     [
         RouteOf("/v1/cluster/leave", ["force", "cancel"], LeaveAsync),
-        RouteOf("/v1/cluster/remove", ["member", "force", "cancel"], request => RemoveAsync(request, onlyIfFailed: false)),
+        RouteOf("/v1/cluster/remove", ["member", "force", "cancel", "drain"], request => RemoveAsync(request, onlyIfFailed: false)),
         RouteOf("/v1/cluster/down", ["member", "force", "abandon_spaces"], request => RemoveAsync(request, onlyIfFailed: true)),
         RouteOf("/v1/cluster/transfer", ["member"], async request => new RemovalEnded(await cluster.TransferAsync(request.Member))),
     ];
@@ -39,7 +39,8 @@ internal sealed class MembershipEndpoints(IClusterOperations cluster)
             fields.Contains("member") ? body.Text("member") : null,
             fields.Contains("force") && body.Flag("force"),
             fields.Contains("abandon_spaces") && body.Flag("abandon_spaces"),
-            fields.Contains("cancel") && body.Flag("cancel"));
+            fields.Contains("cancel") && body.Flag("cancel"),
+            fields.Contains("drain") && body.Flag("drain"));
         var ended = body.Failure is { } unread ? new RemovalEnded(unread) : await execute(request);
         var (failure, spacesAtStake) = (ended.Failure, ended.SpacesAtStake);
 
@@ -58,7 +59,11 @@ internal sealed class MembershipEndpoints(IClusterOperations cluster)
         : new RemovalEnded(await cluster.LeaveAsync(request.Force));
 
     private Task<RemovalEnded> RemoveAsync(MemberChangeRequest request, bool onlyIfFailed) => request.Member is { } member
-        ? cluster.RemoveAsync(
-            new RemoveMember(member, onlyIfFailed, request.Force) { AbandonsSpaces = request.AbandonSpaces, Cancels = request.Cancel })
+        ? cluster.RemoveAsync(new RemoveMember(member, onlyIfFailed, request.Force)
+        {
+            AbandonsSpaces = request.AbandonSpaces,
+            Cancels = request.Cancel,
+            OnlyDrains = request.Drain,
+        })
         : Task.FromResult(new RemovalEnded(new KevaFailure(KevaError.BadRequest, "The request names no 'member'.")));
 }

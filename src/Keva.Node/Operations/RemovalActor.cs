@@ -77,6 +77,7 @@ internal sealed class RemovalActor : ReceiveActor, IWithTimers
                 End(refusal.Failure);
                 break;
             case RemovalStep.Cancelled:
+            case RemovalStep.Remove when request.OnlyDrains:
                 End(null);
                 break;
             case RemovalStep.Write write:

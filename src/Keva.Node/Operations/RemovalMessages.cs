@@ -13,6 +13,9 @@ internal sealed record RemoveMember(string? Name, bool OnlyIfFailed, bool Force)
 
     /// <summary>Remove nobody, but let a member that is leaving stay.</summary>
     public bool Cancels { get; init; }
+
+    /// <summary>Only move the member's replicas away, so that the member can be stopped and then removed.</summary>
+    public bool OnlyDrains { get; init; }
 }
 
 /// <param name="Failure">Why the member was not removed; null if it was.</param>

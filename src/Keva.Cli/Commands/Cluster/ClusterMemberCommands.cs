@@ -95,7 +95,8 @@ internal static class ClusterMemberCommands
     private static Command CreateRemove()
     {
         var (member, yes, cancel) = (Member(), Yes(), Cancel());
-        return Change("remove", RemoveDescription, [member, yes, cancel], async (parsed, client, output, cancellation) =>
+        var drain = new Option<bool>("--drain") { Description = "only move the member's replicas away; then stop it, and use 'down'" };
+        return Change("remove", RemoveDescription, [member, yes, cancel, drain], async (parsed, client, output, cancellation) =>
         {
             var who = await client.NameOfAsync(parsed.GetValue(member)!, cancellation);
             if (parsed.GetValue(cancel))
@@ -105,7 +106,14 @@ internal static class ClusterMemberCommands
                 return ExitCode.Ok;
             }
 
-            await client.RemoveAsync("remove", new MemberChangeRequest(who, Force: parsed.GetValue(yes)), cancellation);
+            var request = new MemberChangeRequest(who, Force: parsed.GetValue(yes), Drain: parsed.GetValue(drain));
+            await client.RemoveAsync("remove", request, cancellation);
+            if (request.Drain)
+            {
+                output.Done("drained", $"no group needs {who}. Stop it now, and run: keva cluster down {who}", who);
+                return ExitCode.Ok;
+            }
+
             output.Done("removed", $"{who} is no longer a member", who);
             return ExitCode.Ok;
         });

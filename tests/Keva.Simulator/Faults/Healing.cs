@@ -53,6 +53,7 @@ internal sealed class Healing(SimulatedCluster cluster, Dice dice)
     {
         Heal();
         Await("operators' requests end", () => !cluster.Operators!.AreBusy);
+        cluster.World.Execute(cluster.Operators!.CancelRemovals);
         if (!cluster.World.RunUntil(IsEveryNodeReady, TimeBeforeHelp))
         {
             cluster.World.Execute(cluster.Operators!.HelpThoseWaiting);
@@ -82,6 +83,8 @@ internal sealed class Healing(SimulatedCluster cluster, Dice dice)
         {
             // The other runs test the rest. With many groups, that would take long.
             DemandMove(moves, cluster.Rules.Moves!);
+            AwaitEqualCopies();
+            AwaitMembership();
             return;
         }
 
@@ -205,8 +208,9 @@ internal sealed class Healing(SimulatedCluster cluster, Dice dice)
         }
 
         const long LargestWrite = 1 << 20;
-        var failed = new List<string>();
+        var failed = new List<(SimulatedMachine Machine, string What)>();
         var waiting = 0;
+        var snapshots = others.ToDictionary(machine => machine, machine => machine.Snapshots);
         void Ask(SimulatedMachine machine, string what, Action<Action<bool>> request)
         {
             waiting++;
@@ -215,7 +219,7 @@ internal sealed class Healing(SimulatedCluster cluster, Dice dice)
                 waiting--;
                 if (!isDone)
                 {
-                    failed.Add($"{what} through {machine.Name}");
+                    failed.Add((machine, what));
                 }
             }));
         }
@@ -230,7 +234,6 @@ internal sealed class Healing(SimulatedCluster cluster, Dice dice)
         // With small limits, a node may be too busy for more than one write. A new leader may even refuse that one, because it also writes
         // an entry of its own.
         var writer = dice.Pick(others);
-        var snapshots = cluster.Counts.Snapshots;
         if (Math.Min(settings.Raft.MaxUncommittedBytes, settings.Http.MaxQueuedBytes) >= LargestWrite)
         {
             Ask(writer, "a write", done => Prober.Write(writer, key, done));
@@ -244,9 +247,9 @@ internal sealed class Healing(SimulatedCluster cluster, Dice dice)
         // A node refuses reads while it loads a snapshot. If the snapshot covers the entry of its own write, the node cannot know whether
         // the write took effect, and says so.
         Require(
-            failed.Count == 0 || cluster.Counts.Snapshots != snapshots,
+            failed.TrueForAll(request => request.Machine.Snapshots != snapshots[request.Machine]),
             "a change of leader fails no request",
-            $"{string.Join(", ", failed)}: {Describe()}");
+            $"{string.Join(", ", failed.Select(request => $"{request.What} through {request.Machine.Name}"))}: {Describe()}");
     }
 
     private bool KnowsNoLimits() => cluster.Running.SelectMany(process => process.Views.Current.Members)

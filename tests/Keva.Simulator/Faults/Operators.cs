@@ -1,6 +1,7 @@
 using Keva.Node.Consensus;
 using Keva.Node.Gateway;
 using Keva.Node.Operations;
+using Keva.Node.Spaces;
 using Keva.Raft;
 using Keva.Simulator.Plans;
 using Keva.Simulator.Situations;
@@ -62,6 +63,20 @@ internal sealed class Operators(SimulatedCluster cluster, Dice dice)
 
         HelpThoseLost();
         AbandonDestroyedSpaces();
+    }
+
+    /// <summary>Lets the members stay whose removal has begun, and was given up.</summary>
+    public void CancelRemovals()
+    {
+        foreach (var marked in cluster.Rules.Spaces.Table.Leaving.Select(id => new NodeId(id)))
+        {
+            cluster.Running.FirstOrDefault(process => process.IsLeader)?.WriteToGroupZero(SpaceChanges.Unmark(marked));
+        }
+
+        if (cluster.Rules.Spaces.Table.Leaving.Any())
+        {
+            cluster.After(TimeSpan.FromSeconds(1), CancelRemovals);
+        }
     }
 
     // A space may be founded on nodes whose data is gone before anybody has noticed. The cluster then keeps these members, and so their
@@ -215,15 +230,6 @@ internal sealed class Operators(SimulatedCluster cluster, Dice dice)
     private void BeginRemoval(NodeId node, SimulatedProcess process, out Action end)
     {
         open++;
-        if (process.Spaces.Table.IsEmpty)
-        {
-            cluster.Rules.Spaces.OnRemovalWithoutSpaces(node);
-        }
-        else if (!cluster.Electorate.MayBeRemoved(node))
-        {
-            cluster.Rules.Spaces.OnRemovalWithSpaces(node);
-        }
-
         cluster.Electorate.OnRemovalAsked(node);
         var isEnded = false;
         end = () =>

@@ -1,5 +1,4 @@
 using Keva.Node.Operations;
-using Keva.Node.Spaces;
 using Keva.Raft;
 using Keva.Simulator.Situations;
 using Keva.Simulator.World;
@@ -30,12 +29,6 @@ internal sealed class PlannedRepairs(SimulatedCluster cluster, Dice dice, Action
         if (cluster.Rules.Spaces.Table.IsEmpty || cluster.Counts.SkippedChecks > 0 || !survivesLoss)
         {
             return;
-        }
-
-        // The mark of a node that was not removed after all ends by the leader's clock. A wrong clock can make it last for hours.
-        foreach (var marked in cluster.Rules.Spaces.Table.Leaving.Select(id => new NodeId(id)))
-        {
-            cluster.World.Execute(() => cluster.Running.First().WriteToGroupZero(SpaceChanges.Unmark(marked)));
         }
 
         Await("the spaces are whole", AreSpacesWhole);

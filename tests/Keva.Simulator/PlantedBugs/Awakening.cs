@@ -39,6 +39,7 @@ internal static class Awakening
         }
 
         var gate = new Lock();
+        var failsAnyway = new ConcurrentDictionary<int, bool>();
         var workers = Enumerable.Range(0, threads).Select(_ => new Thread(() =>
         {
             foreach (var bug in waiting.GetConsumingEnumerable())
@@ -66,6 +67,13 @@ internal static class Awakening
 
             switches.ForEach(active => active.SetValue(obj: null, name));
             var result = SeedRun.Run(seed);
+            switches.ForEach(active => active.SetValue(obj: null, value: null));
+            if (result.IsFailure && failsAnyway.GetOrAdd(seed, static seed => SeedRun.Run(seed).IsFailure))
+            {
+                Console.Error.WriteLine($"seed {seed} also fails without the bug {name}, so it catches nothing");
+                result = result with { Rule = null, Failure = null };
+            }
+
             lock (gate)
             {
                 Console.WriteLine(Line(name, result));

@@ -14,7 +14,6 @@ namespace Keva.Simulator.Rules;
 internal sealed class SpaceTableRules(Action<SpaceMoment> onMoment, CommandApplier applier)
 {
     private readonly Dictionary<GroupId, SpaceRules> groups = [];
-    private readonly HashSet<NodeId> removedWithoutSpaces = [];
     private SpaceTable table = SpaceTable.Empty;
     private ClusterConfiguration lastMembers = ClusterConfiguration.Empty;
 
@@ -32,28 +31,12 @@ internal sealed class SpaceTableRules(Action<SpaceMoment> onMoment, CommandAppli
         || (layout.IsSettled && States.All(state => state.Spaces.Layout?.Slice is null)
             && table.All.All(space => layout.Groups.Contains(space.Name, StringComparer.Ordinal)));
 
-    /// <summary>
-    /// Call this when a node that knows no space begins to remove a member. The manual forbids creating the first space during such a
-    /// removal, and the nodes do not guard against that.
-    /// </summary>
-    public void OnRemovalWithoutSpaces(NodeId member) => removedWithoutSpaces.Add(member);
-
-    /// <summary>Call this when a node that knows a space begins to remove a member, and no other request to remove it is open.</summary>
-    public void OnRemovalWithSpaces(NodeId member) => removedWithoutSpaces.Remove(member);
-
     /// <summary>Call this when group 0 commits a configuration.</summary>
     /// <param name="members">The configuration.</param>
     /// <param name="hasData">Whether a node still has its data.</param>
     public void OnMembers(ClusterConfiguration members, Func<NodeId, bool> hasData)
     {
-        var isGuarded = lastMembers.Members.All(old => members.Find(old.Id) is not null || !removedWithoutSpaces.Remove(old.Id));
-        if (!isGuarded && lastMembers.Members.Any(old => members.Find(old.Id) is null && !table.Leaving.Contains(old.Id.Value)))
-        {
-            // The removed member had no mark, so the removals that are under way may have counted on its replicas.
-            removedWithoutSpaces.UnionWith(table.Leaving.Select(id => new NodeId(id)));
-        }
-
-        foreach (var space in table.All.Where(space => isGuarded && !space.IsEnding))
+        foreach (var space in table.All.Where(space => !space.IsEnding))
         {
             var voters = groups[new GroupId(space.Group)].Voters.Voters;
             bool HasMajorityIn(ClusterConfiguration cluster) =>
@@ -124,6 +107,10 @@ internal sealed class SpaceTableRules(Action<SpaceMoment> onMoment, CommandAppli
             groups.TryAdd(new GroupId(space.Group), new SpaceRules(space, onMoment, applier)),
             "a group id is never used again",
             $"{entry} creates group {space.Group} a second time");
+        Require(
+            lastMembers.Members.IsEmpty || SpaceMembers.Known(space).Voters.All(voter => lastMembers.Find(voter) is not null),
+            "no group is founded on a removed member",
+            $"{entry} founds {ConfigurationRules.Words(SpaceMembers.Known(space))} in {ConfigurationRules.Words(lastMembers)}");
         onMoment(SpaceMoment.SpaceIsCreated);
     }
 }

@@ -163,6 +163,13 @@ internal static class SeedRun
 
         cluster.Spaces.ForEach(space => space.Start());
         new SpaceWatcher(cluster, dice.Fork()).Start();
+
+        // The other runs keep the rule for removals of the earlier command versions.
+        if (dice.Chance(0.5))
+        {
+            var upgradeAt = dice.Spread(TimeSpan.FromSeconds(3), cluster.Plan.Duration);
+            cluster.After(upgradeAt, () => cluster.Running.FirstOrDefault(process => process.IsLeader)?.TryUpgrade());
+        }
     }
 
     private static void CheckHistory(IReadOnlyList<Operation> operations, long startRevision = 0, bool hasAllKeys = true)

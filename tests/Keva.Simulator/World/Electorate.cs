@@ -18,8 +18,6 @@ internal sealed class Electorate(SimulatedCluster cluster)
     /// <summary>From now on, the node may be removed at any time.</summary>
     public void OnRemovalAsked(NodeId node) => mayBeRemoved[node] = mayBeRemoved.GetValueOrDefault(node) + 1;
 
-    public bool MayBeRemoved(NodeId node) => mayBeRemoved.ContainsKey(node);
-
     /// <summary>The node was removed, or certainly will not be.</summary>
     public void OnRemovalEnded(NodeId node)
     {

@@ -289,6 +289,7 @@ internal sealed class SimulatedCluster
     public void OnStateReplaced(SimulatedProcess process, StateMachine state)
     {
         Counts.Snapshots++;
+        process.Machine.Snapshots++;
         Ambush?.On(Moment.SnapshotInPlace, process.Machine);
         watch.OnSnapshotInstalled(process.Mirror.Last.Index > process.CheckedCommit);
         Guard(() => Rules.Store.CheckState(process.Name, state));

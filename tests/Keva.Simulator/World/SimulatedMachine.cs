@@ -52,6 +52,9 @@ internal sealed class SimulatedMachine(int number, DiskPlan plan, Dice dice)
 
     public int Incarnations { get; set; }
 
+    /// <summary>How many snapshots of group 0 the machine has loaded.</summary>
+    public int Snapshots { get; set; }
+
     /// <summary>The damage because of which the node must refuse its data; null if the data is not damaged.</summary>
     public FaultKind? Damage { get; set; }
 

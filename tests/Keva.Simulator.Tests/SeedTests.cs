@@ -9,12 +9,18 @@ public sealed class SeedTests(ITestOutputHelper output)
 {
     private const int Seeds = 40;
     private const int MoreMoves = 5;
+    private const int MoreRepairs = 15;
 
     [Fact]
     public void Whatever_goes_wrong_no_rule_is_broken_and_every_cluster_recovers()
     {
-        // Few of the first seeds move keys, so some more of those follow.
-        int[] seeds = [.. Enumerable.Range(1, Seeds), .. MovePlan.SeedsFrom(Seeds + 1).Take(MoreMoves)];
+        // Few of the first seeds move keys or repair a cluster, so some more of those follow.
+        int[] seeds =
+        [
+            .. Enumerable.Range(1, Seeds),
+            .. MovePlan.SeedsFrom(Seeds + 1).Take(MoreMoves),
+            .. LossPlan.SeedsFrom(Seeds + 1).Take(MoreRepairs),
+        ];
         var totals = ParallelRuns.Run(seeds, Environment.ProcessorCount, stopAfter: 5, _ => { });
         foreach (var line in Report.Summary(totals, TimeSpan.FromSeconds(1)).Skip(1).Concat(Report.Situations(totals)))
         {
@@ -26,5 +32,6 @@ public sealed class SeedTests(ITestOutputHelper output)
         Assert.True(totals.Served > 100 * Seeds, "the clients of the runs are served");
         Assert.True(totals.Counts.Elections > Seeds && totals.Counts.Crashes > Seeds, "things go wrong in the runs");
         Assert.True(totals.Situations[Situation.SliceSwitched] > MoreMoves, "live keys move in the runs");
+        Assert.True(totals.Situations[Situation.ClusterRecovered] > 1, "clusters are recovered in the runs");
     }
 }

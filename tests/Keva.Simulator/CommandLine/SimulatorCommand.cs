@@ -17,6 +17,7 @@ internal static class SimulatorCommand
         var seeds = new Option<int>("--seeds") { Description = "How many seeds to run.", DefaultValueFactory = _ => 200 };
         var first = new Option<int>("--from") { Description = "The first of them.", DefaultValueFactory = _ => 1 };
         var moves = new Option<bool>("--moves") { Description = "Take only seeds in which live keys move between Raft groups." };
+        var repairs = new Option<bool>("--repairs") { Description = "Take only seeds with a repair, or with a removal at a bad moment." };
         var seed = new Option<int?>("--seed") { Description = "Run this one seed and tell what came of it." };
         var trace = new Option<bool>("--trace") { Description = "With --seed: print every step." };
         var threads = new Option<int>("--threads")
@@ -42,7 +43,7 @@ internal static class SimulatorCommand
         };
         var root = new RootCommand("Runs whole Keva clusters on one thread from one seed, with everything going wrong that may.")
         {
-            seeds, first, moves, seed, trace, threads, stopAfter, situations, planted, only, quick, note, awake,
+            seeds, first, moves, repairs, seed, trace, threads, stopAfter, situations, planted, only, quick, note, awake,
         };
         root.SetAction(result =>
         {
@@ -52,7 +53,8 @@ internal static class SimulatorCommand
             }
 
             var (from, count) = (result.GetValue(first), result.GetValue(seeds));
-            int[] chosen = [.. result.GetValue(moves) ? MovePlan.SeedsFrom(from).Take(count) : Enumerable.Range(from, count)];
+            var all = result.GetValue(moves) ? MovePlan.SeedsFrom(from) : Enumerable.Range(from, count);
+            int[] chosen = [.. (result.GetValue(repairs) ? LossPlan.SeedsFrom(from) : all).Take(count)];
             if (result.GetValue(awake) is { Length: > 0 } names)
             {
                 return Awakening.Run(names, chosen, result.GetValue(threads));
@@ -101,8 +103,8 @@ internal static class SimulatorCommand
             }
         });
 
-        // Seeds that move keys leave out the spaces and the drills.
-        var missing = seeds.All(MovePlan.IsOf) ? [] : Report.Missing(totals);
+        // Seeds of one kind leave out the situations of the other kinds.
+        var missing = seeds.All(MovePlan.IsOf) || seeds.All(LossPlan.IsOf) ? [] : Report.Missing(totals);
         foreach (var line in totals.Failures.Values.Take(ShownFailures).SelectMany(Report.Failure)
             .Concat(situations || missing.Count > 0 ? Report.Situations(totals) : [])
             .Concat(Report.Summary(totals, clock.Elapsed))

@@ -59,7 +59,7 @@ internal sealed class SimulatedConnection(
         {
             Cluster.OnSent(from, AcceptedBy!.Id, message);
         }
-        else if (from.ReplicaOf(group) is { } replica)
+        else if (Cluster.IsRuled && from.ReplicaOf(group) is { } replica)
         {
             Cluster.Guard(() => replica.OnSent(AcceptedBy!.Id, message));
         }

@@ -41,6 +41,9 @@ internal sealed record SimulationPlan
     /// <summary>Null if no live keys move between Raft groups.</summary>
     public MovePlan? Moves { get; private init; }
 
+    /// <summary>Null if the run does not test the operators' procedures.</summary>
+    public LossPlan? Loss { get; private init; }
+
     public CapacityPlan Capacity { get; private init; } = new(MemoryBudgets.Unlimited, 0);
 
     /// <summary>How much longer the first node waits for a leader than the others.</summary>
@@ -116,6 +119,30 @@ internal sealed record SimulationPlan
             MaximumValueBytes = Math.Min(Workload.MaximumValueBytes, 200),
             LongestThinkTime = TimeSpan.FromMilliseconds(500),
             BulkClients = 0,
+        },
+    };
+
+    /// <summary>Returns a plan with healthy machines and the usual limits, so that only the mishap explains a lost write.</summary>
+    public SimulationPlan With(LossPlan loss) => this with
+    {
+        Loss = loss,
+        Nodes = loss.Nodes,
+        Membership = Membership with { Founders = loss.Nodes },
+        Actors = ActorsPlan.None,
+        HasSpace = false,
+        PatienceOfTheFirst = TimeSpan.Zero,
+        Capacity = new CapacityPlan(MemoryBudgets.Unlimited, 0),
+        Disk = Disk with { MaximumSync = TimeSpan.FromMilliseconds(3), MaximumCheckpointStep = TimeSpan.FromMilliseconds(10) },
+        Settings = DefaultSettings.Value with
+        {
+            Raft = DefaultSettings.Value.Raft with
+            {
+                MaxAppendBytes = Math.Min(Settings.Raft.MaxAppendBytes, loss.MaxAppendBytes),
+                RetainedLogEntries = Settings.Raft.RetainedLogEntries,
+                RetainedLogBytes = Settings.Raft.RetainedLogBytes,
+            },
+            Journal = Settings.Journal,
+            Gossip = Settings.Gossip,
         },
     };
 

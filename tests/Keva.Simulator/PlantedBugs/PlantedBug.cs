@@ -7,8 +7,8 @@ namespace Keva.Simulator.PlantedBugs;
 /// <param name="Seed">A seed that catches the bug quickly; null if none is known.</param>
 internal sealed record PlantedBug(string Name, string Area, string What, int? Seed, IReadOnlyList<BugEdit> Edits)
 {
-    /// <summary>Whether only seeds in which live keys move can catch the bug.</summary>
-    public bool NeedsMoves => Area == "moves";
+    /// <summary>The options that choose the seeds which can catch the bug; empty if any seed can.</summary>
+    public string[] SeedOptions => Area is "moves" or "repairs" ? [$"--{Area}"] : [];
 }
 
 /// <summary>A change at one place of the product. It has an effect while the bug is active.</summary>

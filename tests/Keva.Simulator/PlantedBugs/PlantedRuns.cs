@@ -37,7 +37,8 @@ internal sealed class PlantedRuns(PlantedCopy copy, bool quick, int seeds, Actio
         copy.Make(all);
         var bugs = all.Where(bug => only is null || bug.Name.Contains(only, StringComparison.Ordinal)).ToArray();
         var runs = new PlantedRuns(copy, quick, seeds, onCaught);
-        return [.. bugs.GroupBy(bug => bug.NeedsMoves).SelectMany(alike => runs.Catch([.. alike], threads))];
+        var groups = bugs.GroupBy(bug => string.Concat(bug.SeedOptions), StringComparer.Ordinal);
+        return [.. groups.SelectMany(alike => runs.Catch([.. alike], threads))];
     }
 
     /// <summary>Plants all bugs into the sources in memory, and builds nothing. Returns the bugs.</summary>
@@ -95,7 +96,7 @@ internal sealed class PlantedRuns(PlantedCopy copy, bool quick, int seeds, Actio
         var underWay = new HashSet<string>(StringComparer.Ordinal);
         string[] arguments =
         [
-            "--threads", Text(threads), "--seeds", Text(seeds), "--moves", bugs[0].NeedsMoves ? "true" : "false",
+            "--threads", Text(threads), "--seeds", Text(seeds), .. bugs[0].SeedOptions,
             "--awake", .. bugs.Select(bug => quick && bug.Seed is { } seed ? $"{bug.Name}:{Text(seed)}" : bug.Name),
         ];
         using var process = Process.Start(

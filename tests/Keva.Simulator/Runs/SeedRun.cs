@@ -1,5 +1,6 @@
 using Keva.Linearizability;
 using Keva.Simulator.Faults;
+using Keva.Simulator.Losses;
 using Keva.Simulator.Plans;
 using Keva.Simulator.Rules;
 using Keva.Simulator.Workload;
@@ -53,6 +54,18 @@ internal static class SeedRun
     {
         var dice = cluster.Dice.Fork();
         cluster.Note(cluster.Plan.ToString());
+        if (cluster.Plan.Loss is { } loss)
+        {
+            new LossRun(cluster, loss, dice).Run();
+        }
+        else
+        {
+            RunWithFaults(cluster, dice);
+        }
+    }
+
+    private static void RunWithFaults(SimulatedCluster cluster, Dice dice)
+    {
         foreach (var machine in cluster.Machines)
         {
             cluster.After(dice.Between(TimeSpan.Zero, TimeSpan.FromSeconds(1)), () => cluster.Start(machine));

@@ -63,6 +63,15 @@ internal enum Situation
     PlanChangedInMidMove,
     BatchRefusedForSpreadKeys,
     WatchFollowedItsKeys,
+    LossInMidMove,
+    ClusterRecovered,
+    ClusterRestored,
+    SurvivorAdopted,
+    SurvivorTurnedUpLate,
+    GroupRebuilt,
+    GroupRestored,
+    RepairInterrupted,
+    RemovalOfUnknownOutcome,
 
     // One for each SpaceMoment: the node that has taken the step crashes at that same instant.
     CrashAsSpaceIsCreated,

@@ -27,7 +27,7 @@ internal sealed class SettingsFiles(SimulatedCluster cluster)
             PeerEndpoint = machine.PeerAddress,
             HttpEndpoint = new HostAndPort(machine.Name, HttpPort),
             InitialMembers = mustJoin ? [] : FoundersNow(),
-            JoinAddresses = mustJoin ? [SomebodyElse(machine).PeerAddress] : [],
+            JoinAddresses = mustJoin ? [(cluster.JoinTarget ?? SomebodyElse(machine)).PeerAddress] : [],
             Raft = plan.Settings.Raft with
             {
                 SnapshotChunkBytes = plan.Settings.Raft.SnapshotChunkBytes + (machine.Number * plan.ChunkBytesStep),

@@ -52,6 +52,7 @@ internal sealed class SimulatedCluster
         World = new DeterministicDispatcher((ulong)Dice.NextId()) { AfterStep = OnStep };
         Plan = SimulationPlan.Draw(Dice, new Dice(~seed));
         Plan = MovePlan.IsOf(seed) ? Plan.With(MovePlan.Draw(new Dice(seed ^ 0x30fe))) : Plan;
+        Plan = LossPlan.IsOf(seed) ? Plan.With(LossPlan.Draw(new Dice(seed ^ 0x1055))) : Plan;
         Trace = new TraceRing(trace);
         Logger = new TraceLogger(line => Trace.Add(World.Now, line));
         TransportLimits = TransportLimits.Of(Plan.Settings.Transport);
@@ -158,6 +159,14 @@ internal sealed class SimulatedCluster
     /// <summary>The clients of each space.</summary>
     public List<SpaceClients> Spaces { get; } = [];
 
+    /// <summary>
+    /// Whether Raft's promises still hold. They end when a majority loses its data, because a repair then replaces committed entries.
+    /// </summary>
+    public bool IsRuled { get; set; } = true;
+
+    /// <summary>The machine that nodes are told to join; null for any member.</summary>
+    public SimulatedMachine? JoinTarget { get; set; }
+
     /// <summary>Whether the time of faults has ended.</summary>
     public bool IsHealed { get; set; }
 
@@ -244,7 +253,7 @@ internal sealed class SimulatedCluster
     public void OnSent(SimulatedProcess from, NodeId to, RaftMessage message)
     {
         Counts.Messages++;
-        if (from.Driver is not null)
+        if (IsRuled && from.Driver is not null)
         {
             Guard(() =>
             {
@@ -260,7 +269,7 @@ internal sealed class SimulatedCluster
     {
         receiver.SnapshotPieces += message is InstallSnapshotRequest ? 1 : 0;
         receiver.OnArrived(from);
-        if (receiver.Driver is not null)
+        if (IsRuled && receiver.Driver is not null)
         {
             Rules.Stickiness.OnArrived(receiver, from.Id, message, World.Now);
         }
@@ -292,7 +301,10 @@ internal sealed class SimulatedCluster
         process.Machine.Snapshots++;
         Ambush?.On(Moment.SnapshotInPlace, process.Machine);
         watch.OnSnapshotInstalled(process.Mirror.Last.Index > process.CheckedCommit);
-        Guard(() => Rules.Store.CheckState(process.Name, state));
+        if (IsRuled)
+        {
+            Guard(() => Rules.Store.CheckState(process.Name, state));
+        }
     }
 
     public void OnJournal(SimulatedProcess process, JournalIncident incident)
@@ -346,7 +358,7 @@ internal sealed class SimulatedCluster
                 || process.Machine.Damage is not null
                 || process.Machine.Journal.IsFull
                 || process.WasIdentityRefused
-                || (isRemoved && Rules.Raft.Configurations.WasRemoved(process.Id)),
+                || (isRemoved && (!IsRuled || Rules.Raft.Configurations.WasRemoved(process.Id))),
             cause is InvariantViolationException or StoreInvariantException
                 ? "an invariant of the node itself"
                 : "no node stops without a reason",
@@ -410,7 +422,7 @@ internal sealed class SimulatedCluster
     private void OnStep(DeterministicStep step)
     {
         Trace.Add(step);
-        if (step.Host is { } host && processOf.TryGetValue(host, out var process) && step.Actor is { } actor)
+        if (IsRuled && step.Host is { } host && processOf.TryGetValue(host, out var process) && step.Actor is { } actor)
         {
             CheckStep(process, actor, step.Message!);
         }

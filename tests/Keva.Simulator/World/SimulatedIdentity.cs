@@ -7,7 +7,7 @@ namespace Keva.Simulator.World;
 /// <summary>The identity in the working directory of a machine. It remains when a process ends.</summary>
 internal sealed class SimulatedIdentity(string name, Dice dice)
 {
-    public NodeIdentity Current { get; private set; } = Draw(name, dice);
+    public NodeIdentity Current { get; set; } = Draw(name, dice);
 
     /// <summary>Replaces the identity, because the directory is new.</summary>
     public void Wipe() => Current = Draw(name, dice);

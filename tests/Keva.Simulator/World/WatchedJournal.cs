@@ -6,18 +6,18 @@ using Keva.Raft.Driver;
 
 namespace Keva.Simulator.World;
 
-/// <summary>A simulated journal. Remembers what the journal has reported as durable.</summary>
+/// <summary>A simulated journal. Remembers what the journal has reported as durable, while Raft's promises hold.</summary>
 internal sealed class WatchedJournal : IJournal, IJournalEvents
 {
     private readonly IJournalEvents node;
-    private readonly Func<GroupId, DurableLog> durable;
+    private readonly Func<GroupId, DurableLog?> durable;
     private readonly SimulatedJournal journal;
     private readonly Action<JournalIncident> onIncident;
 
     public WatchedJournal(
         SimulatedJournalDisk disk,
         IJournalEvents node,
-        Func<GroupId, DurableLog> durable,
+        Func<GroupId, DurableLog?> durable,
         Action<TimeSpan, Action> schedule,
         Random random,
         Func<TimeSpan> now,
@@ -44,7 +44,7 @@ internal sealed class WatchedJournal : IJournal, IJournalEvents
         }
 
         OnWrite(write);
-        durable(write.Group).Expect(write);
+        durable(write.Group)?.Expect(write);
         journal.Write(write);
     }
 
@@ -64,7 +64,10 @@ internal sealed class WatchedJournal : IJournal, IJournalEvents
                 log.Replay(next);
             }
 
-            OnRecovered(durable(group), log.FinishReplay());
+            if (durable(group) is { } watched)
+            {
+                OnRecovered(watched, log.FinishReplay());
+            }
         }
         catch (JournalCorruptException)
         {
@@ -87,7 +90,7 @@ internal sealed class WatchedJournal : IJournal, IJournalEvents
 
     public void Persisted(GroupId group, long sequence)
     {
-        durable(group).Confirm(sequence);
+        durable(group)?.Confirm(sequence);
         node.Persisted(group, sequence);
     }
 

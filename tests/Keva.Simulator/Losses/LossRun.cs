@@ -1,0 +1,274 @@
+using System.Text;
+using Keva.Api;
+using Keva.Node.Gateway;
+using Keva.Node.Offline;
+using Keva.Simulator.Plans;
+using Keva.Simulator.Situations;
+using Keva.Simulator.World;
+using Keva.Store;
+using static Keva.Simulator.Rules.Rule;
+
+namespace Keva.Simulator.Losses;
+
+/// <summary>A run in which a cluster gets a history, suffers a <see cref="Mishap"/>, and must then show its keys to the judge.</summary>
+internal sealed class LossRun
+{
+    private const int KeysWithPrefix = 10;
+    private const string SpacePrefix = "s/";
+
+    private static readonly string[] Moving = ["a/", "b/"];
+
+    private readonly SimulatedCluster cluster;
+    private readonly LossPlan plan;
+    private readonly Dice dice;
+    private readonly OperatorTerminal terminal;
+    private readonly KeyLedger[] keys;
+    private readonly LossJudge judge;
+    private readonly LedgerClient client;
+    private byte[]? backup;
+
+    public LossRun(SimulatedCluster cluster, LossPlan plan, Dice dice)
+    {
+        (this.cluster, this.plan, this.dice) = (cluster, plan, dice);
+        string[] prefixes = [.. Moving, "main/", SpacePrefix];
+        var names = prefixes.SelectMany(prefix => Enumerable.Range(0, KeysWithPrefix).Select(number => $"{prefix}{number}"));
+        keys = [.. names.Select((name, number) => new KeyLedger(name, number))];
+        terminal = new OperatorTerminal(cluster);
+        judge = new LossJudge(keys);
+        client = new LedgerClient(cluster, judge, dice.Fork()) { Keys = keys };
+    }
+
+    private SimulatedProcess AnyNode => dice.Pick(cluster.Running.ToArray());
+
+    public void Run()
+    {
+        cluster.Network.Calm();
+        foreach (var machine in cluster.Machines)
+        {
+            machine.MendDisk();
+            cluster.World.Execute(() => cluster.Start(machine));
+        }
+
+        terminal.Await("all nodes are ready", AreAllReady);
+        cluster.World.AdvanceBy(TimeSpan.FromSeconds(2));
+        if (plan.HasSpace)
+        {
+            terminal.Change(AnyNode, "create a space", services => services.Spaces.CreateAsync(
+                Encoding.UTF8.GetBytes(SpacePrefix), watches: null, movesKeys: false, Space.DefaultReplicas));
+        }
+
+        cluster.World.Execute(client.Start);
+        cluster.World.AdvanceBy(TimeSpan.FromSeconds(3));
+        Suffer();
+        client.Stop();
+        terminal.Await("the last writes end", () => client.IsIdle);
+        foreach (var key in keys)
+        {
+            judge.Check(key, Read(key));
+        }
+    }
+
+    private void Suffer()
+    {
+        var drills = new RemovalDrills(cluster, terminal, dice.Fork());
+        switch (plan.Mishap)
+        {
+            case Mishap.RemovalsBesideFounding:
+                drills.RemoveBesideFounding();
+                break;
+            case Mishap.RemovalWithoutMajority:
+                drills.RemoveWithoutMajority();
+                break;
+            default:
+                MakeHistory();
+                Repair(Lose());
+                ReplaceLostNodes();
+                break;
+        }
+    }
+
+    private bool AreAllReady() => cluster.Machines.All(machine => machine.Process is { IsReady: true });
+
+    /// <summary>Keys move, a backup is taken, and a node stops early, in any order.</summary>
+    private void MakeHistory()
+    {
+        var parts = dice.Between(1, plan.Nodes);
+        List<Action> events = plan.BeginsWithStaleNode
+            ? [() => Spread(Moving[0], parts), StopOneNode, () => Spread(Moving[1], parts)]
+            : [.. Enumerable.Repeat(() => Move(parts), plan.Moves)];
+        if (dice.Chance(0.7))
+        {
+            events.Insert(dice.Between(0, events.Count), BackUp);
+        }
+
+        if (!plan.BeginsWithStaleNode && dice.Chance(0.7))
+        {
+            events.Insert(dice.Between(events.Count / 2, events.Count), StopOneNode);
+        }
+
+        foreach (var next in events)
+        {
+            cluster.World.AdvanceBy(dice.Spread(TimeSpan.FromMilliseconds(500), TimeSpan.FromSeconds(8)));
+            next();
+        }
+
+        if (dice.Chance(0.5) && cluster.World.RunUntil(() => cluster.Rules.Spaces.Table.Layout?.Slice is not null, TimeSpan.FromSeconds(5)))
+        {
+            cluster.Situations.Count(Situation.LossInMidMove);
+            cluster.World.AdvanceBy(dice.Spread(TimeSpan.FromMilliseconds(1), TimeSpan.FromMilliseconds(200)));
+            return;
+        }
+
+        cluster.World.AdvanceBy(dice.Between(TimeSpan.Zero, TimeSpan.FromSeconds(5)));
+    }
+
+    private void Move(int parts)
+    {
+        var prefix = dice.Pick(Moving);
+        switch (dice.Below(10))
+        {
+            case < 2:
+                terminal.Change(AnyNode, $"unspread {prefix}", async services =>
+                    (await services.Layouts.UnspreadAsync(prefix, isDryRun: false)).Failure);
+                break;
+            case < 4:
+                terminal.Change(AnyNode, $"move {prefix} into a space", services =>
+                    services.Layouts.MoveIntoSpaceAsync(prefix, Space.DefaultReplicas));
+                break;
+            default:
+                Spread(prefix, parts);
+                break;
+        }
+    }
+
+    private void Spread(string prefix, int parts) => terminal.Change(AnyNode, $"spread {prefix}", async services =>
+        (await services.Layouts.SpreadAsync(new SpreadRequest { Prefix = prefix, Parts = parts })).Failure);
+
+    private void StopOneNode() => cluster.World.Execute(() => cluster.Crash(AnyNode.Machine));
+
+    private void BackUp()
+    {
+        var onSuccess = judge.BeginBackup();
+        backup = terminal.Ask(AnyNode, "a backup", services => services.BackUpAsync());
+        cluster.Note(backup is null ? "the backup fails" : "a backup is taken");
+        if (backup is not null)
+        {
+            onSuccess();
+        }
+    }
+
+    /// <summary>All machines lose power, and some lose their disks. Returns the others.</summary>
+    private SimulatedMachine[] Lose()
+    {
+        // The operator thinks of the first survivor. Often that is the node which has stopped early.
+        var (lead, fewest) = plan.BeginsWithStaleNode ? (1, 2) : (0.3, backup is not null && dice.Chance(0.3) ? 0 : 1);
+        var machines = cluster.Machines.OrderBy(machine => dice.Fraction() + (machine.IsRunning ? lead : 0)).ToArray();
+        var survivors = machines[..dice.Between(fewest, machines.Length - 1)];
+        client.Keys = [];
+        cluster.World.Execute(() => Array.ForEach(machines, cluster.Crash));
+        cluster.IsRuled = false;
+        cluster.Note($"the survivors are {string.Join(' ', survivors.Select(one => one.Name))}");
+        cluster.World.AdvanceBy(dice.Between(TimeSpan.FromMinutes(1), TimeSpan.FromHours(1)));
+        Array.ForEach(machines[survivors.Length..], machine => machine.Wipe());
+        var replicas = new List<(string, string, StateMachine)>();
+        foreach (var machine in survivors)
+        {
+            using var node = terminal.Run("reading a survivor", () => StoppedNode.OpenAsync(new SimulatedDirectory(cluster, machine)));
+            replicas.AddRange(node.States.Select(replica => (machine.Name, replica.Name, replica.State)));
+        }
+
+        judge.OnLoss(cluster.Rules.Spaces.Table, replicas);
+        return survivors;
+    }
+
+    private void Repair(SimulatedMachine[] survivors)
+    {
+        List<SimulatedMachine> forgotten = [.. survivors.Skip(1).Where(_ => plan.BeginsWithStaleNode || dice.Chance(plan.ForgetRate))];
+        var repair = new RepairOperator(cluster, terminal, judge, backup, dice.Fork())
+        {
+            Forgotten = forgotten,
+            OnRound = () =>
+            {
+                if (TryResumeWrites() && dice.Chance(0.5))
+                {
+                    Remember(forgotten);
+                }
+            },
+        };
+        foreach (var machine in survivors.Except(forgotten).Where(_ => dice.Chance(0.5)))
+        {
+            cluster.World.Execute(() => cluster.Start(machine));
+        }
+
+        cluster.World.AdvanceBy(TimeSpan.FromSeconds(3));
+        do
+        {
+            repair.Run();
+            TryResumeWrites();
+            judge.CheckNumbers(Leader().Spaces.Table);
+        }
+        while (Remember(forgotten));
+    }
+
+    /// <summary>Clients return as soon as a node leads. They leave half of the keys alone, which show what the repair has kept.</summary>
+    private bool TryResumeWrites()
+    {
+        if (!cluster.World.RunUntil(() => cluster.Running.Any(process => process.IsLeader), TimeSpan.FromSeconds(3)))
+        {
+            return false;
+        }
+
+        client.Keys = [.. keys.Where((_, place) => place % 2 == 0)];
+        cluster.World.AdvanceBy(TimeSpan.FromSeconds(2));
+        return true;
+    }
+
+    /// <summary>Lets the operator think of a forgotten survivor. Returns false if there is none.</summary>
+    private bool Remember(List<SimulatedMachine> forgotten)
+    {
+        if (forgotten is not [var late, ..])
+        {
+            return false;
+        }
+
+        cluster.Note($"{late.Name} turns up");
+        cluster.Situations.Count(Situation.SurvivorTurnedUpLate);
+        return forgotten.Remove(late);
+    }
+
+    private void ReplaceLostNodes()
+    {
+        cluster.JoinTarget = Leader().Machine;
+        foreach (var machine in cluster.Machines.Where(machine => !machine.IsRunning))
+        {
+            machine.MustJoin = true;
+            cluster.World.Execute(() => cluster.Start(machine));
+        }
+
+        terminal.Await("all nodes are ready after the repair", AreAllReady);
+        terminal.Await("the move ends", () => cluster.Running.All(process => process.Spaces.Table.Layout is null or { IsSettled: true }));
+    }
+
+    private SimulatedProcess Leader()
+    {
+        terminal.Await("a node leads", () => cluster.Running.Any(process => process.IsLeader));
+        return cluster.Running.First(process => process.IsLeader);
+    }
+
+    private ReadOutcome Read(KeyLedger key)
+    {
+        ReadOutcome? read = null;
+        var isAsking = false;
+        for (var attempt = 0; read is not { Error: null }; attempt++)
+        {
+            Require(attempt < 10, "every key serves after a repair", $"{key.Key}: {read?.Error?.Message}");
+            cluster.World.AdvanceBy(attempt * TimeSpan.FromSeconds(1));
+            var node = Leader();
+            isAsking = true;
+            cluster.World.Execute(() => node.TryCall(store => store.GetAsync(key.Bytes), outcome => (read, isAsking) = (outcome, false)));
+            terminal.Await($"a read of {key.Key}", () => !isAsking);
+        }
+
+        return read.Value;
+    }
+}

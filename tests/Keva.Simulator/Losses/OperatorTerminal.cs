@@ -1,0 +1,71 @@
+using Keva.Node.Gateway;
+using Keva.Node.Operations;
+using Keva.Simulator.Actors;
+using Keva.Simulator.World;
+using static Keva.Simulator.Rules.Rule;
+
+namespace Keva.Simulator.Losses;
+
+/// <summary>Gives one command after the other, and lets the simulation run until each has ended.</summary>
+internal sealed class OperatorTerminal(SimulatedCluster cluster)
+{
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
+
+    private readonly InlineContext context = new(cluster.World);
+
+    public TimeProvider Clock { get; } = cluster.World.AddHost("operator").TimeProvider;
+
+    /// <summary>Runs code on the operator's machine.</summary>
+    public T Run<T>(string what, Func<Task<T>> call) => Await<T>(what, done => context.Run(call, done));
+
+    /// <summary>Returns false if the code has not ended in time.</summary>
+    public bool TryRun(Func<Task> call, TimeSpan within)
+    {
+        var isDone = false;
+        cluster.World.Execute(() => context.Run(
+            async () =>
+            {
+                await call();
+                return true;
+            },
+            _ => isDone = true));
+        return cluster.World.RunUntil(() => isDone, within);
+    }
+
+    public T Ask<T>(SimulatedProcess node, string what, Func<OperatorServices, Task<T>> call)
+    {
+        Await($"{node} takes requests", () => node.Gateway is not null);
+        return Await<T>($"{what} on {node}", done => node.TryOperate(call, done));
+    }
+
+    /// <summary>Asks a node for a change. Returns false if the node refuses.</summary>
+    public bool Change(SimulatedProcess node, string what, Func<OperatorServices, Task<KevaFailure?>> call)
+    {
+        var failure = Ask(node, what, call);
+        cluster.Note($"{node} was asked to {what}: {failure?.Message ?? "done"}");
+        return failure is null;
+    }
+
+    public KevaFailure? Remove(SimulatedProcess node, RemoveMember request)
+    {
+        var failure = Await<RemovalEnded>($"the removal of {request.Name}", done => node.Remove(request, done)).Failure;
+        cluster.Note($"{node} was asked to remove {request.Name}: {failure?.Message ?? "done"}");
+        return failure;
+    }
+
+    public void Await(string what, Func<bool> condition) => Require(
+        cluster.World.RunUntil(condition, Patience), "procedures end", $"{what} within {Patience.TotalSeconds} s: {Describe()}");
+
+    private T Await<T>(string what, Action<Action<T>> begin)
+    {
+        var answers = new List<T>();
+        cluster.World.Execute(() => begin(answers.Add));
+        Await(what, () => answers.Count > 0);
+        return answers[0];
+    }
+
+    private string Describe() => string.Join("; ", cluster.Running.Select(process =>
+        $"{process}: {process.Views.Current.NotReadyReason ?? "ready"}, leader {process.Views.Current.LeaderMember?.Name}, "
+        + $"layout {process.Spaces.Table.Layout}, "
+        + string.Join(", ", process.Views.Current.JudgeSpaces().Select(space => $"{space.Prefix} {space.Replicas}"))));
+}

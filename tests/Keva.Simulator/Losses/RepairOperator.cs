@@ -1,0 +1,202 @@
+using System.Globalization;
+using System.Text;
+using Keva.Node.Copies;
+using Keva.Node.Offline;
+using Keva.Node.Offline.Repairs;
+using Keva.Node.Operations;
+using Keva.Node.Remoting;
+using Keva.Simulator.Situations;
+using Keva.Simulator.World;
+using static Keva.Simulator.Rules.Rule;
+
+namespace Keva.Simulator.Losses;
+
+/// <summary>
+/// Repeats <c>keva cluster repair</c>, and does what it says, until nothing needs a repair. Each step is the product's own code.
+/// </summary>
+/// <param name="backup">Null if there is no backup.</param>
+internal sealed class RepairOperator(SimulatedCluster cluster, OperatorTerminal terminal, LossJudge judge, byte[]? backup, Dice dice)
+{
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan SettleTimeout = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan BetweenLooks = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan LongestStep = TimeSpan.FromMilliseconds(60);
+
+    private ClusterId recovered;
+
+    /// <summary>The stopped survivors that the operator does not think of.</summary>
+    public required List<SimulatedMachine> Forgotten { private get; init; }
+
+    /// <summary>Called after each plan that was carried out.</summary>
+    public required Action OnRound { private get; init; }
+
+    public void Run()
+    {
+        var (began, acted) = (cluster.World.Now, cluster.World.Now);
+        while (Plan() is { Plan.Steps.Count: > 0 } next)
+        {
+            var steps = string.Join(", ", next.Plan.Steps.Select(Describe));
+            Require(cluster.World.Now - began < Patience, "a repair ends", $"the plan is still: {steps}");
+            if (!next.Plan.Steps.Any(step => step is RepairStep.Wait) || cluster.World.Now - acted > SettleTimeout)
+            {
+                cluster.Note($"the operator takes the steps: {steps}");
+                cluster.Note(string.Join(", ", next.Plan.Sources.Select(source => $"'{source.Group}' from {source.Kind} {source.Node}")
+                    .Concat(next.Plan.Losses.Select(loss => $"{loss.Kind} '{loss.Group}' on {loss.Node}"))));
+                judge.OnPlan(next.Plan);
+                if (next.Plan.Steps.All(step => Take(step, next.Leader)))
+                {
+                    OnRound();
+                }
+
+                acted = cluster.World.Now;
+            }
+
+            cluster.World.AdvanceBy(BetweenLooks);
+        }
+    }
+
+    private static string Describe(RepairStep step) => step switch
+    {
+        RepairStep.Recover recover => $"recover {recover.Node.Name}",
+        RepairStep.Adopt adopt => $"adopt {adopt.Node.Name}",
+        RepairStep.Start start => $"start {start.Node.Name}",
+        RepairStep.RepairThere there => $"stop {there.Node.Name}",
+        RepairStep.RemoveLost lost => $"remove {string.Join(' ', lost.Members)}",
+        _ => step.ToString(),
+    };
+
+    private (RepairPlan Plan, SimulatedProcess? Leader) Plan()
+    {
+        var planner = new RepairPlanner([.. cluster.Machines.Except(Forgotten).Select(Survey).OfType<SurvivingNode>()]);
+        using var file = OpenBackup();
+        var evidence = backup is null
+            ? null
+            : terminal.Run("reading the backup", () => BackupEvidence.ReadAsync(file, planner, CancellationToken.None));
+        return (planner.Plan(evidence), planner.Leader is { } leader ? MachineOf(leader).Process : null);
+    }
+
+    private SurvivingNode? Survey(SimulatedMachine machine)
+    {
+        for (var attempt = 0; machine.Process is { } process; attempt++)
+        {
+            var (replicas, failure) = terminal.Ask(process, "the replicas", services => services.Replicas.DescribeAsync());
+            if (replicas is not null)
+            {
+                return new SurvivingNode(replicas, Directory: null);
+            }
+
+            Require(attempt < 3, "a repair ends", $"{process} does not describe its replicas: {failure!.Message}");
+        }
+
+        return machine.HasData
+            ? terminal.Run("reading a directory", () => SurvivingNode.ReadAsync(new SimulatedDirectory(cluster, machine)))
+            : null;
+    }
+
+    /// <summary>Returns false if the step fails or is interrupted.</summary>
+    private bool Take(RepairStep step, SimulatedProcess? leader)
+    {
+        switch (step)
+        {
+            case RepairStep.Recover { Node: var node }:
+                recovered = new ClusterId((ulong)dice.NextId());
+                return ChangeDirectory(MachineOf(node), Situation.ClusterRecovered, async directory =>
+                {
+                    using var stopped = await StoppedNode.OpenAsync(directory);
+                    await stopped.RecoverAsync(recovered, terminal.Clock.GetUtcNow());
+                });
+            case RepairStep.Adopt { Node: var node, ClusterId: var known }:
+                var id = known is null ? recovered : new(ulong.Parse(known, NumberStyles.HexNumber, CultureInfo.InvariantCulture));
+                return ChangeDirectory(MachineOf(node), Situation.SurvivorAdopted, directory => SurvivorAdoption.RunAsync(directory, id));
+            case RepairStep.Start { Node: var node, Seed: var seed }:
+                Start(MachineOf(node), seed is null ? null : MachineOf(seed));
+                return true;
+            case RepairStep.RepairThere { Node: var node }:
+                cluster.World.Execute(() => cluster.Crash(MachineOf(node)));
+                return true;
+            case RepairStep.RestoreCluster:
+                RestoreCluster();
+                return true;
+            default:
+                return step is RepairStep.Wait || (TakeInCluster(step, leader!) && !dice.Chance(cluster.Plan.Loss!.InterruptionRate));
+        }
+    }
+
+    private bool TakeInCluster(RepairStep step, SimulatedProcess leader)
+    {
+        switch (step)
+        {
+            case RepairStep.RemoveLost { Members: var members }:
+                return members.All(member =>
+                    terminal.Remove(leader, new RemoveMember(member, OnlyIfFailed: true, Force: true) { AbandonsSpaces = true }) is null);
+            case RepairStep.Rebuild { Group: var group }:
+                cluster.Situations.Count(Situation.GroupRebuilt);
+                return Rebuild(leader, group, mayBeEmpty: false);
+            case RepairStep.Restore { Group: var group, Force: var force }:
+                cluster.Situations.Count(Situation.GroupRestored);
+                return terminal.Change(leader, $"restore {group}", async services =>
+                {
+                    using var file = OpenBackup();
+                    var description = await file.BeginAsync(CancellationToken.None);
+                    return await services.Recovery.RestoreAsync(
+                        Encoding.UTF8.GetBytes(group), file, description, force, CancellationToken.None);
+                });
+            default:
+                var (lost, hasLayout) = (RepairStep.GiveUp)step;
+                judge.OnGivenUp(lost);
+                return hasLayout
+                    ? Rebuild(leader, lost, mayBeEmpty: true)
+                    : terminal.Change(leader, $"delete {lost}", services => services.Spaces.DeleteLostAsync(Encoding.UTF8.GetBytes(lost)));
+        }
+    }
+
+    private bool Rebuild(SimulatedProcess leader, string group, bool mayBeEmpty) => terminal.Change(
+        leader,
+        $"rebuild {group}",
+        async services => (await services.Recovery.RebuildAsync(Encoding.UTF8.GetBytes(group), isDryRun: false, mayBeEmpty)).Failure);
+
+    private bool ChangeDirectory(SimulatedMachine machine, Situation situation, Func<SimulatedDirectory, Task> change)
+    {
+        using var directory = new SimulatedDirectory(cluster, machine);
+        var isInterrupted = dice.Chance(cluster.Plan.Loss!.InterruptionRate);
+        var isDone = terminal.TryRun(() => change(directory), isInterrupted ? dice.Between(TimeSpan.Zero, LongestStep) : Patience);
+        cluster.World.Execute(directory.Crash);
+        cluster.Situations.Count(isDone ? situation : Situation.RepairInterrupted);
+        return isDone;
+    }
+
+    private void Start(SimulatedMachine machine, SimulatedMachine? seed) => cluster.World.Execute(() =>
+    {
+        machine.MustJoin = seed is not null;
+        cluster.JoinTarget = seed ?? cluster.JoinTarget;
+        cluster.Start(machine);
+    });
+
+    private void RestoreCluster()
+    {
+        cluster.Situations.Count(Situation.ClusterRestored);
+        Forgotten.ForEach(machine => judge.OnNeverFound(machine.Name));
+        Forgotten.Clear();
+        foreach (var machine in cluster.Machines)
+        {
+            cluster.World.Execute(() => cluster.Crash(machine));
+            machine.Wipe();
+        }
+
+        var first = dice.Pick(cluster.Machines);
+        var self = new RestoredNode(first.Name, first.Node, new ClusterId((ulong)dice.NextId()), terminal.Clock.GetUtcNow());
+        first.Identity.Current = terminal.Run("the restore", async () =>
+        {
+            using var file = OpenBackup();
+            using var directory = new SimulatedDirectory(cluster, first);
+            var restore = new ClusterRestore(file, await file.BeginAsync(CancellationToken.None), self);
+            return await restore.WriteAsync(directory, progress: null, CancellationToken.None);
+        });
+        cluster.World.AdvanceBy(BetweenLooks);
+        Start(first, seed: null);
+    }
+
+    private BackupReader OpenBackup() => new(new MemoryStream(backup ?? []), "the backup");
+
+    private SimulatedMachine MachineOf(SurvivingNode node) => cluster.Machines.Single(machine => machine.Name == node.Name);
+}

@@ -1,0 +1,52 @@
+using Keva.Journal.Checkpoints;
+using Keva.Journal.Directories;
+using Keva.Journal.Simulation;
+using Keva.Node.Offline;
+using Keva.Raft;
+using Keva.Simulator.World;
+
+namespace Keva.Simulator.Losses;
+
+/// <summary>The disk of a machine whose node is stopped, as a command of the operator opens it.</summary>
+internal sealed class SimulatedDirectory(SimulatedCluster cluster, SimulatedMachine machine) : IStoppedDirectory
+{
+    private readonly List<Action> crashes = [];
+
+    public string Path => machine.Name;
+
+    public NodeIdentity Identity => machine.Identity.Current;
+
+    public DateTimeOffset? LastWrite => null;
+
+    public StoppedJournal OpenJournal() => new(Path, (_, events) =>
+    {
+        var journal = new SimulatedJournal(machine.Journal, events, cluster.After, cluster.Dice.ForkRandom(), () => cluster.World.Now);
+        crashes.Add(journal.Crash);
+        return journal;
+    });
+
+    public ICheckpointStore OpenCheckpoints(GroupId group)
+    {
+        var disk = group == GroupId.Zero ? machine.Checkpoint : machine.CheckpointOf(group);
+        var checkpoints = new SimulatedCheckpointStore(disk, cluster.After, cluster.Dice.ForkRandom());
+        crashes.Add(checkpoints.Crash);
+        return checkpoints;
+    }
+
+    public bool HasCheckpoint(GroupId group) => group == GroupId.Zero || machine.HasCheckpointOf(group);
+
+    public void FoundAnew(ulong cluster, ReadOnlyMemory<byte> firstConfiguration) =>
+        machine.Identity.Current = Identity with { Cluster = cluster, FirstConfiguration = firstConfiguration, IsAdmitted = true };
+
+    public void JoinAnew(ulong cluster) =>
+        machine.Identity.Current = Identity with { Cluster = cluster, FirstConfiguration = default, IsAdmitted = false };
+
+    public void SetAdmitted(bool isAdmitted) => machine.Identity.Current = Identity with { IsAdmitted = isAdmitted };
+
+    /// <summary>Ends the command at once. The disk never answers it again.</summary>
+    public void Crash() => crashes.ForEach(crash => crash());
+
+    public void Dispose()
+    {
+    }
+}

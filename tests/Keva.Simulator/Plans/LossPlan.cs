@@ -1,0 +1,63 @@
+using Keva.Simulator.World;
+
+namespace Keva.Simulator.Plans;
+
+/// <summary>What hits a healthy cluster in a run that tests the operators' procedures.</summary>
+internal enum Mishap
+{
+    /// <summary>Nodes lose their directories, and an operator repairs the cluster.</summary>
+    Loss,
+
+    /// <summary>Two members are removed while the first spaces or parts are founded.</summary>
+    RemovalsBesideFounding,
+
+    /// <summary>A member is removed while the leader has no majority.</summary>
+    RemovalWithoutMajority,
+}
+
+/// <summary>The plan of a run that tests the operators' procedures. Such a run has no random faults.</summary>
+internal sealed record LossPlan
+{
+    public required Mishap Mishap { get; init; }
+
+    public required int Nodes { get; init; }
+
+    /// <summary>Whether the cluster gets a space before the first write.</summary>
+    public required bool HasSpace { get; init; }
+
+    /// <summary>How often the operator asks to move keys before the loss.</summary>
+    public required int Moves { get; init; }
+
+    /// <summary>Whether the operator begins with a node that has missed a whole move. Chance alone seldom leads to that.</summary>
+    public required bool BeginsWithStaleNode { get; init; }
+
+    /// <summary>The chance that the operator forgets a stopped survivor at first.</summary>
+    public required double ForgetRate { get; init; }
+
+    /// <summary>The chance that a step of the repair breaks off.</summary>
+    public required double InterruptionRate { get; init; }
+
+    /// <inheritdoc cref="MovePlan.MaxAppendBytes"/>
+    public required int MaxAppendBytes { get; init; }
+
+    /// <summary>Every sixth seed has such a plan. The lowest seeds do not, because they are known to catch many planted bugs.</summary>
+    public static bool IsOf(int seed) => seed % 6 == 2 && seed > 20;
+
+    public static IEnumerable<int> SeedsFrom(int first) => Enumerable.Range(first, int.MaxValue - Math.Max(first, 0)).Where(IsOf);
+
+    public static LossPlan Draw(Dice dice)
+    {
+        var mishap = (Mishap)dice.Weighted([80, 12, 8]);
+        return new LossPlan
+        {
+            Mishap = mishap,
+            Nodes = mishap == Mishap.Loss ? dice.Pick([3, 3, 3, 4, 5, 6]) : dice.Between(5, 6),
+            HasSpace = mishap != Mishap.RemovalsBesideFounding && dice.Chance(0.4),
+            Moves = mishap == Mishap.Loss ? dice.Pick([0, 1, 2, 2, 3, 4]) : 0,
+            ForgetRate = dice.Pick([0, 0.5, 0.8]),
+            InterruptionRate = dice.Pick([0, 0, 0.4]),
+            MaxAppendBytes = dice.Chance(0.6) ? dice.Between(100, 300) : int.MaxValue,
+            BeginsWithStaleNode = dice.Chance(0.15),
+        };
+    }
+}

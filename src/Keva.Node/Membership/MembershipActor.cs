@@ -62,7 +62,7 @@ public sealed class MembershipActor : ReceiveActor, IWithTimers
         bootstrap.Begin();
         if (IsInCluster)
         {
-            EnterCluster();
+            EnterCluster(hasRunBefore: true);
         }
     }
 
@@ -99,14 +99,14 @@ public sealed class MembershipActor : ReceiveActor, IWithTimers
     {
         message.Require();
         bootstrap.OnSaved();
-        EnterCluster();
+        EnterCluster(hasRunBefore: false);
         connections.GreetAgain();
     }
 
-    private void EnterCluster()
+    private void EnterCluster(bool hasRunBefore)
     {
         var identity = bootstrap.Identity;
-        members.Begin(identity.IsAdmitted);
+        members.Begin(identity.IsAdmitted, hasRunBefore);
         start.Begin(new ClusterEntered(bootstrap.StandsFirst, bootstrap.ClusterName, identity.ElectionTimeout));
     }
 

@@ -32,8 +32,8 @@ internal sealed class MembershipInLog(MembershipActorSetup setup, NodeId node, L
     /// <summary>See <see cref="OwnMembership.IsNamed"/>.</summary>
     public bool IsNamed => own.IsNamed;
 
-    /// <param name="isAdmitted">Whether the disk records that this node was a member.</param>
-    public void Begin(bool isAdmitted) => own.Begin(isAdmitted);
+    /// <inheritdoc cref="OwnMembership.Begin"/>
+    public void Begin(bool isAdmitted, bool hasRunBefore) => own.Begin(isAdmitted, hasRunBefore);
 
     public void OnConfiguration(ConfigurationInForce message)
     {

@@ -13,7 +13,7 @@ internal sealed class OwnMembership(NodeId self, bool isToldToJoin)
 {
     private bool isCommitted;
     private bool wasNamed;
-    private bool beganAsMember;
+    private bool isRestarted;
 
     /// <summary>Whether any committed Raft configuration has contained this node since the node last asked to join.</summary>
     public bool IsAdmitted { get; private set; }
@@ -36,20 +36,22 @@ internal sealed class OwnMembership(NodeId self, bool isToldToJoin)
     /// <summary>
     /// Called when the leader or the log says that this node is not a member, and the node has not served since its start. If the node was
     /// removed while it was down and is now told to join, it asks to join with the data that it has. Returns whether it does.
+    /// This can happen several times, because old entries that name the node may arrive after the leader's word.
     /// </summary>
     public bool TryJoinAgain()
     {
-        if (!isToldToJoin || !beganAsMember || !(HasEnded || CanHaveEndedUnseen))
+        if (!isToldToJoin || !isRestarted || !(HasEnded || CanHaveEndedUnseen))
         {
             return false;
         }
 
-        (IsAdmitted, wasNamed, beganAsMember) = (false, false, false);
+        (IsAdmitted, wasNamed) = (false, false);
         return true;
     }
 
     /// <param name="isAdmitted">Whether the node was a member, as stored on its disk.</param>
-    public void Begin(bool isAdmitted) => IsAdmitted = beganAsMember = isAdmitted;
+    /// <param name="hasRunBefore">Whether the node knew its cluster before this start. It may then have been a member unawares.</param>
+    public void Begin(bool isAdmitted, bool hasRunBefore = false) => (IsAdmitted, isRestarted) = (isAdmitted, hasRunBefore);
 
     /// <summary>Called when a new Raft configuration has taken effect, or when the current one has been committed.</summary>
     public void OnConfiguration(ClusterConfiguration configuration, bool committed)

@@ -1,0 +1,46 @@
+using Keva.Node.Membership;
+using Keva.Raft;
+using Keva.Raft.Membership;
+
+namespace Keva.Tests.Membership;
+
+public sealed class ReturningMemberTests
+{
+    private static readonly NodeId Self = new(3);
+    private static readonly ClusterConfiguration With = Of(1, 2, 3);
+    private static readonly ClusterConfiguration Without = Of(1, 2);
+
+    [Theory]
+    [InlineData(true, true)]
+    [InlineData(true, false)]
+    [InlineData(false, false)]
+    public void A_node_that_was_removed_while_it_was_down_asks_to_join_in_whatever_order_it_learns_that(bool wasAdmitted, bool isToldFirst)
+    {
+        var own = new OwnMembership(Self, isToldToJoin: true);
+        own.Begin(wasAdmitted, hasRunBefore: true);
+        own.OnConfiguration(With, committed: false);
+        Assert.True(!isToldFirst || own.TryJoinAgain());
+
+        own.OnConfiguration(With, committed: true);
+        own.OnConfiguration(Without, committed: true);
+
+        Assert.True(own.TryJoinAgain());
+        Assert.False(own.HasEnded || own.IsAdmitted);
+    }
+
+    [Fact]
+    public void A_new_node_that_is_removed_during_its_first_run_ends()
+    {
+        var own = new OwnMembership(Self, isToldToJoin: true);
+        own.Begin(isAdmitted: false, hasRunBefore: false);
+
+        own.OnConfiguration(With, committed: true);
+        own.OnConfiguration(Without, committed: true);
+
+        Assert.False(own.TryJoinAgain());
+        Assert.True(own.HasEnded);
+    }
+
+    private static ClusterConfiguration Of(params ulong[] ids) =>
+        ClusterConfiguration.OfVoters([.. ids.Select(id => new RaftMember(new NodeId(id), $"n{id}", $"n{id}:3700", $"n{id}:3800"))]);
+}

@@ -19,15 +19,15 @@ internal static class Budgets
     /// <summary>The ratios are those in docs/PERFORMANCE.md.</summary>
     private static readonly Budget[] AgainstEtcd =
     [
-        OverEtcd("writes, 64 connections: throughput", "write-64", Metric.Throughput, measured: 1.70),
-        OverEtcd("writes, 64 connections: p99", "write-64", Metric.P99, measured: 0.48),
-        OverEtcd("reads at the leader, 64 connections: throughput", "read-leader-64", Metric.Throughput, measured: 2.64),
-        OverEtcd("reads at a follower, 64 connections: throughput", "read-follower-64", Metric.Throughput, measured: 2.42),
-        OverEtcd("writes, 64 separate clients: throughput", "write-64-single", Metric.Throughput, measured: 1.61),
-        OverEtcd("reads at the leader, 64 separate clients: throughput", "read-leader-64-single", Metric.Throughput, measured: 2.57),
-        OverEtcd("reads at a follower, 64 separate clients: throughput", "read-follower-64-single", Metric.Throughput, measured: 2.81),
-        OverEtcd("writes, 1 connection: p50", "write-1", Metric.P50, measured: 0.89),
-        OverEtcd("failover: median", FailoverScenario.Failover, Metric.Failover, measured: 0.53),
+        OverEtcd("writes, 64 connections: throughput", "write-64", Metric.Throughput, measured: 1.50),
+        OverEtcd("writes, 64 connections: p99", "write-64", Metric.P99, measured: 0.70),
+        OverEtcd("reads at the leader, 64 connections: throughput", "read-leader-64", Metric.Throughput, measured: 2.44),
+        OverEtcd("reads at a follower, 64 connections: throughput", "read-follower-64", Metric.Throughput, measured: 3.03),
+        OverEtcd("writes, 64 separate clients: throughput", "write-64-single", Metric.Throughput, measured: 1.68),
+        OverEtcd("reads at the leader, 64 separate clients: throughput", "read-leader-64-single", Metric.Throughput, measured: 2.29),
+        OverEtcd("reads at a follower, 64 separate clients: throughput", "read-follower-64-single", Metric.Throughput, measured: 2.94),
+        OverEtcd("writes, 1 connection: p50", "write-1", Metric.P50, measured: 0.91),
+        OverEtcd("failover: median", FailoverScenario.Failover, Metric.Failover, measured: 0.48),
         Ratio("reads at the leader, 64 connections: throughput", "read-leader-64", Metric.Throughput, Bare, AtLeast(0.5)),
     ];
 
@@ -35,7 +35,7 @@ internal static class Budgets
     private static readonly Budget[] Alone =
     [
         Limit("failover: median", FailoverScenario.Failover, Metric.Failover, AtMost(1500, " ms")),
-        Limit("idle: memory of a node", IdleScenario.Idle, Metric.Memory, AtMost(130, " MB")),
+        Limit("idle: memory of a node", IdleScenario.Idle, Metric.Memory, AtMost(90, " MB")),
         Limit("idle: a node's share of a core", IdleScenario.Idle, Metric.Processor, AtMost(1.5, "%")),
         Ratio(
             "reads by the .NET client, 64 under way: throughput",

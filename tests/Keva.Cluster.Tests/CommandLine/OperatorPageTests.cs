@@ -10,7 +10,6 @@ namespace Keva.Cluster.Tests.CommandLine;
 /// </summary>
 public sealed partial class OperatorPageTests(ITestOutputHelper output)
 {
-    private const string ShownClusterId = "5f0c1e8a9b7d2c43";
     private const string UnderLoad = "SecuringProcedureTests runs these commands while applications use the cluster";
 
     /// <summary>Sections whose commands do not run here, and why.</summary>
@@ -24,9 +23,6 @@ public sealed partial class OperatorPageTests(ITestOutputHelper output)
 
     /// <summary>The setup to run before a block of commands, keyed by the start of the block's first command.</summary>
     private readonly Dictionary<string, Func<Task>> situations = new(StringComparer.Ordinal);
-
-    // The id of the recovered cluster. An operator copies it from the output of an earlier command.
-    private string? clusterId;
 
     [FactOnLinux]
     public async Task Those_about_operations_work()
@@ -62,19 +58,14 @@ public sealed partial class OperatorPageTests(ITestOutputHelper output)
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, name: "orders", settings: Elections.Quick);
         var client = cluster.Nodes[0].Client;
-        situations["keva backup check"] = () =>
+        var backup = Path.Combine(cluster.Place, "backup", "keva-5.backup");
+        situations["keva cluster repair --working-directory"] = async () =>
         {
-            var backup = Path.Combine(cluster.Place, "backup");
-            File.Move(Assert.Single(Directory.GetFiles(backup)), Path.Combine(backup, "keva-5.backup"));
-            return LoseAsync(cluster.Nodes);
-        };
-        situations["keva cluster recover --working-directory ./workdir2"] = async () =>
-        {
+            await cluster.Nodes[0].DoAsync("backup", backup);
             await LoseAsync(cluster["host1"]);
             await StopAsync(cluster["host2"], cluster["host3"]);
         };
-        situations["keva cluster recover --working-directory ./workdir3 --into"] = async () =>
-            clusterId = (await client.SendAsync(HttpMethod.Get, "/v1/cluster")).Json.GetProperty("cluster_id").GetString();
+        situations["keva backup check"] = () => LoseAsync(cluster.Nodes);
         situations["keva restore nightly.backup --space"] = async () =>
         {
             await cluster.CreateSpacesAsync("cache/");
@@ -172,9 +163,12 @@ public sealed partial class OperatorPageTests(ITestOutputHelper output)
         }
 
         var result = await place.RunAsync(line);
-        var expected = line.Contains("cluster recover", StringComparison.Ordinal) && !line.Contains("--yes", StringComparison.Ordinal)
-            ? 2
-            : 0;
+        var expected = line.Split(' ') switch
+        {
+            [_, "cluster", "recover", ..] => 2,
+            [_, "cluster", "repair", "--working-directory", ..] => 1,
+            _ => 0,
+        };
         Assert.True(result.ExitCode == expected, $"$ {line}\nexits with {result.ExitCode}: {result.Output}{result.Errors}");
         var output = (result.Output + result.Errors).Trim();
         Assert.True(
@@ -215,13 +209,14 @@ public sealed partial class OperatorPageTests(ITestOutputHelper output)
                 }
                 else
                 {
-                    await AssertWorksAsync(line.Replace(ShownClusterId, clusterId, StringComparison.Ordinal), printed, place);
+                    await AssertWorksAsync(line, printed, place);
                 }
             }
 
+            // In the middle of a repair, the lost nodes are still members.
             foreach (var node in started)
             {
-                await WaitUntilVotesAsync(node);
+                await (block.Section == "After a loss" && started.Count > 1 ? node.WaitUntilReadyAsync() : WaitUntilVotesAsync(node));
             }
         }
 

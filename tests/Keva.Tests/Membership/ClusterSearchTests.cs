@@ -20,6 +20,19 @@ public sealed class ClusterSearchTests
         Assert.Empty(search.Founders);
     }
 
+    [Theory]
+    [InlineData(1, 3, false)]
+    [InlineData(2, 4, false)]
+    [InlineData(2, 3, true)]
+    [InlineData(1, 1, true)]
+    public void Only_more_than_half_of_the_seeds_form_a_cluster(int expected, int seeds, bool forms)
+    {
+        var search = new ClusterSearch("keva", "a", expected) { Seeds = seeds };
+        search.OnPeers([Self, Peer("b", cluster: 0)]);
+
+        Assert.Equal(forms, search.Founders.Count > 0);
+    }
+
     [Fact]
     public void Two_clusters_of_one_name_are_no_answer()
     {

@@ -29,12 +29,15 @@ internal sealed class JudgedCluster(int nodes)
     /// <summary>The spaces whose reporting replica lags behind and knows no leader, each with the voters in that replica's log.</summary>
     public Dictionary<string, int[]> Lagging { get; } = [];
 
+    public int CommandVersion { get; init; } = CommandVersions.Layouts;
+
     public SpaceTable Table => main.Machine.Spaces;
 
     public ClusterView View => new(
         "keva", null, Id(Up), $"host{Up}", Id(Up), new Term(1), 0, 0, true, null, false, [.. members.Select(ViewOf)])
     {
         Health = new ClusterHealth([.. members.Select(number => HealthOf(number))], [], hasLeader: true),
+        CommandVersion = CommandVersion,
         SpaceJudge = view => [.. Table.All.Select(space => Judge(space, view))],
     };
 

@@ -56,6 +56,19 @@ public sealed class RemovalTests
         Assert.IsType<RemovalStep.Refuse>(Run(cluster, Down(1)));
     }
 
+    [Theory]
+    [InlineData(5, true)]
+    [InlineData(3, false)]
+    public void Where_the_table_records_the_possible_voters_a_silent_space_blocks_only_its_own_nodes(int node, bool isRemoved)
+    {
+        var cluster = new JudgedCluster(5) { CommandVersion = CommandVersions.PossibleVoters }.With("a/", 1, 2, 3);
+        cluster.Unheard.Add("a/");
+
+        var step = Run(cluster, new RemoveMember($"host{node}", OnlyIfFailed: false, Force: true));
+
+        Assert.Equal(isRemoved, step is RemovalStep.Remove);
+    }
+
     [Fact]
     public void A_running_node_stays_while_nobody_knows_the_members_of_a_space()
     {

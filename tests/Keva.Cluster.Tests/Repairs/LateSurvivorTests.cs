@@ -1,0 +1,103 @@
+using Keva.Cluster.Tests.Harness;
+using Xunit.Abstractions;
+
+namespace Keva.Cluster.Tests.Repairs;
+
+/// <summary>An operator repairs a cluster from a node that had stopped early.</summary>
+public sealed class LateSurvivorTests(ITestOutputHelper output)
+{
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_survivor_with_a_later_layout_undoes_no_write_of_the_recovered_cluster(bool rebuildsFirst)
+    {
+        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: Elections.Quick);
+        var (early, late) = (cluster.Nodes[0], cluster.Nodes[1]);
+        await early.WriteToAllAsync(["a/", "b/"]);
+        await early.WaitUntilMembersServeAsync();
+        await early.DoAsync("spread", "a/", "--yes");
+        await early.ReadWhenServedAsync("a/probe");
+        await early.StopAsync();
+        await late.WriteToAllAsync(["a/", "b/"]);
+        await late.DoAsync("spread", "b/", "--yes");
+        await Task.WhenAll(cluster.Running.Select(node => node.KillAsync()));
+
+        await early.ChangeDirectoryAsync();
+        early.Start();
+        await early.WaitUntilReadyAsync();
+        if (rebuildsFirst)
+        {
+            await early.DoAsync("space", "rebuild", "--yes");
+            await early.ReadWhenServedAsync("b/probe");
+        }
+
+        var written = await early.Client.SetAsync("b/probe", "new");
+        await late.JoinRecoveredAsync(early);
+        await early.WaitForEndOfMoveAsync();
+
+        Assert.Equal(written.IsSuccess ? "new" : "x", await early.ReadWhenServedAsync("b/probe"));
+        Assert.True(written.IsSuccess == rebuildsFirst, written.ToString());
+        Assert.Equal("x", await late.ReadWhenServedAsync("a/probe"));
+    }
+
+    [Fact]
+    public async Task A_survivor_never_takes_its_replica_of_a_forgotten_space_for_a_replica_of_a_rebuilt_one()
+    {
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 4, settings: Elections.Quick);
+        await cluster.CreateSpacesAsync("a/");
+        var early = (await cluster.ReplicasOfAsync("a/"))[0];
+        await early.WriteToAllAsync(["a/"]);
+        await early.ReadWhenServedAsync("a/probe");
+        var late = cluster.AllBut(early)[0];
+        await late.SeeKilledAsync(early);
+        await late.DoAsync("space", "create", "b/");
+        await late.WriteToAllAsync(["b/"]);
+        await Task.WhenAll(cluster.Running.Select(node => node.KillAsync()));
+        await new[] { early }.RepairAsync();
+
+        var said = await new[] { early, late }.RepairAsync();
+
+        Assert.Contains($"the replica of b/ on {late.Name} with 1 keys", said, StringComparison.Ordinal);
+        await early.WaitForWholeSpacesAsync();
+        await early.WriteToAllAsync(["a/second-"]);
+        Assert.Equal("x", await late.ReadWhenServedAsync("a/second-probe"));
+        Assert.Equal("x", await late.ReadWhenServedAsync("a/probe"));
+    }
+
+    [Fact]
+    public async Task A_replica_that_has_missed_a_move_is_no_survivor_and_the_backup_brings_all_keys_back()
+    {
+        const int Keys = 5_000;
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 5, settings: Elections.Quick);
+        var first = cluster.Nodes[0];
+        await BulkLoad.RunAsync([first.UserPort], connections: 8, count: Keys, "value"u8.ToArray());
+        await first.WriteToAllAsync(["a/"]);
+        await first.WaitUntilMembersServeAsync();
+        await first.DoAsync("spread", "a/", "--parts", "1", "--yes");
+        await first.WaitForWholeSpacesAsync();
+        var replicas = await cluster.ReplicasOfAsync("part:0");
+        var (early, witness, backup) = (replicas[0], cluster.AllBut(replicas)[0], Path.Combine(cluster.Place, "good.backup"));
+        await early.ReadWhenServedAsync("a/probe");
+        await witness.SeeKilledAsync(early);
+        await witness.WriteToAllAsync(["a/"]);
+        await witness.DoAsync("spread", "bulk/", "--parts", "1", "--yes");
+        await witness.DoAsync("backup", backup);
+        await Task.WhenAll(replicas[1..].Select(node => node.KillAsync()));
+        early.Start();
+        await early.WaitUntilReadyAsync();
+        await Task.WhenAll(replicas[1..].Select(node => witness.WaitForStatusAsync(node.Name, "failed")));
+
+        Assert.Contains("the part 'part:0'", (await witness.Client.GetAsync("a/probe")).Text, StringComparison.Ordinal);
+        Assert.Contains("1 of 1 part has NO QUORUM", (await witness.OperateAsync("cluster", "status")).Output, StringComparison.Ordinal);
+        Assert.Contains("'part:0'", (await witness.OperateAsync("export", "--skip-unavailable")).Errors, StringComparison.Ordinal);
+        await witness.DoAsync("cluster", "down-unreachable", "--force");
+        Assert.Contains("missed keys", (await witness.OperateAsync("space", "rebuild", "--yes")).Errors, StringComparison.Ordinal);
+        await cluster.Running.ToArray().RepairAsync(backup);
+
+        Assert.Equal(Keys, (await witness.DoAsync("kv", "list", "bulk/")).Split('\n', StringSplitOptions.RemoveEmptyEntries).Length);
+        await witness.DoAsync("kv", "delete", "a/probe");
+        await witness.DoAsync("kv", "set", BulkLoad.KeyOf(7), "later");
+        await witness.DoAsync("restore", backup, "--space", "part:0", "--missing");
+        Assert.Equal(("x", "later"), (await witness.ReadWhenServedAsync("a/probe"), await witness.ReadWhenServedAsync(BulkLoad.KeyOf(7))));
+    }
+}

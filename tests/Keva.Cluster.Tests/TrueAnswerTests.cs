@@ -1,0 +1,101 @@
+using System.Net;
+using System.Net.Sockets;
+using System.Text.Json;
+using Keva.Cluster.Tests.Harness;
+using Xunit.Abstractions;
+
+namespace Keva.Cluster.Tests;
+
+/// <summary>Commands and warnings report what has really happened.</summary>
+public sealed class TrueAnswerTests(ITestOutputHelper output)
+{
+    [Theory]
+    [InlineData("kv incr n", true)]
+    [InlineData("kv set k v --create", true)]
+    [InlineData("cluster down host3", true)]
+    [InlineData("kv get k", false)]
+    public async Task A_change_whose_answer_is_lost_may_have_happened(string command, bool isChange)
+    {
+        using var server = new TcpListener(IPAddress.Loopback, port: 0);
+        server.Start();
+        var run = KevaProcess.RunAsync([.. command.Split(' '), "--address", $"http://{server.LocalEndpoint}"]);
+        for (var next = server.AcceptSocketAsync(); await Task.WhenAny(run, next) == next; next = server.AcceptSocketAsync())
+        {
+            using var connection = await next;
+            await connection.ReceiveAsync(new byte[4096]);
+        }
+
+        Assert.Equal(isChange, (await run).Errors.Contains("may or may not have happened", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task A_transaction_that_only_reads_leaves_the_command_version_alone()
+    {
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
+        var client = cluster.Nodes[0].Client;
+        await client.SetAsync("k", "v");
+        var before = await VersionAsync();
+
+        var answer = await client.SendAsync(
+            HttpMethod.Post, "/v1/storage/txn", """{"if":[{"key":"k","version":1}],"then":[{"cmd":"get","key":"k"}]}"""u8.ToArray());
+
+        Assert.True(answer.Json.GetProperty("succeeded").GetBoolean(), answer.ToString());
+        Assert.Equal(before, await VersionAsync());
+
+        async Task<int> VersionAsync() =>
+            (await client.SendAsync(HttpMethod.Get, "/v1/cluster")).Json.GetProperty("command_version").GetInt32();
+    }
+
+    [Fact]
+    public async Task The_plan_counts_large_keys_behind_small_ones_and_a_restore_advises_the_rules_of_the_backup()
+    {
+        const int Half = 1_500;
+        const int Large = 4_000;
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
+        var (node, file, backup) = (cluster.Nodes[0], Path.Combine(cluster.Place, "keys.jsonl"), Path.Combine(cluster.Place, "b.backup"));
+        await File.WriteAllLinesAsync(file, Enumerable.Range(0, 2 * Half).Select(number =>
+            JsonSerializer.Serialize(new { key = $"k/{number:d5}/a", val = new string('x', number < Half ? 20 : Large) })));
+        await node.DoAsync("import", file);
+        await node.DoAsync("spread", "k/", "--together", "/", "--keep", "k/admin/", "--parts", "1", "--force", "--yes");
+
+        var plan = await node.Client.SendAsync(HttpMethod.Delete, "/v1/spread?dry-run=true");
+        await node.DoAsync("backup", backup);
+        var restored = await KevaProcess.RunAsync("restore", backup, "--working-directory", Path.Combine(cluster.Place, "restored"));
+
+        Assert.InRange(plan.Json.GetProperty("bytes_to_move").GetInt64(), 0.8 * Half * Large, 1.3 * Half * Large);
+        Assert.Contains("keva spread k/ --together / --keep k/admin/", restored.Output + restored.Errors, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_node_warns_if_a_node_to_join_is_in_another_cluster_of_the_same_name()
+    {
+        await using var one = await ClusterUnderTest.StartAsync(output, size: 1);
+        await using var other = await ClusterUnderTest.StartAsync(output, size: 2);
+        var node = one.Nodes[0];
+        await node.StopAsync();
+
+        node.Seeds = [other.Nodes[0].PeerAddress];
+        node.Start();
+
+        await node.WaitForLogAsync("Another cluster of the same name runs at");
+    }
+
+    [Fact]
+    public async Task Status_does_not_blame_the_network_if_two_nodes_have_lost_their_directories()
+    {
+        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: Elections.Quick);
+        var (stays, wiped) = (cluster.Nodes[0], cluster.Nodes[1..]);
+        await Task.WhenAll(wiped.Select(node => node.KillAsync()));
+        await stays.WaitUntilNotReadyAsync("leader");
+        Array.ForEach(wiped, node => node.Wipe());
+        Array.ForEach(wiped, node => node.Start());
+        await Task.WhenAll(wiped.Select(node => node.WaitUntilNotReadyAsync("until the leader adds it")));
+
+        var status = (await stays.OperateAsync("cluster", "status")).Output;
+
+        output.WriteLine(status);
+        Assert.Contains("has lost its directory", status, StringComparison.Ordinal);
+        Assert.Contains("keva cluster repair", status, StringComparison.Ordinal);
+        Assert.DoesNotContain("cannot agree on a leader", status, StringComparison.Ordinal);
+    }
+}

@@ -1,6 +1,10 @@
+using System.Diagnostics;
+using System.Globalization;
 using System.Net;
 using Keva.Benchmarks;
 using Keva.Cluster.Tests.Harness;
+using Keva.Cluster.Tests.Harness.History;
+using Keva.Linearizability;
 using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Released;
@@ -40,15 +44,22 @@ public sealed class NeighbourTests(ITestOutputHelper output)
                     Assert.Contains(nodes[2].Name, (await node.OperateAsync("kv", "incr", "n")).Errors, StringComparison.Ordinal);
                 }
 
-                Assert.Equal(
-                    0,
-                    (await node.OperateAsync("kv", "set", $"by-{node.Name}-{program is null}", "1", "--create", "--ttl", "1h")).ExitCode);
+                await CreateKeyAsync(node, $"by-{node.Name}-{program is null}", scenario.Clients.History);
             }
         }
 
         await scenario.AssertNothingIsWrongAsync();
         await ChangeProgramAsync(nodes[0], program: null);
         await AssertBothAskForTokensAsync(nodes[0], nodes[1]);
+    }
+
+    // The history must explain every revision.
+    private static async Task CreateKeyAsync(NodeUnderTest node, string key, HistoryRecorder history)
+    {
+        var invoked = Stopwatch.GetTimestamp();
+        var said = await node.DoAsync("kv", "set", key, "1", "--create", "--ttl", "1h");
+        var revision = long.Parse(said.Split(' ')[1], CultureInfo.InvariantCulture);
+        history.Record(Operation.Set(client: 0, key, value: 1, invoked, Stopwatch.GetTimestamp()) with { StoreRevision = revision });
     }
 
     private static async Task ChangeProgramAsync(NodeUnderTest node, string? program)

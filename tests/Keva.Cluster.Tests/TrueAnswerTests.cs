@@ -67,6 +67,41 @@ public sealed class TrueAnswerTests(ITestOutputHelper output)
     }
 
     [Fact]
+    public async Task A_spread_that_another_command_calls_off_does_not_say_done()
+    {
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
+        var node = cluster.Nodes[0];
+
+        // A key of a session keeps the move from ending.
+        var session = await node.Client.SendAsync(HttpMethod.Post, "/v1/sessions", """{"ttl":"5m"}"""u8.ToArray());
+        var path = $"{NodeClient.PathOf("k")}?session={session.Json.GetProperty("id").GetString()}";
+        Assert.True((await node.Client.SendAsync(HttpMethod.Put, path, "v"u8.ToArray())).IsSuccess);
+        var spreading = node.OperateAsync("spread", "--force", "--yes");
+        await Eventually.BecomesTrueAsync(node.IsMovingAsync, "the move has begun");
+
+        await node.DoAsync("unspread", "--yes");
+
+        var result = await spreading;
+        Assert.True(result.ExitCode == 1 && result.Errors.Contains("called this move off", StringComparison.Ordinal), result.Output);
+    }
+
+    [Fact]
+    public async Task Verify_names_a_node_that_never_becomes_ready_and_counts_no_error_for_it()
+    {
+        await using var cluster = await ClusterUnderTest.StartAsync(output, canBeCut: true);
+        var (leader, cut) = (cluster.Nodes[0], cluster.Nodes[2]);
+        await cluster.LetLeadAsync(leader);
+        cluster.Network.Isolate(cut);
+        await cut.WaitUntilNotReadyAsync("leader");
+
+        var report = await leader.OperateAsync("verify", "--duration", "1s", "--format", "json");
+
+        Assert.Contains($"{cut.Name} was not verified: it has never become ready", report.Output, StringComparison.Ordinal);
+        using var json = JsonDocument.Parse(report.Output);
+        Assert.DoesNotContain(cut.Name, json.RootElement.GetProperty("failures").GetRawText(), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_node_warns_if_a_node_to_join_is_in_another_cluster_of_the_same_name()
     {
         await using var one = await ClusterUnderTest.StartAsync(output, size: 1);

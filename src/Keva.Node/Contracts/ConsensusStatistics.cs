@@ -19,4 +19,7 @@ public sealed record ConsensusStatistics(
 {
     /// <summary>The term of the last entry in the log.</summary>
     internal long LastTerm { get; init; }
+
+    /// <inheritdoc cref="Raft.Log.RaftLog.Forgotten"/>
+    internal Raft.EntryId Forgotten { get; init; }
 }

@@ -64,7 +64,10 @@ internal sealed class HostedSpace(SpaceChanged change, IActorRef remote, Cluster
     {
         if (Replica is null)
         {
-            return new SpaceStatus(null, null, 0, 0, ClusterHealth.Nothing);
+            // A node that has left the group, and is not wanted back, votes for nobody.
+            var hasLeft = HasLeft && !SpaceMembers.Wanted(Space).IsVoter(setup.Identity.Self);
+            var never = new EntryId(new LogIndex(long.MaxValue), new Term(long.MaxValue));
+            return new SpaceStatus(null, null, 0, 0, ClusterHealth.Nothing) { VotesFrom = hasLeft ? never : default };
         }
 
         if (Loaded?.Route is not { Views.Statistics: { } log } route)
@@ -76,7 +79,7 @@ internal sealed class HostedSpace(SpaceChanged change, IActorRef remote, Cluster
         var status = SpaceStatus.Of(route.Views.Current, store);
         if (!Loaded.IsComplete && store.AppliedIndex == 0)
         {
-            return status;
+            return status with { VotesFrom = log.Forgotten };
         }
 
         var last = new EntryId(new LogIndex(log.LastIndex), new Term(log.LastTerm));

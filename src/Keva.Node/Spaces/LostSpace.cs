@@ -76,6 +76,11 @@ internal sealed class LostSpace
         "If you have a backup, restore the part instead. Later, only keva restore FILE --missing brings keys back.",
     ];
 
+    /// <summary>The members that have deleted a later log than any survivor has. They never vote for a survivor.</summary>
+    private IEnumerable<NodeId> Abstaining => reports
+        .Where(report => Best?.Status.LastEntry?.IsAtLeastAsUpToDateAs(report.Status.VotesFrom) == false)
+        .Select(report => report.Node.Id);
+
     /// <summary>Whether the replica was cut off before some of the group's keys arrived, so that it has no version of them.</summary>
     public bool LacksMovedKeys(ReplicaReport replica) =>
         replica.Status.Content is { } content && layout?.HasBroughtKeys(Space.Name, content.Layout) == true;
@@ -96,7 +101,7 @@ internal sealed class LostSpace
         var holders = SpaceMembers.Possible(Space).Concat(members.Members.Select(member => member.Id)).ToHashSet();
         var unheard = reports.Where(report => report.Status.Error is not null && holders.Contains(report.Node.Id)).ToArray();
         return unheard.Length > 0 ? WhyUnheard(unheard.Select(report => report.Node).ToArray())
-            : Best is not null && members.CanHaveMajorityWithout([.. Removed.Select(member => member.Id)]) ? new KevaFailure(
+            : Best is not null && members.CanHaveMajorityWithout([.. Removed.Select(member => member.Id), .. Abstaining]) ? new KevaFailure(
                 KevaError.PreconditionFailed,
                 "A majority of the space's nodes is still in the cluster, so the space can elect a leader. Nothing was done. "
                 + "If it elects none, check the disks of these nodes, and the network between them.")

@@ -32,6 +32,9 @@ internal sealed record SpaceStatus(KevaFailure? Error, string? Leader, long Keys
     /// </summary>
     public EntryId? LastEntry { get; init; }
 
+    /// <summary>Only without a <see cref="LastEntry"/>: the node votes for no candidate whose log ends before this entry.</summary>
+    public EntryId VotesFrom { get; init; }
+
     /// <summary>Only with a <see cref="LastEntry"/>; null if the node has an older release.</summary>
     public ReplicaContent? Content { get; init; }
 

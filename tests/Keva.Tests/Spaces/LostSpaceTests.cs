@@ -30,6 +30,23 @@ public sealed class LostSpaceTests
         Assert.Contains("host2", Survey((3, 2, 90)).WhyNotReplace()!.Message, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(90, false)]
+    [InlineData(91, true)]
+    public void A_voter_that_has_deleted_a_later_log_cannot_help_to_elect_a_leader(long deletedThrough, bool mayReplace)
+    {
+        cluster.Removing(1);
+        var (space, view) = (cluster.Table.All[0], cluster.View);
+        var leaderless = cluster.ReportOf(space)! with { Leader = null };
+        ReplicaReport[] reports =
+        [
+            new(view.Members[0], leaderless with { VotesFrom = new EntryId(new LogIndex(deletedThrough), new Term(2)) }),
+            new(view.Members[1], leaderless with { LastEntry = new EntryId(new LogIndex(90), new Term(2)) }),
+        ];
+
+        Assert.Equal(mayReplace, new LostSpace(space, view, reports).WhyNotReplace() is null);
+    }
+
     [Fact]
     public void A_space_with_a_leader_is_not_replaced() =>
         Assert.Equal(KevaError.PreconditionFailed, Survey((1, 2, 90), (2, 2, 90), (3, 2, 90)).WhyNotReplace()!.Error);

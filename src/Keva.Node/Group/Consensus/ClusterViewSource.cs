@@ -141,6 +141,7 @@ internal sealed class ClusterViewSource(ClusterIdentity identity, RaftCore core,
         driver.CanPersist)
     {
         LastTerm = core.Log.LastEntry.Term.Value,
+        Forgotten = core.Log.Forgotten,
     };
 
     private string? NotReadyReason(RaftDriver driver, ClusterHealth health)

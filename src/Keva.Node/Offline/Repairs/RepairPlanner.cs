@@ -115,7 +115,9 @@ internal sealed class RepairPlanner
             return best is null ? new GroupSource(space.Name, SourceKind.Replica) : SourceFrom(space.Name, hasMajority: false, best);
         }
 
-        if (best is not null && HasMajority(best.Replica, nodes))
+        // A voter that has deleted its replica does not vote for an older one. A node that has yet to join does not show its replicas.
+        var holders = CopiesOf(space).Select(copy => copy.Node).Union(nodes.Where(node => node.Main is null));
+        if (best is not null && HasMajority(best.Replica, best.Replica.Leader is null ? holders : nodes))
         {
             return SourceFrom(space.Name, hasMajority: true, best);
         }

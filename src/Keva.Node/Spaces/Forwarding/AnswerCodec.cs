@@ -177,6 +177,8 @@ internal static class AnswerCodec
                 Judge = status.Health.Judge.Value,
                 LastIndex = status.LastEntry?.Index.Value ?? 0,
                 LastTerm = status.LastEntry?.Term.Value ?? 0,
+                VotesFromIndex = status.VotesFrom.Index.Value,
+                VotesFromTerm = status.VotesFrom.Term.Value,
                 KeysAfterLog = status.Content?.Keys ?? 0,
                 Layout = Bytes(status.Content is { } content ? LayoutCodec.Encode("", content.Layout) : []),
                 NewestAt = status.NewestAt?.ToUnixTimeMilliseconds() ?? 0,
@@ -204,6 +206,7 @@ internal static class AnswerCodec
         return new SpaceStatus(null, wire.Leader.Length > 0 ? wire.Leader : null, wire.Keys, wire.Bytes, health)
         {
             LastEntry = wire.LastIndex > 0 ? new EntryId(new LogIndex(wire.LastIndex), new Term(wire.LastTerm)) : null,
+            VotesFrom = new EntryId(new LogIndex(Math.Max(0, wire.VotesFromIndex)), new Term(Math.Max(0, wire.VotesFromTerm))),
             Content = LayoutCodec.DecodeRecord(wire.Layout.Memory) is var (_, layout) ? new(wire.KeysAfterLog, layout) : null,
             NewestAt = wire.NewestAt > 0 && wire.NewestAt <= DateTimeOffset.MaxValue.ToUnixTimeMilliseconds()
                 ? DateTimeOffset.FromUnixTimeMilliseconds(wire.NewestAt)

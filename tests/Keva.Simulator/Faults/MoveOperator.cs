@@ -29,15 +29,20 @@ internal sealed class MoveOperator(SimulatedCluster cluster, MovePlan plan, Dice
         }
     });
 
-    public void Ask() => Ask(static () => { });
+    public void Ask() => Ask(answered: null);
 
-    /// <param name="answered">Called when the node has answered, or at once if the node is down.</param>
-    public void Ask(Action answered)
+    /// <param name="answered">Called when the node has answered or ended, or at once if the node is down.</param>
+    public void Ask(Action? answered)
     {
         if (dice.Pick(cluster.Machines).Process is not { } process)
         {
-            answered();
+            answered?.Invoke();
             return;
+        }
+
+        if (answered is not null)
+        {
+            cluster.WhenEnded(process, answered);
         }
 
         var (what, request) = Draw();
@@ -51,7 +56,7 @@ internal sealed class MoveOperator(SimulatedCluster cluster, MovePlan plan, Dice
                 cluster.Situations.Count(Situation.PlanChangedInMidMove);
             }
 
-            answered();
+            answered?.Invoke();
         });
     }
 

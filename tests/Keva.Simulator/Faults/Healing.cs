@@ -45,6 +45,16 @@ internal sealed class Healing(SimulatedCluster cluster, Dice dice)
         }
     }
 
+    // With the smallest pages, each record takes a commit in two groups, and each commit two syncs. The mover then rests as long again.
+    private TimeSpan PatienceWithMove
+    {
+        get
+        {
+            var records = cluster.Rules.Spaces.States.Append(cluster.Rules.Store.State).Sum(state => state.From(default).Count());
+            return MembershipPatience + Patience + (8 * records * cluster.Plan.Disk.MaximumSync);
+        }
+    }
+
     private SimulatedClient Prober { get; } = new(0, cluster, cluster.Plan.Workload with { Patience = TimeSpan.FromSeconds(8) }, dice);
 
     private IReadOnlyList<SimulatedMachine> Machines => cluster.Machines;
@@ -136,9 +146,9 @@ internal sealed class Healing(SimulatedCluster cluster, Dice dice)
             return;
         }
 
-        Await("the move ends", MembershipPatience + Patience, () => spaces.IsMoveOver, DescribeMove);
+        Await("the move ends", PatienceWithMove, () => spaces.IsMoveOver, DescribeMove);
         cluster.MoveDrills!.RunOne(isBegun =>
-            Await("the move of a drill ends", MembershipPatience + Patience, () => isBegun() && spaces.IsMoveOver, DescribeMove));
+            Await("the move of a drill ends", PatienceWithMove, () => isBegun() && spaces.IsMoveOver, DescribeMove));
         rules.CheckStorage([cluster.Rules.Store.State, .. spaces.States]);
         var client = new MoveClient(cluster, plan, rules, dice);
         Demand(Machines[0], "a list of the moved keys", done => client.List(Machines[0], "", done));

@@ -55,6 +55,10 @@ internal sealed class SpaceRecovery(
         "The keys with this prefix are spread, or are moving, so no space can be restored there. Nothing was done. "
         + "First create the space: keva space create PREFIX --move-keys.");
 
+    private static readonly KevaFailure LayoutHidden = new(
+        KevaError.ChangeUnderWay,
+        "Another group is being rebuilt, and may know of further keys that belong here. Nothing was done; try again when it serves.");
+
     private static readonly KevaFailure Overtaken = new(KevaError.ChangeUnderWay, "Somebody else has just changed the space; try again.");
 
     public required ReplicaSurvey Replicas { get; init; }
@@ -74,7 +78,7 @@ internal sealed class SpaceRecovery(
         }
 
         var seed = directory.Table.SeedOf(space);
-        if (seed is { Origin: not null } && cluster.View.IsMember(new NodeId(seed.Node)))
+        if (IsBeingRebuilt(space))
         {
             return (null, new KevaFailure(KevaError.ChangeUnderWay, "The space is being rebuilt already."));
         }
@@ -113,6 +117,11 @@ internal sealed class SpaceRecovery(
             return Home.IsPartName(prefix) ? SpaceOperations.NoSuchSpace
                 : Layout is { } layout && !(layout.Homes.IsAll(keys, Home.Main) && layout.Rules.Map.IsAll(keys, Home.Main)) ? NotInMain
                 : null;
+        }
+
+        if (Layout is { IsInDoubt: true } && directory.Table.All.Any(other => other.Group != space.Group && IsBeingRebuilt(other)))
+        {
+            return LayoutHidden;
         }
 
         if (directory.Table.SeedOf(space) is { Origin: null })
@@ -259,6 +268,9 @@ internal sealed class SpaceRecovery(
             : table.All.Select(space => space.Start.Revision).Append(table.LayoutRevision).Max();
         return SpaceChanges.Reseed(old, counter, Alone(first), RevisionAfter(known), isOrigin, hasLayout: table.Layout is not null);
     }
+
+    private bool IsBeingRebuilt(Space space) =>
+        directory.Table.SeedOf(space) is { Origin: not null } seed && cluster.View.IsMember(new NodeId(seed.Node));
 
     private Space? Find(byte[] name) => operations.FindExactly(name);
 

@@ -69,7 +69,7 @@ internal sealed class RepairText(string? backupPath)
         {
             LossKind.NewerReplica => $"{copy}. It has later writes than the source, but cannot be used",
             LossKind.ForgottenGroup => $"{copy}. The cluster has replaced or deleted that Raft group, or never knew it",
-            _ => $"keys that moved into the main group after {loss.Node} stopped. "
+            _ => $"keys that moved into {NameOf(loss.Group)} after the last write of its source. "
                 + $"When the cluster serves, keva restore {Backup} --missing brings them back",
         };
     }

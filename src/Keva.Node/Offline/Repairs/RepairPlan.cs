@@ -32,7 +32,7 @@ internal enum LossKind
     /// <summary>The cluster has replaced the replica's Raft group, or does not know that group.</summary>
     ForgottenGroup,
 
-    /// <summary>Keys have moved into group 0 after the last entry of its source.</summary>
+    /// <summary>Keys have moved into the group after the last entry of its source.</summary>
     MovedKeys,
 }
 

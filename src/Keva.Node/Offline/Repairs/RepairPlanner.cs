@@ -79,6 +79,9 @@ internal sealed class RepairPlanner
     private bool IsMember(SurvivingNode node) =>
         node.ClusterId == basis!.ClusterId && basis.Replicas.Members.Any(member => member.Id == node.Id && !member.Joining);
 
+    private bool IsKnownToMembers(Layout layout) => Spaces.SelectMany(CopiesOf).Where(copy => IsMember(copy.Node))
+        .Select(copy => copy.Replica).Append(basis!.Main).Any(replica => LayoutOf(replica)?.Number == layout.Number);
+
     private void RequireOneCluster()
     {
         if (nodes.GroupBy(node => node.Id, StringComparer.Ordinal).FirstOrDefault(same => same.Count() > 1) is { } twice)
@@ -144,6 +147,13 @@ internal sealed class RepairPlanner
             if (source.Kind == SourceKind.Backup && best is not null && backup!.CompareWith(space, best.Replica) < 0)
             {
                 yield return new RepairLoss(LossKind.NewerReplica, space.Name, best.Node.Name, best.Replica);
+            }
+
+            // The group was replaced before a survivor turned up that knows of a later move.
+            if (source.Kind == SourceKind.Majority && LayoutOf(best!.Replica) is { IsInDoubt: true } replaced
+                && latest?.HasBroughtKeys(space.Name, replaced) == true && !IsKnownToMembers(latest))
+            {
+                yield return new RepairLoss(LossKind.MovedKeys, space.Name, best.Node.Name, best.Replica);
             }
         }
 

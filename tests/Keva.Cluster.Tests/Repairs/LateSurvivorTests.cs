@@ -16,7 +16,9 @@ public sealed class LateSurvivorTests(ITestOutputHelper output)
         await early.WriteToAllAsync(["a/", "b/"]);
         await early.WaitUntilMembersServeAsync();
         await early.DoAsync("spread", "a/", "--yes");
-        await early.ReadWhenServedAsync("a/probe");
+
+        // The list makes all replicas of this node catch up with the move.
+        await early.DoAsync("kv", "list", "a/");
         await early.StopAsync();
         await late.WriteToAllAsync(["a/", "b/"]);
         await late.DoAsync("spread", "b/", "--yes");
@@ -52,6 +54,7 @@ public sealed class LateSurvivorTests(ITestOutputHelper output)
         await late.SeeKilledAsync(early);
         await late.DoAsync("space", "create", "b/");
         await late.WriteToAllAsync(["b/"]);
+        await late.ReadWhenServedAsync("b/probe");
         await Task.WhenAll(cluster.Running.Select(node => node.KillAsync()));
         await new[] { early }.RepairAsync();
 

@@ -31,8 +31,8 @@ public sealed class TrueRemovalTests(ITestOutputHelper output)
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 6);
         var nodes = cluster.Nodes;
-        await nodes[0].DoAsync("cluster", "upgrade");
         await Task.WhenAll(nodes[..3].Select(node => node.WaitUntilMembersServeAsync()));
+        await nodes[0].DoAsync("cluster", "upgrade");
 
         var answers = await Task.WhenAll(
             nodes[0].Client.SendAsync(HttpMethod.Put, "/v1/spread", "{}"u8.ToArray()),

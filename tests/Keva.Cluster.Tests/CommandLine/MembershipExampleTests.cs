@@ -13,6 +13,9 @@ public sealed class MembershipExampleTests(ITestOutputHelper output)
         var place = new ExamplePlace(cluster);
         var victim = cluster["host3"];
         var run = new List<string>();
+        string[] repairs = [.. Examples.Of("keva cluster repair")];
+        Assert.Equal(0, (await place.RunAsync("keva backup nightly.backup")).ExitCode);
+        await RepairAsync(repairs[0], exitCode: 0);
         await place.RunAsync("keva cluster transfer host1");
         await AllOfAsync("keva cluster transfer");
         await Examples.AssertPrintsJsonAsync(place, "keva cluster transfer host1 --format json");
@@ -34,6 +37,7 @@ public sealed class MembershipExampleTests(ITestOutputHelper output)
         await AllOfAsync("keva force-leave");
 
         await Task.WhenAll(cluster["host1"].StopAsync(), cluster["host2"].StopAsync());
+        await RepairAsync(repairs[1], exitCode: 2);
         foreach (var example in Examples.Of("keva cluster recover"))
         {
             await Examples.AssertPrintsJsonAsync(
@@ -51,6 +55,13 @@ public sealed class MembershipExampleTests(ITestOutputHelper output)
                 Assert.True(result.ExitCode == 0, $"$ {example}\nexits with {result.ExitCode}: {result.Errors}");
                 run.Add(example);
             }
+        }
+
+        async Task RepairAsync(string example, int exitCode)
+        {
+            var result = await place.RunAsync(example);
+            Assert.True(result.ExitCode == exitCode, $"$ {example}\nexits with {result.ExitCode}: {result.Output}{result.Errors}");
+            run.Add(example);
         }
 
         async Task ComeBackAsync()

@@ -21,6 +21,7 @@ public sealed class LateSurvivorTests(ITestOutputHelper output)
         await early.DoAsync("kv", "list", "a/");
         await early.StopAsync();
         await late.WriteToAllAsync(["a/", "b/"]);
+        await late.WaitUntilAllButOneServeAsync();
         await late.DoAsync("spread", "b/", "--yes");
         await Task.WhenAll(cluster.Running.Select(node => node.KillAsync()));
 
@@ -52,6 +53,7 @@ public sealed class LateSurvivorTests(ITestOutputHelper output)
         await early.ReadWhenServedAsync("a/probe");
         var late = cluster.AllBut(early)[0];
         await late.SeeKilledAsync(early);
+        await late.WaitUntilAllButOneServeAsync();
         await late.DoAsync("space", "create", "b/");
         await late.WriteToAllAsync(["b/"]);
         await late.ReadWhenServedAsync("b/probe");
@@ -83,6 +85,7 @@ public sealed class LateSurvivorTests(ITestOutputHelper output)
         await early.ReadWhenServedAsync("a/probe");
         await witness.SeeKilledAsync(early);
         await witness.WriteToAllAsync(["a/"]);
+        await witness.WaitUntilAllButOneServeAsync();
         await witness.DoAsync("spread", "bulk/", "--parts", "1", "--yes");
         await witness.DoAsync("backup", backup);
         await Task.WhenAll(replicas[1..].Select(node => node.KillAsync()));

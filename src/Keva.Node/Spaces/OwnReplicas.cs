@@ -39,6 +39,11 @@ internal sealed class OwnReplicas(
 
     public async Task<(ReplicasModel? Replicas, KevaFailure? Failure)> DescribeAsync()
     {
+        if (!await survey.AwaitOwnDataAsync())
+        {
+            return (null, new KevaFailure(KevaError.NotReady, "This node is still loading its data; try again."));
+        }
+
         var (view, table) = (views.Current, directory.Table);
         List<StoredGroupModel> groups = [new("", 0, Seed: null, DescribeMain(view, table))];
         foreach (var space in table.All.Where(space => !space.IsEnding))

@@ -38,6 +38,23 @@ internal sealed class ReplicaSurvey(ClusterViewHolder views, SpaceDirectory dire
         return latest;
     }
 
+    /// <summary>Waits while this node loads group 0, because it looks like a node without data then. Returns false on a timeout.</summary>
+    public async Task<bool> AwaitOwnDataAsync()
+    {
+        var began = clock.GetTimestamp();
+        while (views.Current.ClusterId is not null && views.Statistics is null)
+        {
+            if (clock.GetElapsedTime(began) > LoadTimeout)
+            {
+                return false;
+            }
+
+            await Task.Delay(BetweenAttempts, clock);
+        }
+
+        return true;
+    }
+
     /// <summary>Describes this node's replica, even while group 0 has no leader.</summary>
     public Task<SpaceStatus> AskSelfAsync(Space space) =>
         AskUntilLoadedAsync(new FindReplica(space.Group, views.Current.Self) { AcceptsOldTable = true });

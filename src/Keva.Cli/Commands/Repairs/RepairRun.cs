@@ -108,7 +108,7 @@ internal sealed class RepairRun(NodeConnection connection, string[] directories,
         {
             var planner = new RepairPlanner([.. stopped, .. await running.FindAsync(stopped, cancellation)]);
             leader = planner.Leader;
-            if (backupPath is not null && backup is null)
+            if (backupPath is not null && backup is null && !planner.LacksMembers)
             {
                 await using var file = BackupFile.Open(backupPath);
                 using var reader = new BackupReader(file, backupPath);

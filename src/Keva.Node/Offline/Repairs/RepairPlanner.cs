@@ -35,6 +35,9 @@ internal sealed class RepairPlanner
     /// <summary>The node that leads the cluster; null if group 0 does not serve.</summary>
     public SurvivingNode? Leader => basis is not null && basis.Main!.Leader == basis.Name ? basis : null;
 
+    /// <summary>Whether only nodes were found that have yet to join their cluster. Such nodes do not know its members.</summary>
+    public bool LacksMembers => basis is null && nodes.Any(node => node.ClusterId is not null);
+
     private IEnumerable<StoredGroupModel> Spaces => basis?.Replicas.Groups.Skip(1) ?? [];
 
     private IEnumerable<SurvivingNode> OfThisCluster => nodes.Where(node => node.ClusterId == basis!.ClusterId);
@@ -45,6 +48,11 @@ internal sealed class RepairPlanner
     /// <exception cref="ClusterRecoveryException">The nodes do not belong together, or nothing is left.</exception>
     public RepairPlan Plan(BackupEvidence? backup)
     {
+        if (LacksMembers)
+        {
+            return new RepairPlan([], [], [new RepairStep.Wait("the nodes have joined their cluster, or name a member with --address")]);
+        }
+
         if (basis is null)
         {
             return backup is not null

@@ -213,18 +213,20 @@ internal static class SpaceCommand
     {
         if (space.Keys is > 0 and var count)
         {
-            return string.Create(CultureInfo.InvariantCulture, $"has {count:n0} {(count == 1 ? "key" : "keys")}");
+            return $"has {InWords(count)}";
         }
 
         try
         {
-            var page = await connection.Keys.ListPageAsync(new KevaRange { Prefix = space.Prefix, Limit = 1 }, cancellation);
-            return page.Keys.Count == 0 ? null : "has keys";
+            var page = await connection.Keys.ListPageAsync(new KevaRange { Prefix = space.Prefix }, cancellation);
+            return page.Keys.Count == 0 ? null : $"has {(page.Next is null ? "" : "more than ")}{InWords(page.Keys.Count)}";
         }
         catch (KevaException)
         {
             return "may have keys";
         }
+
+        static string InWords(long keys) => string.Create(CultureInfo.InvariantCulture, $"{keys:n0} {(keys == 1 ? "key" : "keys")}");
     }
 
     private static Command OfOne(

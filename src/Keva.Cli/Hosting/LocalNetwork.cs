@@ -13,7 +13,6 @@ internal sealed class LocalNetwork : ILocalNetwork
     private static readonly TimeSpan NameTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan BetweenLookups = TimeSpan.FromMilliseconds(250);
 
-    /// <exception cref="InputException">A name that does not resolve is this machine's host name.</exception>
     public void AwaitNames(IReadOnlyList<string> hosts)
     {
         var waited = Stopwatch.StartNew();
@@ -28,7 +27,7 @@ internal sealed class LocalNetwork : ILocalNetwork
             var machine = Environment.MachineName;
             if (unresolved.FirstOrDefault(host => host.Split('.')[0].Equals(machine, StringComparison.OrdinalIgnoreCase)) is { } own)
             {
-                throw new InputException($"'{own}' in --join is the name of this machine, but that name does not resolve");
+                Terminal.Error($"warning: '{own}' in --join is this machine's name, but does not resolve; using an IP address instead");
             }
 
             return;

@@ -34,4 +34,13 @@ public sealed class SeedTests(ITestOutputHelper output)
         Assert.True(totals.Situations[Situation.SliceSwitched] > MoreMoves, "live keys move in the runs");
         Assert.True(totals.Situations[Situation.ClusterRecovered] > 1, "clusters are recovered in the runs");
     }
+
+    // In this seed, a follower needs seconds to catch up after a snapshot, while clients write to it.
+    [Fact]
+    public void A_follower_that_lags_by_seconds_refuses_writes_instead_of_letting_them_time_out()
+    {
+        var totals = ParallelRuns.Run([700380], 1, stopAfter: 1, _ => { });
+
+        Assert.True(totals.Failures.Count == 0, string.Join('\n', totals.Failures.Values.SelectMany(Report.Failure)));
+    }
 }

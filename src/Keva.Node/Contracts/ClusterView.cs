@@ -117,6 +117,9 @@ public sealed record ClusterView(
     /// <summary>The health of this view's own Raft group. For the whole cluster, use <see cref="JudgeAll()"/>.</summary>
     internal ClusterHealth Health { get; init; } = ClusterHealth.Nothing;
 
+    /// <summary>Whether this node lacks entries that were committed seconds ago, while the group serves without this node.</summary>
+    internal bool IsFarBehind { get; init; }
+
     /// <summary>Judges the spaces by what this node has last heard of them. The cost grows with the number of spaces.</summary>
     internal Func<ClusterView, IReadOnlyList<SpaceHealth>> SpaceJudge { get; init; } = static _ => [];
 

@@ -115,6 +115,9 @@ internal sealed class ClusterViewSource(ClusterIdentity identity, RaftCore core,
                 CommandVersion = commandVersion,
                 CommandsHeldBackBy = upgrade.HeldBackBy(core.Configuration, connected, wantedCommands),
                 Health = health,
+
+                // The leader's judgement takes a moment to arrive. A node that has all committed entries by then can serve.
+                IsFarBehind = LagsWhileOthersServe(health) && core.LeaderCommitIndex > core.Log.LastIndex,
                 GroupSizes = Capacity?.Groups ?? [],
             },
             leaderContact,
@@ -184,8 +187,7 @@ internal sealed class ClusterViewSource(ClusterIdentity identity, RaftCore core,
         }
 
         // Reads through a node that lags by seconds run into their timeout.
-        if (health.Members.Any(member => member.Id == identity.Self && member.Standing == MemberStanding.LagsBehind)
-            && health.GoesOnWithout(identity.Self))
+        if (LagsWhileOthersServe(health))
         {
             return "the node is catching up: its log lags seconds behind the leader's; other nodes serve";
         }
@@ -194,6 +196,10 @@ internal sealed class ClusterViewSource(ClusterIdentity identity, RaftCore core,
             : committedAtFirst is { } committed ? $"the node is catching up: it has applied {driver.AppliedIndex} of {committed} entries"
             : $"the node is catching up: it has applied {driver.AppliedIndex} entries, and waits for more from the leader";
     }
+
+    private bool LagsWhileOthersServe(ClusterHealth health) =>
+        health.Members.Any(member => member.Id == identity.Self && member.Standing == MemberStanding.LagsBehind)
+        && health.GoesOnWithout(identity.Self);
 
     // After a restart, Akka.Cluster may know two incarnations of the same node for a while. Prefer the reachable one.
     private static ActorSystemStatus? StatusIn(ActorClusterView? cluster, NodeId node) => cluster?.Members

@@ -49,6 +49,12 @@ internal sealed class OwnReplicas(
         foreach (var space in table.All.Where(space => !space.IsEnding))
         {
             var status = await survey.AskSelfAsync(space);
+            if (!directory.Table.HasSameGroups(table))
+            {
+                // A node that catches up with group 0 may learn that the space was deleted or replaced.
+                return await DescribeAsync();
+            }
+
             if (status.Error is not null)
             {
                 return (null, new KevaFailure(KevaError.NotReady, $"This node is still reading its replica of '{space.Name}'; try again."));

@@ -72,7 +72,8 @@ internal sealed class ReplicaSurvey(ClusterViewHolder views, SpaceDirectory dire
         while (true)
         {
             var status = await actors.Get<SpacesActor>().AskWithinAsync<SpaceStatus>(request, AnswerTimeout, clock);
-            if (status?.Error is null || clock.GetElapsedTime(began) > LoadTimeout)
+            var isGone = directory.Table.All.All(space => space.Group != request.Group);
+            if (status?.Error is null || isGone || clock.GetElapsedTime(began) > LoadTimeout)
             {
                 return status ?? NoAnswer;
             }

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Keva.Api;
 using Keva.Client;
 using Keva.Node.Offline.Repairs;
@@ -10,6 +11,7 @@ internal sealed class RunningSurvivors(NodeAddress given)
 {
     private static readonly TimeSpan ContactTimeout = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan ReadTimeout = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan BetweenAttempts = TimeSpan.FromMilliseconds(250);
 
     private readonly Dictionary<string, NodeAddress> addresses = new(StringComparer.Ordinal);
 
@@ -55,8 +57,7 @@ internal sealed class RunningSurvivors(NodeAddress given)
 
         try
         {
-            using var connection = new NodeConnection(address, ReadTimeout);
-            return new SurvivingNode(await connection.GetAsync("/v1/replicas", ApiJson.Default.ReplicasModel, cancellation), null);
+            return new SurvivingNode(await ReadWhenLoadedAsync(address, cancellation), null);
         }
         catch (KevaException exception) when (exception.Code == "not_found")
         {
@@ -64,6 +65,24 @@ internal sealed class RunningSurvivors(NodeAddress given)
                 $"the node at {address.Url} has an older release, and cannot describe its replicas. Start it with this release, "
                 + "or stop it and name its directory",
                 exception);
+        }
+    }
+
+    // A node with much data needs minutes to load it, but holds each request for only a few seconds.
+    private static async Task<ReplicasModel> ReadWhenLoadedAsync(NodeAddress address, CancellationToken cancellation)
+    {
+        using var connection = new NodeConnection(address, ReadTimeout);
+        var waited = Stopwatch.StartNew();
+        while (true)
+        {
+            try
+            {
+                return await connection.GetAsync("/v1/replicas", ApiJson.Default.ReplicasModel, cancellation);
+            }
+            catch (KevaException exception) when (exception.Code == "not_ready" && waited.Elapsed < ReadTimeout)
+            {
+                await Task.Delay(BetweenAttempts, cancellation);
+            }
         }
     }
 

@@ -15,6 +15,10 @@ internal sealed class CheckpointFile : IDisposable
 {
     public const int ApplicationId = 0x4b76_4331;
 
+    // A node has a file for each of its Raft groups, and SQLite's caches lie outside of the node's memory plan. Blocks are read and written
+    // in the order of their keys, so a cache helps only with the few pages on the way to the present block.
+    private const string SmallCache = "PRAGMA cache_size=-384";
+
     private static readonly SqliteFormat Format = new(
         "checkpoint",
         ApplicationId,
@@ -56,7 +60,7 @@ internal sealed class CheckpointFile : IDisposable
             path,
             SqliteDatabase.OpenOrCreate,
             verify: Format.CreateOrVerify,
-            "PRAGMA journal_mode=WAL; PRAGMA synchronous=FULL; PRAGMA fullfsync=ON; PRAGMA wal_autocheckpoint=0; PRAGMA cache_size=-8192");
+            $"PRAGMA journal_mode=WAL; PRAGMA synchronous=FULL; PRAGMA fullfsync=ON; PRAGMA wal_autocheckpoint=0; {SmallCache}");
         file.database.SynchroniseGradually();
         return file;
     }
@@ -69,12 +73,13 @@ internal sealed class CheckpointFile : IDisposable
         path,
         SqliteDatabase.OpenOrCreate,
         verify: Format.CreateOrVerify,
-        "PRAGMA locking_mode=EXCLUSIVE; PRAGMA journal_mode=MEMORY; PRAGMA synchronous=OFF; PRAGMA cache_size=-16384");
+        $"PRAGMA locking_mode=EXCLUSIVE; PRAGMA journal_mode=MEMORY; PRAGMA synchronous=OFF; {SmallCache}");
 
     /// <summary>
     /// Opens a second connection that reads a snapshot of the file's current content. The first connection can keep writing meanwhile.
     /// </summary>
-    public static CheckpointFile OpenSnapshot(string path) => Open(path, SqliteDatabase.OpenReadOnly, verify: null, "BEGIN");
+    public static CheckpointFile OpenSnapshot(string path) =>
+        Open(path, SqliteDatabase.OpenReadOnly, verify: null, $"{SmallCache}; BEGIN");
 
     /// <summary>
     /// Opens an existing file, whatever its format is. If it does not have the present format, only

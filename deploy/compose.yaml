@@ -11,6 +11,8 @@ x-node: &node
   environment:
     # Three nodes form the cluster together. Later, this setting has no effect.
     KEVA__MEMBERSHIP__BOOTSTRAP_EXPECT: "3"
+  # Without a limit, each node would plan with all memory of the machine.
+  mem_limit: 2g
   restart: unless-stopped
   # A node needs up to 10 s to pass leadership on and to finish its requests.
   stop_grace_period: 30s

@@ -124,7 +124,8 @@ spec:
             # Wait until Kubernetes sends no new requests to this pod.
             preStop: { sleep: { seconds: 3 } }
           resources:
-            requests: { cpu: 500m, memory: 1Gi }
+            # A node plans with its limit on memory, so it must also request that much.
+            requests: { cpu: 500m, memory: 2Gi }
             limits: { memory: 2Gi }
           securityContext:
             allowPrivilegeEscalation: false

@@ -31,7 +31,7 @@ internal sealed class DevCluster : IDisposable
         this.place = place;
         nodes = [.. Enumerable.Range(0, count)
             .Select(i => $"host{i + 1}")
-            .Select((name, i) => new DevNode(name, basePort + i, basePort + 100 + i, Path.Combine(place.Directory, name))
+            .Select((name, i) => new DevNode(name, basePort + i, basePort + 100 + i, Path.Combine(place.Directory, name), count)
             {
                 EtcdPort = place.ServesEtcd ? basePort + 200 + i : null,
             })];

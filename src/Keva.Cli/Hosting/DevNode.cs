@@ -15,8 +15,11 @@ namespace Keva.Cli.Hosting;
 /// <param name="peerPort">The port for other nodes.</param>
 /// <param name="userPort">The port for clients.</param>
 /// <param name="directory">The directory for the node's data.</param>
-internal sealed class DevNode(string name, int peerPort, int userPort, string directory) : IDisposable
+/// <param name="nodeCount">How many nodes share the machine's memory.</param>
+internal sealed class DevNode(string name, int peerPort, int userPort, string directory, int nodeCount) : IDisposable
 {
+    private const string HeapLimitVariable = "DOTNET_GCHeapHardLimit";
+
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
 
     private Process? process;
@@ -83,6 +86,13 @@ internal sealed class DevNode(string name, int peerPort, int userPort, string di
             StandardErrorEncoding = Encoding.UTF8,
             Environment = { [NodeProcess.StopWithInputVariable] = "1" },
         };
+
+        // Each node would otherwise plan with all memory of the machine.
+        var share = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / nodeCount;
+        if (!start.Environment.Keys.Any(variable => variable.StartsWith(HeapLimitVariable, StringComparison.Ordinal)))
+        {
+            start.Environment[HeapLimitVariable] = share.ToString("x", CultureInfo.InvariantCulture);
+        }
 
         if (IgnoresInterrupt)
         {

@@ -245,9 +245,9 @@ public sealed class SettingsLoaderTests : IDisposable
     [InlineData("raft.tick-interval=2s", "--set raft.tick-interval: raft.tick-interval must be from 1ms to 1s; it is '2s'")]
     [InlineData("raft.tick-interval=-5ms", "--set raft.tick-interval: raft.tick-interval must be from 1ms to 1s; it is '-5ms'")]
     [InlineData(
-        "raft.max-append-bytes=1KB",
+        "raft.max-append-bytes=1KX",
         "--set raft.max-append-bytes: raft.max-append-bytes must be a size such as 64KiB (units: "
-        + "B, KiB, MiB, GiB, kB, MB, GB); it is '1KB'")]
+        + "B, KiB, MiB, GiB, kB, MB, GB); it is '1KX'")]
     [InlineData("raft.max-append-bytes=1B", "--set raft.max-append-bytes: raft.max-append-bytes must be from 1KiB to 64MiB; it is '1B'")]
     [InlineData(
         "raft.max-inflight-appends=1.5", "--set raft.max-inflight-appends: raft.max-inflight-appends must be a whole number; it is '1.5'")]

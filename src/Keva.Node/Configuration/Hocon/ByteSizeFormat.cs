@@ -4,18 +4,19 @@ namespace Keva.Node.Configuration.Hocon;
 
 /// <summary>
 /// Reads and writes sizes in HOCON's format ("Size in bytes format"): a number and a unit. Without a unit, the number means bytes.
+/// Unlike HOCON, this class ignores the case of a unit, and rounds down to whole bytes. So it reads every size that Keva prints.
 /// </summary>
 public static class ByteSizeFormat
 {
-    private const string Prefixes = "kMGTPEZY";
+    private const string Prefixes = "KMGTPEZY";
 
-    private static readonly string[] DecimalNames = ["kilo", "mega", "giga", "tera", "peta", "exa", "zetta", "yotta"];
-    private static readonly string[] BinaryNames = ["kibi", "mebi", "gibi", "tebi", "pebi", "exbi", "zebi", "yobi"];
+    private static readonly string[] DecimalNames = ["KILO", "MEGA", "GIGA", "TERA", "PETA", "EXA", "ZETTA", "YOTTA"];
+    private static readonly string[] BinaryNames = ["KIBI", "MEBI", "GIBI", "TEBI", "PEBI", "EXBI", "ZEBI", "YOBI"];
 
     /// <param name="text">For example <c>64KiB</c> or <c>1.5 MB</c>.</param>
     /// <param name="bytes">The size.</param>
     /// <param name="hasUnit">Whether a unit was written.</param>
-    /// <returns>False if the text is not a size, not a whole number of bytes, or does not fit into 64 bits.</returns>
+    /// <returns>False if the text is not a size, or does not fit into 64 bits.</returns>
     public static bool TryParse(string text, out long bytes, out bool hasUnit)
     {
         bytes = 0;
@@ -26,8 +27,8 @@ public static class ByteSizeFormat
         }
 
         hasUnit = unit.Length > 0;
-        var factor = BytesIn(unit);
-        if (factor == 0 || Math.Abs(number) > long.MaxValue / factor || number * factor % 1 != 0)
+        var factor = BytesIn(unit.ToUpperInvariant());
+        if (factor == 0 || Math.Abs(number) > long.MaxValue / factor || (factor == 1 && number % 1 != 0))
         {
             return false;
         }
@@ -44,8 +45,7 @@ public static class ByteSizeFormat
             var factor = 1L << (10 * power);
             if (bytes != 0 && bytes % factor == 0)
             {
-                var prefix = char.ToUpperInvariant(Prefixes[power - 1]);
-                return string.Create(CultureInfo.InvariantCulture, $"{bytes / factor}{prefix}iB");
+                return string.Create(CultureInfo.InvariantCulture, $"{bytes / factor}{Prefixes[power - 1]}iB");
             }
         }
 
@@ -58,22 +58,21 @@ public static class ByteSizeFormat
     /// </summary>
     private static decimal BytesIn(string unit)
     {
-        if (unit is "" or "B" or "b" or "byte" or "bytes")
+        if (unit is "" or "B" or "BYTE" or "BYTES")
         {
             return 1;
         }
 
         for (var i = 0; i < Prefixes.Length; i++)
         {
-            var small = Prefixes[i];
-            var capital = char.ToUpperInvariant(small);
-            if (unit == $"{small}B" || unit == DecimalNames[i] + "byte" || unit == DecimalNames[i] + "bytes")
+            var prefix = Prefixes[i];
+            if (unit == $"{prefix}B" || unit == $"{DecimalNames[i]}BYTE" || unit == $"{DecimalNames[i]}BYTES")
             {
                 return Power(1000, i + 1);
             }
 
-            if (unit == $"{capital}" || unit == $"{char.ToLowerInvariant(small)}" || unit == $"{capital}i" || unit == $"{capital}iB"
-                || unit == BinaryNames[i] + "byte" || unit == BinaryNames[i] + "bytes")
+            if (unit == $"{prefix}" || unit == $"{prefix}I" || unit == $"{prefix}IB"
+                || unit == $"{BinaryNames[i]}BYTE" || unit == $"{BinaryNames[i]}BYTES")
             {
                 return Power(1024, i + 1);
             }

@@ -167,10 +167,12 @@ internal static class AddressTargets
         }
 
         BigInteger? expected = null;
-        if (Split(text) is { } parts && SizeUnits.TryGetValue(parts.Unit, out var unit))
+        if (Split(text) is { } parts
+            && SizeUnits.Keys.FirstOrDefault(name => name.Equals(parts.Unit, StringComparison.OrdinalIgnoreCase)) is { } unit)
         {
-            var whole = BigInteger.DivRem(parts.Coefficient * unit, BigInteger.Pow(10, parts.Decimals), out var fraction);
-            expected = fraction.IsZero && BigInteger.Abs(whole) <= long.MaxValue ? whole : null;
+            var (exact, scale) = (parts.Coefficient * SizeUnits[unit], BigInteger.Pow(10, parts.Decimals));
+            var whole = BigInteger.DivRem(exact, scale, out var fraction);
+            expected = (fraction.IsZero || SizeUnits[unit] > 1) && BigInteger.Abs(exact) <= long.MaxValue * scale ? whole : null;
         }
 
         if (expected is not { } bytes)

@@ -92,6 +92,9 @@ public enum NodeAbilities : ulong
     /// <summary>The node can count the watches that a new space would end.</summary>
     WatchCount = 32,
 
+    /// <summary>The node can read what a follower reports about the keys that the follower would evict.</summary>
+    EvictionReport = 64,
+
     /// <summary>The abilities of the first release that had this enum. Later abilities are not included.</summary>
     Latest = AnonymousRights,
 }

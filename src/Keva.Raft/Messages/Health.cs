@@ -31,6 +31,9 @@ public sealed record ConditionReport(Term Term, JournalCondition Journal, Immuta
     /// <summary>How much of the sender's use belongs to the group that the report is for.</summary>
     internal long GroupBytes { get; init; }
 
+    /// <summary>The size below which the group need not shrink to make room on the sender, because other groups evict, too.</summary>
+    internal long EvictionFloor { get; init; }
+
     /// <summary>In group 0: the size of each of the sender's groups.</summary>
     internal ImmutableArray<GroupSize> Groups { get; init; } = [];
 

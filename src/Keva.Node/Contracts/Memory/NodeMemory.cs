@@ -51,6 +51,8 @@ internal sealed class NodeMemory(MemoryBudgets budgets)
         private long logBytes;
         private long historyBytes;
         private volatile bool isCheckpointFailing;
+        private volatile bool cannotEvict;
+        private volatile EvictableBytes? evictable;
 
         public NodeMemory Node => node;
 
@@ -74,8 +76,30 @@ internal sealed class NodeMemory(MemoryBudgets budgets)
 
         public bool IsCheckpointFailing => isCheckpointFailing;
 
+        /// <summary>The group's last count of the keys that it could evict; null before the first count.</summary>
+        public EvictableBytes? Evictable
+        {
+            get => evictable;
+            set => evictable = value;
+        }
+
+        /// <summary>Whether the group has long been without a leader. Then the node's other groups must make room in its place.</summary>
+        public bool CannotEvict
+        {
+            get => cannotEvict;
+            set => cannotEvict = value;
+        }
+
+        private ReplicaUse Use => new(UsedBytes, Evictable);
+
         /// <summary>An account for a group that runs by itself, without limits.</summary>
         public static Account Alone() => new NodeMemory(MemoryBudgets.Unlimited).Open(GroupId.Zero);
+
+        /// <summary>Returns the group's <see cref="EvictionFloor"/> on this node.</summary>
+        public long FindEvictionFloor() => node.Budgets.EvictPrefixes.IsEmpty
+            ? 0
+            : EvictionFloor.Of(
+                Use, [.. node.accounts.Where(other => other != this && !other.CannotEvict).Select(other => other.Use)], node.Capacity);
 
         public void CountEvicted(int keys) => Interlocked.Add(ref node.evictedKeys, keys);
 

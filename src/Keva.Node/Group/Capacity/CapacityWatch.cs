@@ -13,10 +13,13 @@ namespace Keva.Node.Group.Capacity;
 /// </summary>
 internal sealed class CapacityWatch(NodeId self, NodeMemory.Account memory)
 {
+    private static readonly TimeSpan MaxTimeWithoutLeader = TimeSpan.FromSeconds(10);
+
     private readonly SortedDictionary<NodeId, (ConditionReport Report, TimeSpan At)> reports = [];
 
-    // The other voters, each with its limit and with the use of its other groups.
-    private MemberCapacity[] voters = [];
+    private OtherVoter[] voters = [];
+    private long ownFloor;
+    private TimeSpan? leaderlessSince;
 
     /// <summary>The use and the limit of the members, as the leader has last found them.</summary>
     public ImmutableArray<MemberCapacity> Members { get; private set; } = [];
@@ -32,7 +35,7 @@ internal sealed class CapacityWatch(NodeId self, NodeMemory.Account memory)
         get
         {
             var fullest = new MemberCapacity(self, memory.Node.Capacity);
-            foreach (var (member, elsewhere) in voters)
+            foreach (var (member, elsewhere, _) in voters)
             {
                 var capacity = elsewhere with { UsedBytes = elsewhere.UsedBytes + memory.UsedBytes };
                 fullest = capacity.Room < fullest.Capacity.Room ? new MemberCapacity(member, capacity) : fullest;
@@ -40,6 +43,27 @@ internal sealed class CapacityWatch(NodeId self, NodeMemory.Account memory)
 
             return fullest;
         }
+    }
+
+    /// <summary>For the leader: how many bytes this group must evict now, so that every voter has room.</summary>
+    /// <param name="shortfall">How many bytes a waiting write lacks.</param>
+    public long BytesToEvict(long shortfall)
+    {
+        var most = ShareOf(memory.Node.Capacity, ownFloor, shortfall);
+        foreach (var (_, elsewhere, floor) in voters)
+        {
+            var share = ShareOf(elsewhere with { UsedBytes = elsewhere.UsedBytes + memory.UsedBytes }, floor, shortfall);
+            most = most is null || share > most ? share : most;
+        }
+
+        // Other groups evict only for a voter that is nearly full. For a large write below that use, this group must make room itself.
+        return most ?? shortfall;
+    }
+
+    public void NoteLeader(NodeId leader, TimeSpan now)
+    {
+        leaderlessSince = leader.IsNone ? leaderlessSince ?? now : null;
+        memory.CannotEvict = now - leaderlessSince >= MaxTimeWithoutLeader;
     }
 
     public void Take(NodeId from, RaftMessage message, NodeId leader, TimeSpan now)
@@ -62,6 +86,7 @@ internal sealed class CapacityWatch(NodeId self, NodeMemory.Account memory)
             reports.Remove(id);
         }
 
+        ownFloor = memory.FindEvictionFloor();
         if (!leads)
         {
             return;
@@ -86,6 +111,7 @@ internal sealed class CapacityWatch(NodeId self, NodeMemory.Account memory)
         {
             Capacity = memory.Node.Capacity,
             GroupBytes = memory.UsedBytes,
+            EvictionFloor = ownFloor,
             Groups = memory.Group == GroupId.Zero ? memory.Node.GroupSizes : [],
         },
         HealthReport health => health with { Capacities = Members, Groups = Groups },
@@ -108,9 +134,19 @@ internal sealed class CapacityWatch(NodeId self, NodeMemory.Account memory)
         : reports.TryGetValue(member, out var last) ? last.Report.Capacity is { } capacity ? new MemberCapacity(member, capacity) : null
         : Members.Where(known => known.Member == member).Cast<MemberCapacity?>().FirstOrDefault();
 
+    /// <summary>Returns null if the voter is not nearly full.</summary>
+    private long? ShareOf(NodeCapacity voter, long floor, long shortfall) => voter.BytesAbove(EvictionFloor.BeginsAt) > 0
+        ? Math.Clamp(memory.UsedBytes - floor, 0, Math.Max(shortfall, voter.BytesAbove(EvictionFloor.EndsAt)))
+        : null;
+
     // The other groups of a silent member do not count. Otherwise deleting their keys would make no room until that member returns.
-    private MemberCapacity WithoutThisGroup(MemberCapacity member) => member with
+    private OtherVoter WithoutThisGroup(MemberCapacity member)
     {
-        Capacity = member.Capacity with { UsedBytes = reports.TryGetValue(member.Member, out var last) ? last.Report.OtherBytes : 0 },
-    };
+        var report = reports.TryGetValue(member.Member, out var last) ? last.Report : null;
+        return new OtherVoter(member.Member, member.Capacity with { UsedBytes = report?.OtherBytes ?? 0 }, report?.EvictionFloor ?? 0);
+    }
+
+    /// <param name="Elsewhere">The voter's limit, and the use of its other groups.</param>
+    /// <param name="Floor">See <see cref="EvictionFloor"/>.</param>
+    private readonly record struct OtherVoter(NodeId Member, NodeCapacity Elsewhere, long Floor);
 }

@@ -15,8 +15,6 @@ namespace Keva.Node.Group.Capacity;
 /// </remarks>
 internal sealed class EvictionCandidates(ImmutableArray<byte[]> prefixes)
 {
-    private const int RecordsPerSlice = 10_000;
-
     // If one key has changed, its whole transaction does nothing. The next scan finds the other keys again.
     private const int KeysPerTransaction = 32;
 
@@ -27,13 +25,12 @@ internal sealed class EvictionCandidates(ImmutableArray<byte[]> prefixes)
 
     private static readonly Comparer<Rank> LastFirst = Comparer<Rank>.Create(static (one, other) => other.CompareTo(one));
 
+    private readonly EvictableScan scan = new(prefixes);
     private readonly PriorityQueue<KeyValueRecord, Rank> best = new(LastFirst);
 
     // The result of the last scan. The first key to evict is at the end.
     private List<(byte[] Key, Rank Rank)> chosen = [];
     private long bestBytes;
-    private int prefix;
-    private byte[]? resumeAt;
     private bool wasUsed;
 
     /// <summary>Returns the transactions that free about this many bytes. Returns null after a slice of a scan: call again then.</summary>
@@ -91,23 +88,9 @@ internal sealed class EvictionCandidates(ImmutableArray<byte[]> prefixes)
 
     private bool TryFinishScan(StateMachine state, long wantedBytes)
     {
-        for (var left = RecordsPerSlice; prefix < prefixes.Length; prefix++, resumeAt = null)
+        if (!scan.TryFinish(state, record => Consider(record, wantedBytes)))
         {
-            foreach (var record in state.From(resumeAt ?? prefixes[prefix]))
-            {
-                if (!record.Key.Span.StartsWith(prefixes[prefix]))
-                {
-                    break;
-                }
-
-                if (left-- == 0)
-                {
-                    resumeAt = record.Key.ToArray();
-                    return false;
-                }
-
-                Consider(record, wantedBytes);
-            }
+            return false;
         }
 
         // Copy the keys, because a record would keep its whole segment alive.
@@ -118,15 +101,14 @@ internal sealed class EvictionCandidates(ImmutableArray<byte[]> prefixes)
         }
 
         best.TrimExcess();
-        (prefix, bestBytes) = (0, 0);
+        bestBytes = 0;
         return true;
     }
 
     private void Consider(KeyValueRecord record, long wantedBytes)
     {
         var rank = RankOf(record);
-        if (record.Lifetime.Session != UInt128.Zero
-            || (bestBytes >= wantedBytes && best.TryPeek(out _, out var last) && rank.CompareTo(last) >= 0))
+        if (bestBytes >= wantedBytes && best.TryPeek(out _, out var last) && rank.CompareTo(last) >= 0)
         {
             return;
         }

@@ -1,17 +1,10 @@
 using Keva.Raft;
-using Keva.Raft.Messages;
 
 namespace Keva.Node.Group.Capacity;
 
-/// <summary>Decides when a leader evicts keys, and how many bytes. One round of eviction ends before the next one begins.</summary>
+/// <summary>Decides when a leader evicts keys. One round of eviction ends before the next one begins.</summary>
 internal sealed class EvictionPace
 {
-    /// <summary>Eviction begins above this share of the limit.</summary>
-    public const double BeginsAt = 0.9;
-
-    // A round frees a little more than necessary, so that not every write causes a round.
-    private const double EndsAt = 0.88;
-
     private static readonly TimeSpan BetweenRounds = TimeSpan.FromMilliseconds(5);
     private static readonly TimeSpan AfterFindingNothing = TimeSpan.FromSeconds(1);
 
@@ -24,9 +17,9 @@ internal sealed class EvictionPace
     public bool IsExhausted { get; private set; }
 
     /// <summary>Returns how many bytes to evict now; 0 for none. After any other result, call <see cref="OnFound"/>.</summary>
-    /// <param name="fullest">The voter with the least room.</param>
+    /// <param name="voters">Knows how much room the voters need.</param>
     /// <param name="shortfall">How many bytes a waiting write lacks.</param>
-    public long Next(NodeCapacity fullest, long shortfall, LogIndex applied, TimeSpan now)
+    public long Next(CapacityWatch voters, long shortfall, LogIndex applied, TimeSpan now)
     {
         if (isSearching || isProposed || applied < lastProposed || now < notBefore)
         {
@@ -34,7 +27,7 @@ internal sealed class EvictionPace
         }
 
         IsExhausted = false;
-        var bytes = Math.Max(shortfall, fullest.BytesAbove(BeginsAt) > 0 ? fullest.BytesAbove(EndsAt) : 0);
+        var bytes = voters.BytesToEvict(shortfall);
         isSearching = bytes > 0;
         return bytes;
     }

@@ -448,6 +448,7 @@ public sealed class RaftActor : UntypedActor, IWithTimers
             WallClock = setup.Clock.GetUtcNow(),
             AddCapacity = admission.Capacity.AddTo,
         };
+        admission.Capacity.NoteLeader(core.Leader, signs.Now);
         admission.Capacity.Look(core.Configuration, driver.IsLeader, signs.Now);
         health.Look(signs, admission.SendReport);
     }

@@ -110,7 +110,7 @@ internal sealed class WriteAdmission : IGatedLog
         }
 
         if (driver.IsLeader && CanEvict
-            && eviction.Next(Fullest.Capacity, gate.Shortfall, driver.AppliedIndex, setup.Now()) is > 0 and var bytes)
+            && eviction.Next(Capacity, gate.Shortfall, driver.AppliedIndex, setup.Now()) is > 0 and var bytes)
         {
             ports.AskStore(new FindVictims(bytes));
         }
@@ -178,9 +178,11 @@ internal sealed class WriteAdmission : IGatedLog
     /// <summary>An older release drops a report with fields that it does not know, so it gets the report without them.</summary>
     public void SendReport(NodeId to, RaftMessage report)
     {
-        if (report is ConditionReport condition && connected.GetValueOrDefault(to)?.Abilities.HasFlag(NodeAbilities.ClockReport) != true)
+        var abilities = connected.GetValueOrDefault(to)?.Abilities ?? NodeAbilities.None;
+        if (report is ConditionReport condition)
         {
-            report = condition with { IsClockOff = false };
+            condition = abilities.HasFlag(NodeAbilities.ClockReport) ? condition : condition with { IsClockOff = false };
+            report = abilities.HasFlag(NodeAbilities.EvictionReport) ? condition : condition with { EvictionFloor = 0 };
         }
 
         ports.Send(to, setup.Group, KnowsStoreLimit(to) ? report : CapacityWatch.RemoveFrom(report));

@@ -195,10 +195,14 @@ internal sealed class HealthWatch(NodeId self)
         _ => false,
     };
 
-    // The leader knows the size of its own group, so only a change in the sender's other groups is news.
-    private static bool IsAboutSameRoom(ConditionReport one, ConditionReport other) =>
-        one.Capacity?.MaxBytes == other.Capacity?.MaxBytes
-        && Math.Abs(one.OtherBytes - other.OtherBytes) <= (one.Capacity?.MaxBytes ?? 0) / StepsOfLimit;
+    // The leader knows the size of its own group, so only a change in the sender's other groups, or of the floor, is news.
+    private static bool IsAboutSameRoom(ConditionReport one, ConditionReport other)
+    {
+        var step = (one.Capacity?.MaxBytes ?? 0) / StepsOfLimit;
+        return one.Capacity?.MaxBytes == other.Capacity?.MaxBytes
+            && Math.Abs(one.OtherBytes - other.OtherBytes) <= step
+            && Math.Abs(one.EvictionFloor - other.EvictionFloor) <= step;
+    }
 
     private static (NodeId, long) LimitOf(MemberCapacity member) => (member.Member, member.Capacity.MaxBytes);
 }

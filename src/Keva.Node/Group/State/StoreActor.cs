@@ -81,6 +81,7 @@ public sealed class StoreActor : UntypedActor, IWithTimers
     private readonly CheckpointWaits waits = new();
     private readonly CheckpointLag lag;
     private readonly NodeMemory.Account memory;
+    private readonly EvictableCount evictable;
     private EvictionCandidates candidates;
     private StateMachine state;
     private SpaceTable spaces;
@@ -117,6 +118,7 @@ public sealed class StoreActor : UntypedActor, IWithTimers
         lag = new CheckpointLag(setup.Settings, state.AppliedIndex);
         memory = setup.Memory;
         candidates = new EvictionCandidates(memory.Node.Budgets.EvictPrefixes);
+        evictable = new EvictableCount(memory.Node.Budgets.EvictPrefixes);
         ShowStatistics();
         history = new CheckpointHistory(setup.HistoryBytes, memory.Node.Budgets.SavedHistoryBytes);
         changesSince = history.Since;
@@ -142,6 +144,7 @@ public sealed class StoreActor : UntypedActor, IWithTimers
             case CheckpointWanted: BeginCheckpointUnlessPostponed(); break;
             case WeighWrites message: OnWeigh(message); break;
             case FindVictims message: OnFindVictims(message); break;
+            case CountEvictable: OnCountEvictable(); break;
             case FindSessionKeys: OnFindSessionKeys(); break;
             case DropState: OnDropState(); break;
             case ReplaceState message: OnReplace(message); break;
@@ -158,6 +161,7 @@ public sealed class StoreActor : UntypedActor, IWithTimers
         looksPerInterval = Math.Max(FewestLooksPerInterval, (int)Math.Ceiling(interval / MaxPause));
         var pause = interval / looksPerInterval;
         Timers.StartPeriodicTimer("checkpoint", LookAtCheckpoint.Instance, pause, pause);
+        PlanCountOfEvictable();
     }
 
     private void OnApply(ApplyEntries message)
@@ -210,6 +214,7 @@ public sealed class StoreActor : UntypedActor, IWithTimers
         }
 
         ShowStatistics();
+        PlanCountOfEvictable();
     }
 
     /// <param name="changes">The new changes. If there are none, the histories only shrink to their share of the node's memory.</param>
@@ -239,6 +244,28 @@ public sealed class StoreActor : UntypedActor, IWithTimers
         {
             // Go on after the messages that have arrived in the meantime.
             Self.Forward(message);
+        }
+    }
+
+    // The count decides which of the node's groups must evict, so a node with one group needs none.
+    private void PlanCountOfEvictable()
+    {
+        if (!memory.Node.Budgets.EvictPrefixes.IsEmpty && (memory.Node.GroupCount > 1 || !spaces.IsEmpty)
+            && evictable.Plan(setup.Clock.GetElapsedTime(0)) is { } wait)
+        {
+            Timers.StartSingleTimer(CountEvictable.Instance, CountEvictable.Instance, wait);
+        }
+    }
+
+    private void OnCountEvictable()
+    {
+        if (evictable.Continue(state, time.NowIn(state.AppliedTerm), setup.Clock.GetElapsedTime(0)) is { } counted)
+        {
+            memory.Evictable = counted;
+        }
+        else
+        {
+            Self.Tell(CountEvictable.Instance);
         }
     }
 
@@ -365,6 +392,7 @@ public sealed class StoreActor : UntypedActor, IWithTimers
     {
         Publish([]);
         candidates.ForgetIfUnused();
+        PlanCountOfEvictable();
         var isQuiet = state.AppliedIndex == appliedAtLastLook;
         appliedAtLastLook = state.AppliedIndex;
         if (++looksSincePass >= looksPerInterval || isQuiet)
@@ -493,6 +521,7 @@ public sealed class StoreActor : UntypedActor, IWithTimers
         ServeWaitingReads();
         AnswerWaits();
         ShowStatistics();
+        PlanCountOfEvictable();
         Sender.Tell(SnapshotInstalled.Instance);
     }
 
@@ -508,6 +537,11 @@ public sealed class StoreActor : UntypedActor, IWithTimers
     private sealed record CheckpointWanted
     {
         public static readonly CheckpointWanted Instance = new();
+    }
+
+    private sealed record CountEvictable
+    {
+        public static readonly CountEvictable Instance = new();
     }
 
     private sealed record LookAtExpiries

@@ -28,6 +28,7 @@ internal static class HealthCodec
             UsedBytes = message.Capacity?.UsedBytes ?? 0,
             MaxBytes = message.Capacity?.MaxBytes ?? 0,
             GroupBytes = message.GroupBytes,
+            EvictionFloor = message.EvictionFloor,
             ClockIsOff = message.IsClockOff,
             Groups = { message.Groups.Select(size => size.Group.Value) },
             GroupSizes = { message.Groups.Select(size => size.UsedBytes) },
@@ -41,7 +42,7 @@ internal static class HealthCodec
         checks.Require(
             wire.Journal is >= (uint)JournalCondition.TakesWrites and <= (uint)JournalCondition.DiskStalls,
             "it says something of the journal that this version does not know");
-        checks.Require(IsSize(wire.GroupBytes), "a size is out of range");
+        checks.Require(IsSize(wire.GroupBytes) && IsSize(wire.EvictionFloor), "a size is out of range");
         var outOfReach = wire.OutOfReach.Select(id => new NodeId(id));
 
         // The term is zero if the sender has not stored a term yet, as in a replica that no leader has contacted.
@@ -49,6 +50,7 @@ internal static class HealthCodec
         {
             Capacity = CapacityOf(wire.UsedBytes, wire.MaxBytes, ref checks),
             GroupBytes = wire.GroupBytes,
+            EvictionFloor = wire.EvictionFloor,
             IsClockOff = wire.ClockIsOff,
             Groups = SizesOf(wire.Groups, wire.GroupSizes, ref checks),
         };

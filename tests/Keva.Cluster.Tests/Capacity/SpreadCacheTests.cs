@@ -1,0 +1,54 @@
+using Keva.Cluster.Tests.Harness;
+using Keva.Cluster.Tests.Repairs;
+using Xunit.Abstractions;
+
+namespace Keva.Cluster.Tests.Capacity;
+
+/// <summary>A cache that is spread over six parts shares its nodes with a space of long-lived keys, which may be evicted, too.</summary>
+public sealed class SpreadCacheTests(ITestOutputHelper output)
+{
+    private const int Limit = 8 << 20;
+    private const int ValueBytes = 4096;
+    private const int Logins = 300;
+    private const int Writers = 4;
+
+    [Fact]
+    public async Task The_cache_takes_five_times_the_limit_and_a_lower_limit_and_no_long_lived_key_is_evicted()
+    {
+        await using var cluster = await ClusterUnderTest.StartAsync(
+            output, settings: ["store.max-bytes=8MiB", "store.evict-prefixes=cache/,login/"]);
+        var (node, shrunk) = (cluster.Nodes[0], cluster.Nodes[2]);
+        await cluster.CreateSpacesAsync("login/");
+        await node.DoAsync("spread", "cache/", "--parts", "6", "--yes");
+        await node.WaitForWholeSpacesAsync();
+        await WriteAsync(node, "login/", Logins, "24h");
+
+        await WriteAsync(node, "cache/", 5 * Limit / ValueBytes, "10m");
+
+        await AssertSettlesAsync(node, Limit);
+        await shrunk.StopAsync();
+        shrunk.Start("store.max-bytes=6MiB");
+        await shrunk.WaitUntilReadyAsync();
+        await AssertSettlesAsync(shrunk, 6 << 20);
+    }
+
+    private static Task WriteAsync(NodeUnderTest node, string prefix, int count, string timeToLive) =>
+        Parallel.ForAsync(0, count, new ParallelOptions { MaxDegreeOfParallelism = Writers }, async (number, _) =>
+        {
+            var path = $"/v1/storage/key/{prefix}{number}?ttl={timeToLive}";
+            var answer = await node.Client.SendAsync(HttpMethod.Put, path, Filling.ValueOf(ValueBytes));
+            Assert.True(answer.IsSuccess, answer.ToString());
+        });
+
+    private static async Task AssertSettlesAsync(NodeUnderTest node, long limit)
+    {
+        await Eventually.BecomesTrueAsync(
+            async () => await node.MetricAsync("keva_store_used_bytes") <= 0.9 * limit, $"{node.Name} has made room");
+        await node.ReadWhenServedAsync("login/0");
+        var logins = await node.DoAsync("kv", "list", "login/");
+
+        Assert.Equal(Logins, logins.Split('\n', StringSplitOptions.RemoveEmptyEntries).Length);
+        await node.DoAsync("kv", "list", "cache/");
+        Assert.InRange(await node.MetricAsync("keva_store_used_bytes"), 0.8 * limit, 0.95 * limit);
+    }
+}

@@ -1,0 +1,65 @@
+using Keva.Node.Contracts.Memory;
+using Keva.Raft.Messages;
+
+namespace Keva.Tests.Capacity;
+
+/// <summary>A node with a limit of 1,000,000 bytes divides its need for room among its groups.</summary>
+public sealed class EvictionFloorTests
+{
+    private const long Limit = 1_000_000;
+    private const long Goal = 880_000;
+
+    private static readonly int TenMinutes = EvictableBytes.ClassOf(600);
+    private static readonly int OneDay = EvictableBytes.ClassOf(86_400);
+
+    [Fact]
+    public void The_parts_of_a_cache_together_evict_the_excess_once()
+    {
+        var parts = Enumerable.Repeat(Replica(200_000, TenMinutes), 6).ToArray();
+
+        Assert.All(Floors(parts), floor => Assert.InRange(floor, (Goal / 6) - 1, Goal / 6));
+    }
+
+    [Fact]
+    public void Long_lived_keys_go_only_when_the_short_lived_keys_are_not_enough()
+    {
+        Assert.Equal([380_000, EvictionFloor.Spared], Floors(Replica(450_000, TenMinutes), Replica(500_000, OneDay)));
+        Assert.Equal([0, Goal], Floors(Replica(50_000, TenMinutes), Replica(900_000, OneDay)));
+        Assert.Equal([380_000, EvictionFloor.Spared], Floors(Replica(450_000, OneDay), Replica(500_000, EvictableBytes.Endless)));
+    }
+
+    [Fact]
+    public void Below_the_limit_the_groups_that_are_next_in_line_divide_the_room() => Assert.Equal(
+        [390_000, 390_000, EvictionFloor.Spared],
+        Floors(Replica(100_000, TenMinutes), Replica(100_000, TenMinutes), Replica(100_000, OneDay)));
+
+    [Fact]
+    public void A_group_that_has_evicted_its_keys_since_its_count_shields_no_other_group() =>
+        Assert.Equal(Goal, Floors(Replica(400_000, TenMinutes) with { UsedBytes = 0 }, Replica(950_000, OneDay))[1]);
+
+    [Fact]
+    public void Nothing_is_evicted_while_a_group_with_keys_has_not_counted_them()
+    {
+        var emptyAtCount = new ReplicaUse(450_000, new EvictableBytes(0, []));
+
+        Assert.Equal(EvictionFloor.Spared, Floors(new ReplicaUse(450_000, null), Replica(500_000, OneDay))[1]);
+        Assert.Equal(EvictionFloor.Spared, Floors(emptyAtCount, Replica(500_000, OneDay))[1]);
+    }
+
+    [Fact]
+    public void A_single_group_and_groups_without_keys_to_evict_have_no_floor()
+    {
+        var lasting = new ReplicaUse(480_000, new EvictableBytes(480_000, []));
+
+        Assert.Equal([0], Floors(new ReplicaUse(950_000, null)));
+        Assert.Equal([0, 0], Floors(lasting, lasting));
+    }
+
+    private static ReplicaUse Replica(long bytes, int lifetime) => new(bytes, new EvictableBytes(bytes, [(lifetime, bytes)]));
+
+    private static long[] Floors(params ReplicaUse[] replicas)
+    {
+        var node = new NodeCapacity(replicas.Sum(replica => replica.UsedBytes), Limit);
+        return [.. replicas.Select((own, place) => EvictionFloor.Of(own, [.. replicas.Where((_, other) => other != place)], node))];
+    }
+}

@@ -32,6 +32,9 @@ internal sealed class HostedSpace(SpaceChanged change, IActorRef remote, Cluster
     /// <summary>Whether the space's Raft group has removed an earlier replica on this node.</summary>
     public bool HasLeft { get; set; }
 
+    /// <summary>Whether <see cref="Replica"/> takes no more requests, because it is about to delete its data.</summary>
+    public bool IsClosing { get; set; }
+
     /// <summary>Set once the replica has loaded its data.</summary>
     public ReplicaLoaded? Loaded { get; set; }
 
@@ -105,7 +108,7 @@ internal sealed class HostedSpace(SpaceChanged change, IActorRef remote, Cluster
     public void ShowRoute(SpaceDirectory directory, NodeId self, bool isConfirmed)
     {
         var isServing = Loaded is { } loaded && (loaded.IsComplete || loaded.Route.Views.WasReady)
-            && SpaceMembers.Wanted(Space).IsVoter(self)
+            && !IsClosing && SpaceMembers.Wanted(Space).IsVoter(self)
             && (isConfirmed || SpaceMembers.Known(Space).Voters.Length > 1);
         var route = isServing ? Loaded!.Route : toOthers;
         if (!ReferenceEquals(route, shown))

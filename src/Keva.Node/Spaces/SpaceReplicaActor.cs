@@ -265,7 +265,7 @@ internal sealed class SpaceReplicaActor : ReceiveActor
         if (!isLeaving && host.Actors is not null)
         {
             isLeaving = true;
-            responder.Tell(new ReplicaCloses(group));
+            Context.Parent.Tell(new ReplicaCloses(group));
         }
     }
 

@@ -71,6 +71,7 @@ internal sealed class SpacesActor : ReceiveActor, IWithTimers
         Receive<ConfirmTable>(_ => AskForConfirmation());
         Receive<StatusReported>(OnStatus);
         Receive<ReplicaLoaded>(OnReplicaLoaded);
+        Receive<ReplicaCloses>(OnReplicaCloses);
         Receive<ReplicaGone>(_ => OnReplicaGone());
         Receive<ReplicaRetired>(OnReplicaRetired);
         Receive<OpenSeed>(message => hosted.GetValueOrDefault(message.Group)?.Seeder?.Forward(message));
@@ -339,6 +340,18 @@ internal sealed class SpacesActor : ReceiveActor, IWithTimers
         drains.OnAnswer(replica);
     }
 
+    // The table may want a replica here again while this one closes. Clients must not return to this one, because it would never answer.
+    private void OnReplicaCloses(ReplicaCloses message)
+    {
+        if (hosted.Values.FirstOrDefault(host => Sender.Equals(host.Replica)) is { } host)
+        {
+            host.IsClosing = true;
+            host.ShowRoute(setup.Directory, ThisNode, isConfirmed == true);
+        }
+
+        forwarding.Responder.Forward(message);
+    }
+
     private void OnReplicaGone()
     {
         StopAwaiting(Sender);
@@ -346,7 +359,7 @@ internal sealed class SpacesActor : ReceiveActor, IWithTimers
         {
             // If the space needs a replica here again, the next check starts a new one.
             (host.Replica, host.Loaded, host.HasLeft) = (null, null, true);
-            (host.Inspected, host.IsInspecting) = (null, false);
+            (host.Inspected, host.IsInspecting, host.IsClosing) = (null, false, false);
             host.ShowRoute(setup.Directory, ThisNode, isConfirmed == true);
         }
         else

@@ -25,6 +25,7 @@ internal sealed record ServedReplica(
 }
 
 /// <summary>
-/// The replica takes no more requests. The <see cref="ResponderActor"/> sends this message back after the last request that it passes on.
+/// The replica takes no more requests. Its parent sends this node's clients elsewhere, and forwards this message to the
+/// <see cref="ResponderActor"/>. That actor sends the message back to the replica after the last request that it passes on.
 /// </summary>
 internal sealed record ReplicaCloses(GroupId Group);

@@ -27,6 +27,9 @@ internal sealed class Governor(RaftDriver driver, MembershipSettings settings, N
     /// <inheritdoc cref="MembershipPicture.IsNeededBySpace"/>
     public required Func<NodeId, bool> IsNeededBySpace { get; init; }
 
+    /// <inheritdoc cref="MembershipPicture.HasRoom"/>
+    public required Func<NodeId, bool> HasRoom { get; init; }
+
     /// <summary>If this node leads, begins the next change. Returns that change if it concerns the members; otherwise null.</summary>
     /// <param name="connected">The nodes that answer.</param>
     /// <param name="candidates">The nodes of this cluster known through gossip.</param>
@@ -71,6 +74,7 @@ internal sealed class Governor(RaftDriver driver, MembershipSettings settings, N
         var picture = new MembershipPicture(core.Configuration, core.Log.LastIndex, candidates, followers, connected.ContainsKey, now)
         {
             IsNeededBySpace = IsNeededBySpace,
+            HasRoom = HasRoom,
         };
         if (members.Next(picture) is { } change && driver.ChangeConfiguration(change, out _) == ConfigurationRefusal.None)
         {

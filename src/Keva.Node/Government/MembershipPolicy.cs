@@ -24,13 +24,16 @@ internal sealed record MembershipPicture(
 {
     /// <summary>Whether a space may lose its majority for good if this member is removed. Then only an operator may remove it.</summary>
     public Func<NodeId, bool> IsNeededBySpace { get; init; } = static _ => false;
+
+    /// <summary>Whether a learner is known to have room for the data.</summary>
+    public Func<NodeId, bool> HasRoom { get; init; } = static _ => true;
 }
 
 /// <summary>
 /// Decides which membership changes a leader makes automatically. A node that wants to join becomes a learner. A learner that has caught up
-/// becomes a voter (dissertation §4.2.1), as long as there are fewer voters than the settings ask for. If a member has a new address, the
-/// leader updates the address in the Raft configuration. If the operator has enabled the cleanup of dead members, a member that failed long
-/// ago is removed.
+/// and has room becomes a voter (dissertation §4.2.1), as long as there are fewer voters than the settings ask for. If a member has a new
+/// address, the leader updates the address in the Raft configuration. If the operator has enabled the cleanup of dead members, a member
+/// that failed long ago is removed.
 /// </summary>
 internal sealed class MembershipPolicy(MembershipSettings settings, NodeId self)
 {
@@ -114,7 +117,7 @@ internal sealed class MembershipPolicy(MembershipSettings settings, NodeId self)
     {
         var places = settings.Voters - picture.Configuration.Voters.Length;
         var ready = picture.Configuration.Learners
-            .Where(learner => picture.IsConnected(learner)
+            .Where(learner => picture.IsConnected(learner) && picture.HasRoom(learner)
                 && picture.Followers.GetValueOrDefault(learner) is { IsActive: true, CanPersist: true } follower
                 && follower.MatchIndex >= (earlier ?? latest)?.Last)
             .ToList();

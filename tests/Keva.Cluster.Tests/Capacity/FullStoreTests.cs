@@ -96,6 +96,28 @@ public sealed class FullStoreTests(ITestOutputHelper output)
         await cluster.WaitForEqualStatesAsync();
     }
 
+    [Fact]
+    public async Task A_node_without_room_stays_a_learner_until_the_data_fits()
+    {
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1, ["store.evict-prefixes=bulk/"]);
+        var first = cluster.Nodes[0];
+        await BulkLoad.RunAsync([first.UserPort], connections: 4, 2 * Limit / ValueBytes, Filling.ValueOf(ValueBytes));
+
+        var small = cluster.Add("small", first);
+        small.Start(Limited);
+        await small.WaitUntilReadyAsync();
+
+        await Eventually.BecomesTrueAsync(
+            async () => (await first.Client.SendAsync(HttpMethod.Get, "/v1/warnings")).Text
+                .Contains("learner_too_small", StringComparison.Ordinal),
+            "the leader warns");
+        Assert.Equal(0, await small.MetricAsync("keva_server_is_voter"));
+        Assert.True((await small.Client.SetAsync("more", Filling.ValueOf(ValueBytes))).IsSuccess);
+        Assert.Equal(0, await first.MetricAsync("keva_store_evicted_keys_total"));
+        Assert.True((await first.DeletePrefixAsync("bulk/")).IsSuccess);
+        await Eventually.BecomesTrueAsync(async () => await small.MetricAsync("keva_server_is_voter") == 1, "the learner votes");
+    }
+
     private static Task WaitUntilLimitsAreKnownAsync(NodeUnderTest leader) => Eventually.BecomesTrueAsync(
         async () => (await leader.Client.SendAsync(HttpMethod.Get, "/v1/cluster")).Text
             .Contains($"\"max_bytes\":{Limit}", StringComparison.Ordinal),

@@ -60,6 +60,14 @@ internal sealed class CapacityWatch(NodeId self, NodeMemory.Account memory)
         return most ?? shortfall;
     }
 
+    /// <summary>For the leader. False until the learner has reported its limit.</summary>
+    public bool HasRoomToVote(NodeId learner) =>
+        reports.TryGetValue(learner, out var last)
+        && last.Report.Capacity is { } capacity
+        && !LearnerRoom.IsTooSmall(
+            capacity with { UsedBytes = last.Report.OtherBytes + memory.UsedBytes },
+            voters.Select(voter => voter.Elsewhere).Append(memory.Node.Capacity));
+
     public void NoteLeader(NodeId leader, TimeSpan now)
     {
         leaderlessSince = leader.IsNone ? leaderlessSince ?? now : null;

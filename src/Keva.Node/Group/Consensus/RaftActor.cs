@@ -87,6 +87,7 @@ public sealed class RaftActor : UntypedActor, IWithTimers
         governor = new Governor(driver, setup.Membership, setup.Self, setup.DownAfter)
         {
             IsNeededBySpace = member => setup.Guard?.IsNeeded(driver, member) == true,
+            HasRoom = admission.HasRoomToVote,
         };
         standstill = new Standstill(setup.Clock, setup.Now, options.LeaseTime);
 

@@ -141,6 +141,9 @@ internal sealed class WriteAdmission : IGatedLog
         setup.Memory.Node.LogBytes >= Budgets.MaxLogBytes + (Budgets.MaxLogBytes / 2)
         && entries.Entries.ToArray().Any(entry => entry.Kind == EntryKind.Command && Growth.SetsKeys(entry.Payload));
 
+    /// <summary>A learner of a release without a limit reports nothing, and has room for everything.</summary>
+    public bool HasRoomToVote(NodeId learner) => !KnowsStoreLimit(learner) || Capacity.HasRoomToVote(learner);
+
     public void Pass(Submission submission)
     {
         var (from, term, proposals) = submission;

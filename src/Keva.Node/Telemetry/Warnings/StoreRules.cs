@@ -1,5 +1,8 @@
 using System.Globalization;
 using Keva.Node.Base;
+using Keva.Node.Contracts.Health;
+using Keva.Node.Contracts.Memory;
+using Keva.Node.Gateway;
 using Keva.Raft.Messages;
 
 namespace Keva.Node.Telemetry.Warnings;
@@ -43,4 +46,24 @@ internal sealed class FullStoreRule : IWarningRule
             + "Reads, deletes and locks still work.",
             Hint)
         : null;
+}
+
+/// <summary>Warns of learners that do not become voters, because the data does not fit into them.</summary>
+internal sealed class SmallLearnerRule : IWarningRule
+{
+    public string Code => "learner_too_small";
+
+    public Finding? Judge(VitalSigns signs)
+    {
+        var limited = signs.View.Members.Where(member => member.Capacity is not null)
+            .ToLookup(member => member.Role == MemberRole.Learner, member => (member.Name, Capacity: member.Capacity!.Value));
+        var voters = limited[false].Select(voter => voter.Capacity).ToArray();
+        var small = limited[true].Where(learner => voters.Length > 0 && LearnerRoom.IsTooSmall(learner.Capacity, voters)).ToArray();
+        return small is [var first, ..]
+            ? new Finding(
+                $"The data does not fit into {NameList.Of(small.Select(learner => learner.Name))}: {first.Name} holds "
+                + $"{RoundedSize.Of(first.Capacity.UsedBytes)}, and its limit is {RoundedSize.Of(first.Capacity.MaxBytes)}.",
+                "Such a node stays a learner, and may run out of memory. Give it as much memory as the voters have, or remove it.")
+            : null;
+    }
 }

@@ -71,6 +71,9 @@ public sealed record MemberView(
 
     /// <summary>The member's use and limit; null if they are unknown, or if the member runs a release without a limit.</summary>
     internal NodeCapacity? Capacity { get; init; }
+
+    /// <summary>Whether the member has other prefixes to evict than this node. Only the leader knows this.</summary>
+    internal bool EvictsOtherKeys { get; init; }
 }
 
 /// <summary>The cluster as one node sees it at one moment. Immutable; replaced as a whole.</summary>

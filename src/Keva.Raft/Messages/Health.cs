@@ -34,6 +34,9 @@ public sealed record ConditionReport(Term Term, JournalCondition Journal, Immuta
     /// <summary>The size below which the group need not shrink to make room on the sender, because other groups evict, too.</summary>
     internal long EvictionFloor { get; init; }
 
+    /// <summary>In group 0: a fingerprint of the prefixes whose keys the sender would evict; 0 if the sender does not say.</summary>
+    internal uint EvictPrefixes { get; init; }
+
     /// <summary>In group 0: the size of each of the sender's groups.</summary>
     internal ImmutableArray<GroupSize> Groups { get; init; } = [];
 

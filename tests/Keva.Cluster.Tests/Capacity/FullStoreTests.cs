@@ -118,6 +118,20 @@ public sealed class FullStoreTests(ITestOutputHelper output)
         await Eventually.BecomesTrueAsync(async () => await small.MetricAsync("keva_server_is_voter") == 1, "the learner votes");
     }
 
+    [Fact]
+    public async Task Nodes_warn_of_a_prefix_that_is_a_pattern_and_the_leader_warns_of_prefixes_that_differ()
+    {
+        await using var cluster = new ClusterUnderTest(output);
+        cluster.Nodes[0].Start("store.evict-prefixes=cache/,tmp/");
+        cluster.Nodes[1].Start("store.evict-prefixes=tmp/,cache/");
+        cluster.Nodes[2].Start("store.evict-prefixes=cache/*");
+        await cluster.WaitUntilReadyAsync();
+        await cluster.LetLeadAsync(cluster.Nodes[0]);
+
+        await cluster.Nodes[0].WaitForLogAsync($"differs between this node and {cluster.Nodes[2].Name}.");
+        await cluster.Nodes[2].WaitForLogAsync("has the prefix <cache/*>");
+    }
+
     private static Task WaitUntilLimitsAreKnownAsync(NodeUnderTest leader) => Eventually.BecomesTrueAsync(
         async () => (await leader.Client.SendAsync(HttpMethod.Get, "/v1/cluster")).Text
             .Contains($"\"max_bytes\":{Limit}", StringComparison.Ordinal),

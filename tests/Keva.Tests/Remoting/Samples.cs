@@ -68,7 +68,11 @@ internal static class Samples
             Fullest = new MemberCapacity(Host2.Id, new NodeCapacity(1000, 1024)),
         }),
         ("ConditionReport of a wrong clock", new ConditionReport(new Term(7), JournalCondition.TakesWrites, []) { IsClockOff = true }),
-        ("ConditionReport with a floor", new ConditionReport(new Term(7), JournalCondition.TakesWrites, []) { EvictionFloor = 500 }),
+        ("ConditionReport about eviction", new ConditionReport(new Term(7), JournalCondition.TakesWrites, [])
+        {
+            EvictionFloor = 500,
+            EvictPrefixes = 77,
+        }),
         ("ConditionReport with sizes", new ConditionReport(new Term(7), JournalCondition.TakesWrites, [])
         {
             Capacity = new NodeCapacity(1000, 1024),

@@ -1,9 +1,11 @@
+using System.Text;
 using Keva.Journal;
 using Keva.Node.Consensus;
 using Keva.Node.Gateway;
 using Keva.Node.Telemetry.Measuring;
 using Keva.Node.Telemetry.Warnings;
 using Keva.Raft;
+using Keva.Raft.Messages;
 using Keva.Store.Layouts;
 using Keva.Tests.Gateway;
 
@@ -250,6 +252,31 @@ public sealed class WarningRuleTests
         var signs = Well with { View = (Well.View with { Members = [.. members] }).Judged(), Layout = new Layout(1, rules.Map, rules) };
 
         Assert.Equal(warns, Last(new PartsRule(), [At(0, signs), At(60, signs)]) is not null);
+    }
+
+    [Theory]
+    [InlineData("cache/", false)]
+    [InlineData("cache/*", true)]
+    [InlineData("*", true)]
+    [InlineData("cache/ tmp/", true)]
+    [InlineData("\"cache/\"", true)]
+    public void A_prefix_that_probably_evicts_nothing_is_named_and_silences_no_warning(string prefix, bool warns)
+    {
+        var signs = Well with { EvictPrefixes = [Encoding.UTF8.GetBytes(prefix)], Capacity = new NodeCapacity(8500, 10_000) };
+
+        Assert.Equal(warns, new EvictPrefixRule().Judge(signs) is not null);
+        Assert.Equal(warns, new FillingStoreRule().Judge(signs) is not null);
+    }
+
+    [Fact]
+    public void A_cache_is_too_small_while_most_of_its_evicted_keys_are_new()
+    {
+        var rule = new SmallCacheRule();
+
+        Assert.Null(rule.Judge(At(0)));
+        Assert.Null(rule.Judge(At(10) with { Victims = (New: 10, Old: 1000) }));
+        Assert.NotNull(rule.Judge(At(20) with { Victims = (New: 500, Old: 1010) }));
+        Assert.Null(rule.Judge(At(30) with { Victims = (New: 500, Old: 1010) }));
     }
 
     private static Finding? Last(IWarningRule rule, IEnumerable<VitalSigns> looks) =>

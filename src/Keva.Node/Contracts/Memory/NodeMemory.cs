@@ -13,6 +13,8 @@ internal sealed class NodeMemory(MemoryBudgets budgets)
     private long waitingLogBytes;
     private long logBytes;
     private long evictedKeys;
+    private long newVictims;
+    private long oldVictims;
 
     /// <summary>Only the simulator changes the budgets of a running node.</summary>
     public MemoryBudgets Budgets { get; set; } = budgets;
@@ -29,6 +31,9 @@ internal sealed class NodeMemory(MemoryBudgets budgets)
     public long LogBytes => Volatile.Read(ref logBytes);
 
     public long EvictedKeys => Volatile.Read(ref evictedKeys);
+
+    /// <summary>The keys that this node has chosen to evict as a leader. New keys were written only seconds before.</summary>
+    public (long New, long Old) Victims => (Volatile.Read(ref newVictims), Volatile.Read(ref oldVictims));
 
     public int GroupCount => Math.Max(1, accounts.Length);
 
@@ -100,6 +105,9 @@ internal sealed class NodeMemory(MemoryBudgets budgets)
             ? 0
             : EvictionFloor.Of(
                 Use, [.. node.accounts.Where(other => other != this && !other.CannotEvict).Select(other => other.Use)], node.Capacity);
+
+        /// <inheritdoc cref="Victims"/>
+        public void CountVictim(bool isNew) => Interlocked.Increment(ref isNew ? ref node.newVictims : ref node.oldVictims);
 
         public void CountEvicted(int keys) => Interlocked.Add(ref node.evictedKeys, keys);
 

@@ -45,6 +45,12 @@ internal sealed class CapacityWatch(NodeId self, NodeMemory.Account memory)
         }
     }
 
+    private uint OwnPrefixes => EvictPrefixCheck.FingerprintOf(memory.Node.Budgets.EvictPrefixes);
+
+    /// <summary>For the leader of group 0: whether the member would evict other keys than this node.</summary>
+    public bool EvictsOtherKeys(NodeId member) =>
+        reports.TryGetValue(member, out var last) && last.Report.EvictPrefixes is not 0 and var theirs && theirs != OwnPrefixes;
+
     /// <summary>For the leader: how many bytes this group must evict now, so that every voter has room.</summary>
     /// <param name="shortfall">How many bytes a waiting write lacks.</param>
     public long BytesToEvict(long shortfall)
@@ -120,6 +126,7 @@ internal sealed class CapacityWatch(NodeId self, NodeMemory.Account memory)
             Capacity = memory.Node.Capacity,
             GroupBytes = memory.UsedBytes,
             EvictionFloor = ownFloor,
+            EvictPrefixes = memory.Group == GroupId.Zero ? OwnPrefixes : 0,
             Groups = memory.Group == GroupId.Zero ? memory.Node.GroupSizes : [],
         },
         HealthReport health => health with { Capacities = Members, Groups = Groups },

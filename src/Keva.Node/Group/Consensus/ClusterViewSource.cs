@@ -273,6 +273,7 @@ internal sealed class ClusterViewSource(ClusterIdentity identity, RaftCore core,
             Abilities = isSelf ? OwnAbilities.All : connected.GetValueOrDefault(member.Id)?.Abilities,
             CommandVersion = upgrade.VersionOf(member.Id, connected),
             Capacity = Capacity?.CapacityOf(member.Id),
+            EvictsOtherKeys = Capacity?.EvictsOtherKeys(member.Id) == true,
         };
     }
 }

@@ -185,7 +185,7 @@ internal sealed class WriteAdmission : IGatedLog
         if (report is ConditionReport condition)
         {
             condition = abilities.HasFlag(NodeAbilities.ClockReport) ? condition : condition with { IsClockOff = false };
-            report = abilities.HasFlag(NodeAbilities.EvictionReport) ? condition : condition with { EvictionFloor = 0 };
+            report = abilities.HasFlag(NodeAbilities.EvictionReport) ? condition : condition with { EvictionFloor = 0, EvictPrefixes = 0 };
         }
 
         ports.Send(to, setup.Group, KnowsStoreLimit(to) ? report : CapacityWatch.RemoveFrom(report));

@@ -92,6 +92,7 @@ public sealed class StoreActor : UntypedActor, IWithTimers
     private int looksPerInterval;
     private int looksSincePass;
     private long appliedAtLastLook;
+    private long revisionAtLastLook = long.MaxValue;
     private long publishedRevision;
     private bool preparingReplacement;
 
@@ -238,6 +239,11 @@ public sealed class StoreActor : UntypedActor, IWithTimers
     {
         if (candidates.Take(state, message.Bytes, memory.Node.Budgets.MaxDataBytes / ScansPerLimit) is { } deletions)
         {
+            foreach (var victim in deletions.SelectMany(deletion => deletion.If))
+            {
+                memory.CountVictim(isNew: victim.Revision > revisionAtLastLook);
+            }
+
             Sender.Tell(new VictimsFound([.. deletions.Select(deletion => deletion.Encode(default))]));
         }
         else
@@ -395,6 +401,7 @@ public sealed class StoreActor : UntypedActor, IWithTimers
         PlanCountOfEvictable();
         var isQuiet = state.AppliedIndex == appliedAtLastLook;
         appliedAtLastLook = state.AppliedIndex;
+        revisionAtLastLook = state.Revision;
         if (++looksSincePass >= looksPerInterval || isQuiet)
         {
             BeginCheckpoint();

@@ -29,6 +29,7 @@ internal static class HealthCodec
             MaxBytes = message.Capacity?.MaxBytes ?? 0,
             GroupBytes = message.GroupBytes,
             EvictionFloor = message.EvictionFloor,
+            EvictPrefixes = message.EvictPrefixes,
             ClockIsOff = message.IsClockOff,
             Groups = { message.Groups.Select(size => size.Group.Value) },
             GroupSizes = { message.Groups.Select(size => size.UsedBytes) },
@@ -51,6 +52,7 @@ internal static class HealthCodec
             Capacity = CapacityOf(wire.UsedBytes, wire.MaxBytes, ref checks),
             GroupBytes = wire.GroupBytes,
             EvictionFloor = wire.EvictionFloor,
+            EvictPrefixes = wire.EvictPrefixes,
             IsClockOff = wire.ClockIsOff,
             Groups = SizesOf(wire.Groups, wire.GroupSizes, ref checks),
         };

@@ -17,10 +17,13 @@ internal sealed class FillingStoreRule : IWarningRule
 
     public string Code => "store_almost_full";
 
-    public Finding? Judge(VitalSigns signs) =>
-        signs.Capacity is { } capacity && capacity.BytesAbove(signs.Evicts ? ShareWithEviction : Share) >= 0 && !FullStoreRule.IsFull(signs)
+    public Finding? Judge(VitalSigns signs)
+    {
+        var share = signs.EvictPrefixes.All(EvictPrefixCheck.IsSuspect) ? Share : ShareWithEviction;
+        return signs.Capacity is { } capacity && capacity.BytesAbove(share) >= 0 && !FullStoreRule.IsFull(signs)
             ? new Finding($"{FullStoreRule.Describe(capacity)} At the limit, the cluster refuses writes that add data.", FullStoreRule.Hint)
             : null;
+    }
 }
 
 /// <summary>Warns if the node's data has reached its limit.</summary>

@@ -59,8 +59,11 @@ internal sealed record VitalSigns(
     /// <summary>The node's use and limit; null before they are known.</summary>
     public NodeCapacity? Capacity { get; init; }
 
-    /// <summary>Whether the node has prefixes whose keys may be evicted.</summary>
-    public bool Evicts { get; init; }
+    /// <summary>The prefixes whose keys may be evicted.</summary>
+    public IReadOnlyList<byte[]> EvictPrefixes { get; init; } = [];
+
+    /// <inheritdoc cref="Contracts.Memory.NodeMemory.Victims"/>
+    public (long New, long Old) Victims { get; init; }
 
     /// <summary>The size of the longest key together with the longest value.</summary>
     public long LargestWrite { get; init; }

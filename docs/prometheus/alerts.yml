@@ -58,12 +58,13 @@ groups:
           action: "Start the node that is down, or add a node that has room. keva space list names the spaces."
 
       # During each election, clients wait. One change an hour may be maintenance. More than three mean that leaders keep failing.
+      # A space or part gets twice as many, because its leadership moves back after each restart.
       - alert: KevaLeaderChangesOften
-        expr: increase(keva_server_leader_changes_seen_total[1h]) > 3
+        expr: increase(keva_server_leader_changes_seen_total[1h]) > 3 or increase(keva_space_leader_changes_seen_total[1h]) > 6
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} saw {{ $value | humanize }} changes of the leader within an hour"
+          summary: "{{ $labels.instance }} saw {{ $value | humanize }} changes of the leader within an hour{{ with $labels.space }} in {{ . }}{{ end }}"
           action: "Look for slow disks (keva_disk_journal_fsync_duration_seconds), paused processes (keva_process_pauses_total), and lost packets. If you find nothing, raise raft.election-timeout."
 
       # Users get errors. Nodes that join or stop also return errors, but that is normal, so these reasons are excluded.
@@ -121,30 +122,30 @@ groups:
       # The journal keeps all entries that the checkpoint lacks. The node writes the checkpoint at least every five minutes
       # (journal.checkpoint-interval). A replay of a million entries makes a restart slow.
       - alert: KevaCheckpointBehind
-        expr: keva_disk_checkpoint_lag_entries > 1e6 or increase(keva_disk_checkpoint_failures_total[15m]) > 3
+        expr: keva_disk_checkpoint_lag_entries > 1e6 or keva_space_checkpoint_lag_entries > 1e6 or increase(keva_disk_checkpoint_failures_total[15m]) > 3
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} does not write its checkpoint in time"
+          summary: "{{ $labels.instance }} does not write its checkpoint in time{{ with $labels.space }} in {{ . }}{{ end }}"
           action: "Read the reason in its log. Until this is repaired, the journal grows, and a restart takes longer."
 
       # A follower that loses its connection while it lags more than 20000 entries behind (raft.retained-log-entries) needs a
       # snapshot.
       - alert: KevaPeerLags
-        expr: keva_network_peer_lag_entries > 20000
+        expr: keva_network_peer_lag_entries > 20000 or keva_space_peer_lag_entries > 20000
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.peer }} is {{ $value | humanize }} entries behind its leader"
+          summary: "{{ $labels.peer }} is {{ $value | humanize }} entries behind its leader{{ with $labels.space }} in {{ . }}{{ end }}"
           action: "Its disk or its network is too slow for the load. Until it has caught up, it does not help to form a majority."
 
       # Readers at this node wait until it has applied the committed entries.
       - alert: KevaApplyBehind
-        expr: keva_server_proposals_committed_total - keva_server_proposals_applied_total > 20000
+        expr: keva_server_proposals_committed_total - keva_server_proposals_applied_total > 20000 or keva_space_apply_lag_entries > 20000
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} has {{ $value | humanize }} committed entries to apply"
+          summary: "{{ $labels.instance }} has {{ $value | humanize }} committed entries to apply{{ with $labels.space }} in {{ . }}{{ end }}"
           action: "Its processor is overloaded: check the load of the machine, and keva_actor_mailbox_depth."
 
       # Many snapshots mean that followers fall behind again before they have caught up.

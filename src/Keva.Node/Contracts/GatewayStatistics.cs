@@ -2,7 +2,7 @@ using Keva.Raft.Messages;
 
 namespace Keva.Node.Gateway;
 
-/// <summary>Statistics of the gateway, readable from any thread. Only the gateway actor writes them.</summary>
+/// <summary>Statistics of the gateway, readable from any thread. Those of group 0 count the failures of all Raft groups.</summary>
 public sealed class GatewayStatistics
 {
     private readonly long[] failedWrites = new long[Enum.GetValues<KevaError>().Length];
@@ -27,6 +27,9 @@ public sealed class GatewayStatistics
     /// </summary>
     public Action<TimeSpan>? ReadIndexWaited { get; set; }
 
+    /// <summary>In the gateway of a space or part: the statistics of group 0, which also get this gateway's refusals and waits.</summary>
+    internal GatewayStatistics? Total { get; set; }
+
     /// <summary>The number of writes that failed with this error.</summary>
     public long FailedWrites(KevaError error) => Volatile.Read(ref failedWrites[(int)error]);
 
@@ -38,16 +41,18 @@ public sealed class GatewayStatistics
     /// </summary>
     public long RefusedProposals(ProposalRefusal reason) => Volatile.Read(ref refusedProposals[(int)reason]);
 
-    internal void WriteFailed(KevaError error) => Add(ref failedWrites[(int)error], 1);
+    internal void WriteFailed(KevaError error) => Interlocked.Add(ref failedWrites[(int)error], 1);
 
-    internal void ReadFailed(KevaError error) => Add(ref failedReads[(int)error], 1);
+    internal void ReadFailed(KevaError error) => Interlocked.Add(ref failedReads[(int)error], 1);
+
+    internal void NoteReadIndex(TimeSpan wait) => (Total ?? this).ReadIndexWaited?.Invoke(wait);
 
     internal void ProposalsRefused(ProposalRefusal reason, int count)
     {
         // The reason comes from another node. That node may run a newer release, and send a reason that this release does not know.
         if ((int)reason < refusedProposals.Length)
         {
-            Add(ref refusedProposals[(int)reason], count);
+            Interlocked.Add(ref (Total ?? this).refusedProposals[(int)reason], count);
         }
     }
 
@@ -57,7 +62,4 @@ public sealed class GatewayStatistics
         Volatile.Write(ref pendingReads, reads);
         Volatile.Write(ref queuedBytes, bytes);
     }
-
-    // Only one thread writes at a time, so this needs no atomic addition.
-    private static void Add(ref long number, long more) => Volatile.Write(ref number, number + more);
 }

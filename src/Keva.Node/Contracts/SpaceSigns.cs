@@ -1,3 +1,4 @@
+using Keva.Node.Consensus;
 using Keva.Node.Gateway;
 using Keva.Node.State;
 
@@ -8,4 +9,10 @@ namespace Keva.Node.Contracts;
 /// <param name="View">The members of the space.</param>
 /// <param name="Statistics">The statistics of the space's data.</param>
 /// <param name="WasReady">Whether the replica has caught up since it started.</param>
-internal sealed record SpaceSigns(string Prefix, ClusterView View, StoreStatistics Statistics, bool WasReady);
+internal sealed record SpaceSigns(
+    string Prefix,
+    ClusterView View,
+    ConsensusStatistics? Consensus,
+    StoreStatistics Statistics,
+    GatewayStatistics Requests,
+    bool WasReady);

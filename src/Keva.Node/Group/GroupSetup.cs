@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Keva.Node.Contracts.Memory;
+using Keva.Node.Gateway;
 using Keva.Node.Government;
 using Keva.Node.Journaling;
 using Keva.Node.Membership;
@@ -20,6 +21,9 @@ internal sealed record GroupSetup(
     TimeProvider Clock,
     ILogger Logger)
 {
+    /// <summary>The statistics of group 0's gateway, which cover all groups.</summary>
+    public GatewayStatistics? Requests { get; init; }
+
     /// <summary>The monotonic time.</summary>
     public TimeSpan Now() => Clock.GetElapsedTime(0);
 }

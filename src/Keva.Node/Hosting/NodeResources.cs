@@ -144,7 +144,7 @@ internal sealed class NodeResources : IAsyncDisposable
 
     private ICheckpointStore OpenSpaceCheckpoints(GroupId space)
     {
-        var opened = SqliteCheckpointStore.OpenWithLoad(directory.CheckpointPathOf(space));
+        var opened = Telemetry.WatchingSpace(SqliteCheckpointStore.OpenWithLoad(directory.CheckpointPathOf(space)));
         ofSpaces[space] = opened;
         return opened;
     }

@@ -26,6 +26,9 @@ internal sealed record ServiceLayer(
 {
     public ClusterUpgrade Upgrade { get; } = new(new KeyValueService(Gateway, Views, AnswerTimeout), Clock);
 
+    /// <inheritdoc cref="KeyRouter.Statistics"/>
+    public GatewayStatistics Statistics { get; init; } = new();
+
     private RequestRules Rules { get; } = new(Settings.Store.MaxKeyBytes, Settings.Store.MaxValueBytes);
 
     public RangeStore OpenRanges() =>
@@ -52,7 +55,10 @@ internal sealed record ServiceLayer(
             {
                 Backlog = Backlog,
                 MaxUnread = space.Replica is null ? RemoteWatchesActor.MaxUnread : KeyValueService.DefaultMaxUnread,
-            });
+            })
+        {
+            Statistics = Statistics,
+        };
         return new CheckedStore(router, Rules) { Upgrade = Upgrade };
     }
 }

@@ -32,6 +32,12 @@ internal sealed class KeyRouter(
     private readonly GroupStores stores = new(cluster, directory, timeout, clock, open);
     private readonly IdempotentWrites idempotent = new(clock);
 
+    /// <summary>
+    /// Group 0's gateway counts its own failures here. The router adds those of other groups, because only the router knows which attempt
+    /// is the last, and because a request may fail before it reaches any replica.
+    /// </summary>
+    public GatewayStatistics Statistics { get; init; } = new();
+
     private KeyGroups Groups => new(directory.Table);
 
     private WatchRouter Watches => new(directory, stores.OfAsync, GroupStores.StillLoading);
@@ -177,7 +183,17 @@ internal sealed class KeyRouter(
     private async Task<WriteOutcome> RepeatWriteAsync(ReadOnlyMemory<byte> key, Func<Task<WriteOutcome>> attempt)
     {
         var written = await RepeatAsync(attempt, outcome => outcome.Error);
-        return written.Error is null ? written : written with { Error = UnservedKeys.Explain(written.Error, directory.Table, key.Span) };
+        if (written.Error is not { } failure)
+        {
+            return written;
+        }
+
+        if (IsUncounted(failure, key))
+        {
+            Statistics.WriteFailed(failure.Error);
+        }
+
+        return written with { Error = UnservedKeys.Explain(failure, directory.Table, key.Span) };
     }
 
     private async Task<ReadOutcome> ReadAsync(ReadOnlyMemory<byte> key, ReadConsistency consistency)
@@ -187,8 +203,20 @@ internal sealed class KeyRouter(
                 ? await store.GetAsync(key, consistency)
                 : new ReadOutcome(GroupStores.StillLoading, false, default, 0, 0, consistency, null),
             outcome => outcome.Error);
-        return read.Error is null ? read : read with { Error = UnservedKeys.Explain(read.Error, directory.Table, key.Span) };
+        if (read.Error is not { } failure)
+        {
+            return read;
+        }
+
+        if (IsUncounted(failure, key))
+        {
+            Statistics.ReadFailed(failure.Error);
+        }
+
+        return read with { Error = UnservedKeys.Explain(failure, directory.Table, key.Span) };
     }
+
+    private bool IsUncounted(KevaFailure failure, ReadOnlyMemory<byte> key) => failure.IsElsewhere || Groups.Find(key) is not null;
 
     /// <summary>
     /// Retries a request if its keys have changed their Raft group, or are about to. Retrying is safe because the attempt changed nothing

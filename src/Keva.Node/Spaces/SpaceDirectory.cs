@@ -28,7 +28,10 @@ internal sealed record SpaceRoute(IActorRef Gateway, ClusterViewHolder Views, Sp
 /// <param name="Statistics">The size of the space's data.</param>
 /// <param name="Store">The actor with the space's state.</param>
 /// <param name="Checkpoints">The space's checkpoint.</param>
-internal sealed record SpaceReplica(StoreStatistics Statistics, IActorRef Store, ICheckpointStore Checkpoints);
+internal sealed record SpaceReplica(StoreStatistics Statistics, IActorRef Store, ICheckpointStore Checkpoints)
+{
+    public GatewayStatistics Requests { get; init; } = new();
+}
 
 /// <summary>Knows which spaces exist, and how this node reaches them. Any thread may read the directory.</summary>
 internal sealed class SpaceDirectory
@@ -68,7 +71,9 @@ internal sealed class SpaceDirectory
             .Select(space => new SpaceSigns(
                 Encoding.UTF8.GetString(space.Prefix.Span),
                 space.Route!.Views.Current,
+                space.Route.Views.Statistics,
                 space.Route.Replica!.Statistics,
+                space.Route.Replica.Requests,
                 space.Route.Views.WasReady)),
     ];
 

@@ -62,6 +62,7 @@ internal sealed class SpaceReplicaActor : ReceiveActor
         group = new GroupId(first.Space.Group);
         views = new ClusterViewHolder(setup.InitialView);
         var options = setup.Gateway with { IsOfSpace = true, NeedsLayout = first.Space.IsFilledByMove };
+        statistics.Gateway.Total = setup.Groups.Requests;
         host = new GroupHost(Context, setup.Groups, group, options, checkpoints, views, statistics);
         stewardship = new SpaceStewardship(setup, first, views, host.Gateway, Self);
         Receive<object>(OnLoaded, GroupHost.IsLoadResult);
@@ -126,7 +127,7 @@ internal sealed class SpaceReplicaActor : ReceiveActor
             setup.Observer?.OnReplica(group),
             table => Volatile.Write(ref moved, table));
         stewardship.Consensus = actors.Consensus;
-        var replica = new SpaceReplica(statistics.Store, actors.Store, checkpoints);
+        var replica = new SpaceReplica(statistics.Store, actors.Store, checkpoints) { Requests = statistics.Gateway };
         var route = new SpaceRoute(host.Gateway, views, replica);
         Context.Parent.Tell(new ReplicaLoaded(route, stored.IsComplete, () => Volatile.Read(ref moved)));
 

@@ -1,6 +1,7 @@
 using System.Diagnostics.Metrics;
 using Keva.Node.Consensus;
 using Keva.Node.Gateway;
+using Keva.Node.Hosting;
 using Keva.Node.Telemetry.Instruments;
 using Keva.Node.Telemetry.Prometheus;
 using Keva.Tests.Gateway;
@@ -18,7 +19,7 @@ public sealed class ServerInstrumentTests
         using var aggregator = new MetricAggregator(other => ReferenceEquals(other, meter));
         var ready = Views.Leading("host1") with { CommitIndex = 70, AppliedIndex = 70, IsReady = true };
         var views = new ClusterViewHolder(ready with { CommitIndex = 0, AppliedIndex = 0, IsReady = false });
-        ServerInstruments.Add(meter, views, new GatewayStatistics());
+        ServerInstruments.Add(meter, views, new GatewayStatistics(), new AllGroups(new NodeStatistics(), views, () => []));
 
         Assert.Empty(Samples());
         views.Publish(new ViewPublished(ready with { CommitIndex = 60, AppliedIndex = 50, IsReady = false }, null));

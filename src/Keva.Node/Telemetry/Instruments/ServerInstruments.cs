@@ -23,12 +23,12 @@ internal static class ServerInstruments
     private static readonly KevaError[] ReadErrors =
         [KevaError.Busy, KevaError.NoLeader, KevaError.Stopping, KevaError.Joining, KevaError.NotReady];
 
-    public static void Add(Meter meter, ClusterViewHolder views, GatewayStatistics gateway)
+    public static void Add(Meter meter, ClusterViewHolder views, GatewayStatistics gateway, AllGroups groups)
     {
         AddLeadership(meter, views);
-        AddProposals(meter, views, gateway);
-        AddReads(meter, gateway);
-        AddLog(meter, views);
+        AddProposals(meter, views, gateway, groups);
+        AddReads(meter, gateway, groups);
+        AddLog(meter, views, groups);
     }
 
     private static void AddLeadership(Meter meter, ClusterViewHolder views)
@@ -77,7 +77,7 @@ internal static class ServerInstruments
         .Select(status =>
             Measure.Of(view.Members.LongCount(member => member.ActorSystem == status), "status", status.ToString().ToLowerInvariant()));
 
-    private static void AddProposals(Meter meter, ClusterViewHolder views, GatewayStatistics gateway)
+    private static void AddProposals(Meter meter, ClusterViewHolder views, GatewayStatistics gateway, AllGroups groups)
     {
         meter.CreateObservableCounter(
             "keva_server_proposals_committed_total",
@@ -98,11 +98,11 @@ internal static class ServerInstruments
             description: "Writes that consensus refused. The node proposes most of them again.");
         meter.CreateObservableGauge(
             "keva_server_proposals_pending",
-            () => gateway.PendingWrites,
+            () => groups.OfGateways(one => one.PendingWrites),
             description: "Writes of this node's clients that wait for their answer.");
         meter.CreateObservableGauge(
             "keva_server_proposals_pending_bytes",
-            () => gateway.QueuedBytes,
+            () => groups.OfGateways(one => one.QueuedBytes),
             "By",
             "Bytes of keys and values in writes that wait for their answer.");
     }
@@ -121,11 +121,11 @@ internal static class ServerInstruments
         };
     }
 
-    private static void AddReads(Meter meter, GatewayStatistics gateway)
+    private static void AddReads(Meter meter, GatewayStatistics gateway, AllGroups groups)
     {
         meter.CreateObservableGauge(
             "keva_server_reads_pending",
-            () => gateway.PendingReads,
+            () => groups.OfGateways(one => one.PendingReads),
             description: "Reads of this node's clients that wait for their answer.");
         meter.CreateObservableCounter(
             "keva_server_reads_failed_total",
@@ -138,15 +138,15 @@ internal static class ServerInstruments
         gateway.ReadIndexWaited = wait => waits.Record(wait.TotalSeconds);
     }
 
-    private static void AddLog(Meter meter, ClusterViewHolder views)
+    private static void AddLog(Meter meter, ClusterViewHolder views, AllGroups groups)
     {
         meter.CreateObservableGauge(
-            "keva_server_log_entries", () => views.Statistics?.LogEntries ?? 0, description: "Log entries in memory.");
+            "keva_server_log_entries", () => groups.OfLogs(log => log.LogEntries), description: "Log entries in memory.");
         meter.CreateObservableGauge(
-            "keva_server_log_bytes", () => views.Statistics?.LogBytes ?? 0, "By", "Bytes of log entries in memory.");
+            "keva_server_log_bytes", () => groups.OfLogs(log => log.LogBytes), "By", "Bytes of log entries in memory.");
         meter.CreateObservableGauge(
             "keva_server_log_undurable_entries",
-            () => views.Statistics is { } consensus ? consensus.LastIndex - consensus.DurableIndex : 0,
+            () => groups.OfLogs(log => log.LastIndex - log.DurableIndex),
             description: "Log entries that are not on this node's disk yet.");
         meter.CreateObservableCounter(
             "keva_server_messages_ignored_total",

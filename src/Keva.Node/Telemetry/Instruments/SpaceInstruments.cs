@@ -27,6 +27,32 @@ internal static class SpaceInstruments
             spaces().Where(space => space.WasReady).Select(space => Measure.Of(number(space), "space", space.Prefix));
     }
 
+    /// <summary>Lags and elections mean nothing if they are added up over groups. So each space has series of its own.</summary>
+    public static void AddLags(Meter meter, Func<IReadOnlyList<SpaceSigns>> spaces)
+    {
+        meter.CreateObservableCounter(
+            "keva_space_leader_changes_seen_total",
+            () => OfEach(space => space.Consensus?.LeaderChanges ?? 0),
+            description: "How often the space's leader changed, as this replica saw it.");
+        meter.CreateObservableGauge(
+            "keva_space_apply_lag_entries",
+            () => OfEach(space => Math.Max(0, space.View.CommitIndex - space.View.AppliedIndex)),
+            description: "Committed log entries that this replica has not applied yet.");
+        meter.CreateObservableGauge(
+            "keva_space_checkpoint_lag_entries",
+            () => OfEach(space => Math.Max(0, space.Statistics.AppliedIndex - space.Statistics.CheckpointIndex)),
+            description: "Applied log entries that this replica's checkpoint lacks. A restart replays them.");
+        meter.CreateObservableGauge(
+            "keva_space_peer_lag_entries",
+            () => spaces().SelectMany(
+                space => NetworkInstruments.LagsOf(space.View, space.Consensus),
+                (space, lag) => new Measurement<long>(lag.Entries, new("space", space.Prefix), new("peer", lag.Peer.Name))),
+            description: "On the space's leader: log entries that the peer has not stored yet.");
+
+        IEnumerable<Measurement<long>> OfEach(Func<SpaceSigns, long> number) =>
+            spaces().Select(space => Measure.Of(number(space), "space", space.Prefix));
+    }
+
     /// <summary>The metrics <c>keva_spread_…</c>. A cluster that has never moved keys has no such series.</summary>
     public static void Add(Meter meter, Func<Layout?> layout)
     {

@@ -20,35 +20,39 @@ internal static class StoreInstruments
             "keva_store_slow_watchers_total", () => backlog.EndedWatches, description: "Watches that ended because they were not read.");
     }
 
-    public static void Add(Meter meter, StoreStatistics store)
+    /// <param name="main">Group 0, which alone has the store's revision and the sessions.</param>
+    public static void Add(Meter meter, StoreStatistics main, AllGroups groups)
     {
-        meter.CreateObservableGauge("keva_store_keys", () => store.Keys, description: "Keys that this node has.");
-        meter.CreateObservableGauge("keva_store_bytes", () => store.Bytes, "By", "Bytes of all keys and values.");
         meter.CreateObservableGauge(
-            "keva_store_revision", () => store.Revision, description: "The revision of the store, which grows with each change.");
-        meter.CreateObservableGauge("keva_store_sessions", () => store.Sessions, description: "Sessions of clients that have not ended.");
-        meter.CreateObservableGauge(
+            "keva_store_revision", () => main.Revision, description: "The revision of the main Raft group, which grows with each change.");
+        meter.CreateObservableGauge("keva_store_sessions", () => main.Sessions, description: "Sessions of clients that have not ended.");
+        Sum("keva_store_keys", store => store.Keys, null, "Keys that this node has.");
+        Sum("keva_store_bytes", store => store.Bytes, "By", "Bytes of all keys and values.");
+        Sum(
             "keva_store_kept_answers",
-            () => store.Answers,
-            description: "Answers that the store keeps for clients that may repeat a write (Idempotency-Key).");
-        meter.CreateObservableGauge(
-            "keva_store_watchers", () => store.Watchers, description: "Clients that watch keys on this node, or wait for a key to change.");
-        meter.CreateObservableGauge(
+            store => store.Answers,
+            null,
+            "Answers that the store keeps for clients that may repeat a write (Idempotency-Key).");
+        Sum("keva_store_watchers", store => store.Watchers, null, "Clients that watch keys on this node, or wait for a key to change.");
+        Sum(
             "keva_store_history_changes",
-            () => store.History,
-            description: "Past changes that this node keeps for clients that continue a watch.");
-        meter.CreateObservableGauge(
+            store => store.History,
+            null,
+            "Past changes that this node keeps for clients that continue a watch.");
+        Sum(
             "keva_store_history_bytes",
-            () => store.HistoryBytes,
+            store => store.HistoryBytes,
             "By",
             "Bytes of the past changes that this node keeps for clients that continue a watch.");
-        meter.CreateObservableGauge(
-            "keva_store_changed_keys", () => store.DirtyKeys, description: "Keys that changed since the last checkpoint began.");
-        meter.CreateObservableGauge(
-            "keva_store_changed_bytes", () => store.DirtyBytes, "By", "Bytes that changed since the last checkpoint began.");
-        meter.CreateObservableGauge(
+        Sum("keva_store_changed_keys", store => store.DirtyKeys, null, "Keys that changed since the last checkpoint began.");
+        Sum("keva_store_changed_bytes", store => store.DirtyBytes, "By", "Bytes that changed since the last checkpoint began.");
+        Sum(
             "keva_store_waiting_read_batches",
-            () => store.WaitingReads,
-            description: "Batches of reads that wait until this node has applied more of the log.");
+            store => store.WaitingReads,
+            null,
+            "Batches of reads that wait until this node has applied more of the log.");
+
+        void Sum(string name, Func<StoreStatistics, long> number, string? unit, string description) =>
+            meter.CreateObservableGauge(name, () => groups.OfStores(number), unit, description);
     }
 }

@@ -3,7 +3,7 @@ using Keva.Journal;
 
 namespace Keva.Node.Telemetry.Measuring;
 
-/// <summary>Statistics of the checkpoint store. Thread-safe.</summary>
+/// <summary>Statistics of all checkpoint stores of a node. Thread-safe.</summary>
 internal sealed class CheckpointTimes(Histogram<double> durations, TimeProvider clock)
 {
     private readonly long startedAt = clock.GetTimestamp();
@@ -16,7 +16,7 @@ internal sealed class CheckpointTimes(Histogram<double> durations, TimeProvider 
     /// <summary>The number of passes (writes of the changed keys to the checkpoint) that failed.</summary>
     public long Failures => Interlocked.Read(ref failures);
 
-    /// <summary>The number of failed passes since the last successful one.</summary>
+    /// <summary>The number of failed passes since the last successful pass of the same store.</summary>
     public long FailuresInRow => Interlocked.Read(ref failuresInRow);
 
     /// <summary>Why the checkpoint cannot be read; null if no read has found damage.</summary>
@@ -41,6 +41,9 @@ internal sealed class CheckpointTimes(Histogram<double> durations, TimeProvider 
         }
     }
 
+    /// <summary>A store that had failed this often in a row works again, or is gone.</summary>
+    public void EndFailures(long count) => Interlocked.Add(ref failuresInRow, -count);
+
     public void Written(long began, int keys, bool isDurable)
     {
         var now = clock.GetTimestamp();
@@ -49,7 +52,6 @@ internal sealed class CheckpointTimes(Histogram<double> durations, TimeProvider 
         {
             Interlocked.Exchange(ref writtenAt, now);
             Interlocked.Add(ref writtenKeys, keys);
-            Interlocked.Exchange(ref failuresInRow, 0);
         }
         else
         {

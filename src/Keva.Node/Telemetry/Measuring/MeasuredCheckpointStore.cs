@@ -6,6 +6,8 @@ namespace Keva.Node.Telemetry.Measuring;
 /// <summary>Measures the writes to a checkpoint store, and counts its snapshots.</summary>
 internal sealed class MeasuredCheckpointStore(ICheckpointStore inner, CheckpointTimes times, SnapshotCounts snapshots) : ICheckpointStore
 {
+    private long failuresInRow;
+
     public void Load(ICheckpointLoad load) => inner.Load(load);
 
     public void Write(Func<ReadOnlyMemory<CheckpointChange>> changes, CheckpointMetadata metadata, Action<StorageProblem?> completed)
@@ -15,6 +17,15 @@ internal sealed class MeasuredCheckpointStore(ICheckpointStore inner, Checkpoint
         inner.Write(Counted, metadata, problem =>
         {
             times.Written(began, keys, problem is null);
+            if (problem is null)
+            {
+                EndFailures();
+            }
+            else
+            {
+                Interlocked.Increment(ref failuresInRow);
+            }
+
             completed(problem);
         });
 
@@ -56,7 +67,13 @@ internal sealed class MeasuredCheckpointStore(ICheckpointStore inner, Checkpoint
         });
     }
 
-    public void Dispose() => inner.Dispose();
+    public void Dispose()
+    {
+        inner.Dispose();
+        EndFailures();
+    }
+
+    private void EndFailures() => times.EndFailures(Interlocked.Exchange(ref failuresInRow, 0));
 
     private sealed class MeasuredSnapshot(ICheckpointSnapshot inner, CheckpointTimes times, SnapshotCounts snapshots) : ICheckpointSnapshot
     {

@@ -51,7 +51,10 @@ internal sealed class LaggingPeerRule(long limit) : IWarningRule
     public Finding? Judge(VitalSigns signs)
     {
         var late = new List<string>();
-        foreach (var (peer, entries) in NetworkInstruments.LagsOf(signs.View, signs.Consensus))
+        var worstLags = signs.Replicas.SelectMany(space => NetworkInstruments.LagsOf(space.View, space.Consensus))
+            .Concat(NetworkInstruments.LagsOf(signs.View, signs.Consensus))
+            .GroupBy(lag => lag.Peer.Id, (_, ofPeer) => ofPeer.MaxBy(lag => lag.Entries));
+        foreach (var (peer, entries) in worstLags)
         {
             if (!peers.TryGetValue(peer.Name, out var persistence))
             {

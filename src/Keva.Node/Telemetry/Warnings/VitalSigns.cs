@@ -1,6 +1,8 @@
 using Keva.Journal;
 using Keva.Node.Consensus;
+using Keva.Node.Contracts;
 using Keva.Node.Contracts.Health;
+using Keva.Node.Contracts.Memory;
 using Keva.Node.Gateway;
 using Keva.Node.Security;
 using Keva.Node.Telemetry.Measuring;
@@ -51,6 +53,9 @@ internal sealed record VitalSigns(
     /// <summary>The health of all spaces.</summary>
     public IReadOnlyList<SpaceHealth> Spaces { get; init; } = [];
 
+    /// <summary>This node's replicas of spaces.</summary>
+    public IReadOnlyList<SpaceSigns> Replicas { get; init; } = [];
+
     /// <summary>Null if no keys were ever moved.</summary>
     public Layout? Layout { get; init; }
 
@@ -62,7 +67,7 @@ internal sealed record VitalSigns(
     /// <summary>The prefixes whose keys may be evicted.</summary>
     public IReadOnlyList<byte[]> EvictPrefixes { get; init; } = [];
 
-    /// <inheritdoc cref="Contracts.Memory.NodeMemory.Victims"/>
+    /// <inheritdoc cref="NodeMemory.Victims"/>
     public (long New, long Old) Victims { get; init; }
 
     /// <summary>The size of the longest key together with the longest value.</summary>

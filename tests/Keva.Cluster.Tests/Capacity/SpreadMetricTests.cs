@@ -1,0 +1,48 @@
+using Keva.Cluster.Tests.Harness;
+using Keva.Cluster.Tests.Repairs;
+using Keva.Tests.Telemetry;
+using Xunit.Abstractions;
+
+namespace Keva.Cluster.Tests.Capacity;
+
+/// <summary>The metrics on which the alerts rest also see what happens only in parts.</summary>
+public sealed class SpreadMetricTests(ITestOutputHelper output)
+{
+    private const int Keys = 200;
+    private const int ValueBytes = 4096;
+    private const int Refusals = 5;
+
+    [Fact]
+    public async Task Keys_failures_waits_checkpoints_and_lags_of_parts_are_counted()
+    {
+        await using var cluster = await ClusterUnderTest.StartAsync(
+            output, settings: ["store.max-bytes=1MiB", "journal.checkpoint-interval=300ms"]);
+        var node = cluster.Nodes[0];
+        await node.WaitUntilMembersServeAsync();
+        await node.DoAsync("spread", "bulk/", "--parts", "3", "--yes");
+        await node.WaitForWholeSpacesAsync();
+        await BulkLoad.RunAsync([node.UserPort], connections: 4, Keys, Filling.ValueOf(ValueBytes));
+        var before = await ScrapeAsync(node);
+
+        for (var i = 0; i < Refusals; i++)
+        {
+            Assert.Equal("store_full", (await node.Client.SetAsync($"bulk/large{i}", Filling.ValueOf(100 * ValueBytes))).Code);
+            Assert.True((await node.Client.GetAsync(BulkLoad.KeyOf(i))).IsSuccess);
+        }
+
+        var after = await ScrapeAsync(node);
+        const string Waits = "keva_server_read_index_duration_seconds";
+        Assert.Equal(Keys, after["keva_store_keys"].Value());
+        Assert.Equal(Refusals, after["keva_server_proposals_failed_total"].Value(("reason", "store_full")));
+        Assert.True(after[Waits].Count() >= before[Waits].Count() + Refusals);
+        Assert.True(after["keva_space_leader_changes_seen_total"].Value(("space", "part:0")) >= 1);
+        Assert.InRange(after["keva_space_apply_lag_entries"].Value(("space", "part:0")), 0, Keys);
+        await Eventually.BecomesTrueAsync(
+            async () => await node.MetricAsync("keva_disk_checkpoint_keys_written_total") >= Keys, "the parts' checkpoints count");
+        var scrapes = await Task.WhenAll(cluster.Nodes.Select(ScrapeAsync));
+        Assert.Contains(scrapes, scrape => scrape.ContainsKey("keva_space_peer_lag_entries"));
+    }
+
+    private static async Task<IReadOnlyDictionary<string, ParsedMetric>> ScrapeAsync(NodeUnderTest node) =>
+        PrometheusParser.Parse((await node.Client.SendAsync(HttpMethod.Get, "/metrics")).Text);
+}

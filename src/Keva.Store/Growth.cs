@@ -26,6 +26,12 @@ internal readonly record struct Growth(long Data, long Bookkeeping)
     /// <summary>Whether the command concerns a session, a lock, a token or a space.</summary>
     public bool IsForCoordination { get; init; }
 
+    /// <summary>
+    /// Whether the command does nothing but delete existing keys. Its kept answer may be larger than a small key. But a full store must
+    /// take it, and has only so many keys to delete.
+    /// </summary>
+    public bool OnlyDeletes { get; init; }
+
     /// <summary>Returns a quick and generous estimate, which needs no state and does not decode the command.</summary>
     public static long EstimateOf(ReadOnlyMemory<byte> payload) => !CommandCodec.TryReadEnvelope(payload, out var envelope)
         ? 0
@@ -70,6 +76,7 @@ internal readonly record struct Growth(long Data, long Bookkeeping)
                 {
                     IsForCoordination = transaction.Then.Concat(transaction.Else).Any(
                         step => step.Session != UInt128.Zero || SystemKeys.Contains(step.Key.Span) || step.Form.Target == StepTarget.Space),
+                    OnlyDeletes = DeletesExistingKeys(transaction, state),
                 };
             case RangeTransaction ranges:
                 return Of(ranges, state);
@@ -95,6 +102,15 @@ internal readonly record struct Growth(long Data, long Bookkeeping)
         }
 
         return sum;
+    }
+
+    private static bool DeletesExistingKeys(Transaction transaction, StateMachine state)
+    {
+        KeyValueRecord Find(ReadOnlyMemory<byte> key) => state.TryGet(key.Span, out var record) ? record : default;
+        return transaction.If.All(one => ConditionCheck.NeedsOnlyItsRecord(one) && ConditionCheck.Holds(one, Find(one.Key)))
+            && transaction.Then.All(step => step.Kind is StepKind.Delete or StepKind.DeletePrefix)
+            && transaction.Then.Any(step => !(step.Kind == StepKind.Delete ? Find(step.Key) : state.FirstOf(step.Key.Span)).IsNone)
+            && transaction.Else.All(step => step.Kind == StepKind.Get);
     }
 
     private static bool IsRetry(Transaction transaction, StateMachine state) =>

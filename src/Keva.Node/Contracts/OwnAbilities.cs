@@ -8,7 +8,8 @@ namespace Keva.Node.Contracts;
 internal static class OwnAbilities
 {
     public const NodeAbilities All = NodeAbilities.AnonymousRights | NodeAbilities.StoreLimit | NodeAbilities.ClockReport
-        | NodeAbilities.SpaceRebuild | NodeAbilities.Bundles | NodeAbilities.WatchCount | NodeAbilities.EvictionReport;
+        | NodeAbilities.SpaceRebuild | NodeAbilities.Bundles | NodeAbilities.WatchCount | NodeAbilities.EvictionReport
+        | NodeAbilities.BriefDeletions;
 
     /// <summary>Whether a node with these abilities can read reports of capacity, and refusals by a full store.</summary>
     public static bool KnowsStoreLimit(NodeAbilities? abilities) => abilities?.HasFlag(NodeAbilities.StoreLimit) == true;

@@ -95,6 +95,9 @@ public enum NodeAbilities : ulong
     /// <summary>The node can read what a follower reports about the keys that the follower would evict.</summary>
     EvictionReport = 64,
 
+    /// <summary>The node recognises the retry of a deletion whose kept answer lacks the deleted value.</summary>
+    BriefDeletions = 128,
+
     /// <summary>The abilities of the first release that had this enum. Later abilities are not included.</summary>
     Latest = AnonymousRights,
 }

@@ -1,4 +1,5 @@
 using System.Net;
+using Keva.Client;
 using Keva.Cluster.Tests.Harness;
 using Xunit.Abstractions;
 
@@ -94,6 +95,33 @@ public sealed class FullStoreTests(ITestOutputHelper output)
         Assert.InRange(await node.MetricAsync("keva_store_used_bytes"), Limit * 0.8, Limit);
         Assert.InRange(await node.MetricAsync("keva_store_evicted_keys_total"), Keys * 0.8, Keys);
         await cluster.WaitForEqualStatesAsync();
+    }
+
+    [Fact]
+    public async Task Deletions_with_an_idempotency_key_make_room_and_are_still_applied_only_once()
+    {
+        const int Large = 100_000;
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1, [Limited]);
+        var node = cluster.Nodes[0];
+        await Filling.UntilRefusedAsync([node], "data/", Large, connections: 1);
+        await using var client = new KevaClient(node.Url);
+        var keys = (await client.ListPageAsync(new KevaRange { Prefix = "data/" })).Keys;
+
+        Assert.True(await client.DeleteAsync(keys[0].Key));
+        Assert.True(await client.TryDeleteAsync(keys[1].Key, keys[1].Revision));
+        var first = await DeleteAsync(keys[2].Key);
+
+        foreach (var key in keys.Take(3))
+        {
+            await client.SetAsync(key.Key, Filling.ValueOf(Large - 1000));
+        }
+
+        Assert.Equal(first.Text, (await DeleteAsync(keys[2].Key)).Text);
+        Assert.Equal(HttpStatusCode.OK, (await node.Client.GetAsync(keys[2].Key)).Status);
+        Assert.Equal("idempotency_key_reused", (await DeleteAsync(keys[3].Key)).Code);
+
+        Task<Answer> DeleteAsync(string key) =>
+            node.Client.SendAsync(HttpMethod.Delete, $"/v1/storage/key/{key}", header: ("Idempotency-Key", "once"));
     }
 
     [Fact]

@@ -38,6 +38,19 @@ public sealed class GrowthTests
         Assert.True(GrowthOf(Delete("old"), Set("new", 1000)).Data > 1000);
     }
 
+    [Fact]
+    public void Only_a_deletion_that_will_remove_a_key_may_pass_in_a_store_without_any_room()
+    {
+        store.Do(Set("a", 1));
+        var stale = Transaction.Guarded(Condition.RevisionIs(Bytes("a"), 99), Delete("a"));
+
+        Assert.True(GrowthOf(Delete("a")).OnlyDeletes);
+        Assert.True(GrowthOf(TransactionStep.DeletePrefix(Bytes("a"))).OnlyDeletes);
+        Assert.False(GrowthOf(Delete("b")).OnlyDeletes);
+        Assert.False(GrowthOf(Delete("a"), Set("b", 1)).OnlyDeletes);
+        Assert.False(Growth.Of(CommandCodec.Encode(default, stale), store.State).OnlyDeletes);
+    }
+
     [Theory]
     [InlineData(1)]
     [InlineData(2)]

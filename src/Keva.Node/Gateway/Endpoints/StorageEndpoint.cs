@@ -213,7 +213,10 @@ internal sealed class StorageEndpoint(KevaHttpOptions limits, KeyWaiter waiter)
         Condition? guard = options.Preconditions is null ? null : wanted ?? Condition.RevisionIs(step.Key, NoRevision);
         while (true)
         {
-            var outcome = await store.TransactAsync(options.ToTransaction(step, guard), routing);
+            var transaction = options.ToTransaction(step, guard);
+            var outcome = step.Kind == StepKind.Delete && !transaction.IdempotencyKey.IsEmpty
+                ? await BriefDeletion.RunAsync(store, transaction, routing)
+                : await store.TransactAsync(transaction, routing);
             if (outcome.Error is not null)
             {
                 return outcome;

@@ -250,7 +250,7 @@ internal sealed class WriteGate(IGatedLog log, NodeMemory.Account memory)
 
     private Verdict JudgeByData(Growth growth, bool mayWait)
     {
-        if (growth.Total == 0)
+        if (growth.Total == 0 || growth.OnlyDeletes)
         {
             return Verdict.Pass;
         }

@@ -4,6 +4,7 @@ using System.Text.Json;
 using Keva.Api;
 using Keva.Cli;
 using Keva.Cli.Commands.Spreading;
+using Keva.Cluster.Tests.Capacity;
 using Keva.Cluster.Tests.Harness;
 using Keva.Cluster.Tests.Harness.History;
 using Xunit.Abstractions;
@@ -95,6 +96,34 @@ public sealed class SpreadTests(ITestOutputHelper output) : IDisposable
         await Eventually.BecomesTrueAsync(async () => (await node.SpacesAsync()).Length == 0, "the parts are gone");
         Assert.DoesNotContain("spread", await node.DoAsync("cluster", "status"), StringComparison.Ordinal);
         Assert.StartsWith("1501 deleted", await node.DoAsync("kv", "delete", "--prefix", "user:"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_waiting_read_follows_its_key_into_a_part_and_a_conditional_read_covers_any_keys()
+    {
+        await using var cluster = await ClusterUnderTest.StartAsync(output);
+        var node = cluster.Nodes[0];
+        await node.DoAsync("import", await WriteKeysAsync("a/", 20));
+        var keys = await ListAsync(node, "a/");
+        var watchers = await node.MetricAsync("keva_store_watchers");
+        using var patient = new HttpClient { DefaultRequestHeaders = { { "If-None-Match", $"\"{keys[0].Revision}\"" } } };
+        var waiting = patient.GetStringAsync(new Uri($"{node.Url}/v1/storage/key/{keys[0].Name}?wait=2m"));
+        await Eventually.BecomesTrueAsync(async () => await node.MetricAsync("keva_store_watchers") > watchers, "the read waits");
+
+        await node.SpreadAsync(parts: 3);
+        await node.WaitForEndOfMoveAsync();
+
+        var transaction = JsonSerializer.SerializeToUtf8Bytes(new
+        {
+            @if = keys.Select(key => new { key = key.Name, revision = key.Revision }),
+            then = keys.Select(key => new { cmd = "get", key = key.Name }),
+        });
+        var read = await node.Client.SendAsync(HttpMethod.Post, "/v1/storage/txn", transaction);
+        Assert.True(read.IsSuccess && read.Json.GetProperty("succeeded").GetBoolean(), read.ToString());
+        Assert.True((await node.Client.SetAsync(keys[0].Name, "changed")).IsSuccess);
+        Assert.Equal("changed", await waiting);
+        read = await node.Client.SendAsync(HttpMethod.Post, "/v1/storage/txn", transaction);
+        Assert.False(read.Json.GetProperty("succeeded").GetBoolean());
     }
 
     [Fact]

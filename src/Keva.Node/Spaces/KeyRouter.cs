@@ -26,11 +26,14 @@ internal sealed class KeyRouter(
     TimeProvider clock,
     Func<SpaceRoute, IKeyValueStore> open) : IKeyValueStore
 {
+    private const int MaxSearches = 32;
+
     // A group hears of a new layout without any change in this node's table.
     private static readonly TimeSpan BetweenAttempts = TimeSpan.FromMilliseconds(5);
 
     private readonly GroupStores stores = new(cluster, directory, timeout, clock, open);
     private readonly IdempotentWrites idempotent = new(clock);
+    private int forgetting;
 
     /// <summary>
     /// Group 0's gateway counts its own failures here. The router adds those of other groups, because only the router knows which attempt
@@ -94,10 +97,13 @@ internal sealed class KeyRouter(
         var groups = Groups;
         if (groups.WhyNot(transaction) is { } refusal)
         {
+            if (transaction.IsConditionalRead)
+            {
+                return await ConditionalRead.RunAsync(transaction, reads => ReadEachAsync(groups, reads));
+            }
+
             // The keys may have been in one group when the client first sent this transaction.
-            return transaction.OnlyReads
-                ? await ReadEachAsync(groups, transaction)
-                : await FindDoneInGroupZeroAsync(transaction, routing) ?? await RefuseAsync(groups, transaction, refusal);
+            return await FindDoneInGroupZeroAsync(transaction, routing) ?? await RefuseAsync(groups, transaction, refusal);
         }
 
         var space = groups.SpaceOf(transaction);
@@ -160,8 +166,17 @@ internal sealed class KeyRouter(
         var byGroup = deletion.Then.ToLookup(step => idempotent.GroupOf(step.Key.Span));
         var recent = idempotent.Groups.ToHashSet();
         var asked = directory.Table.All.Where(space => space.IsPart || recent.Contains(space.Group)).Prepend(null);
-        var outcomes = await Task.WhenAll(asked.Select(space => ForgetInAsync(space, byGroup[space?.Group ?? 0], [.. byGroup[null]])));
-        return outcomes.FirstOrDefault(outcome => outcome.Error is not null, outcomes[0]);
+        try
+        {
+            // No client waits for a search, so only this limit bounds them. An answer that is not found expires by itself.
+            TransactionStep[] possible = Interlocked.Increment(ref forgetting) <= MaxSearches ? [.. byGroup[null]] : [];
+            var outcomes = await Task.WhenAll(asked.Select(space => ForgetInAsync(space, byGroup[space?.Group ?? 0], possible)));
+            return outcomes.FirstOrDefault(outcome => outcome.Error is not null, outcomes[0]);
+        }
+        finally
+        {
+            Interlocked.Decrement(ref forgetting);
+        }
     }
 
     private async Task<WriteOutcome> ForgetInAsync(Space? space, IEnumerable<TransactionStep> certain, TransactionStep[] possible)

@@ -7,6 +7,8 @@ namespace Keva.Node.Gateway.Endpoints;
 /// <summary>Serves reads that wait until their key changes.</summary>
 internal sealed class KeyWaiter(IKeyValueStore store)
 {
+    private static readonly TimeSpan BetweenWatches = TimeSpan.FromMilliseconds(50);
+
     /// <summary>Whether the client already knows this state of the key.</summary>
     public static bool IsUnchanged(HttpExchange exchange, in ReadOutcome outcome) =>
         EntityTags.Matches(exchange.RequestHeaders.IfNoneMatch, exchange.EntityTagOf(outcome.Found ? outcome.ModRevision : 0));
@@ -28,32 +30,46 @@ internal sealed class KeyWaiter(IKeyValueStore store)
         patience.CancelAfter(wait);
         try
         {
-            using var watch = await store.WatchKeyAsync(key, outcome.StoreRevision, patience.Token);
-            if (watch.Error is { Error: not KevaError.Compacted } error)
+            // A watch ends early if the key moves to another Raft group. The wait then goes on with a new watch.
+            while (true)
             {
-                return outcome with { Error = error };
-            }
-
-            // Do not rely on the changes that the watch reports. The watch also covers longer keys that begin with this key, and the node
-            // may have dropped the changes from its history. Read the key itself instead, which is cheap.
-            watch.ForgetMissed();
-            do
-            {
-                outcome = await store.GetAsync(key, outcome.Served);
+                outcome = await WatchAsync(exchange, key, outcome, patience.Token);
                 if (outcome.Error is not null || !IsUnchanged(exchange, outcome))
                 {
                     return outcome;
                 }
+
+                await Task.Delay(BetweenWatches, patience.Token);
             }
-            while (await HasChangedAsync(watch, key, patience.Token));
         }
         catch (OperationCanceledException) when (!exchange.Aborted.IsCancellationRequested)
         {
             // The wait has timed out, or the node is stopping.
         }
 
-        // A silent watch does not prove that the key is unchanged: this node may be cut off, or may have ended the watch. So read again.
+        // A silent watch does not prove that the key is unchanged: this node may be cut off. So read again.
         return await store.GetAsync(key, outcome.Served);
+    }
+
+    /// <summary>Returns the state of the key when the key has changed, or when the watch has ended.</summary>
+    private async Task<ReadOutcome> WatchAsync(
+        HttpExchange exchange, ReadOnlyMemory<byte> key, ReadOutcome outcome, CancellationToken cancellation)
+    {
+        using var watch = await store.WatchKeyAsync(key, outcome.StoreRevision, cancellation);
+        if (watch.Error is { Error: not KevaError.Compacted } error)
+        {
+            return outcome with { Error = error };
+        }
+
+        // Do not rely on the changes that the watch reports. The watch also covers longer keys that begin with this key, and the node may
+        // have dropped the changes from its history. Read the key itself instead, which is cheap.
+        watch.ForgetMissed();
+        do
+        {
+            outcome = await store.GetAsync(key, outcome.Served);
+        }
+        while (outcome.Error is null && IsUnchanged(exchange, outcome) && await HasChangedAsync(watch, key, cancellation));
+        return outcome;
     }
 
     private static async Task<bool> HasChangedAsync(Watching.KeyWatch watch, ReadOnlyMemory<byte> key, CancellationToken cancellation)

@@ -17,4 +17,10 @@ internal static class FullStore
     {
         Used = capacity.UsedBytes,
     };
+
+    public static KevaFailure ForRestore(string node, NodeCapacity capacity) => On(node, capacity) with
+    {
+        Message = $"The backup's keys need more than the {RoundedSize.Of(Math.Max(0, capacity.Room))} that {node} has left of its "
+            + $"{RoundedSize.Of(capacity.MaxBytes)}. {Advice}",
+    };
 }

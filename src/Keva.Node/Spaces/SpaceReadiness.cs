@@ -1,4 +1,3 @@
-using System.Text;
 using Keva.Node.Gateway;
 using Keva.Raft.Membership;
 using Keva.Store;
@@ -42,7 +41,9 @@ internal sealed class SpaceReadiness(SpaceDirectory directory, TimeProvider cloc
             : view with
             {
                 IsReady = false,
-                NotReadyReason = $"the node is catching up with the space '{Encoding.UTF8.GetString(behind.Prefix.Span)}'",
+
+                // Clients without a token can read this reason, and a prefix says something about the keys.
+                NotReadyReason = "the node is catching up with one of its spaces or parts",
             };
     }
 

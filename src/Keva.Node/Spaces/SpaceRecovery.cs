@@ -215,7 +215,7 @@ internal sealed class SpaceRecovery(
             added += kept.Sum(record => RecordCharge.Of(record));
             if (view.FindMember(view.Self)?.Capacity is { } capacity && added > capacity.Room)
             {
-                return FullStore.On(view.SelfName, capacity);
+                return FullStore.ForRestore(view.SelfName, capacity);
             }
 
             await checkpoint.AddAsync(kept).WaitAsync(cancellation);

@@ -41,7 +41,7 @@ public sealed class SpaceReadinessTests
         Assert.False(IsReady);
         time.Advance(TimeSpan.FromHours(1));
         var view = readiness.AddTo(Ready);
-        Assert.Equal((false, "the node is catching up with the space 'b/'"), (view.IsReady, view.NotReadyReason));
+        Assert.Equal((false, "the node is catching up with one of its spaces or parts"), (view.IsReady, view.NotReadyReason));
 
         Show(behind, Ready);
         Assert.True(IsReady);

@@ -18,7 +18,7 @@ internal static class SpreadText
         string[] sections =
         [
             rules.Length == 0 ? $"all keys {where} the main group" : Columns.Align([["prefix", "home"], .. rules]),
-            spread.Move is { } move ? $"moving: {SentenceOf(move)}" : "no keys are moving",
+            MoveOf(spread),
             leaderless.Length == 0 ? "" : $"without a leader: {Terminal.OneLine(string.Join(", ", leaderless))}; see keva cluster status",
             spread.Parts == 0 || spread.Nodes is null or [] ? "" : Columns.Align(
             [
@@ -47,6 +47,13 @@ internal static class SpreadText
     public static string Number(long number) => number.ToString("n0", CultureInfo.InvariantCulture);
 
     public static string Count(long number, string noun) => $"{Number(number)} {noun}{(number == 1 ? "" : "s")}";
+
+    private static string MoveOf(SpreadModel spread) => spread switch
+    {
+        { Move: null } => "no keys are moving",
+        { Nodes: null, Move: { KeysToMove: 0, Obstacle: null } } => "keys are moving; a token with the right 'operate' sees how many",
+        _ => $"moving: {SentenceOf(spread.Move)}",
+    };
 
     private static string ProgressOf(MoveModel move) =>
         $"{Number(move.KeysMoved)} of about {Count(Math.Max(move.KeysMoved, move.KeysToMove), "key")} ({Number(PercentOf(move))} %)";

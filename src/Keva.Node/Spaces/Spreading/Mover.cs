@@ -16,6 +16,9 @@ internal sealed class Mover(MoverRequests requests, int pageBytes, Func<Space, b
 {
     private const int KeysPerSlice = 1000;
     private const int PagesPerSlice = 4;
+    /// <summary>How the only obstacle begins that names a key.</summary>
+    public const string NamesKey = "The key '";
+
     private const int MaxObstacleCharacters = 400;
 
     private static readonly TimeSpan FirstTimeout = TimeSpan.FromSeconds(1);
@@ -201,7 +204,7 @@ internal sealed class Mover(MoverRequests requests, int pageBytes, Func<Space, b
         var text = outcome switch
         {
             { Transaction: { Refusal: TransactionRefusal.KeyOfSession, Steps: [var record] } } =>
-                $"The key '{KeyGroups.Show(record.Key)}' belongs to a session, and cannot move. End the session, or unspread the key.",
+                $"{NamesKey}{KeyGroups.Show(record.Key)}' belongs to a session, and cannot move. End the session, or unspread the key.",
             { Error: { Error: KevaError.StoreFull or KevaError.DiskFull } full } => full.Message,
             _ when timeout == MaxTimeout => $"The next keys cannot be moved: {outcome?.Error?.Message ?? "no answer came in time"}",
             _ => null,

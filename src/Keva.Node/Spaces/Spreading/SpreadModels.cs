@@ -30,8 +30,25 @@ internal static class SpreadModels
                 .. spaces.Where(space => parts.Contains(space) || MaySee(space.Prefix))
                     .Select(space => GroupOf(space.Prefix, space.Leader)),
             ],
-            layout.IsSettled ? null : new MoveModel(layout.KeysMoved, layout.KeysToMove, isOperator ? MoveRule.ObstacleOf(layout) : null),
+            layout.IsSettled ? null : MoveOf(layout, rights),
             isOperator ? [.. view.Members.Where(member => view.IsMember(member.Id)).Select(member => ShareOf(member, parts))] : null);
+    }
+
+    /// <summary>All clients see that keys move. Only operators see how many, and only readers of all keys see a key's name.</summary>
+    public static MoveModel MoveOf(Layout layout, AccessRights? rights)
+    {
+        if (rights is { MayOperate: false })
+        {
+            return new MoveModel(KeysMoved: 0, KeysToMove: 0, Obstacle: null);
+        }
+
+        var obstacle = MoveRule.ObstacleOf(layout);
+        if (rights?.MayReadAllBelow([]) == false && obstacle?.StartsWith(Mover.NamesKey, StringComparison.Ordinal) == true)
+        {
+            obstacle = "A key belongs to a session, and cannot move. A token that may read all keys sees its name.";
+        }
+
+        return new MoveModel(layout.KeysMoved, layout.KeysToMove, obstacle);
     }
 
     private static SpreadRuleModel RuleOf(LayoutRule rule) =>

@@ -1,0 +1,32 @@
+using Keva.Api;
+using Keva.Node.Security;
+using Keva.Node.Spaces.Spreading;
+using Keva.Store.Layouts;
+
+namespace Keva.Tests.Spaces;
+
+/// <summary>What tokens see of a move that a key of a session holds up.</summary>
+public sealed class MoveRightsTests
+{
+    private static readonly Layout Stalled = Layout.Of(["a/"]) with
+    {
+        Homes = Layout.Of([]).Homes,
+        KeysMoved = 5,
+        KeysToMove = 9,
+        Obstacle = $"{Mover.NamesKey}a/secret' belongs to a session",
+    };
+
+    [Fact]
+    public void A_reader_sees_no_numbers() => Assert.Equal(new MoveModel(0, 0, null), SeenWith("read:*"));
+
+    [Fact]
+    public void An_operator_sees_the_name_of_the_key_only_with_the_right_to_read_all_keys()
+    {
+        Assert.Equal(5, SeenWith("operate").KeysMoved);
+        Assert.DoesNotContain("secret", SeenWith("operate", "read:b/*").Obstacle!, StringComparison.Ordinal);
+        Assert.Contains("secret", SeenWith("operate", "read:*").Obstacle, StringComparison.Ordinal);
+        Assert.Contains("secret", SeenWith("admin").Obstacle, StringComparison.Ordinal);
+    }
+
+    private static MoveModel SeenWith(params string[] rights) => SpreadModels.MoveOf(Stalled, new AccessRights(rights));
+}

@@ -4,13 +4,15 @@ namespace Keva.Api;
 /// <param name="Members">The members that the node knows, and the nodes that ask to join.</param>
 /// <param name="Groups">Group 0 under the empty name, and then the spaces and parts in the node's table.</param>
 /// <param name="RecoveredFrom">The last entry of the survivor from which the cluster was recovered; null if it never was.</param>
+/// <param name="FormerMembers">The nodes that have replicas of spaces or parts, but are no longer members of the cluster.</param>
 internal sealed record ReplicasModel(
     string Node,
     string NodeId,
     string? ClusterId,
     IReadOnlyList<KnownMemberModel> Members,
     IReadOnlyList<StoredGroupModel> Groups,
-    LogEntryModel? RecoveredFrom = null);
+    LogEntryModel? RecoveredFrom = null,
+    IReadOnlyList<KnownMemberModel>? FormerMembers = null);
 
 /// <param name="Joining">Whether the node only asks to join.</param>
 /// <param name="Silent">Whether the member does not answer.</param>

@@ -73,8 +73,17 @@ internal sealed class OwnReplicas(
             Joining: !view.IsMember(member.Id),
             Silent: member.Standing == MemberStanding.Silent));
         var recoveredFrom = origin is { } entry ? ModelOf(entry) : null;
-        return (new ReplicasModel(view.SelfName, view.Self.ToString(), view.ClusterId, [.. members], groups, recoveredFrom), null);
+        var former = FormerMembersOf(table, view);
+        return (new ReplicasModel(view.SelfName, view.Self.ToString(), view.ClusterId, [.. members], groups, recoveredFrom, former), null);
     }
+
+    private static KnownMemberModel[] FormerMembersOf(SpaceTable table, ClusterView view) =>
+    [
+        .. table.All.SelectMany(space => SpaceMembers.Known(space).Members.Concat(SpaceMembers.Wanted(space).Members))
+            .Where(member => view.FindMember(member.Id) is null)
+            .Select(member => new KnownMemberModel(member.Id.ToString(), member.Name, member.PeerAddress, member.HttpAddress))
+            .Distinct(),
+    ];
 
     private static IReadOnlyList<IReadOnlyList<string>> VotersOf(ClusterHealth health)
     {

@@ -70,6 +70,30 @@ public sealed class LateSurvivorTests(ITestOutputHelper output)
     }
 
     [Fact]
+    public async Task A_repair_waits_for_a_survivor_that_runs_but_has_not_reached_the_recovered_cluster()
+    {
+        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: Elections.Quick);
+        var (first, slow) = (cluster.Nodes[0], cluster.Nodes[1]);
+        await cluster.CreateSpacesAsync("a/");
+        await first.WriteToAllAsync(["a/"]);
+        await Task.WhenAll(cluster.Running.Select(node => node.KillAsync()));
+        await first.ChangeDirectoryAsync();
+        first.Start();
+        await first.WaitUntilReadyAsync();
+        var recovered = (await first.Client.SendAsync(HttpMethod.Get, "/v1/cluster")).Json.GetProperty("cluster_id").GetString()!;
+        await slow.ChangeDirectoryAsync("--into", recovered);
+
+        // With a key of its own, the survivor cannot join through gossip.
+        slow.Seeds = [first.PeerAddress];
+        slow.Start($"gossip.encrypt-key={Convert.ToBase64String(new byte[32])}");
+        await slow.WaitForLogAsync("none of");
+        var repair = await first.OperateAsync("cluster", "repair", "--yes");
+
+        Assert.Contains($"hear from {slow.Name}", repair.Output, StringComparison.Ordinal);
+        Assert.DoesNotContain("Keva will", repair.Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_replica_that_has_missed_a_move_is_no_survivor_and_the_backup_brings_all_keys_back()
     {
         const int Keys = 5_000;

@@ -5,7 +5,7 @@ using Keva.Node.Offline.Repairs;
 
 namespace Keva.Cli.Commands.Repairs;
 
-/// <summary>Finds the running nodes: those that the user has named, and all members that these nodes know.</summary>
+/// <summary>Finds the running nodes: those that the user has named, and all present and former members that they know.</summary>
 /// <param name="given">The addresses that the user has named.</param>
 internal sealed class RunningSurvivors(NodeAddress given)
 {
@@ -40,7 +40,30 @@ internal sealed class RunningSurvivors(NodeAddress given)
             next = [.. found.SelectMany(MembersOf).Where(node => asked.Add(node.Url))];
         }
 
+        await AddFormerMembersAsync(found, asked, cancellation);
         return found;
+    }
+
+    /// <summary>
+    /// A survivor that has just been started is no member of the recovered cluster yet. A plan without it would replace groups whose
+    /// replicas it has.
+    /// </summary>
+    private async Task AddFormerMembersAsync(List<SurvivingNode> found, HashSet<Uri> asked, CancellationToken cancellation)
+    {
+        var former = found.SelectMany(node => node.Replicas.FormerMembers ?? [])
+            .Select(member => (member.Id, Address: given.OfMember(member.HttpAddress, member.Tls)))
+            .Where(member => member.Address is not null && asked.Add(member.Address.Url))
+            .ToArray();
+        var answers = await Task.WhenAll(former.Select(member => AskAsync(member.Address!, cancellation)));
+        foreach (var (member, node) in former.Zip(answers))
+        {
+            // Another node may have the address of a lost one by now.
+            if (node?.Id == member.Id && found.TrueForAll(other => other.Id != node.Id))
+            {
+                found.Add(node);
+                addresses[node.Id] = member.Address!;
+            }
+        }
     }
 
     private static async Task<SurvivingNode?> AskAsync(NodeAddress address, CancellationToken cancellation)

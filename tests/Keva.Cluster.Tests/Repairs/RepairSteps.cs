@@ -28,7 +28,8 @@ internal static partial class RepairSteps
             }
 
             var steps = ManualStep().Matches(result.Output).DistinctBy(step => step.Value, StringComparer.Ordinal).ToArray();
-            Assert.True(steps.Length > 0 || result.Output.Contains("Run this command again", StringComparison.Ordinal), said);
+            var mayGoOn = steps.Length > 0 || result.Output.Contains("Run this command again", StringComparison.Ordinal);
+            Assert.True(mayGoOn, $"round {round + 1} ends with: {result.Errors}\n{said}");
             Assert.True(steps.All(step => survivors.Any(node => node.Name == step.Groups["node"].Value)), said);
             await Task.WhenAll(steps.Select(step => TakeAsync(step, survivors.Single(node => node.Name == step.Groups["node"].Value))));
         }

@@ -17,15 +17,19 @@ public sealed class EvictionFloorTests
     {
         var parts = Enumerable.Repeat(Replica(200_000, TenMinutes), 6).ToArray();
 
-        Assert.All(Floors(parts), floor => Assert.InRange(floor, (Goal / 6) - 1, Goal / 6));
+        Assert.All(SizesAfterEviction(parts), size => Assert.InRange(size, (Goal / 6) - 1, Goal / 6));
     }
+
+    [Fact]
+    public void A_floor_asks_for_so_little_that_an_eviction_which_the_node_has_not_seen_yet_does_no_harm() =>
+        Assert.Equal([585_000, 585_000], Floors(Replica(600_000, TenMinutes), Replica(600_000, TenMinutes)));
 
     [Fact]
     public void Long_lived_keys_go_only_when_the_short_lived_keys_are_not_enough()
     {
-        Assert.Equal([380_000, EvictionFloor.Spared], Floors(Replica(450_000, TenMinutes), Replica(500_000, OneDay)));
-        Assert.Equal([0, Goal], Floors(Replica(50_000, TenMinutes), Replica(900_000, OneDay)));
-        Assert.Equal([380_000, EvictionFloor.Spared], Floors(Replica(450_000, OneDay), Replica(500_000, EvictableBytes.Endless)));
+        Assert.Equal([380_000, 500_000], SizesAfterEviction(Replica(450_000, TenMinutes), Replica(500_000, OneDay)));
+        Assert.Equal([0, Goal], SizesAfterEviction(Replica(50_000, TenMinutes), Replica(900_000, OneDay)));
+        Assert.Equal([380_000, 500_000], SizesAfterEviction(Replica(450_000, OneDay), Replica(500_000, EvictableBytes.Endless)));
     }
 
     [Fact]
@@ -35,7 +39,7 @@ public sealed class EvictionFloorTests
 
     [Fact]
     public void A_group_that_has_evicted_its_keys_since_its_count_shields_no_other_group() =>
-        Assert.Equal(Goal, Floors(Replica(400_000, TenMinutes) with { UsedBytes = 0 }, Replica(950_000, OneDay))[1]);
+        Assert.Equal(Goal, SizesAfterEviction(Replica(400_000, TenMinutes) with { UsedBytes = 0 }, Replica(950_000, OneDay))[1]);
 
     [Fact]
     public void Nothing_is_evicted_while_a_group_with_keys_has_not_counted_them()
@@ -56,6 +60,18 @@ public sealed class EvictionFloorTests
     }
 
     private static ReplicaUse Replica(long bytes, int lifetime) => new(bytes, new EvictableBytes(bytes, [(lifetime, bytes)]));
+
+    private static long[] SizesAfterEviction(params ReplicaUse[] replicas)
+    {
+        while (replicas.Sum(replica => replica.UsedBytes) > Goal)
+        {
+            var next = replicas.Zip(Floors(replicas), (one, floor) => one with { UsedBytes = Math.Min(one.UsedBytes, floor) }).ToArray();
+            Assert.NotEqual(replicas, next);
+            replicas = next;
+        }
+
+        return [.. replicas.Select(replica => replica.UsedBytes)];
+    }
 
     private static long[] Floors(params ReplicaUse[] replicas)
     {

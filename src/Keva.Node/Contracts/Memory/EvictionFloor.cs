@@ -18,6 +18,10 @@ internal static class EvictionFloor
     /// <summary>The floor of a group that must evict nothing, because other groups are first in line.</summary>
     public const long Spared = 1L << 56;
 
+    // A follower may not have applied what a leader has evicted already, and then asks its other groups for the same bytes. So the floors
+    // descend in steps of this share of the limit, and the groups evict at most one step too much.
+    private const double MaxStep = 0.03;
+
     /// <param name="own">The replica whose floor is wanted.</param>
     /// <param name="others">The node's other replicas that are able to evict.</param>
     /// <param name="node">The use and the limit of the node.</param>
@@ -36,7 +40,7 @@ internal static class EvictionFloor
         var (ofNode, ofOwn) = (SumByLifetime(others.Append(own)), SumByLifetime([own]));
 
         // Below the limit, the floors divide the room that is left among the groups that are next in line.
-        var excess = node.BytesAbove(EndsAt);
+        var excess = Math.Min(node.BytesAbove(EndsAt), (long)(MaxStep * node.MaxBytes));
         var wanted = Math.Max(excess, (long)((BeginsAt - EndsAt) * node.MaxBytes));
         var (taken, takenFromOwn) = (0L, 0.0);
         for (var lifetime = 0; lifetime < ofNode.Length && taken < wanted; lifetime++)

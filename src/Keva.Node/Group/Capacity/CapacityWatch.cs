@@ -20,6 +20,8 @@ internal sealed class CapacityWatch(NodeId self, NodeMemory.Account memory)
     private OtherVoter[] voters = [];
     private long ownFloor;
     private TimeSpan? leaderlessSince;
+    private LogIndex? committedAtFirst;
+    private bool hasCaughtUp;
 
     /// <summary>The use and the limit of the members, as the leader has last found them.</summary>
     public ImmutableArray<MemberCapacity> Members { get; private set; } = [];
@@ -80,6 +82,13 @@ internal sealed class CapacityWatch(NodeId self, NodeMemory.Account memory)
         memory.CannotEvict = now - leaderlessSince >= MaxTimeWithoutLeader;
     }
 
+    /// <param name="committed">The highest index that a leader has called committed; zero if none has.</param>
+    public void NoteProgress(LogIndex committed, LogIndex applied)
+    {
+        committedAtFirst ??= committed > LogIndex.Zero ? committed : null;
+        hasCaughtUp = committedAtFirst is { } target && applied >= target;
+    }
+
     public void Take(NodeId from, RaftMessage message, NodeId leader, TimeSpan now)
     {
         if (message is ConditionReport condition && leader == self)
@@ -100,7 +109,8 @@ internal sealed class CapacityWatch(NodeId self, NodeMemory.Account memory)
             reports.Remove(id);
         }
 
-        ownFloor = memory.FindEvictionFloor();
+        // A replica that replays its log may be far smaller than the leader's. A floor below its size would empty the group.
+        ownFloor = hasCaughtUp || memory.Node.GroupCount == 1 ? memory.FindEvictionFloor() : EvictionFloor.Spared;
         if (!leads)
         {
             return;

@@ -450,6 +450,7 @@ public sealed class RaftActor : UntypedActor, IWithTimers
             AddCapacity = admission.Capacity.AddTo,
         };
         admission.Capacity.NoteLeader(core.Leader, signs.Now);
+        admission.Capacity.NoteProgress(core.LeaderCommitIndex, driver.AppliedIndex);
         admission.Capacity.Look(core.Configuration, driver.IsLeader, signs.Now);
         health.Look(signs, admission.SendReport);
     }

@@ -42,9 +42,12 @@ public sealed class SpreadCacheTests(ITestOutputHelper output)
 
     private static async Task AssertSettlesAsync(NodeUnderTest node, long limit)
     {
+        // The use means nothing until all replicas of the node have caught up, which the reads make them do.
+        await node.ReadWhenServedAsync("login/0");
+        await Eventually.BecomesTrueAsync(
+            async () => (await node.Client.SendAsync(HttpMethod.Get, "/v1/storage/keys?prefix=cache/")).IsSuccess, "all parts serve");
         await Eventually.BecomesTrueAsync(
             async () => await node.MetricAsync("keva_store_used_bytes") <= 0.9 * limit, $"{node.Name} has made room");
-        await node.ReadWhenServedAsync("login/0");
         var logins = await node.DoAsync("kv", "list", "login/");
 
         Assert.Equal(Logins, logins.Split('\n', StringSplitOptions.RemoveEmptyEntries).Length);

@@ -66,7 +66,9 @@ public sealed class SpaceWatchTests(ITestOutputHelper output)
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output);
         await using var client = new KevaClient(cluster.Nodes[0].Url);
-        await using var changes = client.WatchAsync("cache/", since: 0).GetAsyncEnumerator();
+
+        // Disposing of the client ends the watch. Disposing of an enumerator that still waits would throw, and hide why the test failed.
+        var changes = client.WatchAsync("cache/", since: 0).GetAsyncEnumerator();
         await client.SetAsync("cache/1", "before");
         Assert.True(await changes.MoveNextAsync());
         await client.DeleteAsync("cache/1");

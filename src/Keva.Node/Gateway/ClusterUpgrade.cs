@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Keva.Node.Base;
 using Keva.Store;
 using Keva.Store.Commands;
 
@@ -13,7 +14,6 @@ namespace Keva.Node.Gateway;
 internal sealed class ClusterUpgrade(IKeyValueStore cluster, TimeProvider clock)
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan BetweenLooks = TimeSpan.FromMilliseconds(10);
 
     /// <summary>The version that the transaction needs; null if the cluster has that version, or moves to it by itself.</summary>
     public int? NeededFor(Transaction transaction) =>
@@ -44,12 +44,7 @@ internal sealed class ClusterUpgrade(IKeyValueStore cluster, TimeProvider clock)
             return refused;
         }
 
-        var began = clock.GetTimestamp();
-        while (cluster.View.CommandVersion < version && clock.GetElapsedTime(began) < Timeout)
-        {
-            await Task.Delay(BetweenLooks, clock);
-        }
-
+        await Polling.UntilAsync(() => cluster.View.CommandVersion >= version, Timeout, clock);
         return FailureOf(version);
     }
 

@@ -73,6 +73,7 @@ internal sealed class SpaceOperations(IKeyValueStore cluster, IKeyValueStore sto
             return refusal;
         }
 
+        await Groups.WaitForFoundersAsync(replicas);
         if (SpacePlacement.Choose(cluster.View, directory.Table) is not { } founders)
         {
             var view = cluster.View;

@@ -89,6 +89,11 @@ internal sealed class LayoutOperations(GroupStores stores, SpaceDirectory direct
     public async Task<(SpreadPlanModel? Plan, KevaFailure? Failure)> ApplyAsync(SpaceTable table, WantedLayout request, bool isDryRun)
     {
         var (wanted, replicas, setsParts) = (request.Rules, request.Replicas, request.SetsParts);
+        if (LayoutPlanner.PlanOf(View, table, wanted, replicas, keys: 0) is null)
+        {
+            await stores.WaitForFoundersAsync(replicas);
+        }
+
         var (view, layout) = (View, table.LayoutOrDefault);
         if (LayoutPlanner.PlanOf(view, table, wanted, replicas, keys: 0) is not { } change)
         {

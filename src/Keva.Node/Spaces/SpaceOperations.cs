@@ -24,6 +24,11 @@ internal sealed class SpaceOperations(IKeyValueStore cluster, IKeyValueStore sto
 
     public static readonly KevaFailure NoSuchSpace = new(KevaError.NotFound, "There is no such space. GET /v1/spaces lists them.");
 
+    private const int MaxAttempts = 3;
+
+    private static readonly KevaFailure JustChanged = new(
+        KevaError.ChangeUnderWay, "Somebody else has just changed the space; nothing was done, try again.");
+
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
 
     // The first read may time out while the members start their replicas, so this leaves time for more reads.
@@ -96,13 +101,44 @@ internal sealed class SpaceOperations(IKeyValueStore cluster, IKeyValueStore sto
         await store.ListAsync(new KeyRange { Prefix = prefix, Limit = 1 }) is { Error: null } page ? page.Keys.Count == 0 : null;
 
     /// <summary>Deletes the space with its keys, and waits until the keys are gone. Returns null on success; otherwise the error.</summary>
-    public async Task<KevaFailure?> DeleteAsync(byte[] prefix)
+    public Task<KevaFailure?> DeleteAsync(byte[] prefix) => ChangeAsync(prefix, EndAsync);
+
+    /// <summary>
+    /// Deletes a space whose Raft group has lost its majority for good, and so cannot commit its own deletion. Returns null on success;
+    /// otherwise the error.
+    /// </summary>
+    public Task<KevaFailure?> DeleteLostAsync(byte[] prefix) => ChangeAsync(prefix, DropLostAsync);
+
+    /// <summary>Moves a replica to another member. Returns null as soon as the move has begun; otherwise the error.</summary>
+    public Task<KevaFailure?> MoveAsync(byte[] prefix, string from, string to) => ChangeAsync(prefix, space => MoveAsync(space, from, to));
+
+    /// <summary>Lets the space keep the members that it had before a move. Returns null on success; otherwise the error.</summary>
+    public Task<KevaFailure?> CancelMoveAsync(byte[] prefix) => ChangeAsync(prefix, CancelMoveAsync);
+
+    /// <summary>
+    /// Decides a change by the latest record of the space. The cluster's own bookkeeping changes that record, too. So if the record has
+    /// changed meanwhile, this method decides again.
+    /// </summary>
+    private async Task<KevaFailure?> ChangeAsync(byte[] prefix, Func<Space, Task<KevaFailure?>> change)
     {
-        if (FindExactly(prefix) is not { } space)
+        // After a linearizable read, this node's table has every change that was acknowledged.
+        if ((await cluster.GetAsync(SystemKeys.Spaces)).Error is { } unread)
         {
-            return NoSuchSpace;
+            return unread;
         }
 
+        for (var attempt = 1; ; attempt++)
+        {
+            var failure = FindExactly(prefix) is { } space ? await change(space) : NoSuchSpace;
+            if (failure != JustChanged || attempt == MaxAttempts)
+            {
+                return failure;
+            }
+        }
+    }
+
+    private async Task<KevaFailure?> EndAsync(Space space)
+    {
         if (WhyNotDelete(space, isLost: false) is { } refusal)
         {
             return refusal;
@@ -124,24 +160,15 @@ internal sealed class SpaceOperations(IKeyValueStore cluster, IKeyValueStore sto
                 : null));
     }
 
-    /// <summary>
-    /// Deletes a space whose Raft group has lost its majority for good, and so cannot commit its own deletion. Returns null on success;
-    /// otherwise the error.
-    /// </summary>
-    public async Task<KevaFailure?> DeleteLostAsync(byte[] prefix)
+    private async Task<KevaFailure?> DropLostAsync(Space space)
     {
-        if (FindExactly(prefix) is not { } space)
-        {
-            return NoSuchSpace;
-        }
-
         if (WhyNotDelete(space, isLost: true) is { } refusal)
         {
             return refusal;
         }
 
         if (await Groups.OfAsync(space) is { } group
-            && (await group.GetAsync(directory.Table.Layout is null ? prefix : SystemKeys.Layout)).Error is null)
+            && (await group.GetAsync(directory.Table.Layout is null ? space.Prefix : SystemKeys.Layout)).Error is null)
         {
             return new KevaFailure(KevaError.BadRequest, "The space still serves, so it needs no force. Nothing was done.");
         }
@@ -180,14 +207,8 @@ internal sealed class SpaceOperations(IKeyValueStore cluster, IKeyValueStore sto
         return outcome.Error ?? WhyUnchanged(outcome);
     }
 
-    /// <summary>Moves a replica to another member. Returns null as soon as the move has begun; otherwise the error.</summary>
-    public async Task<KevaFailure?> MoveAsync(byte[] prefix, string from, string to)
+    private async Task<KevaFailure?> MoveAsync(Space space, string from, string to)
     {
-        if (FindExactly(prefix) is not { } space)
-        {
-            return NoSuchSpace;
-        }
-
         var (view, wanted) = (cluster.View, SpaceMembers.Wanted(space));
         var source = wanted.Members.FirstOrDefault(member => member.Name == from);
         var target = view.Members.FirstOrDefault(member => member.Name == to);
@@ -212,14 +233,8 @@ internal sealed class SpaceOperations(IKeyValueStore cluster, IKeyValueStore sto
         return outcome.Error ?? WhyUnchanged(outcome);
     }
 
-    /// <summary>Lets the space keep the members that it had before a move. Returns null on success; otherwise the error.</summary>
-    public async Task<KevaFailure?> CancelMoveAsync(byte[] prefix)
+    private async Task<KevaFailure?> CancelMoveAsync(Space space)
     {
-        if (FindExactly(prefix) is not { } space)
-        {
-            return NoSuchSpace;
-        }
-
         var outcome = space.IsSettled ? default : await cluster.TransactAsync(SpaceChanges.Move(space, SpaceMembers.Known(space)));
         return outcome.Error ?? WhyUnchanged(outcome);
     }
@@ -229,9 +244,7 @@ internal sealed class SpaceOperations(IKeyValueStore cluster, IKeyValueStore sto
     /// </summary>
     public async Task<KevaFailure?> PrepareAsync(byte[] prefix) => WhyNot(prefix) ?? await UseCommandsAsync();
 
-    public static KevaFailure? WhyUnchanged(WriteOutcome outcome) => outcome.Transaction is { Succeeded: false }
-        ? new KevaFailure(KevaError.ChangeUnderWay, "Somebody else has just changed the space; nothing was done, try again.")
-        : null;
+    public static KevaFailure? WhyUnchanged(WriteOutcome outcome) => outcome.Transaction is { Succeeded: false } ? JustChanged : null;
 
     /// <summary>The leader answers "busy" if a founder of the new group is leaving (<see cref="PlacementGuard"/>).</summary>
     public static KevaFailure? WhyNotFounded(WriteOutcome outcome) => outcome.Error is { Error: KevaError.Busy }

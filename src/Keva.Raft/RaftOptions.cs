@@ -69,6 +69,9 @@ public sealed record RaftOptions
     /// </summary>
     public long RetainedLogBytesForFollowers { get; init; } = 64 * 1024 * 1024;
 
+    /// <summary>The term with which the group's servers begin. Every leader has a later term.</summary>
+    internal Term FoundingTerm { get; init; }
+
     /// <summary>After this many ticks, the server forgets a read that no leader has confirmed.</summary>
     public int ReadTimeoutTicks { get; init; } = 400;
 

@@ -42,7 +42,7 @@ internal sealed class RaftState
 
         // If this server ran before, a leader's lease may still rely on a heartbeat that the server answered just before it stopped
         // (§6.4.1). So the server acts as if it had just heard from a leader.
-        TicksSinceLeaderContact = hardState.Term > Term.Zero
+        TicksSinceLeaderContact = hardState.Term > options.FoundingTerm
             ? Math.Min(0, options.ElectionTicks - options.FormerElectionTicks)
             : options.ElectionTicks;
     }

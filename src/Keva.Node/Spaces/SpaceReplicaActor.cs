@@ -121,7 +121,7 @@ internal sealed class SpaceReplicaActor : ReceiveActor
         // table makes the replica answer that the keys are in another group.
         var actors = host.Start(
             setup.Identity,
-            setup.Raft with { SharesHeartbeats = true },
+            setup.Raft with { SharesHeartbeats = true, FoundingTerm = new Term(space.Start.Term) },
             new MemberPolicy(setup.Membership, Self, () => stored.First),
             new Random(setup.Random.Next()),
             setup.Observer?.OnReplica(group),

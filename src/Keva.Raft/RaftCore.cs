@@ -226,6 +226,9 @@ public sealed class RaftCore : IRoleChanges
     /// <inheritdoc cref="RaftState.IsLastChoice"/>
     internal Func<NodeId, bool> IsLastChoice { get => state.IsLastChoice; init => state.IsLastChoice = value; }
 
+    /// <inheritdoc cref="RaftState.HoldsReads"/>
+    internal Func<bool> HoldsReads { get => state.HoldsReads; init => state.HoldsReads = value; }
+
     /// <summary>Whether this server is about to shut down.</summary>
     public bool IsStopping => state.IsStopping;
 

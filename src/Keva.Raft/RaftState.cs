@@ -90,6 +90,9 @@ internal sealed class RaftState
     /// <summary>Says whether a follower should take over the leadership only if no other follower can.</summary>
     public Func<NodeId, bool> IsLastChoice { get; set; } = static _ => false;
 
+    /// <summary>Says whether a leader must not confirm reads yet, because its state machine first needs more entries.</summary>
+    public Func<bool> HoldsReads { get; set; } = static () => false;
+
     /// <summary>Whether this server is about to shut down. If so, it does not stand for election.</summary>
     public bool IsStopping { get; set; }
 

@@ -7,7 +7,7 @@ internal static class DueRecords
     /// The most records that one command removes. Removing this many records takes a few milliseconds, during which the store does nothing
     /// else.
     /// </summary>
-    private const int MaxAtOnce = 5_000;
+    public const int MaxAtOnce = 5_000;
 
     /// <summary>Removes the records that have expired by the given time, at most <see cref="MaxAtOnce"/> of them.</summary>
     /// <param name="term">The term of the leader whose clock supplied <paramref name="time"/>.</param>

@@ -294,6 +294,9 @@ public sealed class StateMachine
     internal RecordOverlay? Before(KeyInterval keys, IReadOnlyList<KeyChange> changes) =>
         RecordOverlay.Before(table.Records, keys, changes);
 
+    /// <summary>How many records an <see cref="EndDueCommand"/> with this time would find, but at most <paramref name="most"/>.</summary>
+    internal int CountDueAt(long time, int most) => table.Derived.Lifetimes.DueAt(time, most, Spaces.Layout).Count;
+
     internal int CountOf(KeyInterval keys) => table.Records.CountOf(keys);
 
     /// <inheritdoc cref="KeyValueMap.SampleOf"/>

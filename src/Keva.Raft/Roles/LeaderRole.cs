@@ -63,6 +63,8 @@ internal sealed class LeaderRole : Role
 
     private bool HasCommittedInTerm => State.Log.CommitIndex >= firstOfTerm;
 
+    private bool ConfirmsReads => HasCommittedInTerm && !State.HoldsReads();
+
     public IReadOnlyDictionary<NodeId, PeerProgress> Peers => followers.ByNode;
 
     /// <summary>
@@ -157,7 +159,7 @@ internal sealed class LeaderRole : Role
 
     /// <summary>Whether the leader holds a valid lease, and so may serve a read without asking another server (§6.4.1).</summary>
     public bool HoldsLease =>
-        HasCommittedInTerm && !hasSentTimeoutNow
+        ConfirmsReads && !hasSentTimeoutNow
         && (IsOnlyVoter || (reads.LeaseStart is { } start && State.Now - start < followers.LeaseTime));
 
     public override int TicksUntilDue =>
@@ -206,7 +208,7 @@ internal sealed class LeaderRole : Role
     public override void OnFlush()
     {
         // Two concurrent rounds are enough to keep the network busy. Reads that arrive in the meantime share the next round.
-        if (reads.HasWaiting && HasCommittedInTerm && reads.RoundsUnderWay < 2)
+        if (reads.HasWaiting && ConfirmsReads && reads.RoundsUnderWay < 2)
         {
             SendHeartbeats(reads.BeginRound(State.Log.CommitIndex, State.Now), toAll: false);
         }
@@ -339,7 +341,7 @@ internal sealed class LeaderRole : Role
         }
 
         var requester = new ReadRequester(from, message.ReadId);
-        if (HasCommittedInTerm && reads.IsConfirmedByAsking(from, State.Configuration))
+        if (ConfirmsReads && reads.IsConfirmedByAsking(from, State.Configuration))
         {
             Release(requester, State.Log.CommitIndex);
         }
@@ -417,7 +419,7 @@ internal sealed class LeaderRole : Role
 
         // Before an entry of this term is committed, the commit index may be too low for reads. So the reads wait for a
         // later round (§6.4, step 1).
-        var round = HasCommittedInTerm || !reads.HasWaiting ? reads.BeginRound(State.Log.CommitIndex, State.Now) : reads.Round;
+        var round = ConfirmsReads || !reads.HasWaiting ? reads.BeginRound(State.Log.CommitIndex, State.Now) : reads.Round;
         SendHeartbeats(round, toAll: true);
     }
 

@@ -22,6 +22,7 @@ public sealed class WriteGateTests : IGatedLog
     private WeighWrites? asked;
     private DiskRoom disks;
     private bool mayEvict;
+    private bool isExpiring;
     private TimeSpan now;
     private ulong lastNumber;
 
@@ -37,6 +38,25 @@ public sealed class WriteGateTests : IGatedLog
     MemberCapacity IGatedLog.Fullest => new(new NodeId(1), memory.Node.Capacity);
 
     bool IGatedLog.MayEvict => mayEvict;
+
+    bool IGatedLog.IsExpiring => isExpiring;
+
+    [Fact]
+    public void Writes_wait_while_overdue_records_are_removed_but_not_for_ever()
+    {
+        isExpiring = true;
+        Submit(Set("a", 100));
+        now += TimeSpan.FromSeconds(2);
+        Submit(Set("b", 100));
+        gate.Advance(now);
+        Assert.Empty(outcomes);
+
+        gate.Advance(now += TimeSpan.FromSeconds(1));
+        isExpiring = false;
+        gate.Advance(now);
+
+        Assert.Equal([(1, ProposalRefusal.Busy), (2, null)], outcomes);
+    }
 
     [Fact]
     public void Far_from_the_limit_a_write_passes_without_a_question_to_the_store()

@@ -36,6 +36,9 @@ internal interface IGatedLog
     /// <summary>Whether evicting keys may make room soon.</summary>
     bool MayEvict { get; }
 
+    /// <summary>Whether records that are overdue must be removed before the next write.</summary>
+    bool IsExpiring { get; }
+
     bool LeadsIn(Term term);
 
     void Pass(Submission submission);
@@ -59,6 +62,9 @@ internal sealed class WriteGate(IGatedLog log, NodeMemory.Account memory)
     /// <summary>Later writes wait behind a waiting one, including the renewals of sessions. So the wait must be short.</summary>
     public static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(1);
 
+    // A new leader has just made its clients wait anyway. This wait still ends before their requests time out.
+    private static readonly TimeSpan MaxWaitForExpiry = TimeSpan.FromSeconds(3);
+
     // While eviction catches up, a group leaves this fraction of the limit to the node's other groups.
     private const int HeadroomOfEviction = 20;
 
@@ -81,7 +87,7 @@ internal sealed class WriteGate(IGatedLog log, NodeMemory.Account memory)
     {
         if (!IsEmpty || !TryPassAtOnce(submission))
         {
-            waiting.Enqueue(new Waiting(submission, now + MaxWait));
+            waiting.Enqueue(new Waiting(submission, now));
         }
     }
 
@@ -89,7 +95,7 @@ internal sealed class WriteGate(IGatedLog log, NodeMemory.Account memory)
     public void Advance(TimeSpan now)
     {
         Shortfall = 0;
-        while (waiting.TryPeek(out var first) && (TryPassAtOnce(first.Submission) || TryDecide(first, mayWait: now < first.Deadline)))
+        while (waiting.TryPeek(out var first) && TrySettle(first, now - first.Arrived))
         {
             waiting.Dequeue();
         }
@@ -137,6 +143,28 @@ internal sealed class WriteGate(IGatedLog log, NodeMemory.Account memory)
         }
     }
 
+    /// <summary>Returns whether all proposals were passed or refused.</summary>
+    private bool TrySettle(Waiting first, TimeSpan waited)
+    {
+        if (TryPassAtOnce(first.Submission))
+        {
+            return true;
+        }
+
+        if (!log.IsExpiring)
+        {
+            return TryDecide(first, mayWait: waited < MaxWait);
+        }
+
+        if (waited < MaxWaitForExpiry)
+        {
+            return false;
+        }
+
+        log.Refuse(first.Submission, ProposalRefusal.Busy);
+        return true;
+    }
+
     private bool TryPassAtOnce(Submission submission)
     {
         // A node that does not lead forwards the proposals, or refuses them.
@@ -151,6 +179,7 @@ internal sealed class WriteGate(IGatedLog log, NodeMemory.Account memory)
             // Estimates take only half of the room, so that they cannot crowd out the weighed writes of other groups.
             var fullest = log.Fullest.Capacity;
             if (log.Disks != DiskRoom.Enough
+                || log.IsExpiring
                 || memory.Node.LogBytes >= Budgets.MaxLogBytes
                 || (estimate > 0 && estimate > (fullest.Room - memory.Node.ReservedBytes - HeadroomOf(fullest)) / 2))
             {
@@ -308,12 +337,12 @@ internal sealed class WriteGate(IGatedLog log, NodeMemory.Account memory)
         StoreFull,
     }
 
-    private sealed class Waiting(Submission submission, TimeSpan deadline)
+    private sealed class Waiting(Submission submission, TimeSpan arrived)
     {
         /// <summary>The proposals that are not decided yet.</summary>
         public Submission Submission { get; set; } = submission;
 
-        public TimeSpan Deadline => deadline;
+        public TimeSpan Arrived => arrived;
 
         /// <summary>The growth of each proposal; null until the store has weighed them.</summary>
         public ReadOnlyMemory<Growth>? Growths { get; set; }

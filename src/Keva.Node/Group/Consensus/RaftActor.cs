@@ -2,6 +2,7 @@ using Akka.Actor;
 using Keva.Journal;
 using Keva.Node.Base;
 using Keva.Node.Clustering;
+using Keva.Node.Contracts;
 using Keva.Node.Contracts.Memory;
 using Keva.Node.Gossip;
 using Keva.Node.Government;
@@ -28,6 +29,9 @@ namespace Keva.Node.Consensus;
 /// </summary>
 public sealed class RaftActor : UntypedActor, IWithTimers
 {
+    // If the timer is this late, the process or this actor has not run for a while.
+    private static readonly TimeSpan ShortestPause = TimeSpan.FromSeconds(1);
+
     private readonly RaftActorSetup setup;
     private readonly RaftCollaborators collaborators;
     private readonly RaftOptions options;
@@ -70,6 +74,7 @@ public sealed class RaftActor : UntypedActor, IWithTimers
         var core = new RaftCore(options, setup.Self, server.HardState, server.Log, server.Configuration, setup.Random)
         {
             IsLastChoice = health.IsClockOff,
+            HoldsReads = () => admission!.IsExpiring,
         };
         ports = new RaftActorPorts(collaborators, Self, OnChangeEnded);
         driver = new RaftDriver(setup.Group, options, core, ports.AsPorts(), server.Reset)
@@ -139,7 +144,8 @@ public sealed class RaftActor : UntypedActor, IWithTimers
             case RequestReadIndex message: driver.RequestRead(message.ReadId, message.Lease && standstill.IsOver(), setup.Now()); break;
             case TickDue: armedFor = null; break;
             case RequestBarrier message: driver.RequestBarrier(message.Term, message.Last); break;
-            case EndDueRecords: admission.ProposeOwn([default(EndDueCommand).Encode(default)]); break;
+            case EndDueRecords: admission.EndDueRecords(commands: 1); break;
+            case OverdueCounted message: admission.OnOverdueCounted(message); break;
             case WritesWeighed message: admission.OnWeighed(message); break;
             case VictimsFound message: admission.OnVictimsFound(message); break;
             case JournalStalled message: OnJournalSaid(message.Problem); break;
@@ -245,6 +251,11 @@ public sealed class RaftActor : UntypedActor, IWithTimers
     // input.
     private void MakeUpForTicks()
     {
+        if (setup.Now() - armedFor >= ShortestPause)
+        {
+            admission.OnPause();
+        }
+
         for (var count = ticks.Take(setup.Now()); count > 0; count--)
         {
             OnTick();

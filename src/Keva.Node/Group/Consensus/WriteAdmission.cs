@@ -31,6 +31,7 @@ internal sealed class WriteAdmission : IGatedLog
     private readonly IReadOnlyDictionary<NodeId, PeerConnected> connected;
     private readonly WriteGate gate;
     private readonly EvictionPace eviction = new();
+    private readonly OverdueRecords overdue = new();
     private Term ledTerm;
     private bool haveMostVotersSpace = true;
 
@@ -52,7 +53,10 @@ internal sealed class WriteAdmission : IGatedLog
     public LeaderClock Clock { get; }
 
     /// <summary>Whether a write waits for something that no message announces, so that the actor must look again soon.</summary>
-    public bool IsWaiting => !gate.IsEmpty;
+    public bool IsWaiting => !gate.IsEmpty || IsExpiring;
+
+    // Full disks may not take the commands that end the records, and reads and deletions must go on.
+    public bool IsExpiring => driver.IsLeader && (ledTerm != Core.Term || !overdue.AreGone) && Disks == DiskRoom.Enough;
 
     public DiskRoom Disks => driver.CanPersist
         ? haveMostVotersSpace ? DiskRoom.Enough : DiskRoom.OnlyReserve
@@ -85,11 +89,18 @@ internal sealed class WriteAdmission : IGatedLog
         ProposeOwn(answer.Payloads);
     }
 
+    /// <summary>Call this if the leader has not run for a while. It has ended no record in that time.</summary>
+    public void OnPause() => overdue.Begin(Core.Log.LastIndex);
+
+    public void OnOverdueCounted(OverdueCounted answer) => EndDueRecords(overdue.OnCounted(answer, Core.Log.LastIndex, setup.Now()));
+
+    public void EndDueRecords(int commands) => ProposeOwn([.. Enumerable.Repeat(default(EndDueCommand).Encode(default), commands)]);
+
     /// <summary>
     /// Proposes deletions that the leader itself wants. They have no id, because nobody waits for their result. If they get lost, the need
     /// for them remains, and the leader proposes them again.
     /// </summary>
-    public void ProposeOwn(IReadOnlyList<byte[]> payloads)
+    private void ProposeOwn(IReadOnlyList<byte[]> payloads)
     {
         if (driver.IsLeader && payloads.Count > 0)
         {
@@ -103,6 +114,11 @@ internal sealed class WriteAdmission : IGatedLog
     public void Flush()
     {
         NoteNewTerm();
+        if (IsExpiring && overdue.Next(driver.AppliedIndex, Core.Log.LastIndex, Clock.NowIn(Core.Term), setup.Now()) is { } question)
+        {
+            ports.AskStore(question);
+        }
+
         gate.Release(driver.AppliedIndex);
         if (!gate.IsEmpty || gate.Shortfall > 0)
         {
@@ -219,6 +235,7 @@ internal sealed class WriteAdmission : IGatedLog
         }
 
         (ledTerm, haveMostVotersSpace) = (Core.Term, true);
+        overdue.Begin(Core.Log.LastIndex);
         Capacity.Look(Core.Configuration, leads: true, setup.Now());
         for (var index = LogIndex.Max(driver.AppliedIndex, Core.Log.Start.Index).Next(); index <= Core.Log.LastIndex; index = index.Next())
         {

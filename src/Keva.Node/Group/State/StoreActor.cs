@@ -3,6 +3,7 @@ using Keva.Journal;
 using Keva.Journal.Checkpoints;
 using Keva.Node.Base;
 using Keva.Node.Consensus;
+using Keva.Node.Contracts;
 using Keva.Node.Contracts.Memory;
 using Keva.Node.Group.Capacity;
 using Keva.Node.Group.State;
@@ -138,6 +139,7 @@ public sealed class StoreActor : UntypedActor, IWithTimers
             case ReadKeys message: OnRead(message); break;
             case ForgetReads message: OnForget(message); break;
             case LookAtExpiries: OnLookAtExpiries(); break;
+            case CountOverdue message: Sender.Tell(new OverdueCounted(message, state.CountDueAt(message.Time, message.Most))); break;
             case LookAtCheckpoint: OnLookAtCheckpoint(); break;
             case CheckpointWritten message: OnCheckpointWritten(message); break;
             case BringCheckpoint: OnBringCheckpoint(); break;

@@ -1,0 +1,65 @@
+using Keva.Node.Contracts;
+using Keva.Raft;
+using Keva.Store;
+
+namespace Keva.Node.Group.Consensus;
+
+/// <summary>
+/// Lets a leader remove the records that have expired while nobody led, before it serves. Only an entry in the log ends a record, so until
+/// then a read would return such a record, and a write could revive it.
+/// </summary>
+internal sealed class OverdueRecords
+{
+    private const int MaxRecordsInRound = 10 * DueRecords.MaxAtOnce;
+
+    private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(1);
+
+    private CountOverdue? question;
+    private LogIndex awaited;
+    private TimeSpan retryAt;
+    private bool isLastRound;
+
+    public bool AreGone { get; private set; }
+
+    /// <summary>Call this when a term begins, and after a pause.</summary>
+    /// <param name="last">The end of the log. Any entry may give a record a deadline, so the store must apply all of them first.</param>
+    public void Begin(LogIndex last) => (AreGone, isLastRound, question, awaited) = (false, false, null, last);
+
+    /// <summary>Returns the next question for the store; null if there is none now.</summary>
+    /// <param name="logTime">The time that the leader stamps on commands.</param>
+    public CountOverdue? Next(LogIndex applied, LogIndex last, long logTime, TimeSpan now)
+    {
+        if (AreGone || question is not null)
+        {
+            return null;
+        }
+
+        if (applied >= awaited && isLastRound)
+        {
+            AreGone = true;
+            return null;
+        }
+
+        var wasRefused = last < awaited && now >= retryAt;
+        return applied >= awaited || wasRefused ? question = new CountOverdue(logTime, MaxRecordsInRound) : null;
+    }
+
+    /// <summary>Returns how many commands that end records the leader must append now.</summary>
+    public int OnCounted(OverdueCounted answer, LogIndex last, TimeSpan now)
+    {
+        if (!ReferenceEquals(answer.Question, question))
+        {
+            return 0;
+        }
+
+        var commands = (answer.Count + DueRecords.MaxAtOnce - 1) / DueRecords.MaxAtOnce;
+        question = null;
+        awaited = last + commands;
+        retryAt = now + RetryInterval;
+
+        // New records become due all the time, so a count of zero may never come.
+        isLastRound = answer.Count < MaxRecordsInRound;
+        AreGone = commands == 0;
+        return commands;
+    }
+}

@@ -8,6 +8,9 @@ namespace Keva.Node.Journaling;
 /// </summary>
 public sealed record JournalSettings
 {
+    private const long DefaultMaxLogBytes = 64 << 20;
+    private const int DefaultMaxLogEntries = 200_000;
+
     /// <summary>
     /// The journal that stores the log: <c>keva</c> or <c>sql</c>. A node must keep using the journal with which it first started.
     /// </summary>
@@ -40,6 +43,9 @@ public sealed record JournalSettings
     /// to record votes and to shut down cleanly. 0 to 16 GiB; 0 means no such file.
     /// </summary>
     public required long ReserveBytes { get; init; }
+
+    /// <summary>Whether the two limits on the log rise with the size of the data. Only their defaults do.</summary>
+    internal bool LogGrowsWithData => CheckpointMaxLogBytes == DefaultMaxLogBytes && CheckpointMaxLogEntries == DefaultMaxLogEntries;
 
     internal static JournalSettings Bind(SettingsSection section) => new()
     {

@@ -16,8 +16,11 @@ internal sealed record MemoryBudgets
     /// <summary>By how much sessions, locks, tokens and kept answers may still grow once the store is full.</summary>
     public long BookkeepingBytes { get; init; } = NoLimit;
 
-    /// <summary>The limit on the log that no checkpoint covers yet. At half of this limit, the node writes a checkpoint.</summary>
+    /// <summary>The limit on the log that no checkpoint covers yet, while the data is small.</summary>
     public long MaxLogBytes { get; init; } = NoLimit;
+
+    /// <summary>The most that large data may raise <see cref="MaxLogBytes"/> to; 0 if that limit is fixed.</summary>
+    public long MaxGrownLogBytes { get; init; }
 
     /// <summary>The limit on the log that a leader keeps for followers that lag behind.</summary>
     public long FollowerLogBytes { get; init; } = NoLimit;

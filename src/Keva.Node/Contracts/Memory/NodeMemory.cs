@@ -12,6 +12,7 @@ internal sealed class NodeMemory(MemoryBudgets budgets)
     private long reservedBytes;
     private long waitingLogBytes;
     private long logBytes;
+    private long wantedLogBytes;
     private long evictedKeys;
     private long newVictims;
     private long oldVictims;
@@ -29,6 +30,9 @@ internal sealed class NodeMemory(MemoryBudgets budgets)
 
     /// <summary>The applied log that no durable checkpoint covers yet.</summary>
     public long LogBytes => Volatile.Read(ref logBytes);
+
+    /// <summary>The present limit on <see cref="LogBytes"/>. At half of this limit, the node writes a checkpoint.</summary>
+    public long MaxLogBytes => Math.Max(Budgets.MaxLogBytes, Math.Min(2 * Volatile.Read(ref wantedLogBytes), Budgets.MaxGrownLogBytes));
 
     public long EvictedKeys => Volatile.Read(ref evictedKeys);
 
@@ -54,6 +58,7 @@ internal sealed class NodeMemory(MemoryBudgets budgets)
         private long reservedBytes;
         private long waitingLogBytes;
         private long logBytes;
+        private long wantedLogBytes;
         private long historyBytes;
         private volatile bool isCheckpointFailing;
         private volatile bool cannotEvict;
@@ -77,6 +82,13 @@ internal sealed class NodeMemory(MemoryBudgets budgets)
         {
             get => Volatile.Read(ref reservedBytes);
             set => Replace(ref reservedBytes, ref node.reservedBytes, value);
+        }
+
+        /// <summary>How much log would make the group's next checkpoint worth its cost.</summary>
+        public long WantedLogBytes
+        {
+            get => Volatile.Read(ref wantedLogBytes);
+            set => Replace(ref wantedLogBytes, ref node.wantedLogBytes, value);
         }
 
         public bool IsCheckpointFailing => isCheckpointFailing;
@@ -120,7 +132,7 @@ internal sealed class NodeMemory(MemoryBudgets budgets)
             isCheckpointFailing = isFailing;
             Replace(ref logBytes, ref node.logBytes, waiting + beingWritten);
             Replace(ref waitingLogBytes, ref node.waitingLogBytes, isFailing ? 0 : waiting);
-            if (Volatile.Read(ref node.waitingLogBytes) >= node.Budgets.MaxLogBytes / 2)
+            if (Volatile.Read(ref node.waitingLogBytes) >= node.MaxLogBytes / 2)
             {
                 node.accounts.MaxBy(account => Volatile.Read(ref account.waitingLogBytes))?.AskForCheckpoint();
             }
@@ -154,7 +166,7 @@ internal sealed class NodeMemory(MemoryBudgets budgets)
         public void Dispose()
         {
             ImmutableInterlocked.Update(ref node.accounts, all => all.Remove(this));
-            (UsedBytes, ReservedBytes) = (0, 0);
+            (UsedBytes, ReservedBytes, WantedLogBytes) = (0, 0, 0);
             ShowLog(0, 0, isFailing: false);
         }
 

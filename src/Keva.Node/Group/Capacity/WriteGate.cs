@@ -180,7 +180,7 @@ internal sealed class WriteGate(IGatedLog log, NodeMemory.Account memory)
             var fullest = log.Fullest.Capacity;
             if (log.Disks != DiskRoom.Enough
                 || log.IsExpiring
-                || memory.Node.LogBytes >= Budgets.MaxLogBytes
+                || memory.Node.LogBytes >= memory.Node.MaxLogBytes
                 || (estimate > 0 && estimate > (fullest.Room - memory.Node.ReservedBytes - HeadroomOf(fullest)) / 2))
             {
                 return false;
@@ -264,7 +264,7 @@ internal sealed class WriteGate(IGatedLog log, NodeMemory.Account memory)
             return log.Disks == DiskRoom.None || Growth.SetsKeys(proposal.Payload) ? Verdict.DiskFull : null;
         }
 
-        var excess = memory.Node.LogBytes - Budgets.MaxLogBytes;
+        var excess = memory.Node.LogBytes - memory.Node.MaxLogBytes;
         if (excess < 0)
         {
             return null;
@@ -273,7 +273,7 @@ internal sealed class WriteGate(IGatedLog log, NodeMemory.Account memory)
         // If checkpoints fail for lack of space, only deletions can help.
         var setsKeys = Growth.SetsKeys(proposal.Payload);
         return memory.IsCheckpointFailing ? setsKeys ? Verdict.DiskFull : null
-            : setsKeys || excess >= Budgets.MaxLogBytes / 2 ? mayWait ? Verdict.Wait : Verdict.Busy
+            : setsKeys || excess >= memory.Node.MaxLogBytes / 2 ? mayWait ? Verdict.Wait : Verdict.Busy
             : null;
     }
 

@@ -154,7 +154,7 @@ internal sealed class WriteAdmission : IGatedLog
     /// is higher than the leader's, so it concerns only a follower with a slower disk or with less memory.
     /// </summary>
     public bool HasNoRoomFor(EntryBatch entries) =>
-        setup.Memory.Node.LogBytes >= Budgets.MaxLogBytes + (Budgets.MaxLogBytes / 2)
+        setup.Memory.Node.LogBytes >= setup.Memory.Node.MaxLogBytes / 2 * 3
         && entries.Entries.ToArray().Any(entry => entry.Kind == EntryKind.Command && Growth.SetsKeys(entry.Payload));
 
     /// <summary>A learner of a release without a limit reports nothing, and has room for everything.</summary>

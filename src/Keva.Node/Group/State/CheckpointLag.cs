@@ -3,11 +3,24 @@ using Keva.Store;
 
 namespace Keva.Node.Group.State;
 
-/// <summary>Measures how far the checkpoint of a group lags behind its state.</summary>
+/// <summary>Measures how far the checkpoint of a group lags behind its state, and says when the lag is worth a write.</summary>
+/// <remarks>
+/// A write of the checkpoint rewrites each block with a changed key. If the changes are scattered, that is the whole file, however few they
+/// are. So the log between two writes grows with the blocks that have changed. The price is memory, and a longer replay after a crash.
+/// </remarks>
 internal sealed class CheckpointLag(JournalSettings settings, long checkpointed)
 {
     // Until the next checkpoint, each entry and each changed key takes about this much memory, however short it is.
     private const int MinBytesPerChange = 160;
+
+    private const int BlockBytes = 32 << 10;
+
+    // With this share, the checkpoint costs about as many written bytes as the journal does.
+    private const double LogPerRewrittenByte = 0.4;
+
+    // The highest worthwhile size of the log since the last write began, and the one before that write.
+    private long worthwhileBytes;
+    private long worthwhileAtBegin;
 
     // The total size of the applied commands at three moments: now, when the running checkpoint write began, and when the last successful
     // checkpoint write began.
@@ -24,26 +37,46 @@ internal sealed class CheckpointLag(JournalSettings settings, long checkpointed)
     /// <summary>The memory that the running checkpoint write will free.</summary>
     public long BytesBeingWritten => running?.Bytes ?? 0;
 
+    /// <summary>How much log the group wants to hold. It falls only after a checkpoint, when the log has shrunk, too.</summary>
+    public long WantedBytes => Math.Max(worthwhileBytes, running is null ? 0 : worthwhileAtBegin);
+
     /// <summary>The memory that only a later checkpoint write can free.</summary>
     public long BytesWaiting(StateMachine state) => Math.Max(
         appliedBytes - (running is null ? checkpointedBytes : bytesAtBegin),
         MinBytesPerChange * Math.Max(state.DirtyCount, state.AppliedIndex - (running?.Index ?? Checkpointed)));
 
-    /// <summary>Whether the lag has reached one of the limits in the settings.</summary>
-    public bool IsLong(StateMachine state) =>
-        state.AppliedIndex - Checkpointed >= settings.CheckpointMaxLogEntries
-        || appliedBytes - checkpointedBytes >= settings.CheckpointMaxLogBytes;
+    /// <summary>Whether the lag has reached one of the limits in the settings, and is worth a write.</summary>
+    public bool IsLong(StateMachine state) => BytesWaiting(state) >= worthwhileBytes
+        && (state.AppliedIndex - Checkpointed >= settings.CheckpointMaxLogEntries
+            || appliedBytes - checkpointedBytes >= settings.CheckpointMaxLogBytes);
+
+    /// <summary>Call this after the state has changed.</summary>
+    public void OnChanged(StateMachine state)
+    {
+        var rewritten = settings.LogGrowsWithData ? Math.Min(state.UsedBytes, (long)state.DirtyCount * BlockBytes) : 0;
+        worthwhileBytes = Math.Max(worthwhileBytes, (long)(LogPerRewrittenByte * rewritten));
+    }
 
     public void OnApplied(int commandBytes) => appliedBytes += commandBytes;
 
     /// <summary>Call this before the delta is taken from the state.</summary>
-    public void OnWriteBegins(StateMachine state) => (running, bytesAtBegin) = ((state.AppliedIndex, BytesWaiting(state)), appliedBytes);
+    public void OnWriteBegins(StateMachine state)
+    {
+        running = (state.AppliedIndex, BytesWaiting(state));
+        bytesAtBegin = appliedBytes;
+        worthwhileAtBegin = worthwhileBytes;
+        worthwhileBytes = 0;
+    }
 
     public void OnWriteEnded(bool hasSucceeded)
     {
         if (hasSucceeded)
         {
             (Checkpointed, checkpointedBytes) = (running!.Value.Index, bytesAtBegin);
+        }
+        else
+        {
+            worthwhileBytes = WantedBytes;
         }
 
         running = null;

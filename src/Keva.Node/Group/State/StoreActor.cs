@@ -211,6 +211,7 @@ public sealed class StoreActor : UntypedActor, IWithTimers
         ServeWaitingReads();
         var isOutdated = hasExpired || terms != (state.AppliedTerm, time.Term);
         LookAtExpiriesAfter(expiries.Plan(state.FirstEnd, time.NowIn(state.AppliedTerm), isOutdated));
+        lag.OnChanged(state);
         if (lag.IsLong(state))
         {
             BeginCheckpointUnlessPostponed();
@@ -541,7 +542,11 @@ public sealed class StoreActor : UntypedActor, IWithTimers
         ShowLog();
     }
 
-    private void ShowLog() => memory.ShowLog(lag.BytesWaiting(state), lag.BytesBeingWritten, isPostponed);
+    private void ShowLog()
+    {
+        memory.WantedLogBytes = lag.WantedBytes;
+        memory.ShowLog(lag.BytesWaiting(state), lag.BytesBeingWritten, isPostponed);
+    }
 
     private sealed record CheckpointWanted
     {

@@ -50,6 +50,7 @@ internal sealed class MemoryPlan
             MaxDataBytes = limit,
             BookkeepingBytes = Math.Max(limit / 20, Mebibyte),
             MaxLogBytes = 2 * Math.Max(Settings.Journal.CheckpointMaxLogBytes, twoWrites),
+            MaxGrownLogBytes = settings.Journal.LogGrowsWithData ? 2 * queue : 0,
             FollowerLogBytes = 3 * queue,
             MaxRevisionBytes = Math.Max(Settings.Store.HistoryBytes, Mebibyte),
             UnreadChangeBytes = Math.Max(Math.Min(queue, MaxUnreadChangeBytes), twoWrites),

@@ -8,6 +8,9 @@ namespace Keva.Raft.Driver;
 /// </summary>
 internal sealed class LogForFollowers(RaftCore core, RaftOptions options)
 {
+    // An entry takes about this much memory besides its content.
+    private const int BytesPerEntry = 160;
+
     // Maps each follower that has installed a snapshot, but has not caught up with the log yet, to the size of that snapshot.
     private readonly Dictionary<NodeId, long> catchingUp = [];
 
@@ -33,20 +36,40 @@ internal sealed class LogForFollowers(RaftCore core, RaftOptions options)
             most = Share?.MaxBytesForFollowers ?? Math.Max(most, sendings.Select(sending => sending.Bytes).Concat(catchingUp.Values).Max());
         }
 
-        return core.Log.RetainedBytes <= most ? LogIndex.Min(to, NeededByFollowers(sendings)) : to;
+        var forPresent = core.Log.RetainedBytes <= most ? NeededByFollowers(sendings) : to;
+        return core.Followers.Select(follower => KeptFor(follower, to)).Append(forPresent).Aggregate(to, LogIndex.Min);
+    }
+
+    /// <summary>
+    /// Keeps the log for any follower, even a silent one, as long as that log is cheaper than a snapshot. Returns the trim point for it.
+    /// </summary>
+    private LogIndex KeptFor(FollowerStatus follower, LogIndex trimPoint)
+    {
+        // A new leader has no match index for a follower that has been away since the election. The next index is its best guess.
+        if (follower.State == ReplicationState.Snapshot || follower.NextIndex <= core.Log.Start.Index)
+        {
+            return trimPoint;
+        }
+
+        var needed = LogIndex.Max(follower.MatchIndex, core.Log.Start.Index);
+        var room = Share?.MaxBytesForAbsent ?? 0;
+        for (var index = needed.Next(); index <= trimPoint && room >= 0; index = index.Next())
+        {
+            room -= core.Log[index].Size + BytesPerEntry;
+        }
+
+        return room >= 0 ? needed : trimPoint;
     }
 
     private bool IsCatchingUp(NodeId id, LogIndex trimPoint) =>
         core.Followers.FirstOrDefault(follower => follower.Id == id) is { IsActive: true } follower && follower.MatchIndex < trimPoint;
 
-    // Returns the highest index up to which the log can be trimmed without removing an entry that a follower is known to need.
+    // Returns the highest index up to which the log can be trimmed without removing an entry that an answering follower needs.
     private LogIndex NeededByFollowers(IReadOnlyCollection<SnapshotSending> sendings)
     {
         var needed = core.Log.LastIndex;
         foreach (var follower in core.Followers)
         {
-            // Keep no log for a follower that does not answer, because it may stay away for a long time. It gets a snapshot when it
-            // returns.
             var isHere = follower.State == ReplicationState.Replicate || (follower.State == ReplicationState.Probe && follower.IsActive);
             if (isHere && follower.MatchIndex >= core.Log.Start.Index)
             {
@@ -66,4 +89,10 @@ internal sealed class LogForFollowers(RaftCore core, RaftOptions options)
 /// <summary>How much of its log a group may keep after a checkpoint.</summary>
 /// <param name="RetainedBytes">Replaces <see cref="RaftOptions.RetainedLogBytes"/>.</param>
 /// <param name="MaxBytesForFollowers">The most that a leader keeps for followers, even during the transfer of a larger snapshot.</param>
-internal readonly record struct LogShare(long RetainedBytes, long MaxBytesForFollowers);
+internal readonly record struct LogShare(long RetainedBytes, long MaxBytesForFollowers)
+{
+    /// <summary>The size of the group's data, which a snapshot would have to send.</summary>
+    public long DataBytes { get; init; }
+
+    public long MaxBytesForAbsent => Math.Min(DataBytes, MaxBytesForFollowers);
+}

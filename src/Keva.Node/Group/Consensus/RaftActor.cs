@@ -50,6 +50,7 @@ public sealed class RaftActor : UntypedActor, IWithTimers
     private ActorClusterView? actorCluster;
     private long lastChange;
     private LogIndex checkpoint;
+    private long dataBytesAtCheckpoint;
     private int wantedCommands = CommandVersions.Automatic;
     private Leadership leadership;
     private Leadership toldContact;
@@ -150,7 +151,7 @@ public sealed class RaftActor : UntypedActor, IWithTimers
             case VictimsFound message: admission.OnVictimsFound(message); break;
             case JournalStalled message: OnJournalSaid(message.Problem); break;
             case JournalResumed: OnJournalSaid(problem: null); break;
-            case CheckpointAdvanced message: driver.OnCheckpoint(checkpoint = message.Index); break;
+            case CheckpointAdvanced message: OnCheckpoint(message.Index); break;
             case PeerConnected message: connected[message.Peer] = message; break;
             case PeerDisconnected message: OnPeerDisconnected(message); break;
             case SnapshotOpened message: driver.OnSnapshotOpened(message.Peer, message.Snapshot); break;
@@ -279,16 +280,31 @@ public sealed class RaftActor : UntypedActor, IWithTimers
         }
     }
 
-    // The groups of a node share the memory for the log equally. If another group has come, this group gives up a part of its log.
+    private void OnCheckpoint(LogIndex index)
+    {
+        checkpoint = index;
+        dataBytesAtCheckpoint = setup.Memory.UsedBytes;
+        driver.LogShare = ShareOfLog();
+        driver.OnCheckpoint(checkpoint);
+    }
+
+    // If another group has come, this group gives up a part of its log.
     private void ShareLog()
     {
-        var node = setup.Memory.Node;
-        var share = new LogShare(options.RetainedLogBytes / node.GroupCount, node.Budgets.FollowerLogBytes / node.GroupCount);
-        if (share != driver.LogShare)
+        if (ShareOfLog() != driver.LogShare)
         {
-            driver.LogShare = share;
-            driver.OnCheckpoint(checkpoint);
+            OnCheckpoint(checkpoint);
         }
+    }
+
+    // The groups of a node share the memory for the log equally.
+    private LogShare ShareOfLog()
+    {
+        var node = setup.Memory.Node;
+        return new LogShare(options.RetainedLogBytes / node.GroupCount, node.Budgets.FollowerLogBytes / node.GroupCount)
+        {
+            DataBytes = dataBytesAtCheckpoint,
+        };
     }
 
     private void OnJournalSaid(StorageProblem? problem)

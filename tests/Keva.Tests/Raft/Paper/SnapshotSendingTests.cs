@@ -1,4 +1,5 @@
 using Keva.Raft;
+using Keva.Raft.Driver;
 using Keva.Raft.Messages;
 using Keva.Raft.Progress;
 using Keva.Tests.Raft.Harness;
@@ -251,6 +252,23 @@ public sealed class SnapshotSendingTests
         leader.Propose("a", "b").AnswerAppends(3);
         leader.Machine.TakeCheckpoint();
         Assert.Equal("", leader.LogText);
+    }
+
+    [Theory]
+    [InlineData(1000, 1000, "1:a 1:b")]
+    [InlineData(300, 1000, "")]
+    [InlineData(1000, 300, "")]
+    public void The_log_is_kept_for_a_silent_follower_while_it_is_smaller_than_the_data_and_fits(int data, int memory, string kept)
+    {
+        var leader = Clusters.LeaderOfThree(ServerUnderTest.Options with { RetainedLogEntries = 0 });
+        leader.Driver.LogShare = new LogShare(RetainedBytes: 0, memory) { DataBytes = data };
+        leader.Driver.OnPeerUnreachable(new NodeId(2));
+        TickWithQuorum(leader, 2 * ServerUnderTest.Options.ElectionTicks);
+
+        leader.Propose("a", "b").AnswerAppends(3);
+        leader.Machine.TakeCheckpoint();
+
+        Assert.Equal(kept, leader.LogText);
     }
 
     private static void Answer(ServerUnderTest leader, long next, bool installed = false) =>

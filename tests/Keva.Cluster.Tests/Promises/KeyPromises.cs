@@ -1,0 +1,217 @@
+using System.Net;
+using Keva.Cluster.Tests.Harness;
+
+namespace Keva.Cluster.Tests.Promises;
+
+/// <summary>The promises that concern only their own keys. All of them run at the same time.</summary>
+internal static class KeyPromises
+{
+    public static readonly Promise[] All =
+    [
+        new("values", ValuesAsync),
+        new("conditions", ConditionsAsync),
+        new("expiry", ExpiryAsync),
+        new("renewal", RenewalAsync),
+        new("waiting", WaitingAsync),
+        new("idempotency", IdempotencyAsync),
+        new("reuse check", ReuseCheckAsync),
+        new("counters", CountersAsync),
+        new("lists", ListsAsync),
+        new("past lists", PastListsAsync),
+        new("batch reads", BatchReadsAsync),
+        new("transactions", trial => TransactionsAsync(trial, trial.Keys[1])),
+        new("wide transactions", trial => TransactionsAsync(trial, trial.FarKey)),
+        new("prefix deletion", PrefixDeletionAsync),
+        new("watches", trial => WatchesAsync(trial, trial.Prefix)),
+        new("wide watches", trial => WatchesAsync(trial, Site.WidePrefix)),
+        new("session keys", SessionKeysAsync),
+    ];
+
+    private static readonly TimeSpan Moment = TimeSpan.FromSeconds(2);
+
+    private static async Task ValuesAsync(Trial trial)
+    {
+        var (front, key) = (trial.Front, trial.Key + " ü?%#");
+        await front.SetAsync(key, "first\nvalue ü");
+        await trial.MoveAsync();
+
+        Assert.Equal("first\nvalue ü", await front.GetAsync(key));
+        await front.SetAsync(key, "");
+        Assert.Equal("", await front.GetAsync(key));
+        await front.DeleteAsync(key);
+        Assert.Null(await front.GetAsync(key));
+    }
+
+    private static async Task ConditionsAsync(Trial trial)
+    {
+        var (front, key) = (trial.Front, trial.Key);
+        Assert.True(await front.TrySetAsync(key, "first", ifRevision: 0));
+        var first = await RevisionOfAsync(trial, key);
+        await trial.MoveAsync();
+
+        Assert.False(await front.TrySetAsync(key, "second", ifRevision: 0));
+        Assert.True(await front.TrySetAsync(key, "third", first));
+        Assert.False(await front.TrySetAsync(key, "fourth", first));
+        Assert.Equal("third", await front.GetAsync(key));
+        Assert.True(await RevisionOfAsync(trial, key) > first);
+    }
+
+    private static async Task ExpiryAsync(Trial trial)
+    {
+        var (front, keys) = (trial.Front, trial.Keys);
+        await trial.MoveAsync();
+
+        await front.SetAsync(keys[0], "stays", TimeSpan.FromHours(1));
+        await front.SetAsync(keys[1], "goes", Moment);
+        await WaitUntilGoneAsync(trial, keys[1]);
+        Assert.Equal("stays", await front.GetAsync(keys[0]));
+    }
+
+    private static async Task RenewalAsync(Trial trial)
+    {
+        Assert.True((await trial.Witness.SendAsync(HttpMethod.Put, NodeClient.PathOf(trial.Key) + "?ttl=1h", [1])).IsSuccess);
+        await trial.MoveAsync();
+
+        Assert.Contains("Keva-Ttl", (await trial.Witness.GetAsync(trial.Key)).Headers);
+        await trial.Front.TouchAsync(trial.Key, Moment);
+        await WaitUntilGoneAsync(trial, trial.Key);
+    }
+
+    private static async Task WaitingAsync(Trial trial)
+    {
+        await WriteAsync(trial, [trial.Key]);
+        var waiting = trial.Front.WaitForChangeAsync(trial.Key, await RevisionOfAsync(trial, trial.Key));
+        await trial.MoveAsync();
+
+        await WriteAsync(trial, [trial.Key + "-longer"]);
+        Assert.False(waiting.IsCompletedSuccessfully);
+        await WriteAsync(trial, [trial.Key]);
+        await waiting;
+    }
+
+    private static async Task IdempotencyAsync(Trial trial)
+    {
+        var first = await trial.Front.SetOnceAsync(trial.Key, "once", trial.Name);
+        await trial.Front.SetAsync(trial.Key, "later");
+        await trial.MoveAsync();
+
+        Assert.Equal(first, await trial.Front.SetOnceAsync(trial.Key, "once", trial.Name));
+        Assert.Equal("later", await trial.Front.GetAsync(trial.Key));
+    }
+
+    private static async Task ReuseCheckAsync(Trial trial)
+    {
+        await trial.MoveAsync();
+        await trial.Front.SetOnceAsync(trial.Key, "once", trial.Name);
+
+        foreach (var key in trial.Keys.Prepend(trial.Key).Append(trial.FarKey))
+        {
+            var refusal = await Record.ExceptionAsync(() => trial.Front.SetOnceAsync(key, "other", trial.Name));
+            if (refusal is null && key != trial.Key)
+            {
+                throw new DifferenceException(DifferenceException.PerGroup);
+            }
+
+            Assert.Equal("idempotency_key_reused", Assert.IsType<DifferenceException>(refusal).Result);
+        }
+    }
+
+    private static async Task CountersAsync(Trial trial)
+    {
+        Assert.Equal(5, await trial.Front.IncrementAsync(trial.Key, 5));
+        await trial.MoveAsync();
+
+        var sums = await Task.WhenAll(Enumerable.Range(0, 3).Select(_ => trial.Front.IncrementAsync(trial.Key, 1)));
+        Assert.Equal([6, 7, 8], sums.Order());
+    }
+
+    private static async Task ListsAsync(Trial trial)
+    {
+        await WriteAsync(trial, Enumerable.Reverse(trial.Keys).Append(trial.FarKey));
+        await trial.MoveAsync();
+
+        Assert.Equal(trial.Keys, await trial.Front.ListAsync(trial.Prefix));
+        var all = await trial.Front.ListAsync(Site.WidePrefix);
+        Assert.Equal(trial.Keys.Append(trial.FarKey), all.Where(key => key.Contains($"/{trial.Name}/", StringComparison.Ordinal)));
+    }
+
+    private static async Task PastListsAsync(Trial trial)
+    {
+        await trial.MoveAsync();
+        await WriteAsync(trial, trial.Keys[..2]);
+
+        Assert.Equal([trial.Keys[0]], await trial.Front.ListAtAsync(trial.Prefix, await RevisionOfAsync(trial, trial.Keys[0])));
+    }
+
+    private static async Task BatchReadsAsync(Trial trial)
+    {
+        string[] keys = [.. trial.Keys, trial.FarKey];
+        await WriteAsync(trial, keys);
+        await trial.MoveAsync();
+
+        Assert.Equal(keys.Append(null), await trial.Front.GetSeveralAsync([.. keys, trial.Key]));
+    }
+
+    private static async Task TransactionsAsync(Trial trial, string other)
+    {
+        await WriteAsync(trial, [trial.Key]);
+        await trial.MoveAsync();
+
+        Assert.False(await trial.Front.TransactAsync(trial.Key, expected: "wrong", other, "first"));
+        Assert.Null(await trial.Front.GetAsync(other));
+        Assert.True(await trial.Front.TransactAsync(trial.Key, expected: trial.Key, other, "second"));
+        Assert.Equal("second", await trial.Front.GetAsync(other));
+        Assert.Equal(await RevisionOfAsync(trial, trial.Key), await RevisionOfAsync(trial, other));
+    }
+
+    private static async Task PrefixDeletionAsync(Trial trial)
+    {
+        var neighbour = trial.Prefix[..^1];
+        await WriteAsync(trial, trial.Keys.Append(neighbour));
+        await trial.MoveAsync();
+
+        await trial.Front.DeletePrefixAsync(trial.Prefix);
+        Assert.Equal([neighbour], await trial.Front.ListAsync(neighbour));
+    }
+
+    private static async Task WatchesAsync(Trial trial, string prefix)
+    {
+        await WriteAsync(trial, [trial.Key]);
+        var since = await RevisionOfAsync(trial, trial.Key);
+        await trial.MoveAsync();
+        await WriteAsync(trial, trial.Keys[..2]);
+        Assert.True((await trial.Witness.DeleteAsync(trial.Key)).IsSuccess);
+
+        using var deadline = new CancellationTokenSource(Eventually.Deadline);
+        var own = trial.Front.WatchAsync(prefix, since, deadline.Token)
+            .Where(change => change.Contains(trial.Prefix, StringComparison.Ordinal));
+        Assert.Equal([$"set {trial.Keys[0]}", $"set {trial.Keys[1]}", $"delete {trial.Key}"], await own.Take(3).ToArrayAsync());
+    }
+
+    private static async Task SessionKeysAsync(Trial trial)
+    {
+        await trial.MoveAsync();
+
+        await trial.Front.SetInSessionAsync(trial.Key, async () => Assert.NotNull(await trial.Front.GetAsync(trial.Key)));
+        Assert.Null(await trial.Front.GetAsync(trial.Key));
+    }
+
+    /// <summary>Gives each key its own name as its value.</summary>
+    private static async Task WriteAsync(Trial trial, IEnumerable<string> keys)
+    {
+        foreach (var key in keys)
+        {
+            var answer = await trial.Witness.SetAsync(key, key);
+            Assert.True(answer.IsSuccess, answer.ToString());
+        }
+    }
+
+    private static async Task<long> RevisionOfAsync(Trial trial, string key) => (await trial.Witness.GetAsync(key)).TaggedRevision;
+
+    private static async Task WaitUntilGoneAsync(Trial trial, string key)
+    {
+        await Eventually.BecomesTrueAsync(
+            async () => (await trial.Witness.GetAsync(key)).Status == HttpStatusCode.NoContent, $"{key} expires");
+        Assert.Null(await trial.Front.GetAsync(key));
+    }
+}

@@ -18,6 +18,7 @@ internal static class SimulatorCommand
         var first = new Option<int>("--from") { Description = "The first of them.", DefaultValueFactory = _ => 1 };
         var moves = new Option<bool>("--moves") { Description = "Take only seeds in which live keys move between Raft groups." };
         var repairs = new Option<bool>("--repairs") { Description = "Take only seeds with a repair, or with a removal at a bad moment." };
+        var caches = new Option<bool>("--caches") { Description = "Take only seeds with a cache and counters on several Raft groups." };
         var seed = new Option<int?>("--seed") { Description = "Run this one seed and tell what came of it." };
         var trace = new Option<bool>("--trace") { Description = "With --seed: print every step." };
         var threads = new Option<int>("--threads")
@@ -43,7 +44,7 @@ internal static class SimulatorCommand
         };
         var root = new RootCommand("Runs whole Keva clusters on one thread from one seed, with everything going wrong that may.")
         {
-            seeds, first, moves, repairs, seed, trace, threads, stopAfter, situations, planted, only, quick, note, awake,
+            seeds, first, moves, repairs, caches, seed, trace, threads, stopAfter, situations, planted, only, quick, note, awake,
         };
         root.SetAction(result =>
         {
@@ -54,7 +55,8 @@ internal static class SimulatorCommand
 
             var (from, count) = (result.GetValue(first), result.GetValue(seeds));
             var all = result.GetValue(moves) ? MovePlan.SeedsFrom(from) : Enumerable.Range(from, count);
-            int[] chosen = [.. (result.GetValue(repairs) ? LossPlan.SeedsFrom(from) : all).Take(count)];
+            all = result.GetValue(repairs) ? LossPlan.SeedsFrom(from) : all;
+            int[] chosen = [.. (result.GetValue(caches) ? CachePlan.SeedsFrom(from) : all).Take(count)];
             if (result.GetValue(awake) is { Length: > 0 } names)
             {
                 return Awakening.Run(names, chosen, result.GetValue(threads));
@@ -104,7 +106,7 @@ internal static class SimulatorCommand
         });
 
         // Seeds of one kind leave out the situations of the other kinds.
-        var missing = seeds.All(MovePlan.IsOf) || seeds.All(LossPlan.IsOf) ? [] : Report.Missing(totals);
+        var missing = seeds.All(MovePlan.IsOf) || seeds.All(LossPlan.IsOf) || seeds.All(CachePlan.IsOf) ? [] : Report.Missing(totals);
         foreach (var line in totals.Failures.Values.Take(ShownFailures).SelectMany(Report.Failure)
             .Concat(situations || missing.Count > 0 ? Report.Situations(totals) : [])
             .Concat(Report.Summary(totals, clock.Elapsed))

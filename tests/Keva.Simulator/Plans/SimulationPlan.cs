@@ -1,7 +1,9 @@
+using System.Text;
 using Keva.Node.Clustering;
 using Keva.Node.Configuration;
 using Keva.Node.Contracts.Memory;
 using Keva.Node.Gossip;
+using Keva.Simulator.Caches;
 using Keva.Simulator.World;
 
 namespace Keva.Simulator.Plans;
@@ -43,6 +45,9 @@ internal sealed record SimulationPlan
 
     /// <summary>Null if the run does not test the operators' procedures.</summary>
     public LossPlan? Loss { get; private init; }
+
+    /// <summary>Null if the run does not test a cache on several groups.</summary>
+    public CachePlan? Cache { get; private init; }
 
     public CapacityPlan Capacity { get; private init; } = new(MemoryBudgets.Unlimited, 0);
 
@@ -122,12 +127,25 @@ internal sealed record SimulationPlan
         },
     };
 
-    /// <summary>Returns a plan with healthy machines and the usual limits, so that only the mishap explains a lost write.</summary>
-    public SimulationPlan With(LossPlan loss) => this with
+    public SimulationPlan With(LossPlan loss) => WithHealthy(loss.Nodes, loss.MaxAppendBytes) with { Loss = loss };
+
+    public SimulationPlan With(CachePlan cache) => WithHealthy(cache.Nodes, int.MaxValue) with
     {
-        Loss = loss,
-        Nodes = loss.Nodes,
-        Membership = Membership with { Founders = loss.Nodes },
+        Cache = cache,
+        Capacity = new CapacityPlan(
+            MemoryBudgets.Unlimited with
+            {
+                MaxDataBytes = CachePlan.MaxBytes,
+                EvictPrefixes = [Encoding.UTF8.GetBytes(CacheRun.Cache), Encoding.UTF8.GetBytes(CacheRun.Logins)],
+            },
+            LimitStep: 0),
+    };
+
+    /// <summary>Returns a plan with healthy machines and the usual limits, so that only the staged events explain a lost key.</summary>
+    private SimulationPlan WithHealthy(int nodes, int maxAppendBytes) => this with
+    {
+        Nodes = nodes,
+        Membership = Membership with { Founders = nodes },
         Actors = ActorsPlan.None,
         HasSpace = false,
         PatienceOfTheFirst = TimeSpan.Zero,
@@ -137,7 +155,7 @@ internal sealed record SimulationPlan
         {
             Raft = DefaultSettings.Value.Raft with
             {
-                MaxAppendBytes = Math.Min(Settings.Raft.MaxAppendBytes, loss.MaxAppendBytes),
+                MaxAppendBytes = Math.Min(Settings.Raft.MaxAppendBytes, maxAppendBytes),
                 RetainedLogEntries = Settings.Raft.RetainedLogEntries,
                 RetainedLogBytes = Settings.Raft.RetainedLogBytes,
             },

@@ -120,7 +120,7 @@ internal sealed class SpaceRules
             // A node recognises its own write by the origin. So it could answer a client with the result of any entry of the same origin.
             var result = applier.Apply(space.Group, model, entry, changes);
             Require(
-                result.Kind == CommandKind.EndDue || origins.Add(result.Origin),
+                result.Origin == default || origins.Add(result.Origin),
                 "no two writes have the same origin",
                 $"{entry.Id} of group {space.Group} has the origin of an earlier entry");
         }

@@ -32,6 +32,9 @@ internal sealed class StoreRules(WatchRules watches, LockRules locks, CommandApp
     /// <summary>Called for each key that has expired, was evicted, or was deleted together with all keys of a prefix.</summary>
     public Action<string>? OnEnded { get; init; }
 
+    /// <summary>Whether the clients' values are unique numbers, so that each key's history can be checked here.</summary>
+    public bool HasNumberedValues { get; init; } = true;
+
     public long Revision => model.Revision;
 
     public int Count => model.Count;
@@ -54,9 +57,10 @@ internal sealed class StoreRules(WatchRules watches, LockRules locks, CommandApp
             foreach (var change in changes.Where(change => !SystemKeys.Contains(change.Record.Key.Span)))
             {
                 watches.OnCommitted(change);
-                if (MovingKeys.IndexOf(change.Record.Key.Span) >= 0)
+
+                // Group 0 has only a part of the history of a key that moves.
+                if (!HasNumberedValues || MovingKeys.IndexOf(change.Record.Key.Span) >= 0)
                 {
-                    // Group 0 has only a part of this key's history.
                     continue;
                 }
 

@@ -1,4 +1,5 @@
 using Keva.Linearizability;
+using Keva.Simulator.Caches;
 using Keva.Simulator.Faults;
 using Keva.Simulator.Losses;
 using Keva.Simulator.Plans;
@@ -57,6 +58,10 @@ internal static class SeedRun
         if (cluster.Plan.Loss is { } loss)
         {
             new LossRun(cluster, loss, dice).Run();
+        }
+        else if (cluster.Plan.Cache is { } cache)
+        {
+            new CacheRun(cluster, cache, dice).Run();
         }
         else
         {

@@ -53,6 +53,7 @@ internal sealed class SimulatedCluster
         Plan = SimulationPlan.Draw(Dice, new Dice(~seed));
         Plan = MovePlan.IsOf(seed) ? Plan.With(MovePlan.Draw(new Dice(seed ^ 0x30fe))) : Plan;
         Plan = LossPlan.IsOf(seed) ? Plan.With(LossPlan.Draw(new Dice(seed ^ 0x1055))) : Plan;
+        Plan = CachePlan.IsOf(seed) ? Plan.With(CachePlan.Draw(new Dice(seed ^ 0xcac4e))) : Plan;
         Trace = new TraceRing(trace);
         Logger = new TraceLogger(line => Trace.Add(World.Now, line));
         TransportLimits = TransportLimits.Of(Plan.Settings.Transport);
@@ -85,6 +86,7 @@ internal sealed class SimulatedCluster
             new StickinessRule(Plan.Settings.Raft.ElectionTimeout),
             new StoreRules(watches, locks, applier)
             {
+                HasNumberedValues = Plan.Cache is null,
                 OnEnded = key => History.NoteOpen(OperationKind.Delete, key, null, World.Now.Ticks),
                 OnOther = () => History.NoteOpen(OperationKind.Set, "others", History.NextValue(), World.Now.Ticks),
             },

@@ -1,0 +1,193 @@
+using System.Text;
+using Keva.Api;
+using Keva.Simulator.Losses;
+using Keva.Simulator.Plans;
+using Keva.Simulator.World;
+using Keva.Store;
+using Keva.Store.Commands;
+using static Keva.Simulator.Rules.Rule;
+
+namespace Keva.Simulator.Caches;
+
+/// <summary>
+/// Writes five times the limit to a spread cache, beside long-lived keys that may be evicted, too. Meanwhile clients count, and their
+/// counters move. Then a node gets a lower limit, and finally all nodes are away while keys expire.
+/// </summary>
+internal sealed class CacheRun(SimulatedCluster cluster, CachePlan plan, Dice dice)
+{
+    public const string Cache = "cache/";
+    public const string Logins = "login/";
+
+    private const int ValueBytes = 1500;
+    private const int LoginCount = 25;
+
+    // Nodes report their use to the leaders, and count their keys, only a few times a second.
+    private static readonly TimeSpan Settling = TimeSpan.FromSeconds(5);
+
+    private readonly OperatorTerminal terminal = new(cluster);
+    private readonly RetryingClient client = new(cluster, dice.Fork());
+
+    private SimulatedProcess AnyNode => dice.Pick(cluster.Running.Where(process => process.IsReady && !process.Host.IsPaused).ToArray());
+
+    private double HighestUse =>
+        cluster.Running.Max(process => (double)process.Memory.Capacity.UsedBytes / process.Memory.Capacity.MaxBytes);
+
+    public void Run()
+    {
+        Prepare();
+        var counters = new CounterClients(client, dice.Fork());
+        cluster.World.Execute(counters.Start);
+        FillCache();
+        terminal.Await("all increments are answered", () => counters.AreDone);
+        WaitUntilWhole();
+        CheckUse("after five times the limit was written");
+
+        var shrunk = cluster.Running.MaxBy(process => process.Memory.Capacity.UsedBytes)!.Memory;
+        shrunk.Budgets = shrunk.Budgets with { MaxDataBytes = CachePlan.MaxBytes * 3 / 4 };
+        CheckUse("after a limit was lowered");
+        counters.CheckSums(key => Call(Transaction.Of(TransactionStep.Get(key))).Steps[0]);
+        CheckOutage();
+    }
+
+    private static byte[] KeyOf(string prefix, int number) => Encoding.UTF8.GetBytes($"{prefix}{number}");
+
+    private static Transaction Set(string prefix, int number, TimeSpan timeToLive) => Transaction.Of(
+        TransactionStep.Set(KeyOf(prefix, number), new byte[ValueBytes]) with { TimeToLive = (long)timeToLive.TotalMilliseconds });
+
+    private void Prepare()
+    {
+        cluster.Network.Calm();
+        foreach (var machine in cluster.Machines)
+        {
+            machine.MendDisk();
+            cluster.World.Execute(() => cluster.Start(machine));
+        }
+
+        WaitUntilWhole();
+        Require(Spread(Cache), "procedures end", $"the cache cannot be spread");
+        if (plan.HasSpace)
+        {
+            terminal.Change(AnyNode, "create a space", services =>
+                services.Spaces.CreateAsync(Encoding.UTF8.GetBytes(Logins), watches: null, movesKeys: false, Space.DefaultReplicas));
+        }
+
+        WaitUntilWhole();
+        for (var number = 0; number < LoginCount; number++)
+        {
+            Call(Set(Logins, number, TimeSpan.FromHours(24)));
+        }
+    }
+
+    private void FillCache()
+    {
+        const int Writers = 3;
+        const int Keys = 5 * CachePlan.MaxBytes / ValueBytes;
+        var (begun, done) = (0, 0);
+        for (var writer = 0; writer < Writers; writer++)
+        {
+            cluster.World.Execute(WriteNext);
+        }
+
+        for (var round = 0; done < Keys; round++)
+        {
+            Require(round < 100, "procedures end", $"the cache has taken only {done} of {Keys} keys");
+            if (plan.HasFaults)
+            {
+                DisturbOneNode();
+            }
+
+            MoveCounters(isSpread: round % 2 == 0);
+            cluster.World.AdvanceBy(dice.Between(TimeSpan.FromSeconds(2), Settling));
+        }
+
+        void WriteNext()
+        {
+            if (begun < Keys)
+            {
+                client.Send(Set(Cache, begun++, TimeSpan.FromHours(1)), _ =>
+                {
+                    done++;
+                    cluster.After(dice.Between(TimeSpan.Zero, TimeSpan.FromMilliseconds(100)), WriteNext);
+                });
+            }
+        }
+    }
+
+    private void DisturbOneNode()
+    {
+        var process = AnyNode;
+        var disturb = dice.Pick<Action>([() => cluster.Crash(process.Machine), () => cluster.Stop(process.Machine), process.Host.Pause]);
+        cluster.World.Execute(disturb);
+        cluster.World.AdvanceBy(dice.Between(TimeSpan.FromSeconds(0.5), Settling));
+        terminal.Await($"{process} has stopped", () => process.IsEnded || !process.IsStopping);
+        cluster.World.Execute(process.IsEnded ? () => cluster.Start(process.Machine) : process.Resume);
+        terminal.Await("all nodes are ready", AreAllReady);
+    }
+
+    private void MoveCounters(bool isSpread)
+    {
+        if (isSpread)
+        {
+            Spread(CounterClients.Prefix);
+            return;
+        }
+
+        // The plan's estimate does not know that the cache makes room.
+        terminal.Change(AnyNode, "unspread the counters", async services =>
+            (await services.Layouts.UnspreadAsync(CounterClients.Prefix, isDryRun: false, ignoresRoom: true)).Failure);
+    }
+
+    private bool Spread(string prefix) => terminal.Change(AnyNode, $"spread {prefix}", async services =>
+        (await services.Layouts.SpreadAsync(new SpreadRequest { Prefix = prefix, Parts = plan.Parts })).Failure);
+
+    private bool AreAllReady() => cluster.Machines.All(machine => machine.Process is { IsReady: true });
+
+    private void WaitUntilWhole() => terminal.Await("all nodes are ready, and nothing moves", () => AreAllReady()
+        && cluster.Running.Select(process => process.Spaces.Table)
+            .All(table => table.Layout is null or { IsSettled: true } && table.All.All(space => space.IsSettled)));
+
+    private void CheckUse(string when)
+    {
+        cluster.World.AdvanceBy(Settling);
+        var percent = Math.Round(100 * HighestUse);
+        Require(HighestUse <= 0.95, "a cache makes room", $"{when}, the fullest node uses {percent} %");
+        Require(HighestUse >= 0.85, "a cache evicts no more than it must", $"{when}, the fullest node uses {percent} %");
+        for (var number = 0; number < LoginCount; number++)
+        {
+            var login = Call(Transaction.Of(TransactionStep.Get(KeyOf(Logins, number)))).Steps[0];
+            Require(!login.IsNone, "long-lived keys go last", $"{when}, {Logins}{number} is gone");
+        }
+    }
+
+    /// <summary>Counters expire while all nodes are away. Clients read them, or count on, as soon as a node takes requests.</summary>
+    private void CheckOutage()
+    {
+        var timeToLive = TimeSpan.FromMinutes(2);
+        var keys = Enumerable.Range(0, 8).Select(number => KeyOf(CounterClients.Prefix + "window", number)).ToArray();
+        Array.ForEach(keys, key => Call(Count(key, 100)));
+        cluster.World.Execute(() => cluster.Machines.ToList().ForEach(cluster.Crash));
+        cluster.World.AdvanceBy(2 * timeToLive);
+        cluster.World.Execute(() => cluster.Machines.ToList().ForEach(cluster.Start));
+
+        var values = new List<long>();
+        foreach (var key in keys)
+        {
+            var request = dice.Chance(0.5) ? Count(key, 1) : Transaction.Of(TransactionStep.Get(key));
+            cluster.World.Execute(() => client.Send(request, result => values.Add(CounterClients.ValueOf(result.Steps[0]))));
+        }
+
+        terminal.Await("answers after the outage", () => values.Count == keys.Length);
+        Require(values.Max() <= 1, "no overdue key is served", $"a counter that has expired in the outage is {values.Max()}");
+
+        Transaction Count(byte[] key, int amount) =>
+            client.Once(TransactionStep.Increment(key, amount) with { TimeToLive = (long)timeToLive.TotalMilliseconds });
+    }
+
+    private TransactionResult Call(Transaction transaction)
+    {
+        TransactionResult? answer = null;
+        cluster.World.Execute(() => client.Send(transaction, result => answer = result));
+        terminal.Await("a client gets its answer", () => answer is not null);
+        return answer!;
+    }
+}

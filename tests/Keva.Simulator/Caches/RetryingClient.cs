@@ -1,0 +1,51 @@
+using Keva.Node.Gateway;
+using Keva.Simulator.World;
+using Keva.Store;
+using Keva.Store.Commands;
+using static Keva.Simulator.Rules.Rule;
+
+namespace Keva.Simulator.Caches;
+
+/// <summary>Sends a transaction to one node after the other until it succeeds, as the .NET client does.</summary>
+internal sealed class RetryingClient(SimulatedCluster cluster, Dice dice)
+{
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan LongestPause = TimeSpan.FromMilliseconds(100);
+
+    private long lastNumber;
+
+    /// <summary>Gives the step an idempotency key.</summary>
+    public Transaction Once(TransactionStep step) => Transaction.Of(step) with { IdempotencyKey = BitConverter.GetBytes(++lastNumber) };
+
+    public void After(TimeSpan delay, Action action) => cluster.After(delay, action);
+
+    public void Send(Transaction transaction, Action<TransactionResult> onSuccess)
+    {
+        var isOver = false;
+        var isSent = dice.Pick(cluster.Machines).Process is { Host.IsPaused: false } process
+            && process.TryCall(store => store.TransactAsync(transaction), outcome => cluster.After(TimeSpan.Zero, () => End(outcome)));
+        cluster.After(isSent ? Timeout : TimeSpan.Zero, () => End(null));
+
+        void End(WriteOutcome? outcome)
+        {
+            if (isOver)
+            {
+                return;
+            }
+
+            isOver = true;
+            Require(
+                outcome?.Error?.Error is not (KevaError.StoreFull or KevaError.BadRequest),
+                "a store with a cache refuses no write",
+                $"{outcome?.Error?.Message}");
+            if (outcome is { Error: null, Transaction: { } result })
+            {
+                onSuccess(result);
+            }
+            else
+            {
+                cluster.After(dice.Between(TimeSpan.FromMilliseconds(1), LongestPause), () => Send(transaction, onSuccess));
+            }
+        }
+    }
+}

@@ -86,7 +86,16 @@ internal sealed class KeyRequests(Requester requester, string also = "")
             IfRevision = ifRevision,
             NeedsIdempotencyKey = true,
         };
-        return (await requester.AskAsync(request, cancellation, PreconditionFailed).ConfigureAwait(false)).Status == 200;
+        try
+        {
+            return (await requester.AskAsync(request, cancellation, PreconditionFailed).ConfigureAwait(false)).Status == 200;
+        }
+        catch (KevaException refusal) when (refusal.Code == "store_full")
+        {
+            // Only the kept answer needs room. A renewal that happens twice does less harm than a key that expires too early.
+            request = request with { NeedsIdempotencyKey = false };
+            return (await requester.AskAsync(request, cancellation, PreconditionFailed).ConfigureAwait(false)).Status == 200;
+        }
     }
 
     private static long RevisionIn(NodeAnswer answer) => KevaJson.Read(answer.Body.Span, KevaJson.Default.RevisionMessage).Revision;

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Net;
 using Keva.Client;
 using Keva.Cluster.Tests.Harness;
@@ -122,6 +123,30 @@ public sealed class FullStoreTests(ITestOutputHelper output)
 
         Task<Answer> DeleteAsync(string key) =>
             node.Client.SendAsync(HttpMethod.Delete, $"/v1/storage/key/{key}", header: ("Idempotency-Key", "once"));
+    }
+
+    [Fact]
+    public async Task The_client_renews_and_deletes_keys_even_if_the_store_has_no_room_for_kept_answers()
+    {
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1, [Limited]);
+        var node = cluster.Nodes[0];
+        await using var client = new KevaClient(node.Url);
+        await client.SetAsync("sliding", "x", TimeSpan.FromMinutes(10));
+        await Filling.UntilRefusedAsync([node], "data/", ValueBytes);
+        await Task.WhenAll(Enumerable.Range(0, 8).Select(_ => FillWithAnswersAsync()));
+
+        Assert.True(await client.TouchAsync("sliding", TimeSpan.FromHours(2)));
+        Assert.InRange(double.Parse((await node.Client.GetAsync("sliding")).Headers["Keva-Ttl"], CultureInfo.InvariantCulture), 3600, 7200);
+        Assert.True(await client.DeleteAsync("sliding"));
+
+        async Task FillWithAnswersAsync()
+        {
+            const string Path = "/v1/storage/key/sliding?ttl=10m";
+            while ((await node.Client.SendAsync(HttpMethod.Patch, Path, header: ("Idempotency-Key", $"{Guid.NewGuid()}"))).IsSuccess)
+            {
+                // Each renewal leaves an answer.
+            }
+        }
     }
 
     [Fact]

@@ -44,6 +44,9 @@ internal sealed record BackupGroup(ReadOnlyMemory<byte> Prefix, Func<Cancellatio
 
     /// <summary>Whether the group is known to have no majority, so that opening a snapshot would only run into a timeout.</summary>
     public bool IsStopped { get; init; }
+
+    /// <summary>Whether this is a space that waits for its keys from a backup. No node has any of its keys.</summary>
+    public bool AwaitsRestore { get; init; }
 }
 
 /// <summary>
@@ -145,8 +148,8 @@ internal sealed class BackupSource(
         {
             foreach (var group in groups().Where(group => named?.Contains(group.Name) != false))
             {
-                var isOptional = skipsUnavailable && !group.Prefix.IsEmpty;
-                var opening = isOptional && group.IsStopped ? default : await group.OpenAsync(cancellation);
+                var isOptional = group.AwaitsRestore || (skipsUnavailable && !group.Prefix.IsEmpty);
+                var opening = isOptional && (group.IsStopped || group.AwaitsRestore) ? default : await group.OpenAsync(cancellation);
                 if (opening.Snapshot is { } snapshot)
                 {
                     opened.Add((group.Name, snapshot));

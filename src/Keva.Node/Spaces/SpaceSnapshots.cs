@@ -17,11 +17,13 @@ internal sealed class SpaceSnapshots(SpaceDirectory directory, TimeSpan timeout,
     public IEnumerable<BackupGroup> GroupsOf(ClusterView view)
     {
         var stopped = view.JudgeSpaces().Where(space => space.HasMajority == false).Select(space => space.Group).ToHashSet();
-        return directory.Table.All.Select(space => new BackupGroup(space.Prefix, cancellation => OpenAsync(space, cancellation))
+        var table = directory.Table;
+        return table.All.Select(space => new BackupGroup(space.Prefix, cancellation => OpenAsync(space, cancellation))
         {
             Number = space.Group,
             Replicas = BackupSpace.ReplicasOf(space),
             IsStopped = stopped.Contains(space.Group),
+            AwaitsRestore = !space.IsPart && table.SeedOf(space) is { Origin: null },
         });
     }
 

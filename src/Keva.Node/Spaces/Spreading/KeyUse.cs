@@ -79,7 +79,7 @@ internal sealed class KeyUse
 
     public void Note(Transaction transaction)
     {
-        if (transaction.IsBatch || transaction.OnlyReads)
+        if (transaction.IsBatch || transaction.OnlyReads || transaction.IsConditionalRead)
         {
             return;
         }

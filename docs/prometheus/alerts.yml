@@ -120,7 +120,8 @@ groups:
           action: "Delete keys, or restart the nodes one by one with more memory. Then writes resume by themselves."
 
       # The journal keeps all entries that the checkpoint lacks. The node writes the checkpoint at least every five minutes
-      # (journal.checkpoint-interval). A replay of a million entries makes a restart slow.
+      # (journal.checkpoint-interval). A large store lets its checkpoint lag by millions of entries, but a lag that has not
+      # fallen below a million in ten minutes means that the writes of the checkpoint fail or take too long.
       - alert: KevaCheckpointBehind
         expr: keva_disk_checkpoint_lag_entries > 1e6 or keva_space_checkpoint_lag_entries > 1e6 or increase(keva_disk_checkpoint_failures_total[15m]) > 3
         for: 10m
@@ -129,8 +130,7 @@ groups:
           summary: "{{ $labels.instance }} does not write its checkpoint in time{{ with $labels.space }} in {{ . }}{{ end }}"
           action: "Read the reason in its log. Until this is repaired, the journal grows, and a restart takes longer."
 
-      # A follower that loses its connection while it lags more than 20000 entries behind (raft.retained-log-entries) needs a
-      # snapshot.
+      # After a change of leader, a follower that lags more than 20000 entries behind (raft.retained-log-entries) may need a snapshot.
       - alert: KevaPeerLags
         expr: keva_network_peer_lag_entries > 20000 or keva_space_peer_lag_entries > 20000
         for: 10m

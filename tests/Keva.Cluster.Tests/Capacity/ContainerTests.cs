@@ -1,0 +1,91 @@
+using System.Runtime.Versioning;
+using Keva.Client;
+using Keva.Cluster.Tests.Harness;
+using Xunit.Abstractions;
+
+namespace Keva.Cluster.Tests.Capacity;
+
+/// <summary>Nodes with default settings, each in a real cgroup of 512 MiB. <see cref="SmallHeapTests"/> is the small version.</summary>
+[Collection(nameof(WholeMachine))]
+[Trait(Tier.Name, Tier.Release)]
+[SupportedOSPlatform("linux")]
+public sealed class ContainerTests(ITestOutputHelper output) : IDisposable
+{
+    private const int ValueBytes = 4096;
+    private const int Connections = 48;
+
+    private readonly MemoryCgroup[] containers = [new(512 << 20), new(512 << 20), new(512 << 20)];
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(24)]
+    [InlineData(64)]
+    public async Task Full_nodes_are_never_killed_however_many_groups_they_have(int parts)
+    {
+        await using var cluster = new ClusterUnderTest(output);
+        foreach (var (node, container) in cluster.Nodes.Zip(containers))
+        {
+            node.Program = container.Program;
+            node.Start();
+        }
+
+        await cluster.WaitUntilReadyAsync();
+        var (asked, absent) = (cluster.Nodes[0], cluster.Nodes[2]);
+        if (parts > 0)
+        {
+            await asked.SpreadAsync(parts);
+            await asked.WaitForEndOfMoveAsync();
+        }
+
+        var keys = await Filling.UntilRefusedAsync(cluster.Nodes, "bulk/", ValueBytes, Connections);
+        Assert.InRange(keys, 36_000, 42_000);
+        await absent.StopAsync();
+        await OverwriteDuringBackupAsync(asked, keys);
+        ShowPeaks(cluster);
+
+        await Task.WhenAll(cluster.Running.Select(node => node.KillAsync()));
+        cluster.StartAll();
+        await cluster.WaitUntilReadyAsync();
+        await (parts > 0 ? asked.WaitForWholeSpacesAsync() : Task.CompletedTask);
+        Assert.Equal("store_full", (await asked.Client.SetAsync("more", Filling.ValueOf(1 << 20))).Code);
+
+        await using var client = new KevaClient(new KevaClientOptions { Addresses = asked.Url, Timeout = Eventually.Deadline });
+        var options = new ParallelOptions { MaxDegreeOfParallelism = Connections };
+        await Parallel.ForAsync(0, keys / 8, options, async (number, token) => await client.DeleteAsync(BulkLoad.KeyOf(number), token));
+        await asked.WaitUntilTakesAsync(1 << 20);
+        ShowPeaks(cluster);
+        Assert.Equal(3, cluster.Running.Count());
+        Assert.DoesNotContain(containers, container => container.HasKilled);
+    }
+
+    public void Dispose() => Array.ForEach(containers, container => container.Dispose());
+
+    private static async Task OverwriteDuringBackupAsync(NodeUnderTest node, int keys)
+    {
+        using var http = new HttpClient();
+        await using var backup = await http.GetStreamAsync(new Uri($"{node.Url}/v1/backup"));
+        var (next, value) = (0, Filling.ValueOf(ValueBytes));
+        await Task.WhenAll(Enumerable.Range(0, Connections).Select(async connection =>
+        {
+            using var writer = new PatientWriter(node);
+            var piece = new byte[Connections * ValueBytes / 2];
+            while (Interlocked.Increment(ref next) is var number && number <= keys)
+            {
+                await writer.TrySetAsync(BulkLoad.KeyOf(number), value);
+
+                // At this pace, the backup outlasts the writes.
+                await (connection == 0 ? backup.ReadExactlyAsync(piece) : ValueTask.CompletedTask);
+            }
+        }));
+        await backup.CopyToAsync(Stream.Null);
+    }
+
+    private void ShowPeaks(ClusterUnderTest cluster)
+    {
+        foreach (var node in cluster.Running)
+        {
+            var peak = File.ReadLines($"/proc/{node.Process.Id}/status").Single(line => line.StartsWith("VmHWM", StringComparison.Ordinal));
+            output.WriteLine($"{node.Name}: {peak}");
+        }
+    }
+}

@@ -23,6 +23,9 @@ internal sealed record Metric(string Name, string Heading, int Decimals)
     public static readonly Metric Time = new("time_ms", "time ms", 0);
     public static readonly Metric ProcessorTime = new("cpu_ms", "CPU ms", 0);
     public static readonly Metric Restart = new("restart_seconds", "restart s", 2);
+    public static readonly Metric RestartWithLog = new("restart_with_full_log_seconds", "… with a full log", 2);
+    public static readonly Metric LogEntries = new("entries_between_checkpoints", "entries per checkpoint", 0);
+    public static readonly Metric Snapshots = new("snapshots", "snapshots", 0);
     public static readonly Metric WritesWarm = new("writes_warm_after_seconds", "writes after s", 2);
     public static readonly Metric ReadsWarm = new("reads_warm_after_seconds", "reads after s", 2);
     public static readonly Metric WritesAtFirst = new("writes_share_in_first_3_seconds", "writes in 3 s", 2);

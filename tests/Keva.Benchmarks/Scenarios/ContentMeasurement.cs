@@ -30,7 +30,7 @@ internal sealed class ContentMeasurement(BenchContext context)
     }
 
     /// <summary>Kills several nodes at once and restarts them. Records the time until all of them answer again.</summary>
-    public async Task RestartAsync(ServerCluster store, string workload, IReadOnlyCollection<ServerNode> nodes)
+    public async Task RestartAsync(ServerCluster store, string workload, IReadOnlyCollection<ServerNode> nodes, Metric? metric = null)
     {
         await Task.WhenAll(nodes.Select(node => node.KillAsync()));
         var begin = Stopwatch.GetTimestamp();
@@ -41,7 +41,7 @@ internal sealed class ContentMeasurement(BenchContext context)
 
         await store.WaitUntilReadyAsync(nodes, context.Cancellation);
         var seconds = Stopwatch.GetElapsedTime(begin).TotalSeconds;
-        context.Figures.Add(workload, store.Name, Metric.Restart, seconds);
+        context.Figures.Add(workload, store.Name, metric ?? Metric.Restart, seconds);
         BenchContext.Progress($"{workload} {store.Name}: {seconds:0.00} s");
     }
 }

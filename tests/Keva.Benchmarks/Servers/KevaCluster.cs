@@ -56,17 +56,26 @@ internal sealed class KevaCluster : ServerCluster
     /// </summary>
     public override async Task<bool> IsSettledAsync(CancellationToken cancellation)
     {
-        foreach (var node in Nodes)
+        foreach (var node in Nodes.Where(node => node.IsRunning))
         {
-            var metrics = await Client.GetStringAsync($"{node.Url}/metrics", cancellation);
-            var lag = metrics.Split('\n').Single(line => line.StartsWith("keva_disk_checkpoint_lag_entries", StringComparison.Ordinal));
-            if (!lag.EndsWith(" 0", StringComparison.Ordinal))
+            if (await CheckpointLagAsync(node, cancellation) > 0)
             {
                 return false;
             }
         }
 
         return true;
+    }
+
+    public Task<double> CheckpointLagAsync(ServerNode node, CancellationToken cancellation) =>
+        MetricAsync(node, "keva_disk_checkpoint_lag_entries", cancellation);
+
+    /// <summary>Reads a metric that has one series.</summary>
+    public async Task<double> MetricAsync(ServerNode node, string name, CancellationToken cancellation)
+    {
+        var metrics = await Client.GetStringAsync($"{node.Url}/metrics", cancellation);
+        var line = metrics.Split('\n').Single(line => line.StartsWith(name, StringComparison.Ordinal));
+        return double.Parse(line.Split(' ')[^1], CultureInfo.InvariantCulture);
     }
 
     /// <summary>Deletes the keys of the load generator, which all begin with the same letter.</summary>

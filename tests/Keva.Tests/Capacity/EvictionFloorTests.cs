@@ -42,6 +42,14 @@ public sealed class EvictionFloorTests
         Assert.Equal(Goal, SizesAfterEviction(Replica(400_000, TenMinutes) with { UsedBytes = 0 }, Replica(950_000, OneDay))[1]);
 
     [Fact]
+    public void A_group_whose_keys_have_all_come_after_its_count_evicts_none_of_them()
+    {
+        var replayed = new ReplicaUse(100_000, new EvictableBytes(UsedBytes: 0, []));
+
+        Assert.Equal(EvictionFloor.Spared, Floors(replayed, Replica(850_000, TenMinutes))[0]);
+    }
+
+    [Fact]
     public void Nothing_is_evicted_while_a_group_with_keys_has_not_counted_them()
     {
         var emptyAtCount = new ReplicaUse(450_000, new EvictableBytes(0, []));

@@ -56,7 +56,13 @@ internal static class EvictionFloor
             return 0;
         }
 
-        return takenFromOwn == 0 ? Spared : Math.Clamp(own.UsedBytes - (long)Math.Ceiling(excess * takenFromOwn / taken), 0, Spared);
+        // If the last count found no keys, the group's share is only a guess about its new keys. They may be long-lived.
+        if (takenFromOwn == 0 || own.Evictable is { Classes.IsEmpty: true })
+        {
+            return Spared;
+        }
+
+        return Math.Clamp(own.UsedBytes - (long)Math.Ceiling(excess * takenFromOwn / taken), 0, Spared);
     }
 
     private static long[] SumByLifetime(IEnumerable<ReplicaUse> replicas)

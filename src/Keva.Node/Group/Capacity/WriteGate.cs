@@ -286,7 +286,11 @@ internal sealed class WriteGate(IGatedLog log, NodeMemory.Account memory)
 
         var fullest = log.Fullest.Capacity;
         var waitsForEviction = mayWait && log.MayEvict && growth.Data > 0 && growth.Total <= fullest.MaxBytes / 2;
-        var room = fullest.Room - (waitsForEviction ? HeadroomOf(fullest) : 0);
+
+        // No other group evicts until the node is nearly full. Until then, a large write may use the headroom. Otherwise this group would
+        // have to make room by itself, perhaps with keys that should stay longest.
+        var mayUseHeadroom = growth.Total > HeadroomOf(fullest) && fullest.BytesAbove(EvictionFloor.BeginsAt) <= 0;
+        var room = fullest.Room - (waitsForEviction && !mayUseHeadroom ? HeadroomOf(fullest) : 0);
         if (growth.Total <= room - memory.Node.ReservedBytes)
         {
             useWhenFull = null;

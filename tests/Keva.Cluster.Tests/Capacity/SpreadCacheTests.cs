@@ -5,6 +5,8 @@ using Xunit.Abstractions;
 namespace Keva.Cluster.Tests.Capacity;
 
 /// <summary>A cache that is spread over six parts shares its nodes with a space of long-lived keys, which may be evicted, too.</summary>
+/// <remarks>Leaders evict by reports, so how closely the use follows its goal is a limit on time.</remarks>
+[Trait(Tier.Name, Tier.Timed)]
 public sealed class SpreadCacheTests(ITestOutputHelper output)
 {
     private const int Limit = 8 << 20;
@@ -23,7 +25,9 @@ public sealed class SpreadCacheTests(ITestOutputHelper output)
         await node.WaitForWholeSpacesAsync();
         await WriteAsync(node, "login/", Logins, "24h");
 
-        await WriteAsync(node, "cache/", 5 * Limit / ValueBytes, "10m");
+        var writing = WriteAsync(node, "cache/", 5 * Limit / ValueBytes, "10m");
+        await (TimeLimit.AreEnforced ? AssertStaysNearGoalAsync(node, writing) : Task.CompletedTask);
+        await writing;
 
         await AssertSettlesAsync(node, Limit);
         await shrunk.StopAsync();
@@ -40,6 +44,23 @@ public sealed class SpreadCacheTests(ITestOutputHelper output)
             Assert.True(answer.IsSuccess, answer.ToString());
         });
 
+    private async Task AssertStaysNearGoalAsync(NodeUnderTest node, Task writing)
+    {
+        var uses = new List<double>();
+        await Eventually.BecomesTrueAsync(
+            async () =>
+            {
+                uses.Add((double)await node.MetricAsync("keva_store_used_bytes") / Limit);
+                return writing.IsCompleted;
+            },
+            "the cache is written",
+            SpaceSteps.Patience);
+
+        var whenFull = uses.SkipWhile(use => use < 0.85).ToArray();
+        output.WriteLine($"The use was between {whenFull.Min():p1} and {whenFull.Max():p1}.");
+        Assert.All(whenFull, use => Assert.InRange(use, 0.85, 0.95));
+    }
+
     private static async Task AssertSettlesAsync(NodeUnderTest node, long limit)
     {
         // The use means nothing until all replicas of the node have caught up, which the reads make them do.
@@ -52,6 +73,6 @@ public sealed class SpreadCacheTests(ITestOutputHelper output)
 
         Assert.Equal(Logins, logins.Split('\n', StringSplitOptions.RemoveEmptyEntries).Length);
         await node.DoAsync("kv", "list", "cache/");
-        Assert.InRange(await node.MetricAsync("keva_store_used_bytes"), 0.8 * limit, 0.95 * limit);
+        Assert.InRange(await node.MetricAsync("keva_store_used_bytes"), (TimeLimit.AreEnforced ? 0.85 : 0.8) * limit, 0.95 * limit);
     }
 }

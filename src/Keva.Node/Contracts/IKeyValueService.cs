@@ -127,4 +127,7 @@ public sealed record KevaFailure(KevaError Error, string Message, long? Limit = 
     /// of the session's id.
     /// </summary>
     public string? Holder { get; init; }
+
+    /// <summary>Whether the metrics have counted this failure already, as that of a part of a larger request.</summary>
+    internal bool IsCounted { get; init; }
 }

@@ -65,7 +65,7 @@ internal sealed class KeyRouter(
     public Task<ListOutcome> ListAsync(KeyRange range, ReadConsistency consistency = ReadConsistency.Linearizable) =>
         directory.Table.IsEmpty || SystemKeys.Contains(range.Prefix.Span)
             ? cluster.ListAsync(range, consistency)
-            : ListEachAsync(range, consistency);
+            : ListAndCountAsync(range, consistency);
 
     public Task<KeyWatch> WatchAsync(ReadOnlyMemory<byte> prefix, long? since = null, CancellationToken cancellation = default) =>
         SystemKeys.Contains(prefix.Span)
@@ -87,7 +87,7 @@ internal sealed class KeyRouter(
         IdempotentWrites.OnlyForgets(transaction) ? ForgetAsync(transaction)
         : transaction is { IsBatch: true, If: [], Then: [{ Kind: StepKind.DeletePrefix } step], IdempotencyKey.IsEmpty: true }
             && directory.Table.Layout is not null ? DeleteEachAsync(new PrefixDeletion(stores, step.Key))
-        : RepeatWriteAsync(transaction.FirstKey, () => AttemptAsync(transaction, routing));
+        : RepeatWriteAsync(transaction.FirstKey, () => AttemptAsync(transaction, routing), transaction.OnlyReads);
 
     private async Task<WriteOutcome> DeleteEachAsync(PrefixDeletion deletion) =>
         deletion.Conclude(await RepeatAsync(() => deletion.AttemptAsync(directory.Table), outcome => outcome.Error));
@@ -195,17 +195,18 @@ internal sealed class KeyRouter(
     private Task<WriteOutcome> WriteAsync(ReadOnlyMemory<byte> key, Func<IKeyValueStore, Task<WriteOutcome>> ask) => RepeatWriteAsync(
         key, async () => await stores.OfAsync(Groups.Find(key)) is { } store ? await ask(store) : Refused(GroupStores.StillLoading));
 
-    private async Task<WriteOutcome> RepeatWriteAsync(ReadOnlyMemory<byte> key, Func<Task<WriteOutcome>> attempt)
+    private async Task<WriteOutcome> RepeatWriteAsync(ReadOnlyMemory<byte> key, Func<Task<WriteOutcome>> attempt, bool onlyReads = false)
     {
         var written = await RepeatAsync(attempt, outcome => outcome.Error);
-        if (written.Error is not { } failure)
+        if (written.Error is not { IsCounted: false } failure)
         {
             return written;
         }
 
         if (IsUncounted(failure, key))
         {
-            Statistics.WriteFailed(failure.Error);
+            Action<KevaError> count = onlyReads ? Statistics.ReadFailed : Statistics.WriteFailed;
+            count(failure.Error);
         }
 
         return written with { Error = UnservedKeys.Explain(failure, directory.Table, key.Span) };
@@ -270,9 +271,9 @@ internal sealed class KeyRouter(
         foreach (var (part, read) in parts)
         {
             var outcome = await read;
-            if (outcome.Error is not null)
+            if (outcome.Error is { } failure)
             {
-                return outcome;
+                return outcome with { Error = failure with { IsCounted = true } };
             }
 
             revision = Math.Max(revision, outcome.Revision);
@@ -283,6 +284,17 @@ internal sealed class KeyRouter(
         }
 
         return new WriteOutcome(null, revision, false, default) { Transaction = new TransactionResult(true, records, 0) };
+    }
+
+    private async Task<ListOutcome> ListAndCountAsync(KeyRange range, ReadConsistency consistency)
+    {
+        var listed = await ListEachAsync(range, consistency);
+        if (listed.Error is { } failure && (failure.IsElsewhere || Groups.Overlapping(range.Prefix).Any()))
+        {
+            Statistics.ReadFailed(failure.Error);
+        }
+
+        return listed;
     }
 
     private Task<ListOutcome> ListEachAsync(KeyRange range, ReadConsistency consistency) => RepeatAsync(

@@ -43,6 +43,27 @@ public sealed class SpreadMetricTests(ITestOutputHelper output)
         Assert.Contains(scrapes, scrape => scrape.ContainsKey("keva_space_peer_lag_entries"));
     }
 
+    [Fact]
+    public async Task A_list_and_a_reading_transaction_that_fail_in_a_part_count_as_failed_reads()
+    {
+        await using var cluster = await ClusterUnderTest.StartAsync(output);
+        var node = cluster.Nodes[0];
+        await node.DoAsync("spread", "bulk/", "--parts", "3", "--yes");
+        await Task.WhenAll(cluster.AllBut(node).Select(other => other.KillAsync()));
+        var before = await ScrapeAsync(node);
+
+        var transaction = """{"then":[{"cmd":"get","key":"bulk/a"}]}"""u8.ToArray();
+        var answers = await Task.WhenAll(
+            node.Client.SendAsync(HttpMethod.Get, "/v1/storage/keys?prefix=bulk/"),
+            node.Client.SendAsync(HttpMethod.Post, "/v1/storage/txn", transaction));
+
+        var after = await ScrapeAsync(node);
+        Assert.All(answers, answer => Assert.False(answer.IsSuccess));
+        Assert.True(Growth("keva_server_reads_failed_total") >= 2);
+
+        double Growth(string name) => (after.GetValueOrDefault(name)?.Value() ?? 0) - (before.GetValueOrDefault(name)?.Value() ?? 0);
+    }
+
     private static async Task<IReadOnlyDictionary<string, ParsedMetric>> ScrapeAsync(NodeUnderTest node) =>
         PrometheusParser.Parse((await node.Client.SendAsync(HttpMethod.Get, "/metrics")).Text);
 }

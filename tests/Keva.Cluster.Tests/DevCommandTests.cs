@@ -1,5 +1,6 @@
 using System.Globalization;
 using Keva.Cluster.Tests.Harness;
+using Keva.Tests.Telemetry;
 using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests;
@@ -39,6 +40,17 @@ public sealed class DevCommandTests(ITestOutputHelper output) : IDisposable
         Assert.Equal("hello", (await client.GetAsync("greeting")).Text);
         again.Send(UnixSignal.Terminate);
         Assert.Equal(0, (await again.WaitForEndAsync()).ExitCode);
+    }
+
+    [Fact]
+    public async Task Its_nodes_together_plan_with_no_more_memory_than_the_machine_has()
+    {
+        await using var dev = await StartAsync();
+        using var client = new NodeClient(UrlOf(0));
+
+        var limit = PrometheusParser.Parse((await client.SendAsync(HttpMethod.Get, "/metrics")).Text)["keva_store_max_bytes"].Value();
+
+        Assert.InRange(3 * limit, 1, 0.6 * GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);
     }
 
     [Fact]

@@ -22,7 +22,11 @@ public sealed class EvictionFloorTests
 
     [Fact]
     public void A_floor_asks_for_so_little_that_an_eviction_which_the_node_has_not_seen_yet_does_no_harm() =>
-        Assert.Equal([585_000, 585_000], Floors(Replica(600_000, TenMinutes), Replica(600_000, TenMinutes)));
+        Assert.Equal([485_000, 485_000], Floors(Replica(500_000, TenMinutes), Replica(500_000, TenMinutes)));
+
+    [Fact]
+    public void Far_above_the_limit_a_floor_also_asks_for_half_of_what_exceeds_the_limit() =>
+        Assert.Equal([535_000, 535_000], Floors(Replica(600_000, TenMinutes), Replica(600_000, TenMinutes)));
 
     [Fact]
     public void Long_lived_keys_go_only_when_the_short_lived_keys_are_not_enough()

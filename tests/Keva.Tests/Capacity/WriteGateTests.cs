@@ -113,12 +113,21 @@ public sealed class WriteGateTests : IGatedLog
     }
 
     [Fact]
-    public void A_write_is_refused_if_eviction_makes_no_room_in_time()
+    public void A_write_is_told_to_try_again_if_eviction_makes_no_room_in_time()
     {
         Preload(Limit - 1000);
         mayEvict = true;
 
-        Assert.Equal(ProposalRefusal.StoreFull, Try(Set("new", 5000)));
+        Assert.Equal(ProposalRefusal.Busy, Try(Set("new", 5000)));
+    }
+
+    [Fact]
+    public void A_large_write_that_fits_passes_without_eviction_while_the_store_is_not_nearly_full()
+    {
+        Preload(Limit * 88 / 100);
+        mayEvict = true;
+
+        Assert.Null(Try(Set("large", Limit * 9 / 100)));
     }
 
     [Fact]

@@ -39,8 +39,11 @@ internal static class EvictionFloor
 
         var (ofNode, ofOwn) = (SumByLifetime(others.Append(own)), SumByLifetime([own]));
 
+        // A node that returns may be far above its limit. There, even two larger steps evict nothing too much.
+        var step = (long)(MaxStep * node.MaxBytes) + (Math.Max(0, node.BytesAbove(1)) / 2);
+
         // Below the limit, the floors divide the room that is left among the groups that are next in line.
-        var excess = Math.Min(node.BytesAbove(EndsAt), (long)(MaxStep * node.MaxBytes));
+        var excess = Math.Min(node.BytesAbove(EndsAt), step);
         var wanted = Math.Max(excess, (long)((BeginsAt - EndsAt) * node.MaxBytes));
         var (taken, takenFromOwn) = (0L, 0.0);
         for (var lifetime = 0; lifetime < ofNode.Length && taken < wanted; lifetime++)

@@ -285,7 +285,8 @@ internal sealed class WriteGate(IGatedLog log, NodeMemory.Account memory)
         }
 
         var fullest = log.Fullest.Capacity;
-        var waitsForEviction = mayWait && log.MayEvict && growth.Data > 0 && growth.Total <= fullest.MaxBytes / 2;
+        var mayGetRoom = log.MayEvict && growth.Data > 0 && growth.Total <= fullest.MaxBytes / 2;
+        var waitsForEviction = mayWait && mayGetRoom;
 
         // No other group evicts until the node is nearly full. Until then, a large write may use the headroom. Otherwise this group would
         // have to make room by itself, perhaps with keys that should stay longest.
@@ -312,8 +313,14 @@ internal sealed class WriteGate(IGatedLog log, NodeMemory.Account memory)
             return mayWait ? Verdict.Wait : Verdict.Busy;
         }
 
-        Shortfall = waitsForEviction ? growth.Total - room : 0;
-        return waitsForEviction ? Verdict.Wait : Verdict.StoreFull;
+        if (!waitsForEviction)
+        {
+            // Clients give up after "full", and try again after "busy".
+            return mayGetRoom ? Verdict.Busy : Verdict.StoreFull;
+        }
+
+        Shortfall = growth.Total - room;
+        return Verdict.Wait;
     }
 
     /// <summary>

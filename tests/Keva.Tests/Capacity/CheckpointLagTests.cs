@@ -1,0 +1,57 @@
+using Keva.Node.Configuration;
+using Keva.Node.Contracts.Memory;
+using Keva.Node.Group.State;
+using Keva.Node.Hosting.Settings;
+using Keva.Raft;
+
+namespace Keva.Tests.Capacity;
+
+/// <summary>A store with 200 MB of data decides how much log is worth a checkpoint.</summary>
+public sealed class CheckpointLagTests
+{
+    private const int Keys = 10_000;
+    private const int ValueBytes = 20_000;
+
+    [Theory]
+    [InlineData(Keys, "store.max-bytes=auto", 80)]
+    [InlineData(10, "store.max-bytes=auto", 67)]
+    [InlineData(Keys, "journal.checkpoint-max-log-entries=199999", 67)]
+    public void The_log_outgrows_its_default_only_if_the_changes_are_scattered(int changedKeys, string setting, int megabytes)
+    {
+        var store = new FilledStore();
+        for (var number = 0; number < Keys; number++)
+        {
+            store.Do(FilledStore.Set($"k{number}", ValueBytes));
+        }
+
+        store.State.TakeDelta();
+        var lag = new CheckpointLag(SettingsWith(setting).Journal, store.State.AppliedIndex);
+        const int CommandBytes = 10_000;
+        var commands = 0;
+
+        for (; !lag.IsLong(store.State); commands++)
+        {
+            store.Do(FilledStore.Set($"k{commands % changedKeys}", ValueBytes));
+            lag.OnApplied(CommandBytes);
+            lag.OnChanged(store.State);
+        }
+
+        Assert.Equal(megabytes, commands * CommandBytes / 1_000_000);
+    }
+
+    [Theory]
+    [InlineData(384, 32)]
+    [InlineData(3072, 256)]
+    [InlineData(24_576, 1000)]
+    public void The_log_grows_only_within_the_memory_plan(long heapMebibytes, long logMebibytes)
+    {
+        var node = new NodeMemory(new MemoryPlan(SettingsWith(), heapMebibytes << 20, ownsProcess: true).Budgets);
+
+        node.Open(GroupId.Zero).WantedLogBytes = 500 << 20;
+
+        Assert.Equal(logMebibytes, node.MaxLogBytes >> 20);
+    }
+
+    private static NodeSettings SettingsWith(params string[] settings) =>
+        SettingsLoader.Load(new StartOptions { Set = settings }).Settings!;
+}

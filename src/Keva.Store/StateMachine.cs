@@ -297,6 +297,9 @@ public sealed class StateMachine
     /// <summary>How many records an <see cref="EndDueCommand"/> with this time would find, but at most <paramref name="most"/>.</summary>
     internal int CountDueAt(long time, int most) => table.Derived.Lifetimes.DueAt(time, most, Spaces.Layout).Count;
 
+    /// <inheritdoc cref="DirtyRecords.EstimateRuns"/>
+    internal long EstimateDirtyRuns() => table.Dirty.EstimateRuns(table.Records);
+
     internal int CountOf(KeyInterval keys) => table.Records.CountOf(keys);
 
     /// <inheritdoc cref="KeyValueMap.SampleOf"/>

@@ -26,6 +26,16 @@ internal sealed class DirtyRecords(long baseIndex)
         entries.RemoveAll(keys);
     }
 
+    /// <summary>Estimates how many runs of adjacent keys have changed. A run ends at a key whose successor has not changed.</summary>
+    public long EstimateRuns(KeyValueMap current)
+    {
+        const int SampleSize = 32;
+        var ends = entries.SampleOf(KeyInterval.UserKeys, SampleSize)
+            .Select(changed => current.FirstIn(KeyInterval.UserKeys with { Start = KeyInterval.OfKey(changed.Key).End }))
+            .Count(successor => !successor.IsNone && !entries.TryGet(successor.KeySpan, out _));
+        return (long)Count * ends / SampleSize;
+    }
+
     public CheckpointDelta Take(StoreMetadata metadata)
     {
         var delta = new CheckpointDelta(this, baseIndex, metadata, entries) { DeletedRanges = deletedRanges };

@@ -9,19 +9,19 @@ namespace Keva.Tests.Capacity;
 /// <summary>A store with 200 MB of data decides how much log is worth a checkpoint.</summary>
 public sealed class CheckpointLagTests
 {
-    private const int Keys = 10_000;
-    private const int ValueBytes = 20_000;
+    private const int Keys = 50_000;
+    private const int ValueBytes = 4000;
 
     [Theory]
-    [InlineData(Keys, "store.max-bytes=auto", 80)]
-    [InlineData(10, "store.max-bytes=auto", 67)]
-    [InlineData(Keys, "journal.checkpoint-max-log-entries=199999", 67)]
-    public void The_log_outgrows_its_default_only_if_the_changes_are_scattered(int changedKeys, string setting, int megabytes)
+    [InlineData(7, "store.max-bytes=auto", 81)]
+    [InlineData(1, "store.max-bytes=auto", 67)]
+    [InlineData(7, "journal.checkpoint-max-log-entries=199999", 67)]
+    public void The_log_outgrows_its_default_only_if_the_changes_are_scattered(int stride, string setting, int megabytes)
     {
         var store = new FilledStore();
         for (var number = 0; number < Keys; number++)
         {
-            store.Do(FilledStore.Set($"k{number}", ValueBytes));
+            store.Do(FilledStore.Set($"k{number:d5}", ValueBytes));
         }
 
         store.State.TakeDelta();
@@ -31,7 +31,7 @@ public sealed class CheckpointLagTests
 
         for (; !lag.IsLong(store.State); commands++)
         {
-            store.Do(FilledStore.Set($"k{commands % changedKeys}", ValueBytes));
+            store.Do(FilledStore.Set($"k{commands * stride % Keys:d5}", ValueBytes));
             lag.OnApplied(CommandBytes);
             lag.OnChanged(store.State);
         }

@@ -14,6 +14,7 @@ internal sealed class CheckpointLag(JournalSettings settings, long checkpointed)
     private const int MinBytesPerChange = 160;
 
     private const int BlockBytes = 32 << 10;
+    private const int FewestKeysToEstimate = 1024;
 
     // With this share, the checkpoint costs about as many written bytes as the journal does.
     private const double LogPerRewrittenByte = 0.4;
@@ -21,6 +22,7 @@ internal sealed class CheckpointLag(JournalSettings settings, long checkpointed)
     // The highest worthwhile size of the log since the last write began, and the one before that write.
     private long worthwhileBytes;
     private long worthwhileAtBegin;
+    private int nextEstimateAt = FewestKeysToEstimate;
 
     // The total size of the applied commands at three moments: now, when the running checkpoint write began, and when the last successful
     // checkpoint write began.
@@ -53,7 +55,13 @@ internal sealed class CheckpointLag(JournalSettings settings, long checkpointed)
     /// <summary>Call this after the state has changed.</summary>
     public void OnChanged(StateMachine state)
     {
-        var rewritten = settings.LogGrowsWithData ? Math.Min(state.UsedBytes, (long)state.DirtyCount * BlockBytes) : 0;
+        if (!settings.LogGrowsWithData || state.DirtyCount < nextEstimateAt)
+        {
+            return;
+        }
+
+        nextEstimateAt = state.DirtyCount + (state.DirtyCount / 4);
+        var rewritten = Math.Min(state.UsedBytes, state.EstimateDirtyRuns() * BlockBytes);
         worthwhileBytes = Math.Max(worthwhileBytes, (long)(LogPerRewrittenByte * rewritten));
     }
 
@@ -66,6 +74,7 @@ internal sealed class CheckpointLag(JournalSettings settings, long checkpointed)
         bytesAtBegin = appliedBytes;
         worthwhileAtBegin = worthwhileBytes;
         worthwhileBytes = 0;
+        nextEstimateAt = FewestKeysToEstimate;
     }
 
     public void OnWriteEnded(bool hasSucceeded)

@@ -254,6 +254,8 @@ public sealed class RaftActor : UntypedActor, IWithTimers
     {
         if (setup.Now() - armedFor >= ShortestPause)
         {
+            // Forget the timer, so that one pause counts once. The next flush sets a new timer.
+            armedFor = null;
             admission.OnPause();
         }
 

@@ -390,10 +390,10 @@ internal sealed class LeaderRole : Role
             return ProposalRefusal.Stopping;
         }
 
-        // If nothing else is waiting, a single proposal of any size is accepted.
+        // Up to half of the limit, a proposal of any size is accepted. Otherwise a few small ones could keep a large one out for ever.
         var size = proposal.Payload.Length + EntryBatchCodec.EntryOverhead;
         var waiting = State.Log.UnappliedBytes + bytesBefore;
-        var tooMuch = waiting > 0 && waiting + size > State.Options.MaxUncommittedBytes;
+        var tooMuch = waiting > State.Options.MaxUncommittedBytes / 2 && waiting + size > State.Options.MaxUncommittedBytes;
         return tooMuch ? ProposalRefusal.Busy : null;
     }
 

@@ -180,6 +180,16 @@ public sealed class ProposalTermTests
     }
 
     [Fact]
+    public void A_small_proposal_under_way_keeps_no_large_one_out()
+    {
+        var leader = Clusters.LeaderOfThree(ServerUnderTest.Options with { MaxUncommittedBytes = 100 });
+
+        leader.Propose("a").Propose(new string('b', 90)).Propose("c");
+
+        Assert.Equal([("c", ProposalRefusal.Busy)], leader.Refused);
+    }
+
+    [Fact]
     public void A_leader_that_hands_over_takes_no_proposals()
     {
         var leader = Clusters.LeaderOfThree();

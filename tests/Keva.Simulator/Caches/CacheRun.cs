@@ -11,7 +11,7 @@ namespace Keva.Simulator.Caches;
 
 /// <summary>
 /// Writes five times the limit to a spread cache, beside long-lived keys that may be evicted, too. Meanwhile clients count, and their
-/// counters move. Then a node gets a lower limit, and finally all nodes are away while keys expire.
+/// counters move. Then a node gets a lower limit, and finally keys expire in an outage.
 /// </summary>
 internal sealed class CacheRun(SimulatedCluster cluster, CachePlan plan, Dice dice)
 {
@@ -159,13 +159,15 @@ internal sealed class CacheRun(SimulatedCluster cluster, CachePlan plan, Dice di
         }
     }
 
-    /// <summary>Counters expire while all nodes are away. Clients read them, or count on, as soon as a node takes requests.</summary>
+    /// <summary>Counters expire while no group has a majority. Clients read them, or count on, as soon as a node takes requests.</summary>
     private void CheckOutage()
     {
         var timeToLive = TimeSpan.FromMinutes(2);
         var keys = Enumerable.Range(0, 8).Select(number => KeyOf(CounterClients.Prefix + "window", number)).ToArray();
         Array.ForEach(keys, key => Call(Count(key, 100)));
-        cluster.World.Execute(() => cluster.Machines.ToList().ForEach(cluster.Crash));
+
+        // A survivor lets requests wait for the election, so that they are the first that the new leader gets.
+        cluster.World.Execute(() => cluster.Machines.Skip(dice.Chance(0.8) ? 1 : 0).ToList().ForEach(cluster.Crash));
         cluster.World.AdvanceBy(2 * timeToLive);
         cluster.World.Execute(() => cluster.Machines.ToList().ForEach(cluster.Start));
 

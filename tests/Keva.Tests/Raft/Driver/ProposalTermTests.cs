@@ -182,9 +182,9 @@ public sealed class ProposalTermTests
     [Fact]
     public void A_small_proposal_under_way_keeps_no_large_one_out()
     {
-        var leader = Clusters.LeaderOfThree(ServerUnderTest.Options with { MaxUncommittedBytes = 100 });
+        var leader = Clusters.LeaderOfThree(ServerUnderTest.Options with { MaxUncommittedBytes = 30 });
 
-        leader.Propose("a").Propose(new string('b', 90)).Propose("c");
+        leader.Propose("a").Propose("longest").Propose("c");
 
         Assert.Equal([("c", ProposalRefusal.Busy)], leader.Refused);
     }

@@ -26,6 +26,9 @@ internal sealed class MemoryPlan
     private const int BytesPerConnection = 64 * 1024;
     private const long MaxUnreadChangeBytes = 64 << 20;
 
+    // A node needs tens of seconds to replay this much log after a crash.
+    private const long MaxLogBetweenCheckpoints = 256 << 20;
+
     // etcd's clients read the pages of a list at a past revision, and expect that past to last for a while.
     private const long HistoryBytesForEtcd = 64 << 20;
     private const long Mebibyte = 1 << 20;
@@ -50,7 +53,7 @@ internal sealed class MemoryPlan
             MaxDataBytes = limit,
             BookkeepingBytes = Math.Max(limit / 20, Mebibyte),
             MaxLogBytes = 2 * Math.Max(Settings.Journal.CheckpointMaxLogBytes, twoWrites),
-            MaxGrownLogBytes = settings.Journal.LogGrowsWithData ? 2 * queue : 0,
+            MaxGrownLogBytes = settings.Journal.LogGrowsWithData ? 2 * Math.Min(queue, MaxLogBetweenCheckpoints) : 0,
             FollowerLogBytes = 3 * queue,
             MaxRevisionBytes = Math.Max(Settings.Store.HistoryBytes, Mebibyte),
             UnreadChangeBytes = Math.Max(Math.Min(queue, MaxUnreadChangeBytes), twoWrites),

@@ -17,7 +17,8 @@ internal sealed class GrowthScenario : IScenario
     private const int Million = 1_000_000;
     private const int ValueBytes = 100;
 
-    // The store writes a checkpoint after 200,000 entries. At 10,000 writes per second, each round contains at least one whole checkpoint.
+    // At 10,000 writes per second, a round has 300,000 entries. The log between two checkpoints grows with the data, from 200,000
+    // entries on. So a round on a million keys may contain no checkpoint.
     private const double SecondsOfWriting = 30;
 
     private static readonly (string Name, string Title)[] MillionWorkloads =

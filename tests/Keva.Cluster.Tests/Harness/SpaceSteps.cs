@@ -35,6 +35,21 @@ internal static class SpaceSteps
         Patience,
         Eventually.BetweenPrograms);
 
+    /// <summary>
+    /// Waits until the node serves all its spaces and parts from its own replicas. A new replica forwards requests until it has caught up.
+    /// So only after this wait does a read through the node prove that the key is on the node's disk.
+    /// </summary>
+    public static Task WaitUntilOwnReplicasServeAsync(this NodeUnderTest node) => Eventually.BecomesTrueAsync(
+        async () =>
+        {
+            // A linearizable read brings the node's table of spaces up to date.
+            var isUpToDate = (await node.Client.GetAsync("any")).IsSuccess;
+            var own = (await node.SpacesAsync()).Count(space => ToldAdvice.TextsOf(space, "members").Contains(node.Name));
+            var metrics = (await node.Client.SendAsync(HttpMethod.Get, "/metrics")).Text.Split('\n');
+            return isUpToDate && metrics.Count(line => line.StartsWith("keva_space_is_leader{", StringComparison.Ordinal)) == own;
+        },
+        $"{node.Name} serves from its own replicas");
+
     /// <summary>Waits until each space has taken a write. An election in a space may fail a write, but a lost majority fails all.</summary>
     public static Task WriteToAllAsync(this NodeUnderTest node, IEnumerable<string> prefixes) => Task.WhenAll(prefixes.Select(prefix =>
         Eventually.BecomesTrueAsync(

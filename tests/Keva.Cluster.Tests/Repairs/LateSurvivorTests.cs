@@ -16,6 +16,7 @@ public sealed class LateSurvivorTests(ITestOutputHelper output)
         await early.WriteToAllAsync(["a/", "b/"]);
         await early.WaitUntilMembersServeAsync();
         await early.DoAsync("spread", "a/", "--yes");
+        await early.WaitUntilOwnReplicasServeAsync();
 
         // The list makes all replicas of this node catch up with the move.
         await early.DoAsync("kv", "list", "a/");
@@ -50,12 +51,14 @@ public sealed class LateSurvivorTests(ITestOutputHelper output)
         await cluster.CreateSpacesAsync("a/");
         var early = (await cluster.ReplicasOfAsync("a/"))[0];
         await early.WriteToAllAsync(["a/"]);
+        await early.WaitUntilOwnReplicasServeAsync();
         await early.ReadWhenServedAsync("a/probe");
         var late = cluster.AllBut(early)[0];
         await late.SeeKilledAsync(early);
         await late.WaitUntilAllButOneServeAsync();
         await late.DoAsync("space", "create", "b/");
         await late.WriteToAllAsync(["b/"]);
+        await late.WaitUntilOwnReplicasServeAsync();
         await late.ReadWhenServedAsync("b/probe");
         await Task.WhenAll(cluster.Running.Select(node => node.KillAsync()));
         await new[] { early }.RepairAsync();
@@ -106,6 +109,7 @@ public sealed class LateSurvivorTests(ITestOutputHelper output)
         await first.WaitForWholeSpacesAsync();
         var replicas = await cluster.ReplicasOfAsync("part:0");
         var (early, witness, backup) = (replicas[0], cluster.AllBut(replicas)[0], Path.Combine(cluster.Place, "good.backup"));
+        await early.WaitUntilOwnReplicasServeAsync();
         await early.ReadWhenServedAsync("a/probe");
         await witness.SeeKilledAsync(early);
         await witness.WriteToAllAsync(["a/"]);

@@ -107,6 +107,12 @@ internal static class NodePromises
         await Eventually.BecomesTrueAsync(
             async () => await Record.ExceptionAsync(() => front.SetAsync(trial.Key, large)) is null, "the deletions have made room");
         await front.DeleteAsync(trial.Key);
+
+        // Each group has its own leader, and the next trial may write to any of them.
+        foreach (var key in trial.Keys.Append(trial.FarKey))
+        {
+            await Eventually.BecomesTrueAsync(async () => (await trial.Witness.SetAsync(key, "")).IsSuccess, $"there is room for {key}");
+        }
     }
 
     private static async Task EvictionAsync(Trial trial)

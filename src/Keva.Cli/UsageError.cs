@@ -1,6 +1,6 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
-using Keva.Node.Base;
+using Keva.Node.Base.Text;
 
 namespace Keva.Cli;
 

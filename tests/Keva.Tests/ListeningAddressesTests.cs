@@ -1,5 +1,5 @@
 using System.Net;
-using Keva.Node.Base;
+using Keva.Node.Base.Network;
 
 namespace Keva.Tests;
 

@@ -1,5 +1,5 @@
 using Akka.Actor;
-using Keva.Node.Dispatch;
+using Keva.Node.Base.Dispatch;
 
 namespace Keva.Tests;
 

@@ -1,5 +1,5 @@
 using System.Text;
-using Keva.Node.Base;
+using Keva.Node.Base.Text;
 using Keva.Node.Gateway.Http;
 
 namespace Keva.Tests;

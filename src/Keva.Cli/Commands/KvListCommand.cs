@@ -6,7 +6,7 @@ using System.Text;
 using System.Text.Unicode;
 using Keva.Cli.Outputs;
 using Keva.Client;
-using Keva.Node.Contracts.Health;
+using Keva.Node.Base.Text;
 
 namespace Keva.Cli.Commands;
 

@@ -3,7 +3,7 @@ using System.Globalization;
 using Keva.Api;
 using Keva.Cli.Outputs;
 using Keva.Client.Json;
-using Keva.Node.Access;
+using Keva.Node.Service.Access;
 using Spectre.Console;
 
 namespace Keva.Cli.Commands;

@@ -4,6 +4,7 @@ using Keva.Journal.Directories;
 using Keva.Node.Configuration;
 using Keva.Node.Hosting;
 using Keva.Node.Membership;
+using Keva.Node.Platform.Memory;
 using Keva.Node.Telemetry;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;

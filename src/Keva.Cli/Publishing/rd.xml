@@ -32,15 +32,15 @@
     </Assembly>
     <!-- Keva's settings for Akka.NET name these classes. -->
     <Assembly Name="Keva.Node">
-      <Type Name="Keva.Node.Dispatch.ActorSystemLogger" Dynamic="Required All" />
+      <Type Name="Keva.Node.Base.Dispatch.ActorSystemLogger" Dynamic="Required All" />
       <Type Name="Keva.Node.Dispatch.SleepingScheduler" Dynamic="Required All" />
       <Type Name="Keva.Node.Dispatch.TurnDispatcherConfigurator" Dynamic="Required All" />
       <Type Name="Keva.Node.Dispatch.TurnMailbox" Dynamic="Required All" />
-      <Type Name="Keva.Node.Remoting.Associations.FirstPeerMessage" Dynamic="Required All" />
-      <Type Name="Keva.Node.Remoting.Associations.LaneTransport" Dynamic="Required All" />
-      <Type Name="Keva.Node.Remoting.Associations.NoSerializer" Dynamic="Required All" />
-      <Type Name="Keva.Node.Remoting.Associations.OutgoingBundle" Dynamic="Required All" />
-      <Type Name="Keva.Node.Remoting.Associations.PeerMessageSerializer" Dynamic="Required All" />
+      <Type Name="Keva.Node.Platform.Remoting.Associations.FirstPeerMessage" Dynamic="Required All" />
+      <Type Name="Keva.Node.Platform.Remoting.Associations.LaneTransport" Dynamic="Required All" />
+      <Type Name="Keva.Node.Platform.Remoting.Associations.NoSerializer" Dynamic="Required All" />
+      <Type Name="Keva.Node.Platform.Remoting.Associations.OutgoingBundle" Dynamic="Required All" />
+      <Type Name="Keva.Node.Platform.Remoting.Associations.PeerMessageSerializer" Dynamic="Required All" />
     </Assembly>
   </Application>
 </Directives>

@@ -4,7 +4,7 @@ using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using Keva.Cli.Files;
-using Keva.Node.Security;
+using Keva.Node.Base.Security;
 
 namespace Keva.Cli;
 

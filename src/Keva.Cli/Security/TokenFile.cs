@@ -1,5 +1,5 @@
 using System.Text;
-using Keva.Node.Security;
+using Keva.Node.Base.Security;
 
 namespace Keva.Cli;
 

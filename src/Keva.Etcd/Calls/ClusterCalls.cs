@@ -1,6 +1,6 @@
 using Keva.Etcd.Wire;
+using Keva.Node.Base.Security;
 using Keva.Node.Gateway;
-using Keva.Node.Security;
 using Keva.Store.Ranges;
 using static Keva.Etcd.Calls.EtcdErrors;
 

@@ -1,10 +1,10 @@
 using System.Globalization;
 using Keva.Etcd.Wire;
-using Keva.Node.Access;
-using Keva.Node.Contracts;
+using Keva.Node.Base.Contracts;
+using Keva.Node.Base.Security;
 using Keva.Node.Gateway;
 using Keva.Node.Hosting;
-using Keva.Node.Security;
+using Keva.Node.Service.Access;
 using Keva.Store.Ranges;
 using static Keva.Etcd.Calls.EtcdErrors;
 

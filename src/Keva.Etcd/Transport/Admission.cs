@@ -1,9 +1,10 @@
 using System.Net;
 using Grpc.Core;
-using Keva.Node.Access;
+using Keva.Node.Base.Security;
+using Keva.Node.Fronts.Http.Server;
 using Keva.Node.Gateway;
 using Keva.Node.Hosting;
-using Keva.Node.Security;
+using Keva.Node.Service.Access;
 using Keva.Store.Commands;
 using static Keva.Etcd.Calls.EtcdErrors;
 

@@ -5,7 +5,7 @@ using System.Text.Json.Nodes;
 using Grpc.AspNetCore.Server;
 using Grpc.Core;
 using Keva.Etcd.Calls;
-using Keva.Node.Contracts.Tracing;
+using Keva.Node.Fronts.Http.Server;
 using Keva.Node.Gateway.Http;
 using Keva.Node.Hosting;
 using Keva.Node.Telemetry.Tracing;

@@ -5,7 +5,7 @@ using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using Grpc.Core;
 using Keva.Etcd.Calls;
-using Keva.Node.Base;
+using Keva.Node.Base.Text;
 
 namespace Keva.Etcd.Transport;
 

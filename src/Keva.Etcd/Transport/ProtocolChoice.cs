@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
-using Keva.Node.Base;
+using Keva.Node.Base.Network;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http.Features;

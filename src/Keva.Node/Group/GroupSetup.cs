@@ -1,9 +1,9 @@
 using Akka.Actor;
-using Keva.Node.Contracts.Memory;
 using Keva.Node.Gateway;
-using Keva.Node.Government;
+using Keva.Node.Group.Government;
 using Keva.Node.Journaling;
 using Keva.Node.Membership;
+using Keva.Node.Platform.Memory;
 using Keva.Node.State;
 using Keva.Raft.Membership;
 using Microsoft.Extensions.Logging;

@@ -1,9 +1,10 @@
-using Keva.Node.Access;
+using Keva.Node.Base.Contracts;
 using Keva.Node.Configuration;
-using Keva.Node.Contracts;
+using Keva.Node.Fronts.Http.Connections;
 using Keva.Node.Gateway;
 using Keva.Node.Gateway.Http;
-using Keva.Node.Http.Connections;
+using Keva.Node.Routing;
+using Keva.Node.Service.Access;
 using Keva.Node.State;
 using Microsoft.Extensions.Logging;
 

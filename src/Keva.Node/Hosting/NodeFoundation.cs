@@ -1,8 +1,8 @@
 using Keva.Journal.Directories;
+using Keva.Node.Base.Security;
 using Keva.Node.Configuration;
-using Keva.Node.Remoting;
-using Keva.Node.Remoting.Tcp;
-using Keva.Node.Security;
+using Keva.Node.Platform.Remoting;
+using Keva.Node.Platform.Remoting.Tcp;
 using Keva.Node.Security.Tls;
 using Keva.Raft;
 

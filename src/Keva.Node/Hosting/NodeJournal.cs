@@ -6,7 +6,8 @@ using Keva.Node.Configuration;
 using Keva.Node.Hosting.Settings;
 using Keva.Node.Journaling;
 using Keva.Node.Journaling.Sql;
-using Keva.Node.Telemetry;
+using Keva.Node.Platform.Journaling.Sql;
+using Keva.Node.Platform.Telemetry;
 
 namespace Keva.Node.Hosting;
 

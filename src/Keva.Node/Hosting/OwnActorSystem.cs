@@ -1,10 +1,10 @@
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Hosting;
-using Keva.Node.Clustering;
+using Keva.Node.Base.Dispatch;
 using Keva.Node.Configuration;
-using Keva.Node.Dispatch;
-using Keva.Node.Remoting.Associations;
+using Keva.Node.Platform.Clustering;
+using Keva.Node.Platform.Remoting.Associations;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 

@@ -89,7 +89,7 @@ public sealed class DeploymentFileTests
     public void Probes_ask_for_what_nodes_serve()
     {
         using var described = JsonDocument.Parse(
-            File.ReadAllText(Repository.PathOf("src", "Keva.Node", "Gateway", "Endpoints", "openapi.json")));
+            File.ReadAllText(Repository.PathOf("src", "Keva.Node", "Fronts", "Http", "Routes", "Cluster", "openapi.json")));
         var container = DeploymentFiles.PodSpecification()["containers"][0];
         Assert.All(
             ["startupProbe", "livenessProbe", "readinessProbe"],

@@ -1,5 +1,5 @@
 using Keva.Linearizability;
-using Keva.Node.Spaces;
+using Keva.Node.Placement.Replicas;
 using Keva.Simulator.Situations;
 using Keva.Simulator.Workload;
 using Keva.Simulator.World;

@@ -1,4 +1,4 @@
-using Keva.Node.Contracts.Memory;
+using Keva.Node.Platform.Memory;
 using Keva.Serf;
 using Keva.Simulator.Plans;
 using Keva.Simulator.Rules;

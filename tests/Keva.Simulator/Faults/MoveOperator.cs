@@ -1,6 +1,6 @@
 using Keva.Api;
 using Keva.Node.Gateway;
-using Keva.Node.Spaces.Spreading;
+using Keva.Node.Placement.Moves;
 using Keva.Simulator.Plans;
 using Keva.Simulator.Situations;
 using Keva.Simulator.Workload;

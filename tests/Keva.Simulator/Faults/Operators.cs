@@ -1,7 +1,7 @@
 using Keva.Node.Consensus;
 using Keva.Node.Gateway;
-using Keva.Node.Operations;
-using Keva.Node.Spaces;
+using Keva.Node.Placement.Removals;
+using Keva.Node.Placement.Replicas;
 using Keva.Raft;
 using Keva.Simulator.Plans;
 using Keva.Simulator.Situations;

@@ -1,4 +1,4 @@
-using Keva.Node.Operations;
+using Keva.Node.Placement.Removals;
 using Keva.Raft;
 using Keva.Simulator.Situations;
 using Keva.Simulator.World;

@@ -1,5 +1,5 @@
 using Keva.Node.Gateway;
-using Keva.Node.Operations;
+using Keva.Node.Placement.Removals;
 using Keva.Simulator.Actors;
 using Keva.Simulator.World;
 using static Keva.Simulator.Rules.Rule;

@@ -1,6 +1,6 @@
 using Keva.Api;
 using Keva.Node.Gateway;
-using Keva.Node.Operations;
+using Keva.Node.Placement.Removals;
 using Keva.Simulator.Situations;
 using Keva.Simulator.World;
 using static Keva.Simulator.Rules.Rule;

@@ -1,7 +1,7 @@
+using Keva.Node.Platform.Remoting.Associations;
+using Keva.Node.Platform.Remoting.Codec;
+using Keva.Node.Platform.Remoting.Framing;
 using Keva.Node.Remoting;
-using Keva.Node.Remoting.Associations;
-using Keva.Node.Remoting.Codec;
-using Keva.Node.Remoting.Framing;
 using Keva.Raft;
 using Keva.Raft.Messages;
 using static Keva.Simulator.Rules.Rule;

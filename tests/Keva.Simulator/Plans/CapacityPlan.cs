@@ -1,6 +1,6 @@
 using System.Text;
 using Keva.Node.Configuration;
-using Keva.Node.Contracts.Memory;
+using Keva.Node.Platform.Memory;
 using Keva.Simulator.World;
 
 namespace Keva.Simulator.Plans;

@@ -1,8 +1,8 @@
 using System.Text;
 using Keva.Node.Clustering;
 using Keva.Node.Configuration;
-using Keva.Node.Contracts.Memory;
 using Keva.Node.Gossip;
+using Keva.Node.Platform.Memory;
 using Keva.Simulator.Caches;
 using Keva.Simulator.World;
 

@@ -1,4 +1,4 @@
-using Keva.Node.Spaces;
+using Keva.Node.Routing;
 using Keva.Raft;
 using Keva.Raft.Log;
 using Keva.Raft.Membership;

@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using Keva.Node.Spaces;
+using Keva.Node.Routing;
 using Keva.Raft;
 using Keva.Raft.Membership;
 

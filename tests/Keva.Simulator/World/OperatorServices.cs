@@ -1,11 +1,11 @@
 using Akka.Hosting;
 using Keva.Journal.Checkpoints;
-using Keva.Node.Backups;
-using Keva.Node.Copies;
 using Keva.Node.Gateway;
-using Keva.Node.Hosting;
-using Keva.Node.Spaces;
-using Keva.Node.Spaces.Spreading;
+using Keva.Node.Placement.Backups;
+using Keva.Node.Placement.Moves;
+using Keva.Node.Placement.Repairs;
+using Keva.Node.Placement.Replicas;
+using Keva.Node.Service;
 using Keva.Node.State;
 
 namespace Keva.Simulator.World;

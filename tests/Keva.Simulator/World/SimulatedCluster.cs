@@ -1,10 +1,10 @@
 using Keva.Linearizability;
 using Keva.Node.Clustering;
 using Keva.Node.Consensus;
-using Keva.Node.Contracts.Memory;
 using Keva.Node.Gateway;
 using Keva.Node.Gossip;
 using Keva.Node.Membership;
+using Keva.Node.Platform.Memory;
 using Keva.Node.State;
 using Keva.Raft;
 using Keva.Raft.Log;

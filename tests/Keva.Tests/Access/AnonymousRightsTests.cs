@@ -1,9 +1,9 @@
 using System.Net;
 using System.Text.Json;
-using Keva.Node.Access;
+using Keva.Node.Base.Security;
 using Keva.Node.Gateway;
 using Keva.Node.Remoting;
-using Keva.Node.Security;
+using Keva.Node.Service.Access;
 using Keva.Tests.Gateway;
 using Keva.Tests.Gateway.OpenApi;
 using Microsoft.Extensions.Logging.Abstractions;

@@ -2,7 +2,7 @@ using System.Net;
 using System.Net.Http.Headers;
 using System.Text;
 using System.Text.Json;
-using Keva.Node.Access;
+using Keva.Node.Service.Access;
 using Keva.Tests.Gateway.OpenApi;
 
 namespace Keva.Tests.Access;

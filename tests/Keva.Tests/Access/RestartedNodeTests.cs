@@ -1,7 +1,8 @@
 using System.Text;
-using Keva.Node.Access;
+using Keva.Node.Base.Security;
+using Keva.Node.Fronts.Http.Server;
 using Keva.Node.Gateway;
-using Keva.Node.Security;
+using Keva.Node.Service.Access;
 using Keva.Store;
 using Keva.Store.Commands;
 using Keva.Tests.Gateway;

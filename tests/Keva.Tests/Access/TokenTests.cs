@@ -2,8 +2,8 @@ using System.Net;
 using System.Net.Http.Headers;
 using System.Text;
 using System.Text.Json;
-using Keva.Node.Access;
-using Keva.Node.Security;
+using Keva.Node.Base.Security;
+using Keva.Node.Service.Access;
 
 namespace Keva.Tests.Access;
 

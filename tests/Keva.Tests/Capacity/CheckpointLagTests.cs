@@ -1,7 +1,7 @@
 using Keva.Node.Configuration;
-using Keva.Node.Contracts.Memory;
 using Keva.Node.Group.State;
 using Keva.Node.Hosting.Settings;
+using Keva.Node.Platform.Memory;
 using Keva.Raft;
 
 namespace Keva.Tests.Capacity;

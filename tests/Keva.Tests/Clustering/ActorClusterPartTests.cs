@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Keva.Node.Clustering;
 using Keva.Node.Gossip;
+using Keva.Node.Platform.Clustering;
 using Keva.Node.Remoting;
 using Keva.Raft;
 using Keva.Raft.Membership;

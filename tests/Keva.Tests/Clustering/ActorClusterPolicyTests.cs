@@ -1,6 +1,6 @@
 using Keva.Node.Clustering;
 using Keva.Node.Gossip;
-using Keva.Node.Government;
+using Keva.Node.Group.Government;
 using Keva.Node.Remoting;
 using Keva.Raft;
 using Keva.Raft.Membership;

@@ -1,9 +1,10 @@
 using System.Net;
 using Keva.Journal;
 using Keva.Journal.Checkpoints;
-using Keva.Node.Backups;
+using Keva.Node.Fronts.Http.Routes.Placement;
 using Keva.Node.Gateway;
 using Keva.Node.Group.State;
+using Keva.Node.Placement.Backups;
 using Keva.Raft;
 using Keva.Raft.Membership;
 using Keva.Tests.Gateway;

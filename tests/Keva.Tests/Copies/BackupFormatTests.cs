@@ -1,8 +1,8 @@
 using System.Buffers.Binary;
 using System.Text;
-using Keva.Node.Backups;
 using Keva.Node.Copies;
 using Keva.Node.Group.State;
+using Keva.Node.Placement.Backups;
 using Keva.Store;
 
 namespace Keva.Tests.Copies;

@@ -1,4 +1,4 @@
-using Keva.Node.Backups;
+using Keva.Node.Placement.Backups;
 
 namespace Keva.Tests.Copies;
 

@@ -1,6 +1,6 @@
-using Keva.Node.Backups;
 using Keva.Node.Copies;
 using Keva.Node.Gateway;
+using Keva.Node.Placement.Backups;
 using Keva.Store;
 using Keva.Store.Layouts;
 using Keva.Tests.Gateway;

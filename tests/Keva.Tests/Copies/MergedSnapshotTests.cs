@@ -1,6 +1,6 @@
 using System.Text;
 using Keva.Journal.Checkpoints;
-using Keva.Node.Backups;
+using Keva.Node.Placement.Backups;
 using Keva.Store.Layouts;
 
 namespace Keva.Tests.Copies;

@@ -1,10 +1,9 @@
 using System.Text;
 using Keva.Journal.Checkpoints;
-using Keva.Node.Backups;
 using Keva.Node.Copies;
 using Keva.Node.Gateway;
 using Keva.Node.Group.State;
-using Keva.Node.Spaces.Spreading;
+using Keva.Node.Placement.Backups;
 using Keva.Store;
 using Keva.Store.Commands;
 using Keva.Store.Layouts;

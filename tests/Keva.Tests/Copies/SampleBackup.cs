@@ -1,8 +1,8 @@
 using System.Text;
 using Keva.Journal.Checkpoints;
-using Keva.Node.Backups;
 using Keva.Node.Copies;
 using Keva.Node.Group.State;
+using Keva.Node.Placement.Backups;
 using Keva.Store;
 using Keva.Store.Commands;
 

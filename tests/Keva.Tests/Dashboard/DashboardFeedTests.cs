@@ -1,4 +1,4 @@
-using Keva.Node.Dashboard;
+using Keva.Node.Fronts.Http.Dashboard;
 
 namespace Keva.Tests.Dashboard;
 

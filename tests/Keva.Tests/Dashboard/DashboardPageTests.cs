@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
+using Keva.Node.Fronts.Http.Dashboard;
 using Keva.Node.Gateway;
-using Keva.Node.Http;
 using Keva.Tests.Gateway;
 
 namespace Keva.Tests.Dashboard;

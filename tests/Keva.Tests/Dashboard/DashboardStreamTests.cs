@@ -1,5 +1,5 @@
 using System.Text.Json;
-using Keva.Node.Dashboard;
+using Keva.Node.Fronts.Http.Dashboard;
 using Keva.Node.Gateway.Events;
 using Keva.Tests.Gateway;
 

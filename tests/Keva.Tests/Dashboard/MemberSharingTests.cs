@@ -69,7 +69,7 @@ public sealed partial class MemberSharingTests : IAsyncLifetime
     [Fact]
     public async Task Every_path_that_the_scripts_of_the_page_request_is_shared()
     {
-        var paths = Directory.GetFiles(Repository.PathOf("src/Keva.Node/Dashboard/Page"), "*.js")
+        var paths = Directory.GetFiles(Repository.PathOf("src/Keva.Node/Fronts/Http/Dashboard/Page"), "*.js")
             .SelectMany(script => ApiPath().Matches(File.ReadAllText(script)))
             .Select(match => match.Value)
             .ToArray();

@@ -1,6 +1,6 @@
 using Keva.Journal;
-using Keva.Node.Dashboard;
-using Keva.Node.Telemetry.Measuring;
+using Keva.Node.Fronts.Http.Dashboard;
+using Keva.Node.Platform.Telemetry.Measuring;
 using Keva.Node.Telemetry.Warnings;
 using Keva.Tests.Gateway;
 

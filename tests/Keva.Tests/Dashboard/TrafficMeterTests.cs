@@ -1,5 +1,5 @@
 using System.Diagnostics.Metrics;
-using Keva.Node.Dashboard;
+using Keva.Node.Fronts.Http.Dashboard;
 
 namespace Keva.Tests.Dashboard;
 

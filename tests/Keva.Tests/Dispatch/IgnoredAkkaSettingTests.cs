@@ -1,8 +1,8 @@
 using Akka.Configuration;
-using Keva.Node.Clustering;
 using Keva.Node.Configuration;
 using Keva.Node.Hosting;
-using Keva.Node.Remoting.Associations;
+using Keva.Node.Platform.Clustering;
+using Keva.Node.Platform.Remoting.Associations;
 using Keva.Tests.Settings;
 
 namespace Keva.Tests.Dispatch;

@@ -1,5 +1,5 @@
 using System.Globalization;
-using Keva.Node.Gateway.Endpoints;
+using Keva.Node.Fronts.Http.Routes.Cluster;
 using Keva.Node.Gateway.Events;
 
 namespace Keva.Tests.Gateway;

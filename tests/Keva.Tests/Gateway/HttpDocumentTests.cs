@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using System.Text.RegularExpressions;
-using Keva.Node.Gateway.Endpoints;
+using Keva.Node.Fronts.Http.Routes.Cluster;
 using Keva.Node.Gossip.Http;
 
 namespace Keva.Tests.Gateway;

@@ -1,6 +1,6 @@
 using System.Text;
 using System.Text.Json;
-using Keva.Node.Http;
+using Keva.Node.Fronts.Http.Answers;
 
 namespace Keva.Tests.Gateway;
 

@@ -1,6 +1,6 @@
 using System.Text;
+using Keva.Node.Fronts.Http.Requests;
 using Keva.Node.Gateway;
-using Keva.Node.Http;
 
 namespace Keva.Tests.Gateway;
 

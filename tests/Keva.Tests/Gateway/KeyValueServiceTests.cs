@@ -1,4 +1,5 @@
 using Keva.Node.Gateway;
+using Keva.Node.Group.Requests;
 using Keva.Store.Commands;
 using Keva.Tests.Dispatch;
 using Keva.Tests.Telemetry;

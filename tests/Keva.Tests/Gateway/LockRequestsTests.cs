@@ -1,4 +1,4 @@
-using Keva.Node.Gateway.Locks;
+using Keva.Node.Service.Locks;
 using Keva.Tests.Access;
 
 namespace Keva.Tests.Gateway;

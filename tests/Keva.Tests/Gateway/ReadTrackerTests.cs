@@ -1,4 +1,5 @@
 using Keva.Node.Gateway;
+using Keva.Node.Group.Requests;
 using Keva.Raft;
 using Keva.Store;
 

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Keva.Node.Gateway;
+using Keva.Node.Service.Keys;
 using Keva.Store;
 using Keva.Store.Commands;
 using Keva.Tests.Gateway.OpenApi;

@@ -1,5 +1,5 @@
+using Keva.Node.Fronts.Http.Answers;
 using Keva.Node.Gateway.Http;
-using Keva.Node.Http;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 

@@ -1,7 +1,8 @@
 using System.Text;
 using System.Threading.Channels;
-using Keva.Node.Contracts.Health;
+using Keva.Node.Base.Health;
 using Keva.Node.Gateway;
+using Keva.Node.Group.Requests;
 using Keva.Node.Group.Watching;
 using Keva.Node.State;
 using Keva.Node.Watching;

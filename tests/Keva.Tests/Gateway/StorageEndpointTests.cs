@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
-using Keva.Node.Dispatch;
+using Keva.Node.Base.Dispatch;
 using Keva.Node.Gateway;
 
 namespace Keva.Tests.Gateway;

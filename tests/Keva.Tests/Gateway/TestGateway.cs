@@ -1,6 +1,6 @@
 using System.Text.Json;
-using Keva.Node.Access;
 using Keva.Node.Configuration;
+using Keva.Node.Fronts.Http.Server;
 using Keva.Node.Gateway;
 using Keva.Node.Gateway.Http;
 using Microsoft.Extensions.Logging;

@@ -1,5 +1,5 @@
+using Keva.Node.Fronts.Http.Routes.Keys;
 using Keva.Node.Gateway;
-using Keva.Node.Gateway.Endpoints;
 using Keva.Node.Gateway.Http;
 
 namespace Keva.Tests.Gateway;

@@ -1,5 +1,6 @@
 using Keva.Node.Consensus;
 using Keva.Node.Gateway;
+using Keva.Node.Group.Requests;
 using Keva.Raft;
 using Keva.Raft.Driver;
 using Keva.Raft.Messages;

@@ -1,5 +1,5 @@
 using System.Net;
-using Keva.Node.Gossip.Sockets;
+using Keva.Node.Platform.Gossip.Sockets;
 
 namespace Keva.Tests.Gossip;
 

@@ -1,9 +1,10 @@
 using System.Net;
 using Akka.Actor;
 using Akka.Hosting;
-using Keva.Node.Dispatch;
+using Keva.Node.Base.Dispatch;
 using Keva.Node.Gossip;
 using Keva.Node.Gossip.Sockets;
+using Keva.Node.Platform.Gossip;
 using Keva.Node.Remoting;
 using Keva.Serf;
 using Keva.Tests.Remoting;

@@ -2,6 +2,7 @@ using System.Net;
 using Keva.Node.Configuration;
 using Keva.Node.Gossip;
 using Keva.Node.Hosting;
+using Keva.Node.Platform.Gossip;
 using Keva.Node.Remoting;
 using Keva.Raft;
 using Keva.Raft.Membership;

@@ -1,4 +1,5 @@
 using Keva.Node.Gossip;
+using Keva.Node.Platform.Gossip;
 using Keva.Node.Remoting;
 using Keva.Raft;
 using Keva.Raft.Membership;

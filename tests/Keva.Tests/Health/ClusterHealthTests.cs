@@ -1,4 +1,4 @@
-using Keva.Node.Contracts.Health;
+using Keva.Node.Base.Health;
 using Keva.Raft;
 using Keva.Raft.Messages;
 using static Keva.Raft.Messages.MemberStanding;

@@ -1,5 +1,5 @@
 using Keva.Node.Configuration;
-using Keva.Node.Hosting;
+using Keva.Node.Hosting.Embedding;
 using Microsoft.Extensions.Configuration;
 
 namespace Keva.Tests.Hosting;

@@ -1,7 +1,8 @@
 using Keva.Node.Configuration;
 using Keva.Node.Gossip;
 using Keva.Node.Hosting.Settings;
-using Keva.Node.Membership;
+using Keva.Node.Platform.Gossip;
+using Keva.Node.Platform.Membership;
 using Keva.Node.Remoting;
 using Keva.Raft;
 using GossipStatus = Keva.Serf.MemberStatus;

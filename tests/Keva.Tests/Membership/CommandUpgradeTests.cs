@@ -1,5 +1,5 @@
 using Keva.Node.Consensus;
-using Keva.Node.Government;
+using Keva.Node.Group.Government;
 using Keva.Node.Remoting;
 using Keva.Raft;
 using Keva.Raft.Membership;

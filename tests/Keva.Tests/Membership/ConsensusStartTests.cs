@@ -2,6 +2,7 @@ using Akka.Actor;
 using Keva.Journal.Directories;
 using Keva.Node.Hosting;
 using Keva.Node.Membership;
+using Keva.Node.Platform.Membership;
 using Keva.Simulator.Actors;
 
 namespace Keva.Tests.Membership;

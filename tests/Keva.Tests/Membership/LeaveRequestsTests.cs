@@ -2,6 +2,7 @@ using Akka.Actor;
 using Keva.Node.Consensus;
 using Keva.Node.Gossip;
 using Keva.Node.Membership;
+using Keva.Node.Platform.Membership;
 using Keva.Raft;
 using Keva.Raft.Membership;
 using Keva.Simulator.Actors;

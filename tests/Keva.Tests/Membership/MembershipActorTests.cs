@@ -1,14 +1,15 @@
 using System.Net;
 using Akka.Actor;
 using Keva.Journal.Directories;
+using Keva.Node.Base.Dispatch;
 using Keva.Node.Configuration;
 using Keva.Node.Consensus;
-using Keva.Node.Dispatch;
 using Keva.Node.Gateway;
 using Keva.Node.Gossip;
 using Keva.Node.Hosting;
 using Keva.Node.Hosting.Settings;
 using Keva.Node.Membership;
+using Keva.Node.Platform.Gossip;
 using Keva.Node.Remoting;
 using Keva.Raft;
 using Keva.Raft.Membership;

@@ -1,5 +1,6 @@
+using Keva.Node.Fronts.Http.Routes.Cluster;
 using Keva.Node.Gateway;
-using Keva.Node.Operations;
+using Keva.Node.Placement.Removals;
 using Keva.Tests.Gateway;
 
 namespace Keva.Tests.Membership;

@@ -1,5 +1,5 @@
 using Keva.Node.Gossip;
-using Keva.Node.Government;
+using Keva.Node.Group.Government;
 using Keva.Node.Membership;
 using Keva.Node.Remoting;
 using Keva.Raft;

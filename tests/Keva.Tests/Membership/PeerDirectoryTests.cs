@@ -1,5 +1,6 @@
 using Keva.Node.Consensus;
 using Keva.Node.Gossip;
+using Keva.Node.Platform.Remoting;
 using Keva.Node.Remoting;
 using Keva.Raft;
 using Keva.Raft.Membership;

@@ -1,4 +1,4 @@
-using Keva.Node.Membership;
+using Keva.Node.Platform.Membership;
 using Keva.Raft;
 using Keva.Raft.Membership;
 

@@ -1,8 +1,8 @@
 using System.Text;
 using Keva.Journal.Checkpoints;
-using Keva.Node.Backups;
 using Keva.Node.Copies;
 using Keva.Node.Offline;
+using Keva.Node.Placement.Backups;
 using Keva.Node.Remoting;
 using Keva.Raft;
 using Keva.Store.Checkpoints;

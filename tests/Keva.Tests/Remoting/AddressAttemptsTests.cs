@@ -1,6 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
-using Keva.Node.Remoting.Tcp;
+using Keva.Node.Platform.Remoting.Tcp;
 
 namespace Keva.Tests.Remoting;
 

@@ -1,5 +1,5 @@
-using Keva.Node.Remoting.Associations;
-using Keva.Node.Remoting.Codec;
+using Keva.Node.Platform.Remoting.Associations;
+using Keva.Node.Platform.Remoting.Codec;
 using Keva.Raft;
 using Keva.Raft.Messages;
 

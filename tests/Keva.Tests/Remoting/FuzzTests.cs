@@ -1,8 +1,8 @@
 using System.Buffers.Binary;
 using Keva.Journal.Storage;
+using Keva.Node.Platform.Remoting.Codec;
+using Keva.Node.Platform.Remoting.Framing;
 using Keva.Node.Remoting;
-using Keva.Node.Remoting.Codec;
-using Keva.Node.Remoting.Framing;
 using Keva.Raft;
 using Keva.Raft.Messages;
 
@@ -76,7 +76,7 @@ public sealed class FuzzTests
     public void A_message_made_of_nothing_but_small_parts_costs_no_more_than_its_bytes_allow()
     {
         // Inputs that create the most objects per byte: empty payloads, entries without payload, members without names.
-        var columns = new Keva.Node.Remoting.Wire.ForwardProposals { Term = 1 };
+        var columns = new Keva.Node.Platform.Remoting.Wire.ForwardProposals { Term = 1 };
         columns.Sessions.AddRange(new ulong[50_000]);
         columns.Sequences.AddRange(new ulong[50_000]);
         columns.Lengths.AddRange(new uint[50_000]);

@@ -1,7 +1,7 @@
 using Google.Protobuf;
+using Keva.Node.Platform.Remoting.Codec;
 using Keva.Node.Remoting;
-using Keva.Node.Remoting.Codec;
-using Wire = Keva.Node.Remoting.Wire;
+using Wire = Keva.Node.Platform.Remoting.Wire;
 
 namespace Keva.Tests.Remoting;
 

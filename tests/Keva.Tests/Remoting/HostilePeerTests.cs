@@ -1,7 +1,8 @@
 using System.Text;
+using Keva.Node.Platform.Remoting;
+using Keva.Node.Platform.Remoting.Codec;
+using Keva.Node.Platform.Remoting.Framing;
 using Keva.Node.Remoting;
-using Keva.Node.Remoting.Codec;
-using Keva.Node.Remoting.Framing;
 using Keva.Raft;
 using Keva.Raft.Membership;
 using Keva.Raft.Messages;

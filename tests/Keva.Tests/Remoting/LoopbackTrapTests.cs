@@ -2,7 +2,7 @@ using System.Net;
 using Keva.Node.Configuration;
 using Keva.Node.Consensus;
 using Keva.Node.Gateway;
-using Keva.Node.Remoting;
+using Keva.Node.Platform.Remoting;
 using Keva.Tests.Gateway;
 
 namespace Keva.Tests.Remoting;

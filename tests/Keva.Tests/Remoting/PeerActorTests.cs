@@ -1,6 +1,7 @@
 using Akka.Actor;
+using Keva.Node.Base.Dispatch;
 using Keva.Node.Configuration;
-using Keva.Node.Dispatch;
+using Keva.Node.Platform.Remoting;
 using Keva.Node.Remoting;
 using Keva.Raft;
 using Keva.Raft.Messages;

@@ -1,9 +1,9 @@
 using Google.Protobuf;
-using Keva.Node.Remoting.Codec;
+using Keva.Node.Platform.Remoting.Codec;
 using Keva.Raft;
 using Keva.Raft.Log;
 using Keva.Raft.Messages;
-using Wire = Keva.Node.Remoting.Wire;
+using Wire = Keva.Node.Platform.Remoting.Wire;
 
 namespace Keva.Tests.Remoting;
 

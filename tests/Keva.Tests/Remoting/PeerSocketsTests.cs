@@ -1,5 +1,5 @@
 using System.Net.Sockets;
-using Keva.Node.Remoting.Tcp;
+using Keva.Node.Platform.Remoting.Tcp;
 
 namespace Keva.Tests.Remoting;
 

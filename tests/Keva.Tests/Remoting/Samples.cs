@@ -1,6 +1,6 @@
+using Keva.Node.Platform.Remoting.Codec;
+using Keva.Node.Platform.Remoting.Framing;
 using Keva.Node.Remoting;
-using Keva.Node.Remoting.Codec;
-using Keva.Node.Remoting.Framing;
 using Keva.Raft;
 using Keva.Raft.Log;
 using Keva.Raft.Membership;

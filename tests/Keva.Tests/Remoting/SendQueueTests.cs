@@ -1,5 +1,5 @@
-using Keva.Node.Dispatch;
-using Keva.Node.Remoting.Associations;
+using Keva.Node.Base.Dispatch;
+using Keva.Node.Platform.Remoting.Associations;
 
 namespace Keva.Tests.Remoting;
 

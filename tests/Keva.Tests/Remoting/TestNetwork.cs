@@ -3,6 +3,7 @@ using Akka.Actor;
 using Keva.Node.Configuration;
 using Keva.Node.Gossip.Sockets;
 using Keva.Node.Hosting;
+using Keva.Node.Platform.Remoting;
 using Keva.Node.Remoting;
 using Keva.Raft.Membership;
 using Microsoft.Extensions.Logging.Abstractions;

@@ -3,7 +3,7 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Keva.Client;
 using Keva.Client.Requests;
-using Keva.Node.Security;
+using Keva.Node.Base.Security;
 using Keva.Tests.Settings;
 
 namespace Keva.Tests.Security;

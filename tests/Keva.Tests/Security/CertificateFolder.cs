@@ -1,5 +1,5 @@
 using System.Security.Cryptography;
-using Keva.Node.Security;
+using Keva.Node.Base.Security;
 using Keva.Tests.Settings;
 
 namespace Keva.Tests.Security;

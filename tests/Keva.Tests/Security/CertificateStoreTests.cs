@@ -1,5 +1,5 @@
+using Keva.Node.Base.Security;
 using Keva.Node.Configuration;
-using Keva.Node.Security;
 
 namespace Keva.Tests.Security;
 

@@ -1,5 +1,5 @@
 using System.Security.Cryptography;
-using Keva.Node.Security;
+using Keva.Node.Base.Security;
 
 namespace Keva.Tests.Security;
 

@@ -1,5 +1,6 @@
+using Keva.Node.Fronts.Http.Answers;
+using Keva.Node.Fronts.Http.Server;
 using Keva.Node.Gateway;
-using Keva.Node.Http;
 using Keva.Node.Security.Tls;
 using Keva.Tests.Gateway;
 

@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
-using Keva.Node.Security;
+using Keva.Node.Base.Security;
 
 namespace Keva.Tests.Security;
 

@@ -1,6 +1,6 @@
 using System.Net;
-using Keva.Node.Security;
-using Keva.Node.Telemetry.Warnings;
+using Keva.Node.Base.Security;
+using Keva.Node.Platform.Telemetry.Warnings;
 using Keva.Tests.Telemetry;
 
 namespace Keva.Tests.Security;

@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using Keva.Node.Security;
+using Keva.Node.Base.Security;
 
 namespace Keva.Tests.Security;
 

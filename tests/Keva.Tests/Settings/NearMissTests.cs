@@ -1,4 +1,4 @@
-using Keva.Node.Base;
+using Keva.Node.Base.Text;
 
 namespace Keva.Tests.Settings;
 

@@ -1,9 +1,9 @@
 using System.Reflection;
 using System.Text;
+using Keva.Node.Base.Configuration.Layers;
 using Keva.Node.Clustering;
 using Keva.Node.Configuration;
 using Keva.Node.Configuration.Hocon;
-using Keva.Node.Configuration.Layers;
 using Keva.Node.Consensus;
 using Keva.Node.Dispatch;
 using Keva.Node.Gateway;

@@ -1,5 +1,5 @@
 using Google.Protobuf;
-using Keva.Node.Spaces.Forwarding;
+using Keva.Node.Routing.Forwarding;
 
 namespace Keva.Tests.Spaces;
 

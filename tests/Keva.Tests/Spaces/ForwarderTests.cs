@@ -1,11 +1,12 @@
 using Akka.Actor;
 using Google.Protobuf;
-using Keva.Node.Contracts.Health;
-using Keva.Node.Dispatch;
+using Keva.Node.Base.Dispatch;
+using Keva.Node.Base.Health;
 using Keva.Node.Gateway;
+using Keva.Node.Group.Requests;
 using Keva.Node.Remoting;
-using Keva.Node.Spaces;
-using Keva.Node.Spaces.Forwarding;
+using Keva.Node.Routing;
+using Keva.Node.Routing.Forwarding;
 using Keva.Raft;
 using Keva.Raft.Messages;
 using Keva.Simulator.Actors;

@@ -1,8 +1,9 @@
 using System.Text;
-using Keva.Node.Contracts.Health;
+using Keva.Node.Base.Health;
 using Keva.Node.Gateway;
+using Keva.Node.Placement.Replicas;
 using Keva.Node.Remoting;
-using Keva.Node.Spaces;
+using Keva.Node.Routing;
 using Keva.Raft;
 using Keva.Raft.Membership;
 using Keva.Raft.Messages;

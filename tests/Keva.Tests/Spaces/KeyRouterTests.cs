@@ -1,11 +1,12 @@
 using System.Text;
 using Akka.Actor;
 using Keva.Node.Gateway;
-using Keva.Node.Spaces;
+using Keva.Node.Routing;
+using Keva.Node.Service.Keys;
 using Keva.Store;
 using Keva.Store.Commands;
-using Keva.Tests.Gateway;
 using Keva.Tests;
+using Keva.Tests.Gateway;
 
 namespace Keva.Tests.Spaces;
 

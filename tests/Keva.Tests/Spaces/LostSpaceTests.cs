@@ -1,6 +1,7 @@
-using Keva.Node.Contracts.Health;
+using Keva.Node.Base.Health;
 using Keva.Node.Gateway;
-using Keva.Node.Spaces;
+using Keva.Node.Placement.Repairs;
+using Keva.Node.Routing;
 using Keva.Raft;
 
 namespace Keva.Tests.Spaces;

@@ -1,6 +1,7 @@
 using Keva.Api;
-using Keva.Node.Security;
-using Keva.Node.Spaces.Spreading;
+using Keva.Node.Base.Security;
+using Keva.Node.Fronts.Http.Routes.Placement;
+using Keva.Node.Placement.Moves;
 using Keva.Store.Layouts;
 
 namespace Keva.Tests.Spaces;

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
-using Keva.Node.Contracts.Health;
-using Keva.Node.Spaces;
+using Keva.Node.Base.Health;
+using Keva.Node.Placement.Replicas;
 using static Keva.Tests.Spaces.JudgedCluster;
 
 namespace Keva.Tests.Spaces;

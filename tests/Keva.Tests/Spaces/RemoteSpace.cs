@@ -1,11 +1,12 @@
 using Akka.Actor;
+using Keva.Node.Base.Dispatch;
 using Keva.Node.Configuration;
 using Keva.Node.Consensus;
-using Keva.Node.Dispatch;
 using Keva.Node.Gateway;
+using Keva.Node.Placement.Replicas;
+using Keva.Node.Platform.Remoting;
 using Keva.Node.Remoting;
-using Keva.Node.Spaces;
-using Keva.Node.Spaces.Forwarding;
+using Keva.Node.Routing.Forwarding;
 using Keva.Raft;
 using Keva.Raft.Membership;
 using Keva.Store;
@@ -38,7 +39,7 @@ internal static class RemoteSpace
     /// <param name="send">Gets all messages for the nodes.</param>
     public static void Connect(IActorRef actor, Action<SendToPeer> send, IEnumerable<NodeId> nodes)
     {
-        IActorRef network = new Keva.Node.Dispatch.ReplyRef(
+        IActorRef network = new ReplyRef(
             ((IInternalActorRef)actor).Provider, batch => ((SendWhenThereIsRoom)batch).Messages.ToList().ForEach(send));
         var connected = nodes.Order().ToArray();
         actor.Tell(new PeersChanged(connected.ToDictionary(id => id, _ => network), new Dictionary<NodeId, MemberAddresses>()));

@@ -1,9 +1,9 @@
 using System.Text;
 using System.Threading.Channels;
 using Akka.Actor;
-using Keva.Node.Dispatch;
+using Keva.Node.Base.Dispatch;
 using Keva.Node.Gateway;
-using Keva.Node.Spaces.Forwarding;
+using Keva.Node.Routing.Forwarding;
 using Keva.Node.State;
 using Keva.Node.Watching;
 using Keva.Simulator.Actors;

@@ -1,6 +1,7 @@
 using Keva.Node.Gateway;
-using Keva.Node.Operations;
-using Keva.Node.Spaces;
+using Keva.Node.Placement.Removals;
+using Keva.Node.Placement.Replicas;
+using Keva.Node.Routing;
 using Keva.Store.Commands;
 using static Keva.Tests.Spaces.JudgedCluster;
 

@@ -1,6 +1,7 @@
 using System.Text;
 using Keva.Node.Gateway;
-using Keva.Node.Spaces;
+using Keva.Node.Placement.Replicas;
+using Keva.Node.Routing;
 using Keva.Raft;
 using Keva.Raft.Membership;
 using Keva.Raft.Messages;

@@ -1,7 +1,8 @@
 using System.Text;
 using Akka.Actor;
 using Keva.Node.Gateway;
-using Keva.Node.Spaces;
+using Keva.Node.Placement.Replicas;
+using Keva.Node.Routing;
 using Keva.Node.State;
 using Keva.Raft;
 using Keva.Raft.Membership;

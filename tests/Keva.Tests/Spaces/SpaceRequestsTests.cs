@@ -1,8 +1,8 @@
 using System.Text;
 using Keva.Journal.Checkpoints;
 using Keva.Node.Gateway;
-using Keva.Node.Spaces;
-using Keva.Node.Spaces.Forwarding;
+using Keva.Node.Routing;
+using Keva.Node.Routing.Forwarding;
 using Keva.Raft;
 using Keva.Store;
 using Keva.Store.Checkpoints;

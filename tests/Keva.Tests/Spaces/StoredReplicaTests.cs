@@ -1,4 +1,4 @@
-using Keva.Node.Spaces;
+using Keva.Node.Placement.Repairs;
 using Keva.Node.State;
 using Keva.Raft;
 using Keva.Raft.Driver;

@@ -1,4 +1,4 @@
-using Keva.Node.Spaces.Spreading;
+using Keva.Node.Routing;
 using Keva.Store.Commands;
 using static Keva.Tests.Spreading.MovingCluster;
 

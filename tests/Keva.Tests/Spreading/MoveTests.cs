@@ -1,4 +1,4 @@
-using Keva.Node.Spaces.Spreading;
+using Keva.Node.Placement.Moves;
 using Keva.Store;
 using Keva.Store.Commands;
 using Keva.Store.Layouts;

@@ -1,6 +1,7 @@
 using System.Text;
 using Keva.Node.Gateway;
-using Keva.Node.Spaces.Spreading;
+using Keva.Node.Group.Requests;
+using Keva.Node.Placement.Moves;
 using Keva.Store;
 using Keva.Store.Commands;
 using Keva.Store.Layouts;

@@ -1,5 +1,5 @@
 using Keva.Node.Gateway;
-using Keva.Node.Spaces.Spreading;
+using Keva.Node.Routing;
 using Keva.Store;
 using Keva.Store.Commands;
 using Keva.Store.Layouts;

@@ -1,7 +1,7 @@
 using Akka.Actor;
 using Keva.Journal;
 using Keva.Journal.Checkpoints;
-using Keva.Node.Dispatch;
+using Keva.Node.Base.Dispatch;
 using Keva.Node.State;
 using Keva.Raft;
 using Keva.Raft.Driver;

@@ -1,8 +1,8 @@
 using Akka.Actor;
 using Keva.Journal;
 using Keva.Journal.Checkpoints;
+using Keva.Node.Base.Dispatch;
 using Keva.Node.Configuration;
-using Keva.Node.Dispatch;
 using Keva.Node.Journaling;
 using Keva.Node.State;
 using Keva.Raft;

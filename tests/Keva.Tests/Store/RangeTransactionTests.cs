@@ -1,4 +1,5 @@
 using System.Text;
+using Keva.Node.Service.Sessions;
 using Keva.Store;
 using Keva.Store.Commands;
 using Keva.Store.Ranges;
@@ -98,7 +99,7 @@ public sealed class RangeTransactionTests
     [Fact]
     public void A_condition_notices_that_a_key_has_joined_a_lease()
     {
-        state.Apply(1, 1, Transaction.Of(Keva.Node.Gateway.Sessions.SessionService.Creation(Leases.SessionOf(-7), 9000)).Encode(default));
+        state.Apply(1, 1, Transaction.Of(SessionService.Creation(Leases.SessionOf(-7), 9000)).Encode(default));
         var unchanged = Condition.Compare(Leases.KeyOf(-7), CompareTarget.LatestKeyOfSession, CompareOperator.Less, state.Revision + 1);
         var joining = new RangeTransaction([unchanged], [new RangeStep.Put(Key(1), default, Lease: -7)], []);
 

@@ -1,5 +1,5 @@
 using Keva.Journal.Storage;
-using Keva.Node.Telemetry.Measuring;
+using Keva.Node.Platform.Telemetry.Measuring;
 using Keva.Tests.Settings;
 
 namespace Keva.Tests.Telemetry;

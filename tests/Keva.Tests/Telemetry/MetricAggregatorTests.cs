@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Diagnostics.Metrics;
 using System.Text;
-using Keva.Node.Telemetry.Prometheus;
+using Keva.Node.Platform.Telemetry.Prometheus;
 
 namespace Keva.Tests.Telemetry;
 

@@ -3,7 +3,7 @@ using System.Diagnostics.Metrics;
 using System.Text;
 using Keva.Node.Access;
 using Keva.Node.Gateway.Http;
-using Keva.Node.Telemetry.Prometheus;
+using Keva.Node.Platform.Telemetry.Prometheus;
 using Keva.Tests.Gateway;
 
 namespace Keva.Tests.Telemetry;

@@ -2,8 +2,8 @@ using System.Diagnostics.Metrics;
 using Keva.Node.Consensus;
 using Keva.Node.Gateway;
 using Keva.Node.Hosting;
-using Keva.Node.Telemetry.Instruments;
-using Keva.Node.Telemetry.Prometheus;
+using Keva.Node.Platform.Telemetry.Instruments;
+using Keva.Node.Platform.Telemetry.Prometheus;
 using Keva.Tests.Gateway;
 
 namespace Keva.Tests.Telemetry;

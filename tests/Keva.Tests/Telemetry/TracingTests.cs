@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using Keva.Journal.Events;
+using Keva.Node.Platform.Telemetry.Tracing;
 using Keva.Node.Remoting;
 using Keva.Node.Telemetry.Tracing;
 using Keva.Raft;

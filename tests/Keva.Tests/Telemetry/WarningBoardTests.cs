@@ -1,3 +1,4 @@
+using Keva.Node.Platform.Telemetry.Warnings;
 using Keva.Node.Telemetry.Warnings;
 using Microsoft.Extensions.Logging;
 

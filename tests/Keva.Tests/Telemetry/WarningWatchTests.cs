@@ -1,3 +1,4 @@
+using Keva.Node.Platform.Telemetry.Warnings;
 using Keva.Node.Telemetry.Warnings;
 using Keva.Tests.Gateway;
 using Microsoft.Extensions.Logging;

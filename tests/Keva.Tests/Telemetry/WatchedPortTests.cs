@@ -1,5 +1,6 @@
 using System.Diagnostics.Metrics;
-using Keva.Node.Telemetry.Measuring;
+using Keva.Node.Platform.Telemetry.Measuring;
+using Keva.Node.Platform.Telemetry.Tracing;
 using Keva.Node.Telemetry.Tracing;
 using Keva.Tests.Journal;
 using Keva.Tests.Journal.Support;

@@ -1,4 +1,4 @@
-using Keva.Node.Telemetry.Warnings;
+using Keva.Node.Platform.Telemetry.Warnings;
 using Keva.Tests.Spaces;
 
 namespace Keva.Tests.Telemetry;

@@ -1,7 +1,7 @@
 using System.Text;
 using System.Threading.Channels;
 using Akka.Actor;
-using Keva.Node.Dispatch;
+using Keva.Node.Base.Dispatch;
 using Keva.Node.State;
 using Keva.Node.Watching;
 using Keva.Simulator.Actors;

@@ -1,4 +1,4 @@
-using Keva.Node.Contracts.Memory;
+using Keva.Node.Platform.Memory;
 using Keva.Node.Watching;
 using Keva.Store;
 

@@ -2,12 +2,12 @@ using System.Globalization;
 using Keva.Api;
 using Keva.Cli.Commands.Spreading;
 using Keva.Cli.Outputs;
-using Keva.Node.Base;
-using Keva.Node.Contracts.Health;
-using Keva.Node.Gateway.Endpoints;
+using Keva.Node.Base.Health;
+using Keva.Node.Base.Text;
+using Keva.Node.Fronts.Http.Routes.Cluster;
 using Keva.Node.Hosting;
-using Keva.Node.Spaces;
-using Keva.Node.Telemetry.Warnings;
+using Keva.Node.Placement.Replicas;
+using Keva.Node.Platform.Telemetry.Warnings;
 
 namespace Keva.Cli.Commands.Cluster;
 

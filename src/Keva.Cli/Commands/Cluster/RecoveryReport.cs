@@ -1,8 +1,8 @@
 using System.Globalization;
 using System.Text;
 using Keva.Cli.Outputs;
-using Keva.Node.Backups;
 using Keva.Node.Offline;
+using Keva.Node.Placement.Backups;
 using Keva.Node.Remoting;
 using Keva.Raft;
 

@@ -2,7 +2,6 @@ using System.Globalization;
 using Keva.Api;
 using Keva.Client;
 using Keva.Client.Operations;
-using Keva.Node.Contracts.Health;
 
 namespace Keva.Cli.Commands.Cluster;
 

@@ -1,6 +1,6 @@
 using Keva.Api;
-using Keva.Node.Contracts.Health;
-using Keva.Node.Gateway.Endpoints;
+using Keva.Node.Base.Health;
+using Keva.Node.Fronts.Http.Routes.Cluster;
 using Keva.Raft;
 using Keva.Raft.Messages;
 

@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using System.Text.Unicode;
-using Keva.Node.Http;
+using Keva.Node.Fronts.Http.Requests;
 
 namespace Keva.Cli.Commands.Copies;
 

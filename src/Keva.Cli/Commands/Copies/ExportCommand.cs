@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using Keva.Client;
-using Keva.Node.Contracts.Health;
+using Keva.Node.Base.Text;
 
 namespace Keva.Cli.Commands.Copies;
 

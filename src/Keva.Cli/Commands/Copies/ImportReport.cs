@@ -1,6 +1,6 @@
 using System.Globalization;
 using Keva.Cli.Outputs;
-using Keva.Node.Base;
+using Keva.Node.Base.Text;
 
 namespace Keva.Cli.Commands.Copies;
 

@@ -3,8 +3,8 @@ using Keva.Cli.Commands.Spaces;
 using Keva.Client;
 using Keva.Client.Operations;
 using Keva.Client.Requests;
-using Keva.Node.Backups;
 using Keva.Node.Copies;
+using Keva.Node.Placement.Backups;
 
 namespace Keva.Cli.Commands.Copies;
 

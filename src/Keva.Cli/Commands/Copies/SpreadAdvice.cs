@@ -1,6 +1,6 @@
 using Keva.Cli.Commands.Shell;
-using Keva.Node.Backups;
 using Keva.Node.Copies;
+using Keva.Node.Placement.Backups;
 
 namespace Keva.Cli.Commands.Copies;
 

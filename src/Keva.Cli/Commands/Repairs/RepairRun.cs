@@ -4,8 +4,8 @@ using Keva.Cli.Commands.Cluster;
 using Keva.Cli.Commands.Copies;
 using Keva.Cli.Commands.Spaces;
 using Keva.Node.Copies;
-using Keva.Node.Offline;
-using Keva.Node.Offline.Repairs;
+using Keva.Node.Placement.Repairs;
+using Keva.Node.Placement.Repairs.Offline;
 using Keva.Node.Remoting;
 
 namespace Keva.Cli.Commands.Repairs;

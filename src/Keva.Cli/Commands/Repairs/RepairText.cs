@@ -3,8 +3,8 @@ using System.Globalization;
 using Keva.Cli.Commands.Gossip;
 using Keva.Cli.Commands.Shell;
 using Keva.Cli.Commands.Spaces;
-using Keva.Node.Contracts.Health;
-using Keva.Node.Offline.Repairs;
+using Keva.Node.Base.Text;
+using Keva.Node.Placement.Repairs;
 
 namespace Keva.Cli.Commands.Repairs;
 

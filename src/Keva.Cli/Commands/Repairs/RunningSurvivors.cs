@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using Keva.Api;
 using Keva.Client;
-using Keva.Node.Offline.Repairs;
+using Keva.Node.Placement.Repairs;
 
 namespace Keva.Cli.Commands.Repairs;
 

@@ -1,5 +1,5 @@
 using System.Globalization;
-using Keva.Node.Contracts.Health;
+using Keva.Node.Base.Text;
 
 namespace Keva.Cli.Commands.Spaces;
 

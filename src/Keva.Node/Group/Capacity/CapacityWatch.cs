@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
-using Keva.Node.Contracts.Memory;
 using Keva.Node.Group.Health;
+using Keva.Node.Platform.Memory;
 using Keva.Raft;
 using Keva.Raft.Membership;
 using Keva.Raft.Messages;

@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using Keva.Node.Contracts.Memory;
+using Keva.Node.Platform.Memory;
 using Keva.Store;
 
 namespace Keva.Node.Group.Capacity;

@@ -1,4 +1,4 @@
-using Keva.Node.Contracts.Memory;
+using Keva.Node.Platform.Memory;
 using Keva.Raft;
 using Keva.Raft.Messages;
 using Keva.Store;

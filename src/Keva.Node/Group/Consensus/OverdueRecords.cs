@@ -1,4 +1,4 @@
-using Keva.Node.Contracts;
+using Keva.Node.Base.Messages;
 using Keva.Raft;
 using Keva.Store;
 

@@ -1,4 +1,4 @@
-using Keva.Node.Configuration.Layers;
+using Keva.Node.Base.Configuration.Layers;
 
 namespace Keva.Node.Consensus;
 

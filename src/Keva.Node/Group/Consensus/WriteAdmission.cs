@@ -1,9 +1,10 @@
 using Akka.Actor;
+using Keva.Node.Base.Contracts;
+using Keva.Node.Base.Messages;
 using Keva.Node.Consensus;
-using Keva.Node.Contracts;
-using Keva.Node.Contracts.Memory;
 using Keva.Node.Group.Capacity;
 using Keva.Node.Group.Health;
+using Keva.Node.Platform.Memory;
 using Keva.Node.Remoting;
 using Keva.Raft;
 using Keva.Raft.Driver;

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
+using Keva.Node.Base.Health;
 using Keva.Node.Consensus;
-using Keva.Node.Contracts.Health;
 using Keva.Raft;
 using Keva.Raft.Driver;
 using Keva.Raft.Messages;

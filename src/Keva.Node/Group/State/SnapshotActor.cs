@@ -63,7 +63,7 @@ public sealed class SnapshotActor : ReceiveActor
     /// </summary>
     public bool NeedsLatest { get; init; }
 
-    /// <inheritdoc cref="Contracts.Memory.NodeMemory.StateDropped"/>
+    /// <inheritdoc cref="Platform.Memory.NodeMemory.StateDropped"/>
     internal Action? BeforeLoad { get; init; }
 
     protected override void PostStop()

@@ -1,8 +1,8 @@
 using Akka.Actor;
-using Keva.Node.Contracts;
-using Keva.Node.Contracts.Memory;
+using Keva.Node.Base.Messages;
 using Keva.Node.Gateway;
 using Keva.Node.Group.Watching;
+using Keva.Node.Platform.Memory;
 using Keva.Node.State;
 using Keva.Store;
 using Keva.Store.Layouts;

@@ -1,9 +1,9 @@
 using System.Collections.Immutable;
 using System.Globalization;
 using System.Text;
-using Keva.Node.Base;
+using Keva.Node.Base.Text;
 using Keva.Node.Configuration;
-using Keva.Node.Contracts.Memory;
+using Keva.Node.Platform.Memory;
 
 namespace Keva.Node.Hosting.Settings;
 

@@ -5,6 +5,7 @@ using Keva.Node.Consensus;
 using Keva.Node.Gateway;
 using Keva.Node.Gossip;
 using Keva.Node.Journaling.Sql;
+using Keva.Node.Platform.Gossip;
 using Keva.Node.Remoting;
 using Keva.Node.Security.Tls;
 

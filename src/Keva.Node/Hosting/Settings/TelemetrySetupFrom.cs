@@ -1,5 +1,5 @@
 using Keva.Node.Configuration;
-using Keva.Node.Telemetry;
+using Keva.Node.Platform.Telemetry;
 
 namespace Keva.Node.Hosting.Settings;
 

@@ -1,9 +1,10 @@
 using System.Globalization;
 using System.Numerics;
 using System.Text;
+using Keva.Node.Base.Configuration.Hocon;
 using Keva.Node.Configuration;
 using Keva.Node.Configuration.Hocon;
-using Keva.Node.Remoting.Tcp;
+using Keva.Node.Platform.Remoting.Tcp;
 using Keva.Tests.Fuzzing.Engine;
 
 namespace Keva.Tests.Fuzzing.Targets;

@@ -1,5 +1,5 @@
 using System.Text;
-using Keva.Node.Security;
+using Keva.Node.Base.Security;
 using Keva.Tests.Fuzzing.Engine;
 using Keva.Tests.Security;
 using Keva.Tests.Settings;

@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
-using Keva.Node.Backups;
 using Keva.Node.Copies;
+using Keva.Node.Placement.Backups;
 using Keva.Store.Backups;
 using Keva.Tests.Copies;
 using Keva.Tests.Fuzzing.Engine;

@@ -1,8 +1,8 @@
 using System.Buffers.Binary;
 using Keva.Journal.Storage;
+using Keva.Node.Platform.Remoting.Codec;
+using Keva.Node.Platform.Remoting.Framing;
 using Keva.Node.Remoting;
-using Keva.Node.Remoting.Codec;
-using Keva.Node.Remoting.Framing;
 using Keva.Tests.Fuzzing.Engine;
 using Keva.Tests.Remoting;
 

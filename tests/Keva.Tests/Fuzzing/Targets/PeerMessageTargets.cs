@@ -1,7 +1,7 @@
 using Google.Protobuf;
+using Keva.Node.Platform.Remoting.Associations;
+using Keva.Node.Platform.Remoting.Codec;
 using Keva.Node.Remoting;
-using Keva.Node.Remoting.Associations;
-using Keva.Node.Remoting.Codec;
 using Keva.Tests.Fuzzing.Engine;
 using Keva.Tests.Fuzzing.Grammars;
 using Keva.Tests.Remoting;
@@ -52,7 +52,7 @@ internal static class PeerMessageTargets
 
     /// <summary>A refusal long enough to be truncated. The cut may fall anywhere in a character of several bytes or UTF-16 units.</summary>
     private static byte[] LongRefusal(FuzzRandom random) =>
-        new Keva.Node.Remoting.Wire.Refusal { Reason = new string('a', random.Below(4)) + string.Concat(Enumerable.Repeat("🗝", 600)) }
+        new Keva.Node.Platform.Remoting.Wire.Refusal { Reason = new string('a', random.Below(4)) + string.Concat(Enumerable.Repeat("🗝", 600)) }
             .ToByteArray();
 
     private static FuzzTarget Message(byte type)

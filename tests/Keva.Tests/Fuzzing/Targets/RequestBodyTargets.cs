@@ -1,8 +1,9 @@
 using System.Buffers;
 using System.IO.Pipelines;
+using Keva.Node.Fronts.Http.Answers;
+using Keva.Node.Fronts.Http.Requests;
 using Keva.Node.Gateway;
 using Keva.Node.Gateway.Http;
-using Keva.Node.Http;
 using Keva.Tests.Fuzzing.Engine;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;

@@ -1,8 +1,6 @@
 using System.Collections.Immutable;
 using System.Text;
 using Keva.Node.Configuration;
-using Keva.Node.Configuration.KevaToml;
-using Keva.Node.Configuration.Layers;
 using Keva.Tests.Fuzzing.Engine;
 using Keva.Tests.Fuzzing.Grammars;
 using Keva.Tests.Settings;

@@ -1,8 +1,9 @@
 using System.Text;
-using Keva.Node.Contracts;
+using Keva.Node.Base.Contracts;
 using Keva.Node.Gateway;
-using Keva.Node.Spaces;
-using Keva.Node.Spaces.Forwarding;
+using Keva.Node.Group.Requests;
+using Keva.Node.Placement.Repairs;
+using Keva.Node.Routing.Forwarding;
 using Keva.Store;
 using Keva.Store.Commands;
 using Keva.Store.Layouts;

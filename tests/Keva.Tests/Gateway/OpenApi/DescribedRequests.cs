@@ -1,4 +1,4 @@
-using Keva.Node.Gateway.Endpoints;
+using Keva.Node.Fronts.Http.Routes.Keys;
 
 namespace Keva.Tests.Gateway.OpenApi;
 

@@ -1,8 +1,8 @@
 using System.Globalization;
 using System.Text.Json;
 using System.Text.RegularExpressions;
+using Keva.Node.Fronts.Http.Routes.Cluster;
 using Keva.Node.Gateway;
-using Keva.Node.Gateway.Endpoints;
 using Keva.Node.Gateway.Events;
 using Keva.Node.Gateway.Http;
 using Keva.Node.Hosting;

@@ -1,7 +1,7 @@
 using System.Net.Http.Headers;
 using System.Text;
+using Keva.Node.Fronts.Http.Routes.Keys;
 using Keva.Node.Gateway;
-using Keva.Node.Gateway.Endpoints;
 using Keva.Node.Gossip.Http;
 
 namespace Keva.Tests.Gateway.OpenApi;

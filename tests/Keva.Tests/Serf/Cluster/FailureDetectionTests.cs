@@ -1,4 +1,4 @@
-using Keva.Node.Gossip;
+using Keva.Node.Platform.Gossip;
 using Keva.Serf;
 using Keva.Tests.Gossip;
 using Xunit.Abstractions;

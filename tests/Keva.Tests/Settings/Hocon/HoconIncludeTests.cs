@@ -1,7 +1,7 @@
 using System.Text;
+using Keva.Node.Base.Configuration.Layers;
 using Keva.Node.Configuration;
 using Keva.Node.Configuration.Hocon;
-using Keva.Node.Configuration.Layers;
 
 namespace Keva.Tests.Settings.Hocon;
 

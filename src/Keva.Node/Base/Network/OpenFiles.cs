@@ -1,0 +1,101 @@
+using System.IO.Compression;
+using System.Net.Sockets;
+using System.Reflection;
+using System.Reflection.Metadata;
+using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
+using Google.Protobuf;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+using Microsoft.AspNetCore.WebUtilities;
+
+namespace Keva.Node.Base.Network;
+
+/// <summary>
+/// The number of files that the system lets a process have open at once. Sockets count as files, and so do the loaded assemblies.
+/// </summary>
+internal static class OpenFiles
+{
+    // RLIMIT_NOFILE in <sys/resource.h>.
+    private const int LimitOfFiles = 7;
+    private const int LimitOfFilesOnBsd = 8;
+
+    // The number of file descriptors reserved for creating threads. Creating a thread opens two files for a moment. If no file descriptor
+    // is free, the runtime ends the process. A node creates several threads when it connects to its cluster.
+    private const int KeptForThreads = 10;
+
+    private const string AnyFile = "/dev/null";
+
+    /// <summary>The maximum number of files that this process may have open; null if the system has no such limit.</summary>
+    public static int? Limit
+    {
+        get
+        {
+            if (OperatingSystem.IsWindows() || GetLimit(OperatingSystem.IsLinux() ? LimitOfFiles : LimitOfFilesOnBsd, out var limit) != 0)
+            {
+                return null;
+            }
+
+            return (int)Math.Min(limit.Current, int.MaxValue);
+        }
+    }
+
+    /// <summary>
+    /// The descriptor number that the next opened file gets. That is the lowest free number, so all numbers below it are in use. Works only
+    /// where there is a <see cref="Limit"/>.
+    /// </summary>
+    public static int NextNumber
+    {
+        get
+        {
+            using var file = File.OpenHandle(AnyFile);
+            return (int)file.DangerousGetHandle();
+        }
+    }
+
+    /// <summary>
+    /// Whether a socket uses one of the last few file descriptors below the limit. Those descriptors are reserved, because creating a
+    /// thread needs free descriptors. If the socket uses one, the caller should close the socket and retry later.
+    /// </summary>
+    public static bool IsAmongLast(Socket socket) => Limit is { } limit && socket.SafeHandle.DangerousGetHandle() >= limit - KeptForThreads;
+
+    /// <summary>
+    /// Loads the assemblies that a node would otherwise load at its first request, its first connection to a peer, or its first error. Each
+    /// loaded assembly keeps its file open. Loading later is risky: if no file descriptor is free then, the assembly fails to load, and
+    /// remains unavailable until the process ends.
+    /// </summary>
+    public static void LoadProgram()
+    {
+        if (!RuntimeFeature.IsDynamicCodeSupported)
+        {
+            // The native program has no assemblies.
+            return;
+        }
+
+        Type[] parts =
+        [
+            typeof(IHttpRequestFeature), typeof(HttpContext), typeof(DefaultHttpContext), typeof(HttpRequestStreamReader),
+            typeof(ByteString), typeof(DriveInfo), typeof(MetadataReader), typeof(DeflateStream),
+        ];
+        foreach (var part in parts)
+        {
+            RuntimeHelpers.RunModuleConstructor(part.Module.ModuleHandle);
+        }
+
+        // These two assemblies are loaded by name, because they have no type that the list above could use. The runtime loads the first
+        // assembly when it formats an exception. The second assembly contains only type forwarders.
+        Assembly.Load("System.Diagnostics.StackTrace");
+        Assembly.Load("System.Runtime.CompilerServices.Unsafe");
+    }
+
+    [DllImport("libc", EntryPoint = "getrlimit")]
+    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
+    private static extern int GetLimit(int resource, out ResourceLimit limit);
+
+    [StructLayout(LayoutKind.Sequential)]
+    private readonly struct ResourceLimit
+    {
+        public readonly nuint Current;
+        public readonly nuint Most;
+    }
+}

@@ -1,0 +1,125 @@
+using Keva.Node.Base.Text;
+using Keva.Node.Security.Tls;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace Keva.Node.Base.Security;
+
+/// <summary>
+/// The node's certificate. This class reads the certificate again when its files change. A renewal writes the files one after the other, so
+/// they may not match for a moment. As long as the files cannot be used, the previous certificate stays in use. Connections that are
+/// already open are not affected by a new certificate. <see cref="Current"/> and <see cref="Problem"/> are thread-safe.
+/// </summary>
+internal sealed class CertificateStore : IDisposable
+{
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(5);
+
+    private readonly SecuritySettings settings;
+    private readonly Lock gate = new();
+    private PemFile[] inForce;
+    private string? lastProblem;
+    private ILogger logger = NullLogger.Instance;
+    private ITimer? timer;
+    private bool isDisposed;
+    private volatile NodeCertificate current;
+    private volatile string? problem;
+
+    /// <exception cref="IOException">A file cannot be used; the message says which and why.</exception>
+    public CertificateStore(SecuritySettings settings)
+    {
+        this.settings = settings;
+        inForce = Read();
+        current = Parse(inForce);
+    }
+
+    public TlsMode Mode => settings.Mode;
+
+    public NodeCertificate Current => current;
+
+    /// <summary>Why the present files cannot be used; null if they are valid and the node uses them.</summary>
+    public string? Problem => problem;
+
+    /// <summary>Starts to check the files every few seconds, and logs each change.</summary>
+    public void Watch(TimeProvider clock, ILogger log)
+    {
+        lock (gate)
+        {
+            logger = log;
+            timer = isDisposed ? null : clock.CreateTimer(_ => OnRing(), state: null, Interval, Timeout.InfiniteTimeSpan);
+        }
+    }
+
+    /// <summary>Reads the files again. Uses them if they have changed and are valid.</summary>
+    public void Look()
+    {
+        string? found = null;
+        try
+        {
+            var files = Read();
+            if (files.Zip(inForce).Any(pair => IsChanged(pair.First, pair.Second)))
+            {
+                current = Parse(files);
+                LogChanges(from: inForce, to: files);
+                inForce = files;
+            }
+        }
+        catch (IOException exception)
+        {
+            found = exception.Message;
+        }
+
+        // A file may be only half written now, so report a problem only after two checks in a row have found it.
+        problem = string.Equals(found, lastProblem, StringComparison.Ordinal) ? found : null;
+        lastProblem = found;
+    }
+
+    public void Dispose()
+    {
+        lock (gate)
+        {
+            isDisposed = true;
+            timer?.Dispose();
+        }
+    }
+
+    private void OnRing()
+    {
+        lock (gate)
+        {
+            if (!isDisposed)
+            {
+                Look();
+                timer!.Change(Interval, Timeout.InfiniteTimeSpan);
+            }
+        }
+    }
+
+    private void LogChanges(PemFile[] from, PemFile[] to)
+    {
+        if (IsChanged(from[0], to[0]) || IsChanged(from[1], to[1]))
+        {
+            NodeLog.CertificateRenewed(logger, settings.Certificate, CertificateText.TimeOf(current.Ends));
+        }
+
+        if (IsChanged(from[2], to[2]))
+        {
+            NodeLog.AuthoritiesChanged(
+                logger,
+                settings.Ca,
+                PrintableText.Sentence(string.Join(
+                    ", ",
+                    current.Authorities.Select(authority => $"{authority.Subject} until {CertificateText.TimeOf(authority.NotAfter)}"))));
+        }
+    }
+
+    private static bool IsChanged(PemFile before, PemFile now) => !before.Bytes.AsSpan().SequenceEqual(now.Bytes);
+
+    private PemFile[] Read() =>
+    [
+        PemFile.Read("security.certificate", settings.Certificate),
+        PemFile.Read("security.key", settings.Key),
+        PemFile.Read("security.ca", settings.Ca),
+    ];
+
+    private static NodeCertificate Parse(PemFile[] files) => NodeCertificate.Of(files[0], files[1], files[2]);
+}

@@ -1,0 +1,64 @@
+using System.Buffers.Text;
+using System.Text.Encodings.Web;
+
+namespace Keva.Node.Fronts.Http.Answers;
+
+internal enum PartForm
+{
+    /// <summary>The bytes are sent as they are.</summary>
+    Plain,
+
+    /// <summary>The bytes are the content of a JSON string, and are escaped.</summary>
+    Text,
+
+    Base64,
+}
+
+/// <summary>A part of a response body. It is encoded only while it is sent, so that a long value needs no second copy in memory.</summary>
+internal readonly record struct BodyPart(ReadOnlyMemory<byte> Bytes, PartForm Form)
+{
+    /// <summary><see cref="Encode"/> needs this much room for any one character.</summary>
+    public const int MinRoom = 16;
+
+    /// <summary>Answers are sent as JSON and never as part of a page, so characters such as "é" and "&lt;" need no escaping.</summary>
+    public static JavaScriptEncoder Escaping => JavaScriptEncoder.UnsafeRelaxedJsonEscaping;
+
+    public long EncodedLength()
+    {
+        if (Form != PartForm.Text)
+        {
+            return Form == PartForm.Plain ? Bytes.Length : Base64.GetMaxEncodedToUtf8Length(Bytes.Length);
+        }
+
+        Span<byte> scratch = stackalloc byte[4096];
+        var length = 0L;
+        for (var rest = this; !rest.Bytes.IsEmpty;)
+        {
+            rest = rest.Encode(scratch, out var written);
+            length += written;
+        }
+
+        return length;
+    }
+
+    /// <summary>Encodes as much as fits, and returns the rest of the part.</summary>
+    public BodyPart Encode(Span<byte> room, out int written)
+    {
+        int read;
+        switch (Form)
+        {
+            case PartForm.Text:
+                Escaping.EncodeUtf8(Bytes.Span, room, out read, out written);
+                break;
+            case PartForm.Base64:
+                Base64.EncodeToUtf8(Bytes.Span, room, out read, out written);
+                break;
+            default:
+                read = written = Math.Min(Bytes.Length, room.Length);
+                Bytes.Span[..read].CopyTo(room);
+                break;
+        }
+
+        return this with { Bytes = Bytes[read..] };
+    }
+}

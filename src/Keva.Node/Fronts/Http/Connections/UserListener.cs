@@ -1,0 +1,66 @@
+using System.Net;
+using System.Net.Sockets;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
+
+namespace Keva.Node.Fronts.Http.Connections;
+
+/// <summary>Listens for users on one address.</summary>
+/// <param name="socket">The listening socket.</param>
+/// <param name="connections">Decides which connections are accepted.</param>
+internal sealed class UserListener(Socket socket, UserConnections connections, SocketConnectionContextFactory contexts)
+    : IConnectionListener
+{
+    // If the process has no free file descriptors, retrying at once would only waste processor time.
+    private static readonly TimeSpan PauseAfterError = TimeSpan.FromMilliseconds(100);
+
+    private readonly CancellationTokenSource unbound = new();
+
+    public EndPoint EndPoint { get; } = socket.LocalEndPoint!;
+
+    /// <summary>Returns the next connection; null if there will be no more.</summary>
+    public async ValueTask<ConnectionContext?> AcceptAsync(CancellationToken cancellationToken = default)
+    {
+        while (!unbound.IsCancellationRequested)
+        {
+            try
+            {
+                if (connections.Admit(await socket.AcceptAsync(cancellationToken), contexts) is { } connection)
+                {
+                    return connection;
+                }
+            }
+            catch (Exception exception)
+                when (exception is ObjectDisposedException or SocketException { SocketErrorCode: SocketError.OperationAborted })
+            {
+                return null;
+            }
+            catch (SocketException exception)
+                when (exception.SocketErrorCode is SocketError.ConnectionReset or SocketError.ConnectionAborted or SocketError.NotConnected)
+            {
+                // The client disconnected before this node accepted the connection.
+            }
+            catch (SocketException exception)
+            {
+                connections.Refuse(EndPoint, $"cannot accept a connection: {exception.Message}");
+                await Task.Delay(PauseAfterError, unbound.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+        }
+
+        return null;
+    }
+
+    /// <summary>Stops accepting connections. When this returns, the server closes all connections that are idle.</summary>
+    public async ValueTask UnbindAsync(CancellationToken cancellationToken = default)
+    {
+        await DisposeAsync();
+        await connections.WaitForClientsToLeaveAsync(cancellationToken);
+    }
+
+    public ValueTask DisposeAsync()
+    {
+        unbound.Cancel();
+        socket.Dispose();
+        return ValueTask.CompletedTask;
+    }
+}

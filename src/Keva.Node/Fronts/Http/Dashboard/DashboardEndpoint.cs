@@ -1,0 +1,80 @@
+using System.Globalization;
+using Keva.Node.Base.Text;
+using Keva.Node.Fronts.Http.Answers;
+using Keva.Node.Fronts.Http.Requests;
+using Keva.Node.Gateway;
+using Keva.Node.Gateway.Events;
+using Keva.Node.Gateway.Http;
+using Microsoft.AspNetCore.Http;
+
+namespace Keva.Node.Fronts.Http.Dashboard;
+
+/// <summary>
+/// Serves <c>GET /v1/dashboard</c>: the state of this node as server-sent events, until the client disconnects. The same stream also
+/// carries the events of the cluster. Sharing the stream saves a connection. That matters because a browser opens at most six connections
+/// to one node, across all its tabs.
+/// </summary>
+internal sealed class DashboardEndpoint(DashboardFeed feed, IClusterEvents events)
+{
+    private static readonly string[] Parameters = ["since"];
+
+    private static readonly KevaFailure TooMany = new(
+        KevaError.Busy, $"{DashboardFeed.MaxWatchers} dashboards watch this node already; open the dashboard of another node.");
+
+    public async ValueTask<KevaFailure?> HandleAsync(HttpExchange exchange)
+    {
+        if (!TryReadSince(exchange.Target.Query, out var since, out var failure))
+        {
+            return failure;
+        }
+
+        if (exchange.IsHead)
+        {
+            await exchange.SendStatusAsync(StatusCodes.Status200OK);
+            return null;
+        }
+
+        using var pictures = feed.TryWatch();
+        using var happenings = pictures is null ? null : await events.WatchAsync(since, exchange.Aborted);
+        if (happenings is null)
+        {
+            return TooMany;
+        }
+
+        await SendAsync(exchange, pictures!, happenings);
+        return null;
+    }
+
+    private static async Task SendAsync(HttpExchange exchange, DashboardWatch pictures, ClusterEventWatch happenings)
+    {
+        var stream = new ServerSentEvents(exchange);
+        var news = new List<ClusterEvent>(happenings.Missed.Events);
+        while (true)
+        {
+            var picture = await pictures.NextAsync(exchange.Aborted);
+            while (happenings.Events.TryRead(out var happening))
+            {
+                news.Add(happening);
+            }
+
+            await stream.SendAsync(id: null, "picture", json => DashboardJson.Write(json, picture, news));
+            news.Clear();
+        }
+    }
+
+    private static bool TryReadSince(ReadOnlySpan<char> query, out long since, out KevaFailure? failure)
+    {
+        since = 0;
+        if (!UrlParameters.TryParse(query, Parameters, out var parameters, out failure))
+        {
+            return false;
+        }
+
+        if (parameters.Last("since") is { } text && !NumberText.TryParse(text, NumberStyles.None, out since))
+        {
+            failure = new KevaFailure(KevaError.BadRequest, "'since' must be the id of an event, or 0 for all events that the node keeps.");
+        }
+
+        return failure is null;
+    }
+}

@@ -1,0 +1,18 @@
+using Keva.Node.Access;
+using Keva.Node.Fronts.Http.Server;
+using Keva.Node.Gateway;
+using Keva.Node.Gateway.Events;
+using Keva.Node.Gateway.Http;
+
+namespace Keva.Node.Fronts.Http.Dashboard;
+
+/// <summary>The routes that only the dashboard's page uses. A node answers them even if the cluster has no leader.</summary>
+internal static class DashboardRoutes
+{
+    public static IReadOnlyList<HttpRoute> Of(
+        DashboardFeed feed, IClusterEvents events, Func<KeyRange, Task<ListOutcome>> listKeys, IKeyValueService service) =>
+    [
+        new(MemberSharing.DashboardPath, RouteAccess.Operators, ("GET", new DashboardEndpoint(feed, events).HandleAsync)),
+        new($"{MemberSharing.DashboardPath}/keys", RouteAccess.Clients, ("GET", new KeyListEndpoint(listKeys, service).HandleAsync)),
+    ];
+}

@@ -1,0 +1,31 @@
+using Keva.Node.Gateway;
+using Keva.Node.Hosting;
+using Keva.Node.Platform.Telemetry;
+
+namespace Keva.Node.Fronts.Http.Dashboard;
+
+/// <summary>
+/// Builds each <see cref="DashboardPicture"/> from the statistics that the node's actors publish. It never has to wait for an actor.
+/// </summary>
+/// <param name="views">The cluster as the node sees it.</param>
+/// <param name="telemetry">The statistics of the node.</param>
+/// <param name="clock">Gives the wall clock, and the monotonic time that <paramref name="views"/> uses.</param>
+/// <param name="view">Returns the view that clients get, whose readiness includes this node's replicas of spaces.</param>
+internal sealed class NodeDashboardSource(ClusterViewHolder views, NodeTelemetry telemetry, TimeProvider clock, Func<ClusterView> view)
+    : IDashboardSource
+{
+    private readonly TrafficMeter traffic = new(telemetry.Meter, clock);
+
+    public DashboardPicture Take() => new(
+        clock.GetUtcNow(),
+        NodeVersion.Text,
+        view(),
+        views.AgeAt(clock.GetElapsedTime(0)),
+        StoreSize.Of(telemetry.Statistics.Store),
+        telemetry.Disk,
+        telemetry.Journal,
+        traffic.Take(),
+        telemetry.Warnings);
+
+    public void Dispose() => traffic.Dispose();
+}

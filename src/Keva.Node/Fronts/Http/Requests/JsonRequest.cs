@@ -1,0 +1,254 @@
+using System.Text.Json;
+using System.Text.Unicode;
+using Keva.Node.Base.Text;
+using Keva.Node.Gateway;
+using Keva.Node.Gateway.Http;
+using Microsoft.AspNetCore.Http;
+
+namespace Keva.Node.Fronts.Http.Requests;
+
+/// <summary>Which bodies a route takes.</summary>
+internal sealed record JsonForm(int MaxBytes)
+{
+    public KevaFailure TooLong { get; init; } = new(KevaError.BadRequest, $"The body has at most {MaxBytes} bytes.");
+
+    /// <summary>Whether an empty body counts as an empty object.</summary>
+    public bool MayBeEmpty { get; init; }
+
+    /// <summary>Returns the error for headers that the route refuses.</summary>
+    public Func<IHeaderDictionary, KevaFailure?> CheckHeaders { get; init; } = JsonMediaType.Check;
+
+    /// <summary>A sentence that describes the right body. It is added to each error about the body's content.</summary>
+    public string? Usage { get; init; }
+}
+
+/// <summary>
+/// Reads the JSON object in the body of a request, strictly: a property that is unknown, appears twice or has the wrong type is refused,
+/// and the error names it. The caller should first read all properties, and then check <see cref="Failure"/>.
+/// </summary>
+internal sealed class JsonRequest
+{
+    private const int ShownCharacters = 64;
+
+    private static readonly JsonDocumentOptions Strict = new() { AllowDuplicateProperties = false, MaxDepth = 4 };
+
+    private readonly Dictionary<string, JsonElement> properties;
+    private readonly List<string> known = [];
+    private readonly List<JsonRequest> nested = [];
+    private readonly JsonForm form;
+    private KevaFailure? problem;
+
+    private JsonRequest(JsonForm form, JsonElement? root = null)
+    {
+        this.form = form;
+        properties = root?.EnumerateObject().ToDictionary(one => one.Name, one => one.Value, StringComparer.Ordinal) ?? [];
+    }
+
+    /// <summary>The first problem of the request; null if there is none.</summary>
+    public KevaFailure? Failure
+    {
+        get
+        {
+            var unknown = properties.Keys.FirstOrDefault(name => !known.Contains(name, StringComparer.Ordinal));
+            return unknown is null
+                ? problem ?? nested.Select(one => one.Failure).FirstOrDefault(failure => failure is not null)
+                : Bad(
+                    $"There is no property '{Shorten(unknown)}'; this request has {string.Join(", ", known.Select(name => $"'{name}'"))}.");
+        }
+    }
+
+    /// <summary>If the request is refused as a whole, the result has a <see cref="Failure"/> and no properties.</summary>
+    public static async ValueTask<JsonRequest> ReadAsync(HttpExchange exchange, JsonForm form)
+    {
+        if ((ReadParameters.RefuseAny(exchange.Target.Query) ?? form.CheckHeaders(exchange.RequestHeaders)) is { } refusal)
+        {
+            BodyReader.LeaveUnread(exchange);
+            return new JsonRequest(form) { problem = refusal };
+        }
+
+        var body = await BodyReader.ReadAsync(exchange, form.MaxBytes, form.TooLong);
+        return body.Failure is not null || (body.Bytes is [] && form.MayBeEmpty)
+            ? new JsonRequest(form) { problem = body.Failure }
+            : Parse(body.Bytes, form);
+    }
+
+    /// <summary>Returns the object in the property; null if the property is missing or invalid.</summary>
+    public JsonRequest? Object(string name)
+    {
+        var value = Find(name);
+        if (value is not { ValueKind: JsonValueKind.Object })
+        {
+            problem ??= value is null ? null : Bad($"The property '{name}' must be an object.");
+            return null;
+        }
+
+        nested.Add(new JsonRequest(form, value));
+        return nested[^1];
+    }
+
+    /// <summary>Sets <see cref="Failure"/> unless the condition holds.</summary>
+    public void Require(bool condition, string sentence) => problem ??= condition ? null : Bad(sentence);
+
+    /// <summary>Returns the property's text; null if the property is missing.</summary>
+    public string? Text(string name) => Find(name) is { } value ? TextOf(name, value) : null;
+
+    /// <summary>Returns the property's text. Sets <see cref="Failure"/> if the text is missing or empty.</summary>
+    public string RequiredText(string name)
+    {
+        var text = Text(name);
+        if (string.IsNullOrEmpty(text))
+        {
+            problem ??= Bad($"The property '{name}' is missing or empty.");
+        }
+
+        return text ?? "";
+    }
+
+    public bool Flag(string name)
+    {
+        var value = Find(name);
+        if (value is { ValueKind: not (JsonValueKind.True or JsonValueKind.False) })
+        {
+            problem ??= Bad($"The property '{name}' must be true or false.");
+        }
+
+        return value is { ValueKind: JsonValueKind.True };
+    }
+
+    /// <summary>Returns the property's integer; null if the property is missing or invalid.</summary>
+    public int? Number(string name, int least, int most)
+    {
+        if (Find(name) is not { } value)
+        {
+            return null;
+        }
+
+        if (value.ValueKind == JsonValueKind.Number && value.TryGetInt32(out var number) && number >= least && number <= most)
+        {
+            return number;
+        }
+
+        problem ??= Bad($"The property '{name}' must be a whole number from {least} to {most}.");
+        return null;
+    }
+
+    /// <summary>
+    /// Reads bytes that the client may send either as text in one property, or as base64 in another. Empty if both properties are missing.
+    /// </summary>
+    public byte[] Bytes(string textName, string base64Name)
+    {
+        var text = Text(textName);
+        var bytes = Base64(base64Name);
+        if (text is not null && bytes is not null)
+        {
+            problem ??= Bad($"The request has both '{textName}' and '{base64Name}'.");
+        }
+
+        return bytes ?? System.Text.Encoding.UTF8.GetBytes(text ?? "");
+    }
+
+    /// <summary>
+    /// Decodes the property from base64; null if the property is missing or invalid. An error message never quotes the value, which may be
+    /// a secret.
+    /// </summary>
+    public byte[]? Base64(string name)
+    {
+        if (Find(name) is not { } value)
+        {
+            return null;
+        }
+
+        if (value.ValueKind == JsonValueKind.String && value.TryGetBytesFromBase64(out var bytes))
+        {
+            return bytes;
+        }
+
+        problem ??= Bad($"The property '{name}' must be a string in base 64.");
+        return null;
+    }
+
+    /// <summary>Returns the property's strings; null if the property is missing.</summary>
+    public string[]? Texts(string name)
+    {
+        if (Find(name) is not { } value)
+        {
+            return null;
+        }
+
+        if (value.ValueKind == JsonValueKind.Array)
+        {
+            return [.. value.EnumerateArray().Select(item => TextOf(name, item))];
+        }
+
+        problem ??= Bad($"The property '{name}' must be a list of strings.");
+        return [];
+    }
+
+    public IReadOnlyDictionary<string, string> Map(string name)
+    {
+        var map = new SortedDictionary<string, string>(StringComparer.Ordinal);
+        if (Find(name) is not { } value)
+        {
+            return map;
+        }
+
+        if (value.ValueKind != JsonValueKind.Object)
+        {
+            problem ??= Bad($"The property '{name}' must be an object of strings.");
+            return map;
+        }
+
+        foreach (var item in value.EnumerateObject())
+        {
+            map[item.Name] = TextOf(name, item.Value);
+        }
+
+        return map;
+    }
+
+    public static JsonRequest Parse(byte[]? body, JsonForm form)
+    {
+        var refused = new JsonRequest(form);
+        try
+        {
+            using var document = JsonDocument.Parse(body, Strict);
+            refused.Require(document.RootElement.ValueKind == JsonValueKind.Object, "The body must be a JSON object.");
+            refused.Require(Utf8.IsValid(body), "The body must be UTF-8.");
+            return refused.problem is null ? new JsonRequest(form, document.RootElement.Clone()) : refused;
+        }
+        catch (Exception exception) when (exception is JsonException or InvalidOperationException)
+        {
+            refused.problem = refused.Bad("The body must be one JSON object, without duplicate properties and without deep nesting.");
+            return refused;
+        }
+    }
+
+    private JsonElement? Find(string name)
+    {
+        known.Add(name);
+        return properties.TryGetValue(name, out var value) && value.ValueKind != JsonValueKind.Null ? value : null;
+    }
+
+    private string TextOf(string name, JsonElement value)
+    {
+        try
+        {
+            if (value.ValueKind == JsonValueKind.String)
+            {
+                return value.GetString()!;
+            }
+        }
+        catch (InvalidOperationException)
+        {
+            // The string contains half of a surrogate pair.
+        }
+
+        problem ??= Bad($"The property '{name}' must contain only strings of whole characters.");
+        return "";
+    }
+
+    private KevaFailure Bad(string sentence) => new(KevaError.BadRequest, form.Usage is { } usage ? $"{sentence} {usage}" : sentence);
+
+    private static string Shorten(string text) =>
+        text.Length <= ShownCharacters ? text : string.Concat(WholeCharacters.First(text, ShownCharacters), "…");
+}

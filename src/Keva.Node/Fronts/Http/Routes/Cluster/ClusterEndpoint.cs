@@ -1,0 +1,71 @@
+using Keva.Api;
+using Keva.Node.Gateway;
+using Keva.Node.Gateway.Http;
+using Keva.Node.Security.Tls;
+
+namespace Keva.Node.Fronts.Http.Routes.Cluster;
+
+/// <summary><c>GET /v1/cluster</c>: returns the cluster as this node sees it. Works without a leader, too.</summary>
+internal sealed class ClusterEndpoint(IKeyValueService service)
+{
+    public ValueTask HandleAsync(HttpExchange exchange)
+    {
+        if (ReadParameters.RefuseAny(exchange.Target.Query) is { } failure)
+        {
+            return exchange.SendErrorAsync(failure);
+        }
+
+        exchange.ResponseHeaders.CacheControl = KevaHeaders.NoCache;
+        return exchange.SendJsonAsync(ModelOf(service.View), ApiJson.Default.ClusterModel);
+    }
+
+    public static ClusterMemberModel ModelOf(MemberView member) => new(
+        Id: member.Id.ToString(),
+        Name: member.Name,
+        KevaAddress: member.PeerAddress,
+        HttpAddress: member.HttpAddress,
+        Role: NameOf(member.Role),
+        Status: NameOf(member.Status),
+        MatchIndex: member.MatchIndex,
+        AppliedIndex: member.AppliedIndex,
+        StateHash: member.StateHash,
+        Version: member.Version,
+        Akka: member.ActorSystem?.ToString().ToLowerInvariant(),
+        Tls: member.Tls?.NameOf(),
+        Standing: HealthModels.NameOf(member.Standing),
+        UsedBytes: member.Capacity?.UsedBytes,
+        MaxBytes: member.Capacity?.MaxBytes);
+
+    private static ClusterModel ModelOf(ClusterView view) => new(
+        Cluster: view.ClusterName,
+        Leader: view.LeaderMember?.Name,
+        Term: view.Term.Value,
+        CommitIndex: view.CommitIndex,
+        AppliedIndex: view.AppliedIndex,
+        ClusterId: view.ClusterId,
+        Node: view.SelfName,
+        Ready: view.IsReady && !view.IsStopping,
+        NotReadyReason: view.NotReadyReason,
+        CommandVersion: view.CommandVersion,
+        UpgradeWaitsFor: [.. view.CommandsHeldBackBy],
+        Members: [.. view.Members.Select(ModelOf)],
+        Health: HealthModels.Of(view.JudgeAll()));
+
+    private static string NameOf(MemberRole role) => role switch
+    {
+        MemberRole.Leader => "leader",
+        MemberRole.Voter => "voter",
+        MemberRole.Learner => "learner",
+        _ => throw new ArgumentOutOfRangeException(nameof(role), role, "a role without a name"),
+    };
+
+    private static string NameOf(MemberStatus status) => status switch
+    {
+        MemberStatus.Up => "up",
+        MemberStatus.Failed => "failed",
+        MemberStatus.Joining => "joining",
+        MemberStatus.Leaving => "leaving",
+        MemberStatus.Left => "left",
+        _ => throw new ArgumentOutOfRangeException(nameof(status), status, "a status without a name"),
+    };
+}

@@ -1,0 +1,60 @@
+using Keva.Api;
+using Keva.Node.Base.Health;
+using Keva.Raft;
+using Keva.Raft.Messages;
+
+namespace Keva.Node.Fronts.Http.Routes.Cluster;
+
+/// <summary>Describes the health of the cluster and of its spaces, for programs and for the dashboard.</summary>
+internal static class HealthModels
+{
+    public static HealthModel Of(OverallHealth overall)
+    {
+        var advice = new HealthAdvice(overall);
+        return OfGroup(overall.Main, overall.Spare, overall.Main.HasMajority, overall.MayStop) with
+        {
+            Sentence = advice.Sentence,
+            Problems = [.. advice.Problems],
+            ToDo = [.. advice.ToDo],
+            Spaces = overall.Spaces.Count > 0 ? overall.Spaces : null,
+        };
+    }
+
+    public static HealthModel Of(SpaceHealth space)
+    {
+        var mayStop = space.Replicas.Members.UnionBy(space.Holders, member => member.Id).Where(member => !space.Needs(member.Id));
+        return OfGroup(space.Replicas, space.Spare, space.HasMajority, space.HasMajority == true ? mayStop : []) with
+        {
+            Sentence = SpaceAdvice.SentenceOf(space),
+            Problems = [.. SpaceAdvice.ProblemsOf(space)],
+            ToDo = [.. SpaceAdvice.StepsFor(space)],
+        };
+    }
+
+    public static string NameOf(MemberStanding standing) => standing switch
+    {
+        MemberStanding.Serves => "serves",
+        MemberStanding.Silent => "silent",
+        MemberStanding.DiskFull => "disk_full",
+        MemberStanding.DiskStalls => "disk_stalls",
+        MemberStanding.LagsBehind => "lags_behind",
+        _ => "unknown",
+    };
+
+    /// <summary>Returns the facts without any advice.</summary>
+    private static HealthModel OfGroup(ClusterHealth health, int spare, bool? hasMajority, IEnumerable<MemberHealth> mayStop) => new(
+        JudgedBy: health.Judge.IsNone ? null : NameOf(health, health.Judge),
+        Voters: health.Voters,
+        Serving: health.Serving,
+        Needed: health.Needed,
+        Survives: Math.Max(0, spare),
+        HasQuorum: hasMajority,
+        MayStop: [.. mayStop.Select(member => member.Name)],
+        BrokenLinks: [.. health.BrokenLinks.Select(link => new[] { NameOf(health, link.One), NameOf(health, link.Other) })],
+        Sentence: "",
+        Problems: [],
+        ToDo: []);
+
+    private static string NameOf(ClusterHealth health, NodeId id) =>
+        health.Members.FirstOrDefault(member => member.Id == id)?.Name ?? id.ToString();
+}

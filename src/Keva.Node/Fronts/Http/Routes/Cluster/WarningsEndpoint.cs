@@ -1,0 +1,28 @@
+using Keva.Api;
+using Keva.Node.Access;
+using Keva.Node.Gateway.Http;
+using Keva.Node.Platform.Telemetry.Warnings;
+using Keva.Node.Telemetry.Warnings;
+
+namespace Keva.Node.Fronts.Http.Routes.Cluster;
+
+/// <summary>
+/// Serves <c>GET /v1/warnings</c>: this node's warnings for operators. The node answers even if the cluster has no leader.
+/// </summary>
+internal sealed class WarningsEndpoint(string node, WarningBoard board)
+{
+    public HttpRoute Route => new("/v1/warnings", RouteAccess.Operators, ("GET", HandleAsync));
+
+    public static WarningModel ModelOf(Warning warning) => new(warning.Code, warning.Since.UtcDateTime, warning.Text, warning.Hint);
+
+    private ValueTask HandleAsync(HttpExchange exchange)
+    {
+        if (ReadParameters.RefuseAny(exchange.Target.Query) is { } failure)
+        {
+            return exchange.SendErrorAsync(failure);
+        }
+
+        exchange.ResponseHeaders.CacheControl = KevaHeaders.NoCache;
+        return exchange.SendJsonAsync(new WarningsModel(node, [.. board.Current.Select(ModelOf)]), ApiJson.Default.WarningsModel);
+    }
+}

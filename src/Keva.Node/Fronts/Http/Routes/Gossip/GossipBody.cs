@@ -1,0 +1,16 @@
+using Keva.Node.Fronts.Http.Requests;
+using Keva.Node.Gateway;
+
+namespace Keva.Node.Fronts.Http.Routes.Gossip;
+
+/// <summary>The bodies that the routes for gossip take.</summary>
+internal static class GossipBody
+{
+    private const int MaxBytes = 64 * 1024;
+
+    public static readonly JsonForm Form = new(MaxBytes)
+    {
+        TooLong = new KevaFailure(KevaError.ValueTooLarge, $"The body is longer than the {MaxBytes} bytes that are allowed.", MaxBytes),
+        CheckHeaders = static headers => JsonMediaType.Check(headers) ?? WritePreconditions.Check(headers),
+    };
+}

@@ -1,0 +1,40 @@
+using Keva.Node.Access;
+using Keva.Node.Fronts.Http.Routes.Gossip;
+using Keva.Node.Gateway;
+using Keva.Node.Gateway.Http;
+
+namespace Keva.Node.Gossip.Http;
+
+/// <summary>The routes with which operators use a node's gossip. They work even if the cluster has no leader.</summary>
+public static class GossipRoutes
+{
+    public static IReadOnlyList<HttpRoute> Of(IGossipService gossip) =>
+    [
+        new("/v1/members", RouteAccess.Operators, ("GET", Guarded(new MembersEndpoint(gossip).HandleAsync))),
+        new("/v1/members/force-leave", RouteAccess.Operators, ("POST", Guarded(new ForceLeaveEndpoint(gossip).HandleAsync))),
+        new("/v1/cluster/join", RouteAccess.Operators, ("POST", Guarded(new JoinEndpoint(gossip).HandleAsync))),
+        new("/v1/event", RouteAccess.Operators, ("POST", Guarded(new EventEndpoint(gossip).HandleAsync))),
+        new("/v1/query", RouteAccess.Operators, ("POST", Guarded(new QueryEndpoint(gossip).HandleAsync))),
+        new("/v1/keys", RouteAccess.Admins, ("POST", Guarded(new KeysEndpoint(gossip).HandleAsync))),
+        new("/v1/rtt", RouteAccess.Operators, ("GET", Guarded(new RoundTripEndpoint(gossip).HandleAsync))),
+        new("/v1/info", RouteAccess.Operators, ("GET", Guarded(new InfoEndpoint(gossip).HandleAsync))),
+        new("/v1/monitor", RouteAccess.Operators, ("GET", Guarded(new MonitorEndpoint(gossip).HandleAsync))),
+    ];
+
+    private static Func<HttpExchange, ValueTask<KevaFailure?>> Guarded(
+        Func<HttpExchange, ValueTask<KevaFailure?>> handler) => async exchange =>
+    {
+        try
+        {
+            return await handler(exchange);
+        }
+        catch (GossipException exception) when (!exchange.HasResponseStarted)
+        {
+            return new KevaFailure(
+                exception.IsBadRequest ? KevaError.BadRequest : KevaError.GossipUnavailable, SentenceOf(exception.Message));
+        }
+    };
+
+    private static string SentenceOf(string message) =>
+        message.Length == 0 ? "The gossip refused the request." : $"{char.ToUpperInvariant(message[0])}{message.AsSpan(1).TrimEnd('.')}.";
+}

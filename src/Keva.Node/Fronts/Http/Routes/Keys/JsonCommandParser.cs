@@ -1,0 +1,260 @@
+using System.Buffers;
+using System.Diagnostics.CodeAnalysis;
+using System.Globalization;
+using System.Text;
+using System.Text.Json;
+using System.Text.Unicode;
+using Keva.Node.Base.Text;
+using Keva.Node.Fronts.Http.Requests;
+using Keva.Node.Service.Keys;
+using Keva.Store;
+using Keva.Store.Commands;
+
+namespace Keva.Node.Gateway.Http;
+
+/// <summary>
+/// A strict parser for commands such as <c>{"cmd":"set","key":"…","val":"…"}</c>. If a property is unknown, appears twice, is missing or
+/// has the wrong type, the error names it. The parser reads the input once, and always returns either a command or an error.
+/// </summary>
+public ref struct JsonCommandParser
+{
+    private const int ShownCharacters = 64;
+
+    private static readonly string Names = $"{string.Join(", ", CommandForm.Names.SkipLast(1))} and {CommandForm.Names.Last()}";
+
+    private readonly int maxKeyBytes;
+    private readonly int maxValueBytes;
+    private Utf8JsonReader reader;
+    private string? verb;
+    private byte[]? key;
+    private byte[]? text;
+    private byte[]? bytes;
+    private string? timeToLive;
+
+    private JsonCommandParser(ReadOnlySpan<byte> json, int maxKeyBytes, int maxValueBytes)
+    {
+        this.maxKeyBytes = maxKeyBytes;
+        this.maxValueBytes = maxValueBytes;
+        reader = new Utf8JsonReader(json);
+    }
+
+    public static bool TryParse(
+        ReadOnlySpan<byte> json,
+        int maxKeyBytes,
+        int maxValueBytes,
+        [NotNullWhen(true)] out JsonCommand? command,
+        [NotNullWhen(false)] out KevaFailure? failure)
+    {
+        command = null;
+        failure = json.IsEmpty ? Refuse("""The body is empty; send a command such as {"cmd":"get","key":"hello"}.""")
+            : !Utf8.IsValid(json) ? Refuse("The body is not UTF-8.")
+            : null;
+        if (failure is not null)
+        {
+            return false;
+        }
+
+        var parser = new JsonCommandParser(json, maxKeyBytes, maxValueBytes);
+        try
+        {
+            failure = parser.ReadObject() ?? parser.Build(out command);
+        }
+        catch (JsonException error)
+        {
+            failure = Refuse(string.Create(
+                CultureInfo.InvariantCulture,
+                $"The body is not one JSON object: it goes wrong at line {error.LineNumber + 1}, byte {error.BytePositionInLine + 1}."));
+        }
+
+        return failure is null;
+    }
+
+    private KevaFailure? ReadObject()
+    {
+        reader.Read();
+        if (reader.TokenType != JsonTokenType.StartObject)
+        {
+            return Refuse("""The body must be a JSON object such as {"cmd":"get","key":"hello"}.""");
+        }
+
+        while (reader.Read() && reader.TokenType == JsonTokenType.PropertyName)
+        {
+            if (ReadProperty() is { } failure)
+            {
+                return failure;
+            }
+        }
+
+        reader.Read(); // throws if anything but white space follows the object
+        return null;
+    }
+
+    private KevaFailure? ReadProperty()
+    {
+        if (!TryReadText(out var name))
+        {
+            return Refuse("A property name has an escape that stands for half a character.");
+        }
+
+        reader.Read();
+        var content = default(byte[]);
+        if (name is "cmd" or "key" or "val" or "val64" or "ttl")
+        {
+            // A client with one record for all commands sends null for the properties that it does not use.
+            if (reader.TokenType == JsonTokenType.Null && name is not ("cmd" or "key"))
+            {
+                return null;
+            }
+
+            if (reader.TokenType != JsonTokenType.String)
+            {
+                return Refuse($"'{name}' must be a string.");
+            }
+
+            if (!TryReadBytes(out content))
+            {
+                return Refuse($"'{name}' has an escape that stands for half a character (a lone surrogate).");
+            }
+        }
+
+        return name switch
+        {
+            "cmd" => Once(name, ref verb, Encoding.UTF8.GetString(content!)),
+            "key" => Once(name, ref key, content!),
+            "val" => Once(name, ref text, content!),
+            "val64" => reader.TryGetBytesFromBase64(out var bytes)
+                ? Once(name, ref this.bytes, bytes)
+                : Refuse("'val64' is not base64."),
+            "ttl" => Once(name, ref timeToLive, Encoding.UTF8.GetString(content!)),
+            _ => Refuse($"There is no property '{Shorten(name)}'; a command has 'cmd', 'key', 'val' or 'val64', and 'ttl'."),
+        };
+    }
+
+    private readonly KevaFailure? Build(out JsonCommand? command)
+    {
+        command = null;
+        if (verb is null)
+        {
+            return Refuse($"'cmd' is missing; it is one of {Names}.");
+        }
+
+        if (CommandForm.Find(verb) is not { } form)
+        {
+            return Refuse($"There is no cmd '{Shorten(verb)}'; it is one of {Names}.");
+        }
+
+        if (key is null)
+        {
+            return Refuse("'key' is missing.");
+        }
+
+        if ((form.Verb == CommandVerb.List && key.Length == 0 ? null : KeyRules.CheckLength(key.Length, maxKeyBytes)) is { } badKey)
+        {
+            return badKey;
+        }
+
+        if (CheckValue(form, out var value) is { } badValue)
+        {
+            return badValue;
+        }
+
+        if (CheckTimeToLive(form, out var timeToLive) is { } badTime)
+        {
+            return badTime;
+        }
+
+        command = new JsonCommand(form.Verb, key, value) { TimeToLive = (long)timeToLive.TotalMilliseconds };
+        return null;
+    }
+
+    // A client with one record for all commands may also send an empty string for the properties that it does not use.
+    private readonly KevaFailure? CheckValue(CommandForm form, out byte[]? value)
+    {
+        value = null;
+        if (form.Verb == CommandVerb.Increment)
+        {
+            var amount = bytes is [_, ..] ? null : text is null or [] ? 1 : Counters.Parse(text);
+            value = amount is { } valid ? TransactionStep.Increment(key, valid).Value.ToArray() : null;
+            return value is null ? Refuse("""The 'val' of an incr is the amount: a 64-bit integer such as "5" or "-1".""") : null;
+        }
+
+        if (!form.TakesValue)
+        {
+            return text is null or [] && bytes is null or [] ? null : Refuse($"A {verb} takes no value.");
+        }
+
+        value = text is [_, ..] ? text : bytes ?? text;
+        return value is null ? Refuse($"A {form.Name} needs 'val', or 'val64' with base64.")
+            : text is [_, ..] && bytes is [_, ..] ? Refuse($"A {form.Name} takes 'val' or 'val64', not both.")
+            : value.Length > maxValueBytes ? KeyRules.ValueTooLarge(maxValueBytes)
+            : null;
+    }
+
+    private readonly KevaFailure? CheckTimeToLive(CommandForm form, out TimeSpan timeToLive)
+    {
+        timeToLive = default;
+        if (this.timeToLive is null)
+        {
+            return form.NeedsTimeToLive ? Refuse($"A {form.Name} needs 'ttl', such as 30s.") : null;
+        }
+
+        if (!form.TakesTimeToLive)
+        {
+            return Refuse($"A {verb} takes no 'ttl'.");
+        }
+
+        var failure = TimeText.Read("ttl", this.timeToLive, TimeText.MaxTimeToLive, out var given);
+        timeToLive = given ?? default;
+        return failure;
+    }
+
+    private static KevaFailure? Once<T>(string name, ref T? place, T value)
+        where T : class
+    {
+        if (place is not null)
+        {
+            return Refuse($"'{name}' is given twice.");
+        }
+
+        place = value;
+        return null;
+    }
+
+    private readonly bool TryReadText([NotNullWhen(true)] out string? text)
+    {
+        text = TryReadBytes(out var bytes) ? Encoding.UTF8.GetString(bytes) : null;
+        return text is not null;
+    }
+
+    /// <summary>Returns the current string or property name, unescaped, as UTF-8. Returns false if an escape is a lone surrogate.</summary>
+    private readonly bool TryReadBytes([NotNullWhen(true)] out byte[]? bytes)
+    {
+        var raw = reader.ValueSpan; // the reader has all input in one piece, so ValueSpan always has the value
+        if (!reader.ValueIsEscaped)
+        {
+            bytes = raw.ToArray();
+            return true;
+        }
+
+        var unescaped = ArrayPool<byte>.Shared.Rent(raw.Length); // unescaped text is never longer
+        try
+        {
+            bytes = unescaped.AsSpan(0, reader.CopyString(unescaped)).ToArray();
+            return true;
+        }
+        catch (InvalidOperationException)
+        {
+            bytes = null;
+            return false;
+        }
+        finally
+        {
+            ArrayPool<byte>.Shared.Return(unescaped);
+        }
+    }
+
+    private static KevaFailure Refuse(string sentence) => new(KevaError.BadRequest, sentence);
+
+    private static string Shorten(string text) =>
+        text.Length <= ShownCharacters ? text : string.Concat(WholeCharacters.First(text, ShownCharacters), "…");
+}

@@ -1,0 +1,123 @@
+using Keva.Node.Access;
+using Keva.Node.Base.Security;
+using Keva.Node.Fronts.Http.Requests;
+using Keva.Node.Gateway;
+using Keva.Node.Gateway.Http;
+using Keva.Node.Service.Locks;
+using Microsoft.AspNetCore.Http;
+
+namespace Keva.Node.Fronts.Http.Routes.Keys;
+
+/// <summary><c>/v1/locks/{name}</c>: POST acquires a lock for a session, DELETE releases it.</summary>
+internal sealed class LocksEndpoint
+{
+    private static readonly JsonForm Form = new(64 * 1024) { MayBeEmpty = true };
+
+    private readonly KevaHttpOptions options;
+    private readonly WriteRouting routing;
+    private readonly LockRequests requests = new(TimeProvider.System);
+
+    public LocksEndpoint(KevaHttpOptions options)
+    {
+        this.options = options;
+        routing = options.Settings.ForwardWrites ? WriteRouting.Forward : WriteRouting.LeaderOnly;
+        Route = new HttpRoute("/v1/locks/{name}", RouteAccess.Keys, ("POST", AcquireAsync), ("DELETE", ReleaseAsync));
+    }
+
+    public HttpRoute Route { get; }
+
+    /// <summary>
+    /// Ends all waits for locks. Returns when the sessions have left the lock queues, or when <paramref name="patience"/> is cancelled.
+    /// </summary>
+    public Task EndWaitsAsync(CancellationToken patience) => requests.StopAsync(patience);
+
+    private async ValueTask<KevaFailure?> AcquireAsync(HttpExchange exchange)
+    {
+        var request = await JsonRequest.ReadAsync(exchange, Form);
+        var (sessionText, waitText) = (request.Text("session"), request.Text("wait"));
+        var session = UInt128.Zero;
+        TimeSpan? wait = null;
+        var keepsPlace = false;
+        var failure = request.Failure ?? SessionText.Read(sessionText, out session);
+        failure ??= ReadPlace(exchange, out keepsPlace);
+        failure ??= waitText is { } text ? TimeText.Read("wait", text, TimeText.MaxWait, out wait) : null;
+        if (failure is not null
+            || !KeyDecoder.TryDecode(Route.NameIn(exchange.Target.Path), options.MaxKeyBytes, out var name, out failure))
+        {
+            return failure;
+        }
+
+        exchange.BeginWait();
+        var outcome = await LocksOf(exchange).AcquireAsync(name, session, wait ?? TimeSpan.Zero, keepsPlace, routing, exchange.Aborted);
+        exchange.EndWait();
+        if (outcome.Error is { } error)
+        {
+            return error with { Holder = TextOf(outcome.Holder, exchange.Token) };
+        }
+
+        var json = exchange.StartJson();
+        json.WriteStartObject();
+        json.WriteNumber("fence"u8, outcome.Fence);
+        json.WriteEndObject();
+        await exchange.SendJsonAsync();
+        return null;
+    }
+
+    private async ValueTask<KevaFailure?> ReleaseAsync(HttpExchange exchange)
+    {
+        BodyReader.LeaveUnread(exchange);
+        var failure = ReadSession(exchange, out var session);
+        if (failure is not null
+            || !KeyDecoder.TryDecode(Route.NameIn(exchange.Target.Path), options.MaxKeyBytes, out var name, out failure))
+        {
+            return failure;
+        }
+
+        var outcome = await LocksOf(exchange).ReleaseAsync(name, session, routing);
+        if (outcome.Error is { } error)
+        {
+            return error;
+        }
+
+        await exchange.SendStatusAsync(StatusCodes.Status204NoContent);
+        return null;
+    }
+
+    private LockService LocksOf(HttpExchange exchange) => new(exchange.Store, requests, TimeProvider.System);
+
+    // Anybody who knows a session's id can end the session, and with it all of its keys and locks. If the cluster uses tokens, only
+    // operators are shown the id of the session that holds the lock. Other clients get a hash of the id.
+    private static string? TextOf(UInt128 holder, AccessToken? asker) =>
+        holder == UInt128.Zero ? null
+        : asker is null or { Rights.MayOperate: true } ? SessionText.Of(holder)
+        : SessionText.HashOf(holder);
+
+    private static KevaFailure? ReadPlace(HttpExchange exchange, out bool keepsPlace)
+    {
+        var given = exchange.RequestHeaders[KevaHeaders.LockPlace];
+        keepsPlace = given.Count > 0;
+        return !keepsPlace || given == KevaHeaders.Keep
+            ? null
+            : new KevaFailure(KevaError.BadRequest, $"The header '{KevaHeaders.LockPlace}' must be '{KevaHeaders.Keep}' or be left out.");
+    }
+
+    private static KevaFailure? ReadSession(HttpExchange exchange, out UInt128 session)
+    {
+        session = UInt128.Zero;
+        var query = exchange.Target.Query;
+        KevaFailure? failure = null;
+        while (failure is null && ReadParameters.TryTake(ref query, out var name, out var value))
+        {
+            failure = name is not "session" ? new KevaFailure(
+                KevaError.BadRequest,
+                $"There is no query parameter '{ReadParameters.Shorten(name)}'; the release of a lock takes 'session'.")
+                : session != UInt128.Zero ? ReadParameters.GivenTwice("session")
+                : SessionText.Read(value, out session);
+        }
+
+        return failure
+            ?? (session == UInt128.Zero
+                ? new KevaFailure(KevaError.BadRequest, "To release a lock, send ?session= with the session that holds the lock.")
+                : null);
+    }
+}

@@ -1,0 +1,78 @@
+using System.Buffers.Binary;
+using System.Security.Cryptography;
+using Keva.Node.Access;
+using Keva.Node.Fronts.Http.Requests;
+using Keva.Node.Gateway;
+using Keva.Node.Gateway.Http;
+using Keva.Node.Service.Sessions;
+using Keva.Store;
+using Keva.Store.Commands;
+using Microsoft.AspNetCore.Http;
+
+namespace Keva.Node.Fronts.Http.Routes.Keys;
+
+/// <summary>
+/// <c>/v1/sessions</c>: creates, renews and ends sessions. If a client fails to renew its session, the session ends, and the store deletes
+/// the session's keys and releases the session's locks.
+/// </summary>
+internal sealed class SessionsEndpoint(KevaHttpOptions options)
+{
+    private static readonly JsonForm Form = new(64 * 1024) { MayBeEmpty = true };
+
+    private readonly WriteRouting routing = options.Settings.ForwardWrites ? WriteRouting.Forward : WriteRouting.LeaderOnly;
+    private HttpRoute? one;
+
+    public IEnumerable<HttpRoute> Routes =>
+    [
+        new("/v1/sessions", RouteAccess.Keys, ("POST", CreateAsync)),
+        one ??= new HttpRoute("/v1/sessions/{id}", RouteAccess.Keys, ("PUT", RenewAsync), ("DELETE", EndAsync)),
+    ];
+
+    private async ValueTask<KevaFailure?> CreateAsync(HttpExchange exchange)
+    {
+        var request = await JsonRequest.ReadAsync(exchange, Form);
+        var text = request.Text("ttl");
+        TimeSpan? timeToLive = null;
+        return request.Failure
+            ?? (text is null ? null : TimeText.Read("ttl", text, SessionService.MaxTimeToLive, out timeToLive))
+            ?? await SendAsync(exchange, await SessionsOf(exchange).CreateAsync(timeToLive));
+    }
+
+    private async ValueTask<KevaFailure?> RenewAsync(HttpExchange exchange) =>
+        ReadSession(exchange, out var session) ?? await SendAsync(exchange, await SessionsOf(exchange).RenewAsync(session));
+
+    private async ValueTask<KevaFailure?> EndAsync(HttpExchange exchange)
+    {
+        if ((ReadSession(exchange, out var session) ?? await SessionsOf(exchange).EndAsync(session)) is { } failure)
+        {
+            return failure;
+        }
+
+        await exchange.SendStatusAsync(StatusCodes.Status204NoContent);
+        return null;
+    }
+
+    private SessionService SessionsOf(HttpExchange exchange) => new(exchange.Store, routing);
+
+    private KevaFailure? ReadSession(HttpExchange exchange, out UInt128 session)
+    {
+        BodyReader.LeaveUnread(exchange);
+        session = UInt128.Zero;
+        return ReadParameters.RefuseAny(exchange.Target.Query) ?? SessionText.Read(one!.NameIn(exchange.Target.Path), out session);
+    }
+
+    private static async ValueTask<KevaFailure?> SendAsync(HttpExchange exchange, SessionOutcome outcome)
+    {
+        if (outcome.Error is null)
+        {
+            var json = exchange.StartJson();
+            json.WriteStartObject();
+            json.WriteString("id"u8, SessionText.Of(outcome.Session));
+            json.WriteNumber("ttl"u8, outcome.TimeToLive / 1000m);
+            json.WriteEndObject();
+            await exchange.SendJsonAsync();
+        }
+
+        return outcome.Error;
+    }
+}

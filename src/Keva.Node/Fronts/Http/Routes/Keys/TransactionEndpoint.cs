@@ -1,0 +1,100 @@
+using System.Text.Json;
+using Keva.Node.Fronts.Http.Answers;
+using Keva.Node.Fronts.Http.Requests;
+using Keva.Node.Gateway;
+using Keva.Node.Gateway.Http;
+using Keva.Node.Group.Requests;
+using Keva.Node.Service.Keys;
+using Keva.Store;
+using Keva.Store.Commands;
+
+namespace Keva.Node.Fronts.Http.Routes.Keys;
+
+/// <summary><c>POST /v1/storage/txn</c>: atomically runs one list of commands if all conditions hold, and another list otherwise.</summary>
+internal sealed class TransactionEndpoint(KevaHttpOptions options)
+{
+    public const string Path = "/v1/storage/txn";
+
+    private readonly WriteRouting routing = options.Settings.ForwardWrites ? WriteRouting.Forward : WriteRouting.LeaderOnly;
+    private readonly KevaFailure bodyTooLarge = KeyRules.ValueTooLarge(options.MaxValueBytes);
+
+    public async ValueTask<KevaFailure?> HandleAsync(HttpExchange exchange)
+    {
+        var failure = ReadParameters.RefuseAny(exchange.Target.Query)
+            ?? JsonMediaType.Check(exchange.RequestHeaders)
+            ?? WritePreconditions.Check(exchange.RequestHeaders)
+            ?? IdempotencyKeys.Check(exchange.RequestHeaders);
+        if (failure is not null)
+        {
+            BodyReader.LeaveUnread(exchange);
+            return failure;
+        }
+
+        var body = await BodyReader.ReadAsync(exchange, options.MaxJsonBytes, bodyTooLarge);
+        failure = body.Failure;
+        if (failure is not null
+            || !TransactionParser.TryParse(body.Bytes, options.MaxKeyBytes, options.MaxValueBytes, out var transaction, out failure))
+        {
+            return failure;
+        }
+
+        transaction = transaction with
+        {
+            IdempotencyKey = IdempotencyKeys.Of(exchange.RequestHeaders),
+            IsBatch = exchange.RequestHeaders[KevaHeaders.Batch] == "true",
+        };
+        var outcome = await exchange.Store.TransactAsync(transaction, routing);
+        exchange.SetSpaceLeader(outcome.SpaceLeader);
+        if (outcome.Error is { } error)
+        {
+            return error;
+        }
+
+        exchange.SetRevision(outcome.Revision);
+        if (outcome.Transaction!.LacksValues)
+        {
+            return TransactionRefusals.LacksValues;
+        }
+
+        await SendAsync(exchange, transaction, outcome);
+        return null;
+    }
+
+    private static ValueTask SendAsync(HttpExchange exchange, Transaction transaction, WriteOutcome outcome)
+    {
+        var (succeeded, records, _) = outcome.Transaction!;
+        var steps = succeeded ? transaction.Then : transaction.Else;
+        var json = exchange.StartJson();
+        json.WriteStartObject();
+        json.WriteBoolean("succeeded"u8, succeeded);
+        json.WriteNumber("revision"u8, outcome.Revision);
+        json.WriteStartArray("results"u8);
+        for (var i = 0; i < records.Count; i++)
+        {
+            json.WriteStartObject();
+            WriteResult(json, exchange.Body, steps[i].Form.Answer, records[i], outcome.Revision);
+            json.WriteEndObject();
+        }
+
+        json.WriteEndArray();
+        json.WriteEndObject();
+        return transaction.OnlyReads ? exchange.SendJsonOfReadAsync() : exchange.SendJsonAsync();
+    }
+
+    private static void WriteResult(Utf8JsonWriter json, JsonBody body, StepAnswer answer, KeyValueRecord record, long revision)
+    {
+        if (record.IsNone)
+        {
+            json.WriteString("error"u8, "There is no such key.");
+            json.WriteString("code"u8, ErrorMap.Of(KevaError.NotFound).Code);
+            return;
+        }
+
+        if (answer == StepAnswer.Value)
+        {
+            body.WriteStoredValue(record.Value);
+        }
+
+        json.WriteNumber("revision"u8, answer == StepAnswer.DeletedValue ? revision : record.ModRevision);
+    }
+}

@@ -1,0 +1,275 @@
+using System.Collections.Immutable;
+using System.Diagnostics.CodeAnalysis;
+using System.Globalization;
+using System.Runtime.InteropServices;
+using System.Text;
+using System.Text.Json;
+using System.Text.Unicode;
+using Keva.Node.Base.Text;
+using Keva.Node.Gateway;
+using Keva.Node.Gateway.Http;
+using Keva.Node.Service.Keys;
+using Keva.Store.Commands;
+
+namespace Keva.Node.Fronts.Http.Routes.Keys;
+
+/// <summary>
+/// A strict parser for transactions such as <c>{"if":[…],"then":[…],"else":[…]}</c>. If a property is unknown, appears twice, is missing or
+/// has the wrong type, the error says where.
+/// </summary>
+internal sealed class TransactionParser
+{
+    private const int MaxParts = 128;
+
+    private static readonly JsonDocumentOptions Options = new() { AllowDuplicateProperties = false };
+
+    private readonly int maxKeyBytes;
+    private readonly int maxValueBytes;
+    private string place = "";
+
+    private TransactionParser(int maxKeyBytes, int maxValueBytes) => (this.maxKeyBytes, this.maxValueBytes) = (maxKeyBytes, maxValueBytes);
+
+    public static bool TryParse(
+        ReadOnlyMemory<byte> body,
+        int maxKeyBytes,
+        int maxValueBytes,
+        [NotNullWhen(true)] out Transaction? transaction,
+        [NotNullWhen(false)] out KevaFailure? failure)
+    {
+        transaction = null;
+        failure = Utf8.IsValid(body.Span) ? null : new KevaFailure(KevaError.BadRequest, "The body is not UTF-8.");
+        if (failure is not null)
+        {
+            return false;
+        }
+
+        try
+        {
+            using var document = JsonDocument.Parse(body, Options);
+            transaction = new TransactionParser(maxKeyBytes, maxValueBytes).Read(document.RootElement);
+            return true;
+        }
+        catch (JsonException error)
+        {
+            failure = new KevaFailure(KevaError.BadRequest, string.Create(
+                CultureInfo.InvariantCulture,
+                $"The body is not one JSON object, or has a property twice: "
+                + $"it goes wrong at line {error.LineNumber + 1}, byte {error.BytePositionInLine + 1}."));
+        }
+        catch (InvalidOperationException)
+        {
+            failure = new KevaFailure(KevaError.BadRequest, "A property name has an escape that stands for half a character.");
+        }
+        catch (RefusedException refusal)
+        {
+            failure = refusal.Failure;
+        }
+
+        return false;
+    }
+
+    private Transaction Read(JsonElement root)
+    {
+        if (root.ValueKind != JsonValueKind.Object)
+        {
+            throw Refuse("""must be an object such as {"if":[{"key":"a","revision":7}],"then":[{"cmd":"set","key":"a","val":"1"}]}""");
+        }
+
+        ImmutableArray<Condition> conditions = [];
+        ImmutableArray<TransactionStep> then = [];
+        ImmutableArray<TransactionStep> otherwise = [];
+        foreach (var property in root.EnumerateObject())
+        {
+            switch (property.Name)
+            {
+                case "if":
+                    conditions = ReadList(property, ReadCondition);
+                    break;
+                case "then":
+                    then = ReadList(property, ReadStep);
+                    break;
+                case "else":
+                    otherwise = ReadList(property, ReadStep);
+                    break;
+                default:
+                    throw Refuse($"has no property '{OneLineOf(property.Name)}'; it has 'if', 'then' and 'else'");
+            }
+        }
+
+        place = "";
+        var transaction = new Transaction(conditions, then, otherwise);
+        if (then.IsEmpty && otherwise.IsEmpty)
+        {
+            throw Refuse("does nothing: give it commands in 'then' or 'else'");
+        }
+
+        var most = maxKeyBytes + maxValueBytes;
+        return transaction.ContentBytes <= most
+            ? transaction
+            : throw new RefusedException(new KevaFailure(
+                KevaError.ValueTooLarge,
+                $"The keys and values of the transaction are longer than the {most} bytes that are allowed for all of them.",
+                most));
+    }
+
+    private ImmutableArray<T> ReadList<T>(JsonProperty list, Func<JsonElement, T> read)
+    {
+        place = list.Name;
+        if (list.Value.ValueKind != JsonValueKind.Array)
+        {
+            throw Refuse("must be a list");
+        }
+
+        if (list.Value.GetArrayLength() > MaxParts)
+        {
+            throw Refuse($"has more than {MaxParts} parts");
+        }
+
+        var items = ImmutableArray.CreateBuilder<T>(list.Value.GetArrayLength());
+        foreach (var item in list.Value.EnumerateArray())
+        {
+            place = string.Create(CultureInfo.InvariantCulture, $"{list.Name}[{items.Count}]");
+            if (item.ValueKind != JsonValueKind.Object)
+            {
+                throw Refuse("must be an object");
+            }
+
+            items.Add(read(item));
+        }
+
+        return items.MoveToImmutable();
+    }
+
+    private Condition ReadCondition(JsonElement item)
+    {
+        ReadOnlyMemory<byte>? key = null;
+        Func<ReadOnlyMemory<byte>, Condition>? make = null;
+        var relation = ReadOperator(item);
+        foreach (var property in item.EnumerateObject().Where(property => property.Name != "op"))
+        {
+            if (property.Name == "key")
+            {
+                key = ReadKey(property);
+                continue;
+            }
+
+            Func<ReadOnlyMemory<byte>, Condition> next = property switch
+            {
+                { Name: "created" or "version" } => ReadComparison(property, relation),
+                { Name: "revision" or "exists" or "val" or "val64" } when relation != CompareOperator.Equal =>
+                    ReadComparison(property, relation),
+                { Name: "revision", Value.ValueKind: JsonValueKind.Number }
+                    when property.Value.TryGetInt64(out var revision) && revision >= 0 => name => Condition.RevisionIs(name, revision),
+                { Name: "revision" } => throw Refuse("'revision' must be a whole number, 0 for no such key"),
+                { Name: "exists", Value.ValueKind: JsonValueKind.True } => Condition.Exists,
+                { Name: "exists", Value.ValueKind: JsonValueKind.False } => name => Condition.RevisionIs(name, 0),
+                { Name: "exists" } => throw Refuse("'exists' must be true or false"),
+                { Name: "val" or "val64" } when ReadValue(property) is var value => name => Condition.ValueIs(name, value),
+                _ => throw Refuse(
+                    $"has no property '{OneLineOf(property.Name)}'; "
+                    + "a condition has 'key', perhaps 'op', and one of 'revision', 'created', 'version', 'exists', 'val' and 'val64'"),
+            };
+            make = make is null ? next : throw Refuse("checks the key in two ways: write a condition for each");
+        }
+
+        return make is null
+            ? throw Refuse("needs one of 'revision', 'created', 'version', 'exists', 'val' and 'val64'")
+            : make(key ?? throw Refuse("needs a 'key'"));
+    }
+
+    private CompareOperator ReadOperator(JsonElement item) => !item.TryGetProperty("op", out var given)
+        ? CompareOperator.Equal
+        : (given.ValueKind == JsonValueKind.String ? given.GetString() : null) switch
+        {
+            "=" => CompareOperator.Equal,
+            "!=" => CompareOperator.NotEqual,
+            "<" => CompareOperator.Less,
+            ">" => CompareOperator.Greater,
+            _ => throw Refuse("'op' must be '=', '!=', '<' or '>'"),
+        };
+
+    private Func<ReadOnlyMemory<byte>, Condition> ReadComparison(JsonProperty property, CompareOperator relation)
+    {
+        var target = property.Name switch
+        {
+            "revision" => CompareTarget.ModRevision,
+            "created" => CompareTarget.CreateRevision,
+            "version" => CompareTarget.Version,
+            "exists" => throw Refuse("'exists' takes no 'op'"),
+            _ => CompareTarget.Value,
+        };
+        if (target == CompareTarget.Value)
+        {
+            var value = ReadValue(property);
+            return key => Condition.Compare(key, target, relation, 0, value);
+        }
+
+        return property.Value.ValueKind == JsonValueKind.Number && property.Value.TryGetInt64(out var number) && number >= 0
+            ? key => Condition.Compare(key, target, relation, number)
+            : throw Refuse($"'{property.Name}' must be a whole number, 0 for no such key");
+    }
+
+    /// <summary>Reads a command, which has the same form as in <c>POST /</c>.</summary>
+    private TransactionStep ReadStep(JsonElement item)
+    {
+        if (!JsonCommandParser.TryParse(JsonMarshal.GetRawUtf8Value(item), maxKeyBytes, maxValueBytes, out var command, out var failure))
+        {
+            throw new RefusedException(failure with { Message = $"{place}: {failure.Message}" });
+        }
+
+        return command.Verb == CommandVerb.List ? throw Refuse("is a list, which has no place in a transaction") : command.ToStep();
+    }
+
+    private ReadOnlyMemory<byte> ReadKey(JsonProperty property)
+    {
+        var key = property.Value.ValueKind == JsonValueKind.String
+            ? Encoding.UTF8.GetBytes(TextOf(property))
+            : throw Refuse("'key' must be a string");
+        return KeyRules.CheckLength(key.Length, maxKeyBytes) is { } bad
+            ? throw new RefusedException(bad with { Message = $"{place}: {bad.Message}" })
+            : key;
+    }
+
+    private ReadOnlyMemory<byte> ReadValue(JsonProperty property)
+    {
+        if (property.Value.ValueKind != JsonValueKind.String)
+        {
+            throw Refuse($"'{property.Name}' must be a string");
+        }
+
+        byte[]? value;
+        if (property.Name == "val")
+        {
+            value = Encoding.UTF8.GetBytes(TextOf(property));
+        }
+        else if (!property.Value.TryGetBytesFromBase64(out value))
+        {
+            throw Refuse("'val64' is not base64");
+        }
+
+        return value!.Length <= maxValueBytes ? value : throw new RefusedException(KeyRules.ValueTooLarge(maxValueBytes));
+    }
+
+    private string TextOf(JsonProperty property)
+    {
+        try
+        {
+            return property.Value.GetString()!;
+        }
+        catch (InvalidOperationException)
+        {
+            throw Refuse($"'{property.Name}' has an escape that stands for half a character (a lone surrogate)");
+        }
+    }
+
+    private static string OneLineOf(string text) => WholeCharacters.First(text, 64).ToString();
+
+    private RefusedException Refuse(string problem) =>
+        new(new KevaFailure(KevaError.BadRequest, $"{(place.Length == 0 ? "The transaction" : $"'{place}'")} {problem}."));
+
+    /// <summary>Thrown to abort parsing, so that nested methods need not return errors.</summary>
+    private sealed class RefusedException(KevaFailure failure) : Exception(failure.Message)
+    {
+        public KevaFailure Failure { get; } = failure;
+    }
+}

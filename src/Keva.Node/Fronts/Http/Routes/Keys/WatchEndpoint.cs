@@ -1,0 +1,196 @@
+using System.Globalization;
+using System.Text.Json;
+using Keva.Node.Access;
+using Keva.Node.Base.Contracts;
+using Keva.Node.Fronts.Http.Answers;
+using Keva.Node.Gateway;
+using Keva.Node.Gateway.Http;
+using Keva.Store;
+using Microsoft.AspNetCore.Http;
+
+namespace Keva.Node.Fronts.Http.Routes.Keys;
+
+/// <summary>
+/// <c>GET /v1/storage/watch</c>: reports changes of keys as they happen, until the client disconnects. One revision can produce several
+/// events. The last of them has the revision as its event id. If a client reconnects to any node with this id, it misses no change and gets
+/// none twice.
+/// </summary>
+internal sealed class WatchEndpoint(KevaHttpOptions options)
+{
+    public const string Path = "/v1/storage/watch";
+
+    private static readonly KevaFailure KeepsNoPrevious = new(
+        KevaError.BadRequest, "This node keeps no previous values. Start all nodes with store.previous-values = on.");
+
+    private static readonly KevaFailure LacksPrevious = new(
+        KevaError.Compacted,
+        "This node does not know the previous values of some of these changes; "
+        + "list the keys again, and watch from the revision of that list.");
+
+    public HttpRoute Route => new(Path, RouteAccess.Keys, ("GET", HandleAsync));
+
+    private static string NameOf(KeyChangeKind kind) => kind switch
+    {
+        KeyChangeKind.Set => "set",
+        KeyChangeKind.Deleted => "delete",
+        KeyChangeKind.Ended => "expire",
+        _ => throw new ArgumentOutOfRangeException(nameof(kind), kind, "a change without a name"),
+    };
+
+    private async ValueTask<KevaFailure?> HandleAsync(HttpExchange exchange)
+    {
+        if (Read(exchange, out var prefix, out var since, out var followsAllGroups, out var withPrevious) is { } failure)
+        {
+            return failure;
+        }
+
+        if (exchange.IsHead)
+        {
+            await exchange.SendStatusAsync(StatusCodes.Status200OK);
+            return null;
+        }
+
+        using var watch = followsAllGroups
+            ? await exchange.Store.WatchGroupsAsync(prefix, since, exchange.Aborted)
+            : MergedWatch.Of(await exchange.Store.WatchAsync(prefix, since?.Revision, exchange.Aborted), since?.Revision);
+        if (watch.Error is { } error)
+        {
+            return error;
+        }
+
+        if (withPrevious && watch.Parts.Any(part => part.Watch.Missed.Changes.Any(change => !change.KnowsPrevious)))
+        {
+            return LacksPrevious;
+        }
+
+        if (followsAllGroups)
+        {
+            exchange.ResponseHeaders[KevaHeaders.Cursor] = watch.Cursor;
+        }
+
+        // A client that does not read would keep the changes in memory that the node is trying to send.
+        using var tooSlow = CancellationTokenSource.CreateLinkedTokenSource([.. watch.Parts.Select(part => part.Watch.TooSlow)]);
+        await using var closing = tooSlow.Token.UnsafeRegister(static slow => ((HttpExchange)slow!).Abort(), exchange);
+        var stream = new ServerSentEvents(exchange);
+        while (await TrySendAsync(stream, watch, withPrevious) is { } hasSent && (hasSent || await watch.WaitToReadAsync(exchange.Aborted)))
+        {
+            // Sending is a method of its own, so that no changes stay in memory during the wait.
+        }
+
+        return null;
+    }
+
+    /// <summary>Returns whether there was something to send; null if the watch must end, because a previous value is unknown.</summary>
+    private static async ValueTask<bool?> TrySendAsync(ServerSentEvents stream, MergedWatch watch, bool withPrevious)
+    {
+        if (watch.TryRead() is not var (part, (changes, revision), wereMissed))
+        {
+            return false;
+        }
+
+        if (withPrevious && changes.Any(change => change.Revision > part.Sent && !change.KnowsPrevious))
+        {
+            return null;
+        }
+
+        for (var i = 0; i < changes.Count; i++)
+        {
+            // This node may lag behind the node that served the client's previous watch. Skip what the client has got from that node.
+            var change = withPrevious ? changes[i] : changes[i] with { Previous = default };
+            if (change.Revision > part.Sent)
+            {
+                var isLast = change.Revision <= revision && (i + 1 == changes.Count || changes[i + 1].Revision > change.Revision);
+                part.Sent = isLast ? change.Revision : part.Sent;
+                stream.Add(isLast ? watch.Cursor : null, NameOf(change.Kind), json => Write(json, stream.Unsent, change, part.Group));
+            }
+
+            if (stream.IsFull)
+            {
+                await stream.FlushAsync();
+            }
+        }
+
+        // The last missed change may be so old that the nodes will soon drop it from their history. So give the client a newer id.
+        var needsId = changes.Count == 0 || (wereMissed && part.Sent < revision);
+        part.Sent = Math.Max(part.Sent, revision);
+        await (needsId ? stream.SendIdAsync(watch.Cursor) : stream.FlushAsync());
+        return true;
+    }
+
+    private static void Write(Utf8JsonWriter json, JsonBody body, KeyChange change, uint group)
+    {
+        body.WriteKey("key"u8, change.Record.Key);
+        json.WriteNumber("revision"u8, change.Revision);
+        if (group != 0)
+        {
+            json.WriteNumber("group"u8, group);
+        }
+
+        if (change.Kind == KeyChangeKind.Set)
+        {
+            body.WriteStoredValue(change.Record.Value);
+        }
+
+        if (change.Previous is { IsNone: false } previous)
+        {
+            json.WriteStartObject("previous"u8);
+            json.WriteNumber("revision"u8, previous.ModRevision);
+            body.WriteStoredValue(previous.Value);
+            json.WriteEndObject();
+        }
+    }
+
+    // When a browser reconnects, it sends the last revision that it knows in a header. The header takes precedence over the URL, because
+    // the browser repeats the URL of its first request.
+    private KevaFailure? Read(
+        HttpExchange exchange, out byte[] prefix, out WatchCursor? since, out bool followsAllGroups, out bool withPrevious)
+    {
+        since = null;
+        string? groups = null;
+        byte[]? begin = null;
+        bool? previous = null;
+        var query = exchange.Target.Query;
+        KevaFailure? failure = null;
+        while (failure is null && ReadParameters.TryTake(ref query, out var name, out var value))
+        {
+            switch (name)
+            {
+                case "prefix" when begin is not null:
+                case "since" when since is not null:
+                case "groups" when groups is not null:
+                    failure = ReadParameters.GivenTwice(name);
+                    break;
+                case "prefix":
+                    _ = KeyDecoder.TryDecodePart(value, "prefix", options.MaxKeyBytes, out begin, out failure);
+                    break;
+                case "since":
+                    failure = ReadCursor(Uri.UnescapeDataString(value), out since);
+                    break;
+                case "groups":
+                    groups = value.ToString();
+                    break;
+                case "previous":
+                    failure = ListParameters.SetSwitch("previous", value, ref previous);
+                    break;
+                default:
+                    failure = new KevaFailure(
+                        KevaError.BadRequest,
+                        $"There is no query parameter '{ReadParameters.Shorten(name)}'; "
+                        + "a watch takes 'prefix', 'since', 'groups' and 'previous'.");
+                    break;
+            }
+        }
+
+        (prefix, withPrevious) = (begin ?? [], previous ?? false);
+        failure ??= withPrevious && !options.KeepsPreviousValues ? KeepsNoPrevious : null;
+        var last = exchange.RequestHeaders["Last-Event-ID"];
+        failure ??= last.Count > 0 ? ReadCursor(last.ToString(), out since) : null;
+        groups ??= exchange.RequestHeaders[KevaHeaders.Groups];
+        followsAllGroups = groups is not null || since is { Spaces.Count: > 0 };
+        return failure ?? (groups is null or "all" ? null : new KevaFailure(KevaError.BadRequest, "'groups' can only be 'all'."));
+    }
+
+    private static KevaFailure? ReadCursor(ReadOnlySpan<char> text, out WatchCursor? cursor) => (cursor = WatchCursor.Parse(text)) is null
+        ? new KevaFailure(KevaError.BadRequest, "'since' must be a revision or a cursor; the watch reports all later changes.")
+        : null;
+}

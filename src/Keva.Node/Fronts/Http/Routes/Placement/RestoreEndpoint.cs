@@ -1,0 +1,149 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Text;
+using Keva.Api;
+using Keva.Journal;
+using Keva.Node.Access;
+using Keva.Node.Copies;
+using Keva.Node.Fronts.Http.Requests;
+using Keva.Node.Fronts.Http.Server;
+using Keva.Node.Gateway;
+using Keva.Node.Gateway.Http;
+using Keva.Node.Placement.Backups;
+using Keva.Node.Placement.Repairs;
+using Keva.Node.Placement.Replicas;
+using Keva.Store.Layouts;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Http;
+
+namespace Keva.Node.Fronts.Http.Routes.Placement;
+
+/// <summary>
+/// <c>PUT /v1/restore/cache/</c>: restores one space from the backup in the body. With <c>dry-run=true</c>, the node reads only the
+/// description of the backup, and says whether it would refuse. The body is streamed to the disk, and the store's limit bounds it.
+/// <c>PUT /v1/restore</c> fills an empty cluster. With <c>prepare=true</c>, the node reads only the description, and founds the groups.
+/// With <c>missing=true</c>, both routes only add the keys that the cluster lacks.
+/// </summary>
+internal sealed class RestoreEndpoint(SpaceRecovery recovery, SpreadRestore spread, MissingKeys missing)
+{
+    private static readonly string[] Parameters = ["dry-run", "force", "missing"];
+    private static readonly string[] SpreadParameters = ["prepare", "force", "missing"];
+
+    private static readonly KevaFailure AnotherUnderWay = new(KevaError.Busy, "This node is already restoring a backup; try again later.");
+
+    private HttpRoute? route;
+    private int isUnderWay;
+
+    public IEnumerable<HttpRoute> Routes => [new("/v1/restore", RouteAccess.Admins, ("PUT", HandleSpreadAsync)), Route];
+
+    private HttpRoute Route => route ??= new HttpRoute("/v1/restore/{prefix}", RouteAccess.Operators, ("PUT", HandleAsync));
+
+    private static KevaFailure? WhyNotFlags(string[] names, Func<string, string?> valueOf) =>
+        names.FirstOrDefault(name => valueOf(name) is not (null or "true" or "false")) is { } wrong
+            ? new KevaFailure(KevaError.BadRequest, $"The query parameter '{wrong}' is true or false.")
+            : null;
+
+    private async ValueTask<KevaFailure?> HandleAsync(HttpExchange exchange)
+    {
+        if (TryRead(exchange, out var request, out var failure))
+        {
+            if (request.OnlyMissing && !request.IsDryRun)
+            {
+                return await AddMissingAsync(exchange, Encoding.UTF8.GetString(request.Prefix));
+            }
+
+            failure = await RestoreAloneAsync(exchange, (backup, description) => request.IsDryRun
+                ? recovery.WhyNotRestoreAsync(request.Prefix, description, request.Force)
+                : recovery.RestoreAsync(request.Prefix, backup, description, request.Force, exchange.Aborted));
+        }
+
+        return await AnswerAsync(exchange, failure);
+    }
+
+    private async ValueTask<KevaFailure?> HandleSpreadAsync(HttpExchange exchange)
+    {
+        if (UrlParameters.TryParse(exchange.Target.Query, SpreadParameters, out var given, out var failure))
+        {
+            var (onlyPrepares, force) = (given.Last("prepare") == "true", given.Last("force") == "true");
+            if (given.Last("missing") == "true" && WhyNotFlags(SpreadParameters, given.Last) is null)
+            {
+                return await AddMissingAsync(exchange, group: null);
+            }
+
+            failure = WhyNotFlags(SpreadParameters, given.Last) ?? await RestoreAloneAsync(exchange, (backup, description) => onlyPrepares
+                ? spread.PrepareAsync(description, force)
+                : spread.RestoreAsync(backup, description, force, exchange.Aborted));
+        }
+
+        return await AnswerAsync(exchange, failure);
+    }
+
+    private async ValueTask<KevaFailure?> AddMissingAsync(HttpExchange exchange, string? group)
+    {
+        MissingKeysModel? counts = null;
+        var failure = await RestoreAloneAsync(exchange, async (backup, _) =>
+        {
+            (counts, var problem) = await missing.RestoreAsync(group, backup, exchange.Aborted);
+            return problem;
+        });
+        BodyReader.LeaveUnread(exchange);
+        await (failure is null ? exchange.SendJsonAsync(counts!, ApiJson.Default.MissingKeysModel) : ValueTask.CompletedTask);
+        return failure;
+    }
+
+    private static async ValueTask<KevaFailure?> AnswerAsync(HttpExchange exchange, KevaFailure? failure)
+    {
+        BodyReader.LeaveUnread(exchange);
+        await (failure is null ? exchange.SendStatusAsync(StatusCodes.Status204NoContent) : ValueTask.CompletedTask);
+        return failure;
+    }
+
+    private bool TryRead(HttpExchange exchange, [NotNullWhen(true)] out Request? request, out KevaFailure? failure)
+    {
+        request = null;
+        if (!UrlParameters.TryParse(exchange.Target.Query, Parameters, out var given, out failure)
+            || !KeyDecoder.TryDecode(Route.NameIn(exchange.Target.Path), SpaceOperations.MostPrefixBytes, out var prefix, out failure))
+        {
+            return false;
+        }
+
+        // A part has keys with any prefix.
+        var keys = Home.IsPartName(prefix) ? [] : prefix;
+        failure = WhyNotFlags(Parameters, given.Last) ?? (exchange.Token is { } token && !token.Rights.MayWriteAllBelow(keys)
+            ? AccessGuard.LacksRight(token, $"write:{Encoding.UTF8.GetString(keys)}*")
+            : null);
+        request = new Request(prefix, given.Last("dry-run") == "true", given.Last("force") == "true", given.Last("missing") == "true");
+        return failure is null;
+    }
+
+    // One restore at a time bounds the memory, and keeps two restores from counting on the same room.
+    private async Task<KevaFailure?> RestoreAloneAsync(
+        HttpExchange exchange, Func<BackupReader, BackupDescription, Task<KevaFailure?>> run)
+    {
+        if (Interlocked.Exchange(ref isUnderWay, 1) == 1)
+        {
+            return AnotherUnderWay;
+        }
+
+        try
+        {
+            exchange.AllowSlowBody();
+            await using var body = exchange.RequestBody.AsStream(leaveOpen: true);
+            using var backup = new BackupReader(body, "the body");
+            return await run(backup, await backup.BeginAsync(exchange.Aborted));
+        }
+        catch (StorageException exception)
+        {
+            return new KevaFailure(exception.Problem.IsTransient ? KevaError.DiskFull : KevaError.NotReady, exception.Message);
+        }
+        catch (IOException exception) when (exception is not ConnectionResetException)
+        {
+            return new KevaFailure(KevaError.BadRequest, exception.Message);
+        }
+        finally
+        {
+            Volatile.Write(ref isUnderWay, 0);
+        }
+    }
+
+    private sealed record Request(byte[] Prefix, bool IsDryRun, bool Force, bool OnlyMissing);
+}

@@ -1,0 +1,60 @@
+using System.Text;
+using Keva.Api;
+using Keva.Node.Base.Health;
+using Keva.Node.Fronts.Http.Routes.Cluster;
+using Keva.Node.Placement.Repairs;
+using Keva.Node.Routing;
+using Keva.Store;
+
+namespace Keva.Node.Fronts.Http.Routes.Placement;
+
+/// <summary>Builds the answers of <see cref="SpacesEndpoint"/>.</summary>
+internal static class SpaceModels
+{
+    /// <param name="hasAnswered">Whether a member of the space has answered.</param>
+    public static SpaceModel Of(Space space, SpaceHealth health, bool hasAnswered)
+    {
+        var known = SpaceMembers.Known(space);
+        var removed = Sorted(health.Removed.Where(member => known.IsVoter(member.Id)).Select(member => member.Name));
+        var hasSize = health is { Keys: not null, Bytes: not null };
+        return new SpaceModel(
+            Prefix: Encoding.UTF8.GetString(space.Prefix.Span),
+            Leader: hasAnswered ? new ReportedLeader(health.Leader) : null,
+            Keys: hasSize ? health.Keys : null,
+            Bytes: hasSize ? health.Bytes : null,
+            Members: Sorted(known.Members.Select(member => member.Name)),
+            Removed: removed.Length > 0 ? removed : null,
+            MovingTo: space.IsSettled ? null : Sorted(SpaceMembers.Wanted(space).Members.Select(member => member.Name)),
+            IsEnding: space.IsEnding,
+            IsLost: health.IsLost,
+            IsRestoring: health.IsRestoring,
+            Health: HealthModels.Of(health));
+    }
+
+    public static RebuildModel Of(LostSpace lost, bool isRebuilt)
+    {
+        var replicas = new List<SurvivorModel>();
+        foreach (var (node, status) in lost.Survivors)
+        {
+            var last = status.LastEntry!.Value;
+            replicas.Add(new SurvivorModel(node.Name, last.Term.Value, last.Index.Value, status.Content?.Keys, status.NewestAt));
+        }
+
+        var risks = lost.Best switch
+        {
+            null => LostSpace.RisksOfEmpty,
+            var best when lost.LacksMovedKeys(best) => LostSpace.RisksOfGaps,
+            _ => LostSpace.Risks,
+        };
+        return new RebuildModel(
+            Prefix: Encoding.UTF8.GetString(lost.Space.Prefix.Span),
+            Rebuilt: isRebuilt,
+            From: lost.Best?.Node.Name,
+            Removed: Sorted(lost.Removed.Select(member => member.Name)),
+            Replicas: replicas,
+            MayBeLost: [.. risks],
+            Prefixes: [.. lost.Prefixes]);
+    }
+
+    private static string[] Sorted(IEnumerable<string> names) => [.. names.Order(StringComparer.Ordinal)];
+}

@@ -1,0 +1,229 @@
+using Keva.Node.Access;
+using Keva.Node.Base.Security;
+using Keva.Node.Gateway;
+using Keva.Node.Gateway.Http;
+using Keva.Node.Service.Access;
+using Microsoft.Extensions.Logging;
+
+namespace Keva.Node.Fronts.Http.Server;
+
+/// <summary>
+/// Admits or refuses each request based on its token and the route's <see cref="RouteAccess"/>. An admitted request accesses keys through a
+/// <see cref="GuardedStore"/>, which enforces the token's rights.
+/// </summary>
+/// <param name="store">The store, without any check of rights.</param>
+/// <param name="book">The tokens.</param>
+/// <param name="memory">Knows the bootstrap secret, and whether an operator may create another token with the right <c>admin</c>.</param>
+/// <param name="clients">Counts the requests without a token.</param>
+/// <param name="logger">Logs who changes the cluster.</param>
+/// <param name="timeout">How long a request waits for the node to learn which tokens the cluster has.</param>
+internal sealed class AccessGuard(
+    IKeyValueStore store, TokenBook book, IAccessMemory memory, AnonymousClients clients, TimeSpan timeout, ILogger logger)
+{
+    public static readonly KevaFailure AnotherIsAdmin = new(
+        KevaError.Forbidden,
+        "The cluster has a token with the right 'admin' already: create all other tokens with it. "
+        + $"If that token is lost, put an empty file '{AccessFiles.AgainFile}' into the node's working directory and try again.")
+    {
+        Right = "admin",
+    };
+
+    /// <summary>
+    /// While a request waits for the node to learn the cluster's tokens, the node checks this many times whether it should refuse the
+    /// request. A refusal makes the client try another node. One check is not enough: until the node has loaded its data, it may not know
+    /// that other nodes exist.
+    /// </summary>
+    private const int Looks = 10;
+
+    private static readonly KevaFailure NoToken = new(
+        KevaError.Unauthenticated,
+        "This cluster asks for a token: send 'Authorization: Bearer TOKEN', or the token as the password of Basic.");
+
+    private static readonly KevaFailure NoTokenInHeader = new(
+        KevaError.Unauthenticated,
+        "The header 'Authorization' has no token: send 'Authorization: Bearer TOKEN', or the token as the password of Basic.");
+
+    private static readonly KevaFailure WrongToken = new(
+        KevaError.Unauthenticated, "There is no such token: it is misspelt, was revoked, or has expired.");
+
+    private static readonly KevaFailure NotKnown = new(
+        KevaError.NotReady, "This node does not know yet which tokens the cluster has; nothing was done, try again.");
+
+    private static readonly KevaFailure NoLeader = new(KevaError.NoLeader, "no leader was found in time; nothing was done");
+
+    private static readonly KevaFailure NoFounder = new(
+        KevaError.Unauthenticated,
+        "To create the first token, "
+        + "run 'keva token create NAME --allow admin --bootstrap --working-directory DIR' with the working directory of this node.");
+
+    private static readonly AccessToken Nobody = new("nobody", "", new AccessRights([]), default, CreatedBy: null, EndsAt: null);
+
+    private readonly GuardedStore nothing = new(store, Nobody);
+
+    /// <summary>The error for a request whose token lacks a required right.</summary>
+    public static KevaFailure LacksRight(AccessToken token, string right)
+    {
+        var failure = token.IsAnonymous
+            ? new KevaFailure(
+                KevaError.Unauthenticated,
+                $"Requests without a token have no right '{right}'. Send a token that has this right: 'Authorization: Bearer TOKEN'.")
+            : new KevaFailure(KevaError.Forbidden, $"The token '{token.Name}' has no right '{right}'.");
+        return failure with { Right = right };
+    }
+
+    /// <summary>
+    /// Whether the node knows enough to decide about the request at once. If not, the caller must first call <see cref="WaitAsync"/>.
+    /// </summary>
+    public bool CanDecide(HttpExchange exchange, RouteAccess access) =>
+        book.IsKnown || (IsOfNode(exchange, access) && !DependsOnAnonymousRights(exchange, access));
+
+    /// <summary>
+    /// Waits until a node that has just started knows the cluster's tokens. Returns null if the request may proceed, and an error
+    /// otherwise.
+    /// </summary>
+    public async ValueTask<KevaFailure?> WaitAsync(HttpExchange exchange, RouteAccess access)
+    {
+        if (store.View is { ClusterId: null } view)
+        {
+            return new KevaFailure(KevaError.Joining, view.NotReadyReason ?? "this node is not yet part of a cluster");
+        }
+
+        var needsCluster = access == RouteAccess.Keys && !IsOfNode(exchange, access);
+        for (var look = 0; look < Looks; look++)
+        {
+            if (needsCluster && store.View.WhyStarting is { } refusal)
+            {
+                return refusal;
+            }
+
+            if (await book.WaitAsync(timeout / Looks, exchange.Aborted))
+            {
+                return null;
+            }
+        }
+
+        // Without a leader, the node still serves its own status, and still accepts requests to the gossip API.
+        return store.View.LeaderMember is not null ? NotKnown : needsCluster ? NoLeader : null;
+    }
+
+    /// <summary>Returns null if the request may proceed. The exchange then holds a store that enforces the rights of the request.</summary>
+    public KevaFailure? Admit(HttpExchange exchange, RouteAccess access)
+    {
+        var tokens = book.Current;
+        if (access == RouteAccess.Anyone || (!tokens.AreAsked && access != RouteAccess.Founders))
+        {
+            exchange.Enter(tokens.AreAsked ? null : tokens.Anonymous, tokens.AreAsked ? nothing : store);
+            return null;
+        }
+
+        var header = exchange.RequestHeaders.Authorization;
+        if (header.Count == 0 && tokens.AreAsked)
+        {
+            return AdmitAnonymous(exchange, access, tokens);
+        }
+
+        if (header.Count != 1 || !TokenSecret.TryRead(header.ToString(), out var secret))
+        {
+            return tokens.AreAsked ? NoTokenInHeader : NoFounder;
+        }
+
+        // A token may have been revoked while this node was stopped. This node forwards writes to the leader, which does not check the
+        // request's token again. So refuse the request until the cluster has confirmed this node's list of tokens.
+        if (!tokens.AreCertain && !IsOfNode(exchange, access))
+        {
+            return NotKnown;
+        }
+
+        // Most requests on a connection carry the same token as the request before.
+        if (exchange.Token is { } known && !known.Revoked.IsCancellationRequested && exchange.Secret == secret)
+        {
+            return Decide(exchange, known, access);
+        }
+
+        if (!tokens.ByHash.TryGetValue(TokenSecret.HashOf(secret), out var token))
+        {
+            if (access != RouteAccess.Founders || !memory.IsBootstrapSecret(secret))
+            {
+                // A client that is told that its token is wrong may discard the token. So report a wrong token only if the cluster has
+                // confirmed this node's list of tokens.
+                return !tokens.AreCertain ? NotKnown : tokens.AreAsked ? WrongToken : NoFounder;
+            }
+
+            exchange.Enter(token: null, nothing);
+
+            return tokens.HasAdmin && !(exchange.Method == "POST" && memory.IsFounderWanted) ? AnotherIsAdmin : null;
+        }
+
+        exchange.Enter(token, new GuardedStore(store, token), secret);
+        return Decide(exchange, token, access);
+    }
+
+    private KevaFailure? AdmitAnonymous(HttpExchange exchange, RouteAccess access, Tokens tokens)
+    {
+        // Anybody can send a request without a token, and the rights of such requests may have been reduced while this node was stopped. So
+        // do not rely on the rights stored on this node's disk until the cluster has confirmed them.
+        var mayBeLoading = !book.IsLoaded && store.View.ClusterId is not null;
+        if (!tokens.AreCertain && (mayBeLoading || tokens.Anonymous is not null))
+        {
+            return NotKnown;
+        }
+
+        if (tokens.Anonymous is not { } anonymous)
+        {
+            return NoToken;
+        }
+
+        clients.Note(exchange.ClientAddress);
+        if (!ReferenceEquals(exchange.Token, anonymous))
+        {
+            exchange.Enter(anonymous, new GuardedStore(store, anonymous));
+        }
+
+        return Decide(exchange, anonymous, access);
+    }
+
+    // After a restart, a node must first ask the cluster what requests without a token may do. A node that belongs to no cluster skips this
+    // step, because it has nobody to ask.
+    private bool DependsOnAnonymousRights(HttpExchange exchange, RouteAccess access) =>
+        access != RouteAccess.Anyone
+        && book.Current.AreAsked
+        && exchange.RequestHeaders.Authorization.Count == 0
+        && store.View.ClusterId is not null;
+
+    // Whether the node can serve the request without a leader. That is true for reads of the node's own data and status. While the node
+    // belongs to no cluster, it is also true for requests that tell the node which cluster to join.
+    private bool IsOfNode(HttpExchange exchange, RouteAccess access)
+    {
+        var isRead = exchange.Method is "GET" or "HEAD";
+        return access switch
+        {
+            RouteAccess.Anyone or RouteAccess.Metrics => true,
+            RouteAccess.Keys => isRead && exchange.Target.Query.Contains("consistency=stale", StringComparison.Ordinal),
+            _ => isRead || store.View.ClusterId is null,
+        };
+    }
+
+    private KevaFailure? Decide(HttpExchange exchange, AccessToken token, RouteAccess access)
+    {
+        var refusal = WhyNot(token, access);
+        if (refusal is null && access is (RouteAccess.Operators or RouteAccess.Admins) && exchange.Method is not ("GET" or "HEAD"))
+        {
+            var who = token.IsAnonymous ? $"somebody without a token at {exchange.ClientAddress}" : token.Name;
+            AccessLog.Commanded(logger, exchange.Method, exchange.Route, who);
+        }
+
+        return refusal;
+    }
+
+    private static KevaFailure? WhyNot(AccessToken token, RouteAccess access)
+    {
+        var rights = token.Rights;
+        return access switch
+        {
+            RouteAccess.Clients or RouteAccess.Keys => rights.IsClient ? null : LacksRight(token, "read:…"),
+            RouteAccess.Metrics => rights.MayReadMetrics ? null : LacksRight(token, "metrics"),
+            RouteAccess.Operators => rights.MayOperate ? null : LacksRight(token, "operate"),
+            _ => rights.IsAdmin ? null : LacksRight(token, "admin"),
+        };
+    }
+}

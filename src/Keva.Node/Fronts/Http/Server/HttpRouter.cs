@@ -1,0 +1,192 @@
+using System.Collections.Frozen;
+using System.Text.Json;
+using Keva.Node.Access;
+using Keva.Node.Fronts.Http.Dashboard;
+using Keva.Node.Fronts.Http.Requests;
+using Keva.Node.Fronts.Http.Routes.Cluster;
+using Keva.Node.Fronts.Http.Routes.Keys;
+using Keva.Node.Gateway;
+using Keva.Node.Gateway.Http;
+
+namespace Keva.Node.Fronts.Http.Server;
+
+/// <summary>Finds the handler for the raw path of a request. The router tries the route for single keys first.</summary>
+internal sealed class HttpRouter
+{
+    private readonly IKeyValueStore service;
+    private readonly AccessGuard? guard;
+    private readonly StorageEndpoint storage;
+    private readonly MemberOrigins members;
+    private readonly MemberSharing sharing;
+    private readonly FrozenDictionary<string, HttpRoute>.AlternateLookup<ReadOnlySpan<char>> routes;
+    private readonly HttpRoute[] routesBelow;
+    private readonly SortedDictionary<string, string> listed = new(StringComparer.Ordinal);
+
+    /// <param name="guard">Decides who may send which request; null to allow all requests.</param>
+    public HttpRouter(KevaHttpOptions options, IKeyValueStore service, IEnumerable<HttpRoute> more, AccessGuard? guard = null)
+    {
+        (this.service, this.guard) = (service, guard);
+        storage = new StorageEndpoint(options, new KeyWaiter(service));
+        members = new MemberOrigins(service);
+        sharing = new MemberSharing(members);
+        var page = new DashboardPage(members);
+        var health = new HealthEndpoint(service);
+        Locks = new LocksEndpoint(options);
+        HttpRoute[] own =
+        [
+            new(
+                "/",
+                RouteAccess.Keys,
+                ("GET", new IndexEndpoint(service, page, WriteRoutes).HandleAsync),
+                ("POST", new CommandEndpoint(options).HandleAsync)),
+            new StorageKeysEndpoint(options).Route,
+            new WatchEndpoint(options).Route,
+            .. new SessionsEndpoint(options).Routes,
+            Locks.Route,
+            new(TransactionEndpoint.Path, RouteAccess.Keys, ("POST", new TransactionEndpoint(options).HandleAsync)),
+            new("/v1/cluster", RouteAccess.Clients, ("GET", new ClusterEndpoint(service).HandleAsync)),
+            new("/health/live", RouteAccess.Anyone, ("GET", HealthEndpoint.HandleLiveAsync)),
+            new("/health/ready", RouteAccess.Anyone, ("GET", health.HandleReadyAsync)),
+            new OpenApiEndpoint().Route,
+        ];
+        HttpRoute[] given = [.. own, .. more];
+        foreach (var (path, allow) in WithKeys(given))
+        {
+            listed[path] = allow;
+        }
+        HttpRoute[] all = [.. given, .. page.Files];
+        routesBelow = [.. all.Where(route => route.HasName)];
+        routes = all
+            .ToDictionary(route => route.Path, StringComparer.Ordinal) // throws if two routes have the same path
+            .ToFrozenDictionary(StringComparer.Ordinal)
+            .GetAlternateLookup<ReadOnlySpan<char>>();
+    }
+
+    public LocksEndpoint Locks { get; }
+
+    /// <summary>
+    /// All paths and their HTTP methods. A variable part of a path appears as a name in braces. The methods are formatted for the
+    /// <c>Allow</c> header.
+    /// </summary>
+    public IEnumerable<(string Path, string Allow)> Served => WithKeys(routes.Dictionary.Values);
+
+    public ValueTask DispatchAsync(HttpExchange exchange)
+    {
+        var path = exchange.Target.Path;
+        var isKey = path.StartsWith(StorageEndpoint.PathPrefix, StringComparison.Ordinal);
+        HttpRoute? route = null;
+        if (isKey)
+        {
+            exchange.Route = StorageEndpoint.Route;
+        }
+        else if (routes.TryGetValue(path, out route))
+        {
+            exchange.Route = route.Path;
+        }
+        else
+        {
+            route = Array.Find(routesBelow, below => below.IsFor(exchange.Target.Path));
+            exchange.Route = route?.Path ?? exchange.Route;
+        }
+
+        var isShared = exchange.RequestHeaders.Origin.Count > 0 && sharing.TryShare(exchange);
+        if (isShared && MemberSharing.IsPreflight(exchange))
+        {
+            return MemberSharing.AllowAsync(exchange);
+        }
+
+        if (!isShared
+            && exchange.Method is not ("GET" or "HEAD")
+            && CrossOriginGuard.Check(exchange.RequestHeaders, members.Contains) is { } failure)
+        {
+            BodyReader.LeaveUnread(exchange);
+            return exchange.SendErrorAsync(failure);
+        }
+
+        var access = isKey ? RouteAccess.Keys : route is null ? RouteAccess.Anyone : AccessTo(route, exchange);
+        if (guard is null)
+        {
+            exchange.Enter(token: null, service);
+            return ServeAsync(exchange, route, isKey);
+        }
+
+        return guard.CanDecide(exchange, access)
+            ? DecideAsync(exchange, access, route, isKey)
+            : WaitAndDecideAsync(guard, exchange, access, route, isKey);
+    }
+
+    private static IEnumerable<(string Path, string Allow)> WithKeys(IEnumerable<HttpRoute> routes) =>
+        routes.Select(route => (route.Path, route.Allow)).Prepend((StorageEndpoint.Route, StorageEndpoint.Allow));
+
+    // The dashboard's page contains no cluster data, and people need the page to sign in. So everybody may load it.
+    private static RouteAccess AccessTo(HttpRoute route, HttpExchange exchange) =>
+        route.Path != "/" || exchange.Method == "POST" ? route.Access
+        : DashboardPage.IsWanted(exchange.RequestHeaders) ? RouteAccess.Anyone
+        : RouteAccess.Clients;
+
+    private async ValueTask WaitAndDecideAsync(AccessGuard guard, HttpExchange exchange, RouteAccess access, HttpRoute? route, bool isKey)
+    {
+        if (await guard.WaitAsync(exchange, access) is { } refusal)
+        {
+            BodyReader.LeaveUnread(exchange);
+            await exchange.SendErrorAsync(refusal);
+            return;
+        }
+
+        await DecideAsync(exchange, access, route, isKey);
+    }
+
+    private ValueTask DecideAsync(HttpExchange exchange, RouteAccess access, HttpRoute? route, bool isKey)
+    {
+        if (guard!.Admit(exchange, access) is { } refusal)
+        {
+            BodyReader.LeaveUnread(exchange);
+            return exchange.SendErrorAsync(refusal);
+        }
+
+        return ServeAsync(exchange, route, isKey);
+    }
+
+    private ValueTask ServeAsync(HttpExchange exchange, HttpRoute? route, bool isKey)
+    {
+        if (exchange.Method != "GET" && (isKey || route is { Access: RouteAccess.Keys }))
+        {
+            IdempotencyKeys.ForgetAnswered(exchange);
+        }
+
+        if (isKey)
+        {
+            return storage.HandleAsync(exchange);
+        }
+
+        if (route is null)
+        {
+            BodyReader.LeaveUnread(exchange);
+            return exchange.SendErrorAsync(
+                new KevaFailure(KevaError.NotFound, "There is no such path; 'routes' lists all paths."), listed);
+        }
+
+        if (route.HandlerOf(exchange.Method) is { } handler)
+        {
+            return handler(exchange);
+        }
+
+        BodyReader.LeaveUnread(exchange);
+        return exchange.SendMethodNotAllowedAsync(route.Allow);
+    }
+
+    /// <summary>
+    /// Writes the property <c>routes</c> with all paths and their methods, to help people find the path they need. Leaves out the
+    /// dashboard's files, because only the dashboard uses them.
+    /// </summary>
+    private void WriteRoutes(Utf8JsonWriter json)
+    {
+        json.WriteStartObject("routes"u8);
+        foreach (var (path, allow) in listed)
+        {
+            json.WriteString(path, allow);
+        }
+
+        json.WriteEndObject();
+    }
+}

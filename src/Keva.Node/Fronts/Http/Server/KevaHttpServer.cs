@@ -1,0 +1,188 @@
+using System.Net.Sockets;
+using Keva.Node.Base.Network;
+using Keva.Node.Fronts.Http.Answers;
+using Keva.Node.Fronts.Http.Connections;
+using Keva.Node.Fronts.Http.Routes.Keys;
+using Keva.Node.Fronts.Http.Server;
+using Microsoft.AspNetCore.Hosting.Server.Features;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
+
+namespace Keva.Node.Gateway.Http;
+
+/// <summary>
+/// The HTTP interface of a node. Runs Kestrel alone, without a host, middleware or dependency injection. The configuration of an
+/// application that embeds the node does not affect this server.
+/// </summary>
+public sealed class KevaHttpServer : IAsyncDisposable
+{
+    private readonly KevaHttpOptions options;
+    private readonly KestrelServerOptions kestrelOptions;
+    private readonly KestrelServer kestrel;
+    private readonly UserConnections connections;
+    private readonly KevaHttpApplication application;
+    private readonly LocksEndpoint locks;
+    private readonly ILogger logger;
+
+    // Keeps the server from being stopped while it is starting. If Kestrel is disposed during its start, its timeout thread is left without
+    // an object that it needs, and the whole process crashes.
+    private readonly SemaphoreSlim startOrEnd = new(1);
+    private readonly CancellationTokenSource closing = new();
+    private bool hasEnded;
+
+    /// <param name="moreRoutes">Routes besides those for keys. No two routes may have the same path.</param>
+    /// <param name="metrics">Receives the metrics of requests; null for no metrics.</param>
+    /// <param name="requests">Counts the requests in progress, so that other classes can tell whether the load is low.</param>
+    /// <param name="guard">Decides who may send which request; null to allow all requests.</param>
+    /// <exception cref="ArgumentException">A setting is out of range, or two routes have the same path.</exception>
+    internal KevaHttpServer(
+        KevaHttpOptions options,
+        IKeyValueStore service,
+        ILoggerFactory loggerFactory,
+        IEnumerable<HttpRoute>? moreRoutes = null,
+        RequestMetrics? metrics = null,
+        RequestsUnderWay? requests = null,
+        AccessGuard? guard = null)
+    {
+        options.Validate();
+        this.options = options;
+        logger = loggerFactory.CreateLogger("Keva.Http");
+        connections = new UserConnections(options.Settings.MaxConnections, OpenFiles.Limit, loggerFactory, metrics);
+        var tls = options.Certificates is { } certificates
+            ? new UserTls(
+                certificates, (connection, reason) => connections.Refuse(connection.RemoteEndPoint, reason), () => service.View.SelfName)
+            : null;
+        kestrelOptions = CreateKestrelOptions(options, tls);
+        kestrel = new KestrelServer(Options.Create(kestrelOptions), connections, loggerFactory);
+        var router = new HttpRouter(options, service, moreRoutes ?? [], guard);
+        Served = [.. router.Served];
+        locks = router.Locks;
+        RequestBytes = new ByteQuota(options.Settings.MaxQueuedBytes);
+        application = new KevaHttpApplication(
+            router,
+            new NodeHeaders(service, connections),
+            RequestBytes,
+            new BodySender(options.UnreadAnswerBytes ?? options.Settings.MaxQueuedBytes),
+            metrics,
+            requests ?? new RequestsUnderWay(),
+            logger,
+            closing.Token);
+    }
+
+    /// <summary>The URLs at which the server listens; empty before the start.</summary>
+    public IReadOnlyList<Uri> Addresses { get; private set; } = [];
+
+    /// <summary>All paths that the server serves, and their methods.</summary>
+    internal IReadOnlyList<(string Path, string Allow)> Served { get; }
+
+    internal UserConnections Connections => connections;
+
+    /// <summary>Limits the requests that are in memory.</summary>
+    internal ByteQuota RequestBytes { get; }
+
+    /// <summary>Binds the addresses and starts to serve requests.</summary>
+    /// <exception cref="IOException">An address cannot be bound. The message names the address and the reason.</exception>
+    /// <exception cref="ObjectDisposedException">The server has already been stopped.</exception>
+    public async Task StartAsync(CancellationToken cancellation = default)
+    {
+        await startOrEnd.WaitAsync(cancellation);
+        try
+        {
+            ObjectDisposedException.ThrowIf(hasEnded, this);
+            await EndPoints.AddAsync(kestrelOptions, options, cancellation);
+            KeepFiles();
+            await kestrel.StartAsync(application, cancellation);
+            var addresses = kestrel.Features.Get<IServerAddressesFeature>()!.Addresses.Select(UrlOf).ToList();
+            Addresses = [.. addresses.Select(address => new Uri(address))];
+            HttpLog.Listening(logger, string.Join(", ", addresses));
+        }
+        catch (Exception exception)
+            when (exception is SocketException or IOException or InvalidOperationException and not ObjectDisposedException)
+        {
+            throw new IOException($"HTTP cannot listen on {options.Host} port {options.Port}: {exception.Message}", exception);
+        }
+        finally
+        {
+            startOrEnd.Release();
+        }
+    }
+
+    /// <summary>
+    /// Stops accepting connections, and closes streams that would otherwise last until the client disconnects. All other requests that have
+    /// begun may finish until <paramref name="cancellation"/> is cancelled. Then the server closes their connections.
+    /// </summary>
+    public async Task StopAsync(CancellationToken cancellation = default)
+    {
+        await startOrEnd.WaitAsync(CancellationToken.None);
+        try
+        {
+            hasEnded = true;
+            await closing.CancelAsync();
+            await kestrel.StopAsync(cancellation);
+        }
+        catch (OperationCanceledException)
+        {
+            // The wait was cancelled, and Kestrel has closed the remaining connections. Kestrel also throws this exception if it could not
+            // bind all of its addresses.
+        }
+        finally
+        {
+            startOrEnd.Release();
+        }
+    }
+
+    /// <summary>
+    /// Ends all waits for locks, and refuses new waits. Call this while the store still takes writes: the waiting sessions must leave the
+    /// lock queues, so that the lock does not go to a client that has disconnected.
+    /// </summary>
+    internal Task EndLockWaitsAsync(CancellationToken patience) => locks.EndWaitsAsync(patience);
+
+    /// <summary>Stops at once. If the server is still starting, stops it as soon as it has started.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        await EndLockWaitsAsync(new CancellationToken(canceled: true));
+        await StopAsync(new CancellationToken(canceled: true));
+        kestrel.Dispose();
+        connections.Dispose();
+        closing.Dispose();
+    }
+
+    // Kestrel does not know that Keva handles TLS itself, so Kestrel reports http URLs.
+    private string UrlOf(string address) =>
+        options.Certificates is null ? address : Uri.UriSchemeHttps + address[Uri.UriSchemeHttp.Length..];
+
+    private static KestrelServerOptions CreateKestrelOptions(KevaHttpOptions options, UserTls? tls)
+    {
+        var server = new KestrelServerOptions { AddServerHeader = false };
+        server.ConfigureEndpointDefaults(endPoint =>
+        {
+            endPoint.Protocols = HttpProtocols.Http1;
+            if (tls is not null)
+            {
+                endPoint.Use(tls.Before);
+            }
+        });
+        server.Limits.MaxRequestLineSize = options.MaxRequestLineBytes;
+        server.Limits.MaxRequestBufferSize = Math.Max(1024 * 1024, 2L * options.MaxRequestLineBytes);
+
+        // Keva limits the size of bodies itself, and answers with a JSON error that names the limit. Kestrel would only close the
+        // connection.
+        server.Limits.MaxRequestBodySize = null;
+
+        // Kestrel has no timeout for bodies, only a minimum rate. It enforces that rate after a grace period. To get a timeout, set the
+        // grace period to BodyTimeout, and set the rate so high that any body that is still incomplete by then counts as too slow.
+        server.Limits.MinRequestBodyDataRate = new MinDataRate(
+            options.MaxJsonBytes / options.BodyTimeout.TotalSeconds, options.BodyTimeout);
+        return server;
+    }
+
+    private void KeepFiles()
+    {
+        OpenFiles.LoadProgram();
+        if (OpenFiles.Limit is { } limit && connections.KeepFiles(OpenFiles.NextNumber) is { } room)
+        {
+            HttpLog.FewFiles(logger, room, options.Settings.MaxConnections, limit);
+        }
+    }
+}

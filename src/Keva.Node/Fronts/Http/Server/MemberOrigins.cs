@@ -1,0 +1,101 @@
+using Keva.Node.Configuration;
+using Keva.Node.Fronts.Http.Answers;
+using Keva.Node.Gateway;
+using Keva.Node.Security.Tls;
+
+namespace Keva.Node.Fronts.Http.Server;
+
+/// <summary>
+/// The HTTP addresses of the members, as origins (RFC 6454). The dashboards of the cluster's nodes come from these origins. If the member
+/// that served a dashboard fails, the dashboard connects to another member.
+/// </summary>
+internal sealed class MemberOrigins(IKeyValueService service)
+{
+    private const string Clear = "http://";
+    private const string Secured = "https://";
+
+    private Known? known;
+
+    /// <summary>
+    /// Returns the origins that a content security policy can list. A policy cannot list IPv6 addresses (CSP Level 3 §2.3.1).
+    /// </summary>
+    /// <param name="isSecured">Whether the page that connects to these origins was loaded over HTTPS.</param>
+    public IReadOnlyList<string> Nameable(bool isSecured) => isSecured ? Current().NameableSecured : Current().NameableClear;
+
+    /// <summary>
+    /// Returns whether the origin has the address of a member and a scheme that this member accepts. All names of the loopback interface
+    /// count as equal.
+    /// </summary>
+    public bool Contains(string origin)
+    {
+        var isSecured = origin.StartsWith(Secured, StringComparison.Ordinal);
+        if (!isSecured && !origin.StartsWith(Clear, StringComparison.Ordinal))
+        {
+            return false;
+        }
+
+        // Browsers leave out the default port.
+        var authority = origin[(isSecured ? Secured : Clear).Length..];
+        var defaultPort = isSecured ? ":443" : ":80";
+        return (HostAndPort.TryParse(authority, out var address, out _)
+            || HostAndPort.TryParse(authority + defaultPort, out address, out _))
+            && Current().SocketNames.Contains((isSecured, address.SocketName));
+    }
+
+    private Known Current()
+    {
+        var view = service.View;
+        var current = Volatile.Read(ref known);
+        if (current is null || !ReferenceEquals(current.View, view))
+        {
+            current = Read(view);
+            Volatile.Write(ref known, current);
+        }
+
+        return current;
+    }
+
+    private static Known Read(ClusterView view)
+    {
+        // If a member does not answer, assume that it accepts the same schemes as this node.
+        var own = view.Members.FirstOrDefault(member => member.Id == view.Self)?.Tls ?? TlsMode.Off;
+        var seen = new HashSet<string>(StringComparer.Ordinal);
+        var socketNames = new HashSet<(bool IsSecured, string Name)>();
+        var (nameableClear, nameableSecured) = (new List<string>(), new List<string>());
+        foreach (var member in view.Members)
+        {
+            // Skip joining nodes: the cluster has not accepted them yet, so their addresses cannot be trusted.
+            if (member.Status == MemberStatus.Joining
+                || !HostAndPort.TryParse(member.HttpAddress, out var address, out _)
+                || !seen.Add(address.SocketName))
+            {
+                continue;
+            }
+
+            var tls = member.Tls ?? own;
+            if (tls.TakesClear())
+            {
+                socketNames.Add((false, address.SocketName));
+            }
+
+            if (tls.TakesSecured())
+            {
+                socketNames.Add((true, address.SocketName));
+            }
+
+            if (!address.Host.Contains(':', StringComparison.Ordinal))
+            {
+                nameableClear.Add(MemberUrl.SchemeOf(tls, isSecured: false) + address);
+                nameableSecured.Add(MemberUrl.SchemeOf(tls, isSecured: true) + address);
+            }
+        }
+
+        return new Known(view, socketNames, nameableClear, nameableSecured);
+    }
+
+    private sealed record Known(
+        ClusterView View,
+        HashSet<(bool IsSecured, string Name)> SocketNames,
+        IReadOnlyList<string> NameableClear,
+        IReadOnlyList<string> NameableSecured);
+}

@@ -1,0 +1,128 @@
+using Akka.Actor;
+using Keva.Journal.Checkpoints;
+using Keva.Node.Base.Dispatch;
+using Keva.Node.Consensus;
+using Keva.Node.Gateway;
+using Keva.Node.Hosting;
+using Keva.Node.Journaling;
+using Keva.Node.Platform.Memory;
+using Keva.Node.State;
+using Keva.Raft;
+using Keva.Raft.Driver;
+using Keva.Store;
+
+namespace Keva.Node.Group;
+
+/// <summary>
+/// Runs this node's replica of a Raft group, whether group 0 or a space: owns its gateway, loads its data, and starts its actors. The
+/// parent of these actors owns the host, and passes the answers of journal and checkpoint to <see cref="Take"/>.
+/// </summary>
+internal sealed class GroupHost : IDisposable
+{
+    private readonly IActorContext parent;
+    private readonly GroupSetup setup;
+    private readonly GroupId group;
+    private readonly ulong session;
+    private readonly ICheckpointStore checkpoints;
+    private readonly NodeStatistics statistics;
+    private readonly NodeMemory.Account memory;
+    private IActorRef journal = ActorRefs.Nobody;
+
+    /// <summary>Starts only the gateway, which refuses requests until <see cref="Start"/>.</summary>
+    public GroupHost(
+        IActorContext parent,
+        GroupSetup setup,
+        GroupId group,
+        GatewayOptions options,
+        ICheckpointStore checkpoints,
+        ClusterViewHolder views,
+        NodeStatistics statistics)
+    {
+        (this.parent, this.setup, this.group, this.checkpoints, this.statistics) = (parent, setup, group, checkpoints, statistics);
+        session = options.Session;
+        memory = setup.Memory.Open(group);
+        Gateway = parent.ActorOf(
+            ActorProps.Of(() =>
+                new HttpGatewayActor(options, views, setup.Now, setup.Clock.GetUtcNow, statistics.Gateway, statistics.TracedWrites)),
+            "gateway");
+    }
+
+    public IActorRef Gateway { get; }
+
+    /// <summary>The content of the journal, from its loading until <see cref="Start"/>.</summary>
+    public RecoveredLog? Log { get; private set; }
+
+    /// <summary>The state with which the replica begins, from its loading until <see cref="Start"/>.</summary>
+    public CheckpointLoaded? Checkpoint { get; set; }
+
+    /// <summary>Null until <see cref="Start"/>.</summary>
+    public GroupActors? Actors { get; private set; }
+
+    public static bool IsLoadResult(object message) => message is JournalRecovered or CheckpointLoaded or CheckpointRefused;
+
+    /// <param name="journalActor">The actor that stores the logs of all groups.</param>
+    public void Load(IActorRef journalActor)
+    {
+        var self = parent.Self;
+        journal = journalActor;
+        journal.Tell(new RecoverJournal(group), self);
+        checkpoints.Load(new CheckpointLoading(message => self.Tell(message, ActorRefs.NoSender)));
+    }
+
+    /// <summary>Returns whether both the log and the checkpoint are loaded now.</summary>
+    /// <exception cref="NodeStartException">The checkpoint cannot be used.</exception>
+    public bool Take(object loadResult)
+    {
+        if (loadResult is CheckpointRefused refused)
+        {
+            throw new NodeStartException(refused.Problem);
+        }
+
+        Log ??= (loadResult as JournalRecovered)?.Log;
+        Checkpoint ??= loadResult as CheckpointLoaded;
+        return Log is not null && Checkpoint is not null;
+    }
+
+    /// <param name="showSpaces">See <see cref="StoreActorSetup.ShowSpaces"/>.</param>
+    /// <exception cref="RecoveryException">The journal and the checkpoint do not match.</exception>
+    public GroupActors Start(
+        ClusterIdentity identity,
+        RaftOptions options,
+        MemberPolicy members,
+        Random random,
+        INodeObserver? observer,
+        Action<SpaceTable> showSpaces)
+    {
+        var (server, configuration) = GroupActors.Recover(Log!, Checkpoint!, members.First, setup.Logger);
+        var raft = new RaftActorSetup(
+            identity, options, members.Rules, server, random, setup.Now, setup.Clock, setup.Logger, members.DownAfter, observer)
+        {
+            Group = group,
+            JournalBusyFor = setup.JournalBusyFor,
+            Memory = memory,
+            Guard = members.Guard,
+        };
+        var state = new StoreActorSetup(
+            Checkpoint!.State,
+            session,
+            configuration,
+            checkpoints,
+            setup.Journal,
+            setup.Store.HistoryBytes,
+            setup.Clock,
+            setup.Logger,
+            statistics.Store,
+            observer)
+        {
+            Memory = memory,
+            ShowSpaces = showSpaces,
+        };
+
+        // The list would keep its entries in memory after the log is trimmed.
+        (Log, Checkpoint) = (null, null);
+        return Actors = GroupActors.Start(parent, raft, state, setup.SnapshotChunkBytes, journal, Gateway, members.Listener);
+    }
+
+    /// <summary>Gives the group's share of memory to the node's other groups.</summary>
+    public void Dispose() => memory.Dispose();
+}

@@ -1,0 +1,443 @@
+using Akka.Actor;
+using Keva.Node.Base.Messages;
+using Keva.Node.Consensus;
+using Keva.Node.Gateway.Events;
+using Keva.Node.Group.Requests;
+using Keva.Node.State;
+using Keva.Node.Telemetry.Tracing;
+using Keva.Node.Watching;
+using Keva.Raft;
+using Keva.Raft.Driver;
+using Keva.Store.Commands;
+
+namespace Keva.Node.Gateway;
+
+/// <summary>
+/// Passes the requests of users on to the cluster, and keeps track of each request until it is answered.
+/// <see cref="WriteTracker{TClient}"/> and <see cref="ReadTracker{TClient}"/> make the decisions. Requests that arrive together are passed
+/// on together.
+/// </summary>
+public sealed class HttpGatewayActor : UntypedActor, IWithTimers
+{
+    private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(50);
+
+    private static readonly KevaFailure Loading =
+        new(KevaError.NotReady, "this node is loading a snapshot; nothing was done, ask another node");
+
+    private static readonly KevaFailure FarBehind =
+        new(KevaError.NotReady, "this node lags seconds behind the leader; nothing was done, ask another node");
+
+    private readonly WriteTracker<IActorRef> writes;
+    private readonly ReadTracker<IActorRef> reads;
+    private readonly ClusterViewHolder views;
+    private readonly Func<TimeSpan> now;
+    private readonly Func<DateTimeOffset> wallClock;
+    private readonly GatewayStatistics statistics;
+    private readonly ClusterEventLog events;
+    private readonly bool isOfSpace;
+    private NodeId spaceLeader;
+    private IActorRef? consensus;
+    private IActorRef? store;
+    private IActorRef? watching;
+    private IActorRef? drainRequester;
+    private bool leads;
+    private bool hasBeenReady;
+    private bool isLoading;
+    private bool flushScheduled;
+    private bool isKeepingTime;
+
+    /// <param name="options">Limits and timeouts.</param>
+    /// <param name="views">Receives the latest view of the cluster.</param>
+    /// <param name="now">Returns the monotonic time.</param>
+    /// <param name="wallClock">Returns the time of day, for events and for keys that expire.</param>
+    /// <param name="statistics">Receives the statistics.</param>
+    /// <param name="traces">The writes that are being traced.</param>
+    public HttpGatewayActor(
+        GatewayOptions options,
+        ClusterViewHolder views,
+        Func<TimeSpan> now,
+        Func<DateTimeOffset> wallClock,
+        GatewayStatistics statistics,
+        TracedWrites traces)
+    {
+        this.views = views;
+        this.now = now;
+        this.wallClock = wallClock;
+        this.statistics = statistics;
+        isOfSpace = options.IsOfSpace;
+        events = new ClusterEventLog(wallClock);
+        events.OnView(views.Current);
+        writes = new WriteTracker<IActorRef>(options, traces);
+        reads = new ReadTracker<IActorRef>(options);
+    }
+
+    public ITimerScheduler Timers { get; set; } = null!;
+
+    protected override void OnReceive(object received)
+    {
+        switch (received)
+        {
+            case ClientWrite message: OnWrite(message); break;
+            case ClientRead message: OnRead(message); break;
+            case ClientReadSeveral message: OnReadSeveral(message); break;
+            case ClientListing message: OnListing(message); break;
+            case ClientRangeRead message: OnRangeRead(message); break;
+            case Flush: OnFlush(); break;
+            case Tick: OnTick(); break;
+            case CommandsApplied message: Answer(writes.OnApplied(message.Last, message.OwnResults)); break;
+            case KeysRead message: OnKeysRead(message); break;
+            case ReadConfirmed message: OnReadConfirmed(message); break;
+            case ProposalsRefused message: OnProposalsRefused(message); break;
+            case BarrierSet message: Answer(writes.OnBarrierSet(message)); break;
+            case LeadershipChanged message: OnLeadership(message.Leadership); break;
+            case StateDropped: OnStateDropped(); break;
+            case StateReplaced message: OnStateReplaced(message); break;
+            case ViewPublished message: OnView(message); break;
+            case WatchClusterEvents message: Sender.Tell(new ClusterEventsWatched(events.TryWatch(message.Since, message.Events))); break;
+            case ReportEvent message: events.Append(new(message.Kind, null, views.Current.Term, message.Sentence)); break;
+            case UnwatchClusterEvents message: events.Unwatch(message.Events); break;
+            case WatchKeys message: OnWatchKeys(message); break;
+            case UnwatchKeys message: watching?.Forward(message); break;
+            case AskWatchProgress when Refusal() is { } failure: Sender.Tell(new RangeOutcome(failure)); break;
+            case AskWatchProgress message: watching!.Forward(message); break;
+            case GroupBegins: hasBeenReady = true; break;
+            case GatewayOpened message: OnOpened(message); break;
+            case GatewayClosing: OnClosing(); break;
+            default: Unhandled(received); break;
+        }
+    }
+
+    protected override void PostStop() => events.Complete();
+
+    private void OnView(ViewPublished message)
+    {
+        views.Publish(message);
+        hasBeenReady |= message.View.IsReady;
+        events.OnView(message.View);
+
+        // Group 0's command version counts for all groups. A node checks it before it sends a command to a space (ClusterUpgrade).
+        writes.OnCommandVersion(isOfSpace ? CommandVersions.Latest : message.View.CommandVersion);
+        if (writes.HasUnsent)
+        {
+            ScheduleFlush();
+        }
+    }
+
+    private void OnStateDropped()
+    {
+        isLoading = true;
+        Answer(reads.FailAll(Loading));
+    }
+
+    private void OnStateReplaced(StateReplaced message)
+    {
+        isLoading = false;
+        Answer(writes.OnStateReplaced(message.Last));
+    }
+
+    private void OnOpened(GatewayOpened message)
+    {
+        consensus = message.Consensus;
+        store = message.Store;
+        watching = message.Watching;
+    }
+
+    private void OnWrite(ClientWrite message)
+    {
+        if ((Refusal() ?? WhyBehind() ?? WhyNotReadable(message.Command.Kind)) is { } failure)
+        {
+            Answer(Sender, new WriteOutcome(failure, 0, false, default));
+        }
+        else if (writes.Add(message, Sender, now()) is { } outcome)
+        {
+            Answer(Sender, outcome);
+        }
+        else
+        {
+            KeepTime();
+            ScheduleFlush();
+        }
+    }
+
+    private void OnRead(ClientRead message)
+    {
+        if (RefusalOf(message.Consistency) is { } failure)
+        {
+            Answer(new ReadAnswer<IActorRef>(Sender, new ReadOutcome(failure, false, default, 0, 0, message.Consistency, null), failure));
+            return;
+        }
+
+        reads.Add(message, Sender, now());
+        KeepTime();
+        ScheduleFlush();
+    }
+
+    private void OnReadSeveral(ClientReadSeveral message)
+    {
+        if (RefusalOf(ReadConsistency.Linearizable) is { } failure)
+        {
+            Answer(new ReadAnswer<IActorRef>(Sender, new SeveralOutcome(failure, [], 0), failure));
+            return;
+        }
+
+        reads.AddSeveral(message, Sender, now());
+        KeepTime();
+        ScheduleFlush();
+    }
+
+    private void OnListing(ClientListing message)
+    {
+        if (RefusalOf(message.Consistency) is { } failure)
+        {
+            Answer(new ReadAnswer<IActorRef>(Sender, new ListOutcome { Error = failure, Served = message.Consistency }, failure));
+            return;
+        }
+
+        reads.AddListing(message, Sender, now());
+        KeepTime();
+        ScheduleFlush();
+    }
+
+    private void OnRangeRead(ClientRangeRead message)
+    {
+        if (RefusalOf(message.Consistency) is { } failure)
+        {
+            Answer(new ReadAnswer<IActorRef>(Sender, new RangeOutcome(failure), failure));
+            return;
+        }
+
+        reads.AddTransaction(message, Sender, now());
+        KeepTime();
+        ScheduleFlush();
+    }
+
+    private void OnWatchKeys(WatchKeys message)
+    {
+        if (Refusal() is { } failure)
+        {
+            Sender.Tell(new KeysWatched(null, failure));
+        }
+        else
+        {
+            watching!.Forward(message);
+        }
+    }
+
+    // Before the first commit, this node does not know which kinds of log entry all members can read. During that time, a write waits
+    // instead of being refused, just as it waits for a leader.
+    private KevaFailure? WhyNotReadable(CommandKind kind) =>
+        !isOfSpace && CommandVersions.Of(kind) > views.Current.CommandVersion
+        && views.Current.CommandsHeldBackBy is { Count: > 0 } old
+            ? new KevaFailure(
+                KevaError.UpgradeNeeded,
+                "not all nodes of the cluster can read this command: "
+                + $"{string.Join(", ", old)} must be started with the release of this node")
+            : null;
+
+    // A node answers only after it has applied the log up to the request. If that takes seconds, a refusal serves the client better than
+    // a timeout, after which the outcome of a write is unknown.
+    private KevaFailure? WhyBehind()
+    {
+        if (!hasBeenReady)
+        {
+            return views.Current.WhyStarting;
+        }
+
+        return views.Current.IsFarBehind ? FarBehind : null;
+    }
+
+    private KevaFailure? RefusalOf(ReadConsistency consistency) =>
+        Refusal() ?? (consistency == ReadConsistency.Stale ? null : WhyBehind());
+
+    private KevaFailure? Refusal()
+    {
+        if (drainRequester is not null)
+        {
+            return new KevaFailure(KevaError.Stopping, "this node is stopping");
+        }
+
+        return consensus is null
+            ? new KevaFailure(KevaError.Joining, views.Current.NotReadyReason ?? "this node is not yet part of a cluster")
+            : isLoading ? Loading : null;
+    }
+
+    private void ScheduleFlush()
+    {
+        if (!flushScheduled)
+        {
+            flushScheduled = true;
+            Self.Tell(Flush.Instance);
+        }
+    }
+
+    private void OnFlush()
+    {
+        flushScheduled = false;
+        if (writes.TakeProposals(now()) is { } batch)
+        {
+            consensus!.Tell(new Propose(batch.Term, batch.Proposals));
+        }
+
+        AskForReadIndexes();
+        AskStore(reads.TakeStale());
+    }
+
+    private void AskForReadIndexes()
+    {
+        foreach (var wanted in reads.TakeWanted(isAnsweredHere: leads))
+        {
+            consensus!.Tell(new RequestReadIndex(wanted.BatchId, wanted.Lease));
+        }
+    }
+
+    private void OnReadConfirmed(ReadConfirmed message)
+    {
+        if (reads.OnConfirmed(message.ReadId, message.ReadIndex) is { } read)
+        {
+            statistics.NoteReadIndex(now() - read.Arrived);
+            AskStore(read);
+        }
+
+        AskForReadIndexes();
+    }
+
+    private void OnKeysRead(KeysRead read) => Answer(reads.OnRead(
+        read.BatchId, read.Records, read.Pages, read.StoreRevision, views.AgeAt(now()), read.ClockIsBehindBy, read.Results, read.Spaces));
+
+    private void OnProposalsRefused(ProposalsRefused message)
+    {
+        statistics.ProposalsRefused(message.Reason, message.Proposals.Count);
+        var storeFull = message.Fullest is var (member, capacity)
+            ? FullStore.On(views.Current.FindMember(member)?.Name ?? member.ToString(), capacity)
+            : null;
+        Answer(writes.OnRefused(message.ProposedFor, message.Proposals, message.Reason, storeFull));
+    }
+
+    private void OnLeadership(Leadership leadership)
+    {
+        leads = leadership.Leader == views.Current.Self;
+        spaceLeader = isOfSpace ? leadership.Leader : NodeId.None;
+        Answer(writes.OnLeadership(leadership, leads));
+        AskForReadIndexes();
+    }
+
+    private void OnTick()
+    {
+        var time = now();
+        Answer(writes.OnTick(time));
+        Answer(reads.OnTick(time));
+        if (writes.TakeOverdue(time) is { } overdue)
+        {
+            consensus!.Tell(new RequestBarrier(overdue.Term, overdue.Last));
+        }
+
+        AskForReadIndexes();
+        if (reads.TakeForsaken() is { Count: > 0 } forsaken)
+        {
+            store!.Tell(new ForgetReads(forsaken));
+        }
+
+        statistics.Pending(writes.Count, reads.Count, writes.QueuedBytes);
+        if (!writes.IsEmpty || !reads.IsEmpty)
+        {
+            return;
+        }
+
+        drainRequester?.Tell(GatewayDrained.Instance);
+        isKeepingTime = drainRequester is not null;
+        if (!isKeepingTime)
+        {
+            Timers.Cancel(Tick.Instance);
+        }
+    }
+
+    // Starts the timer only when a request arrives, so that an idle node does not wake up.
+    private void KeepTime()
+    {
+        if (!isKeepingTime)
+        {
+            isKeepingTime = true;
+            Timers.StartPeriodicTimer(Tick.Instance, Tick.Instance, TickInterval, TickInterval);
+        }
+    }
+
+    private void OnClosing()
+    {
+        drainRequester = Sender;
+        Answer(writes.OnClosing());
+        Answer(reads.OnClosing());
+        KeepTime();
+        OnTick();
+    }
+
+    private void AskStore(StoreRead? read)
+    {
+        if (read is { } wanted)
+        {
+            store!.Tell(new ReadKeys(wanted.BatchId, wanted.NotBefore, wanted.Keys)
+            {
+                Ranges = wanted.Ranges,
+                Transactions = wanted.Transactions,
+                ClockIsBehindBy = views.LogTimeAt(now()) - wallClock(),
+            });
+        }
+    }
+
+    private void Answer(List<(IActorRef Client, WriteOutcome Outcome)> answers)
+    {
+        foreach (var (client, outcome) in answers)
+        {
+            Answer(client, outcome);
+        }
+
+        FlushIfThereIsAnythingToPropose();
+    }
+
+    // Some writes must be proposed again after a change of leader, or after the leader has refused them.
+    private void FlushIfThereIsAnythingToPropose()
+    {
+        if (writes.HasUnsent)
+        {
+            ScheduleFlush();
+        }
+    }
+
+    private void Answer(List<ReadAnswer<IActorRef>> answers)
+    {
+        foreach (var answer in answers)
+        {
+            Answer(answer);
+        }
+    }
+
+    private void Answer(IActorRef client, WriteOutcome outcome)
+    {
+        // The router asks another group then, and counts the failure if that does not help.
+        if (outcome.Error is { IsElsewhere: false } failure)
+        {
+            statistics.WriteFailed(failure.Error);
+        }
+
+        client.Tell(outcome with { SpaceLeader = spaceLeader });
+    }
+
+    private void Answer(in ReadAnswer<IActorRef> answer)
+    {
+        if (answer.Failure is { IsElsewhere: false } failure)
+        {
+            statistics.ReadFailed(failure.Error);
+        }
+
+        answer.Client.Tell(isOfSpace && answer.Outcome is ReadOutcome read ? read with { SpaceLeader = spaceLeader } : answer.Outcome);
+    }
+
+    private sealed record Tick
+    {
+        public static readonly Tick Instance = new();
+    }
+
+    private sealed record Flush
+    {
+        public static readonly Flush Instance = new();
+    }
+}

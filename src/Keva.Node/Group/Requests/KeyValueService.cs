@@ -1,0 +1,181 @@
+using System.Diagnostics;
+using Akka.Actor;
+using Keva.Node.Base.Dispatch;
+using Keva.Node.Base.Messages;
+using Keva.Node.Gateway;
+using Keva.Node.Gateway.Http;
+using Keva.Node.Platform.Memory;
+using Keva.Node.Telemetry.Tracing;
+using Keva.Node.Watching;
+using Keva.Store;
+using Keva.Store.Commands;
+using Keva.Store.Ranges;
+
+namespace Keva.Node.Group.Requests;
+
+/// <summary>Implements <see cref="IKeyValueStore"/>: each call sends a message to the gateway and waits for the answer.</summary>
+/// <param name="requests">
+/// Tells whether only a few requests are in progress. In that case the caller continues on the thread that delivers the answer, so the
+/// caller must never block. Pass null for an application that embeds the node, because the application may block.
+/// </param>
+internal sealed class KeyValueService(IActorRef gateway, ClusterViewHolder views, TimeSpan timeout, RequestsUnderWay? requests = null)
+    : IKeyValueStore
+{
+    public const int DefaultMaxUnread = 1_024;
+
+    // The gateway normally answers before the timeout. This fallback answer is only needed if the process or the machine was paused.
+    private static readonly Func<object, WriteOutcome> LateWrite = static _ =>
+        new WriteOutcome(
+            new KevaFailure(KevaError.OutcomeUnknown, "this node did not answer in time; the write may have happened or may still happen"),
+            0,
+            false,
+            default);
+
+    private static readonly KevaFailure NoAnswer = new(KevaError.NotReady, "this node did not answer in time; try again or another node");
+
+    private static readonly Func<object, ReadOutcome> LateRead = static read =>
+        new ReadOutcome(NoAnswer, false, default, 0, 0, ((ClientRead)read).Consistency, null);
+
+    private static readonly Func<object, SeveralOutcome> LateSeveral = static _ => new SeveralOutcome(NoAnswer, [], 0);
+
+    private static readonly Func<object, ListOutcome> LateListing = static listing =>
+        new ListOutcome { Error = NoAnswer, Served = ((ClientListing)listing).Consistency };
+
+    private static readonly Func<object, RangeOutcome> LateRanges = static _ => new RangeOutcome(NoAnswer);
+
+    public ClusterView View => views.Current;
+
+    /// <summary>The maximum number of unread batches of changes per watcher.</summary>
+    public int MaxUnread { get; init; } = DefaultMaxUnread;
+
+    /// <summary>Limits the unread changes of all watchers of the node together.</summary>
+    public WatchBacklog Backlog { get; init; } = new(long.MaxValue);
+
+    public Task<WriteOutcome> SetAsync(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value, WriteRouting routing = WriteRouting.Forward) =>
+        WriteAsync(new ClientWrite(new SetCommand(key, value), routing));
+
+    public Task<WriteOutcome> DeleteAsync(ReadOnlyMemory<byte> key, WriteRouting routing = WriteRouting.Forward) =>
+        WriteAsync(new ClientWrite(new DeleteCommand(key), routing));
+
+    public Task<WriteOutcome> TransactAsync(Transaction transaction, WriteRouting routing = WriteRouting.Forward) =>
+        transaction switch
+        {
+            { OnlyReads: true } => ReadSeveralAsync(transaction),
+            { BypassesLog: true } => ConditionalRead.RunAsync(transaction, ReadSeveralAsync),
+            _ => WriteAsync(new ClientWrite(transaction, routing)),
+        };
+
+    public Task<ReadOutcome> GetAsync(ReadOnlyMemory<byte> key, ReadConsistency consistency = ReadConsistency.Linearizable) =>
+        KevaActivity.HasListeners
+            ? TracedReadAsync(new ClientRead(key, consistency))
+            : AskAsync(new ClientRead(key, consistency), LateRead);
+
+    public async Task<ListOutcome> ListAsync(KeyRange range, ReadConsistency consistency = ReadConsistency.Linearizable)
+    {
+        using var span = KevaActivity.HasListeners
+            ? KevaActivity.Start("list", ActivityKind.Internal, Activity.Current?.Context ?? default)
+            : null;
+
+        // The caller must not resume inside the message handler of the actor that answers. The caller may turn a page of keys into
+        // megabytes of text, and that would delay the actor.
+        var outcome = await gateway.AskLightly(new ClientListing(range, consistency) { Trace = span }, timeout, inTurn: false, LateListing);
+        Note(span, outcome.Error);
+        return outcome;
+    }
+
+    public Task<KeyWatch> WatchAsync(ReadOnlyMemory<byte> prefix, long? since = null, CancellationToken cancellation = default) =>
+        WatchAsync(prefix, since, isOfKey: false, cancellation);
+
+    Task<KeyWatch> IKeyValueStore.WatchKeyAsync(ReadOnlyMemory<byte> key, long since, CancellationToken cancellation) =>
+        WatchAsync(key, since, isOfKey: true, cancellation);
+
+    private async Task<KeyWatch> WatchAsync(ReadOnlyMemory<byte> prefix, long? since, bool isOfKey, CancellationToken cancellation)
+    {
+        var channel = Backlog.Open(MaxUnread);
+        void Stop()
+        {
+            channel.Dispose();
+            gateway.Tell(new UnwatchKeys(prefix, channel.Writer), ActorRefs.NoSender);
+        }
+
+        try
+        {
+            var request = new WatchKeys(prefix, since, channel.Writer) { IsOfKey = isOfKey };
+            var watched = await gateway
+                .AskLightly(request, timeout, inTurn: false, _ => new KeysWatched(null, NoAnswer))
+                .WaitAsync(cancellation);
+            if (watched.Missed is { } missed)
+            {
+                return new KeyWatch(null, missed, channel.Reader, Stop) { TooSlow = channel.TooSlow };
+            }
+
+            // After a timeout, the watch may still begin.
+            Stop();
+            return KeyWatch.Refused(watched.Failure!);
+        }
+        catch
+        {
+            // The gateway may or may not have started the watch, so tell it to stop.
+            Stop();
+            throw;
+        }
+    }
+
+    public Task<RangeOutcome> ReadAsync(RangeTransaction transaction, ReadConsistency consistency) => gateway.AskLightly(
+        new ClientRangeRead(transaction, consistency, KevaActivity.HasListeners ? Activity.Current : null),
+        timeout,
+        inTurn: false,
+        LateRanges);
+
+    public Task<RangeOutcome> AskWatchProgressAsync() => gateway.AskLightly(AskWatchProgress.Instance, timeout, inTurn: false, LateRanges);
+
+    public Task<WriteOutcome> WriteAsync(ClientWrite write) =>
+        KevaActivity.HasListeners ? TracedWriteAsync(write) : AskAsync(write, LateWrite);
+
+    private async Task<WriteOutcome> ReadSeveralAsync(Transaction transaction)
+    {
+        using var span = KevaActivity.HasListeners
+            ? KevaActivity.Start("get", ActivityKind.Internal, Activity.Current?.Context ?? default)
+            : null;
+        var outcome = await AskAsync(new ClientReadSeveral([.. transaction.Then.Select(step => step.Key)]) { Trace = span }, LateSeveral);
+        Note(span, outcome.Error);
+        return new WriteOutcome(outcome.Error, outcome.StoreRevision, false, default)
+        {
+            Transaction = outcome.Error is null ? new TransactionResult(true, outcome.Records, 0) : null,
+        };
+    }
+
+    private Task<T> AskAsync<T>(object message, Func<object, T> late) =>
+        gateway.AskLightly(message, timeout, inTurn: requests is { AreFew: true }, late);
+
+    private async Task<WriteOutcome> TracedWriteAsync(ClientWrite write)
+    {
+        using var span = KevaActivity.Start(NameOf(write.Command.Kind), ActivityKind.Internal, Activity.Current?.Context ?? default);
+        var outcome = await AskAsync(write with { Trace = span }, LateWrite);
+        Note(span, outcome.Error);
+        return outcome;
+    }
+
+    private async Task<ReadOutcome> TracedReadAsync(ClientRead read)
+    {
+        using var span = KevaActivity.Start("get", ActivityKind.Internal, Activity.Current?.Context ?? default);
+        var outcome = await AskAsync(read with { Trace = span }, LateRead);
+        Note(span, outcome.Error);
+        return outcome;
+    }
+
+    private static string NameOf(CommandKind kind) => kind switch
+    {
+        CommandKind.Set => "set",
+        CommandKind.Delete => "delete",
+        _ => "transact",
+    };
+
+    private static void Note(Activity? span, KevaFailure? failure)
+    {
+        if (failure is not null)
+        {
+            span?.SetStatus(ActivityStatusCode.Error, ErrorMap.Of(failure.Error).Code);
+        }
+    }
+}

@@ -1,0 +1,413 @@
+using System.Diagnostics;
+using Keva.Node.Base.Messages;
+using Keva.Node.Gateway;
+using Keva.Raft;
+using Keva.Store;
+using Keva.Store.Ranges;
+
+namespace Keva.Node.Group.Requests;
+
+/// <summary>A batch of reads that needs a read index.</summary>
+internal readonly record struct ReadIndexWanted(long BatchId, bool Lease);
+
+/// <summary>A batch of reads for the store.</summary>
+/// <param name="Ranges">The ranges of keys to list; null for none.</param>
+/// <param name="Arrived">When the first read of the batch arrived.</param>
+internal readonly record struct StoreRead(
+    long BatchId, LogIndex NotBefore, IReadOnlyList<ReadOnlyMemory<byte>> Keys, IReadOnlyList<KeyRange>? Ranges, TimeSpan Arrived)
+{
+    public IReadOnlyList<RangeTransaction>? Transactions { get; init; }
+}
+
+/// <summary>An answer for a client.</summary>
+/// <param name="Outcome">
+/// A <see cref="ReadOutcome"/> for one key, a <see cref="SeveralOutcome"/> for several keys, a <see cref="ListOutcome"/> for a listing,
+/// or a <see cref="RangeOutcome"/> for a transaction.
+/// </param>
+/// <param name="Failure">The error that the statistics count; null for none.</param>
+internal readonly record struct ReadAnswer<TClient>(TClient Client, object Outcome, KevaFailure? Failure);
+
+/// <summary>
+/// Keeps track of the reads of this node's clients, from arrival to answer. Reads that arrive together share one read index (Raft
+/// dissertation, §6.4) and one request to the store.
+/// </summary>
+/// <typeparam name="TClient">Identifies the client that gets the answer.</typeparam>
+internal sealed class ReadTracker<TClient>(GatewayOptions options)
+{
+    private readonly SortedDictionary<long, Batch> batches = [];
+    private Batch? linearizable;
+    private Batch? lease;
+    private Batch? stale;
+    private HashSet<long> forsaken = [];
+    private long lastBatch;
+    private int asked;
+
+    public bool IsEmpty => batches.Count == 0;
+
+    /// <summary>The number of reads that are waiting for their answer.</summary>
+    public int Count { get; private set; }
+
+    public void Add(ClientRead read, TClient client, TimeSpan now)
+    {
+        var batch = Join(read.Consistency, read.Trace, now);
+        batch.Keys.Add(read.Key);
+        batch.Clients.Add(client);
+    }
+
+    public void AddSeveral(ClientReadSeveral read, TClient client, TimeSpan now)
+    {
+        var several = Join(ReadConsistency.Linearizable, read.Trace, now).Several ??= new Several();
+        several.Keys.AddRange(read.Keys);
+        several.Clients.Add((client, read.Keys.Count));
+    }
+
+    public void AddListing(ClientListing listing, TClient client, TimeSpan now)
+    {
+        var listings = Join(listing.Consistency, listing.Trace, now).Listings ??= new Listings();
+        listings.Ranges.Add(listing.Range);
+        listings.Clients.Add(client);
+    }
+
+    public void AddTransaction(ClientRangeRead read, TClient client, TimeSpan now)
+    {
+        var transactions = Join(read.Consistency, read.Trace, now).Transactions ??= new Transactions();
+        transactions.Wanted.Add(read.Transaction);
+        transactions.Clients.Add(client);
+    }
+
+    /// <summary>
+    /// Returns the batches that need a read index now. Reads that arrive while a request for a read index is in flight form the next batch.
+    /// One read index serves all reads of a batch, so getting it costs the same for a hundred reads as for one.
+    /// </summary>
+    /// <param name="isAnsweredHere">
+    /// Whether this node is the leader. A leader can confirm two batches at a time, each with its own round of heartbeats. Any other node
+    /// asks the leader about one batch at a time.
+    /// </param>
+    public IEnumerable<ReadIndexWanted> TakeWanted(bool isAnsweredHere)
+    {
+        if (linearizable is { } strict && asked < (isAnsweredHere ? 2 : 1))
+        {
+            linearizable = null;
+            strict.IsAsked = true;
+            asked++;
+            yield return new ReadIndexWanted(strict.Id, Lease: false);
+        }
+
+        if (lease is { } leased)
+        {
+            lease = null;
+            yield return new ReadIndexWanted(leased.Id, Lease: true);
+        }
+    }
+
+    /// <summary>Returns the stale reads that have arrived since the last call. They need no read index.</summary>
+    public StoreRead? TakeStale()
+    {
+        if (stale is not { } batch)
+        {
+            return null;
+        }
+
+        stale = null;
+        batch.Confirmed = true;
+        return batch.ToStoreRead(LogIndex.Zero);
+    }
+
+    /// <summary>
+    /// Called when the batch gets its read index. Returns the request to send to the store; null if no client is waiting for the batch any
+    /// more.
+    /// </summary>
+    public StoreRead? OnConfirmed(long batchId, LogIndex readIndex)
+    {
+        if (!batches.TryGetValue(batchId, out var batch) || batch.Confirmed)
+        {
+            return null;
+        }
+
+        batch.Confirmed = true;
+        ForgetQuestion(batch);
+        batch.Traces?.ForEach(static trace => trace.AddEvent(new ActivityEvent("read index confirmed")));
+        return batch.ToStoreRead(readIndex);
+    }
+
+    public List<ReadAnswer<TClient>> OnRead(
+        long batchId,
+        IReadOnlyList<KeyValueRecord> records,
+        IReadOnlyList<ListOutcome>? pages,
+        long revision,
+        TimeSpan? age,
+        TimeSpan clockIsBehindBy = default,
+        IReadOnlyList<RangeResult>? results = null,
+        SpaceTable? table = null)
+    {
+        if (!batches.Remove(batchId, out var batch))
+        {
+            return [];
+        }
+
+        Count -= batch.Count;
+        var answers = new List<ReadAnswer<TClient>>(batch.Count);
+        var ageToTell = batch.Consistency == ReadConsistency.Stale ? age : null;
+        var spaces = new ServedKeys(table ?? options.Spaces(), options);
+        for (var i = 0; i < batch.Clients.Count; i++)
+        {
+            if (!spaces.Contain(batch.Keys[i].Span))
+            {
+                answers.Add(new ReadAnswer<TClient>(
+                    batch.Clients[i], new ReadOutcome(TransactionRefusals.Elsewhere, false, default, 0, 0, batch.Consistency, null), null));
+                continue;
+            }
+
+            var record = records[i];
+            var found = !record.IsNone;
+            var outcome = new ReadOutcome(
+                null,
+                found,
+                found ? record.Value : default,
+                found ? record.ModRevision : 0,
+                revision,
+                batch.Consistency,
+                ageToTell)
+            {
+                EndsAt = found ? record.Lifetime.EndDate - clockIsBehindBy : null,
+            };
+            answers.Add(new ReadAnswer<TClient>(batch.Clients[i], outcome, null));
+        }
+
+        AnswerSeveral(batch, records, revision, spaces, answers);
+        for (var i = 0; i < pages?.Count; i++)
+        {
+            var page = spaces.Contain(batch.Listings!.Ranges[i], pages[i]) ? pages[i] : new ListOutcome { Error = KevaFailure.Elsewhere };
+            answers.Add(
+                new ReadAnswer<TClient>(batch.Listings!.Clients[i], page with { Served = batch.Consistency, Age = ageToTell }, null));
+        }
+
+        for (var i = 0; i < results?.Count; i++)
+        {
+            answers.Add(new ReadAnswer<TClient>(batch.Transactions!.Clients[i], RangeRefusals.OutcomeOf(results[i], revision), null));
+        }
+
+        return answers;
+    }
+
+    /// <summary>
+    /// Returns the batches that the store may still be reading, although their clients have stopped waiting. No batch is returned twice.
+    /// </summary>
+    public IReadOnlySet<long> TakeForsaken()
+    {
+        var taken = forsaken;
+        if (taken.Count > 0)
+        {
+            forsaken = [];
+        }
+
+        return taken;
+    }
+
+    public List<ReadAnswer<TClient>> OnTick(TimeSpan now)
+    {
+        var answers = new List<ReadAnswer<TClient>>();
+        foreach (var batch in batches.Values.ToArray())
+        {
+            var waited = now - batch.Arrived;
+            if (!batch.Confirmed && waited >= options.LeaderWait)
+            {
+                Fail(
+                    batch,
+                    new KevaFailure(
+                        KevaError.NoLeader,
+                        "no leader confirmed the read in time; with ?consistency=stale, this node returns its own data, which may be old"),
+                    answers);
+            }
+            else if (waited >= options.RequestTimeout)
+            {
+                Fail(
+                    batch,
+                    new KevaFailure(KevaError.Busy, "this node is too far behind to serve the read in time; try again or another node"),
+                    answers);
+            }
+        }
+
+        return answers;
+    }
+
+    /// <summary>The node is stopping. Refuses all waiting reads, because another node can serve them.</summary>
+    public List<ReadAnswer<TClient>> OnClosing() => FailAll(new KevaFailure(KevaError.Stopping, "this node is stopping"));
+
+    public List<ReadAnswer<TClient>> FailAll(KevaFailure failure)
+    {
+        var answers = new List<ReadAnswer<TClient>>();
+        foreach (var batch in batches.Values.ToArray())
+        {
+            Fail(batch, failure, answers);
+        }
+
+        return answers;
+    }
+
+    private static void AnswerSeveral(
+        Batch batch, IReadOnlyList<KeyValueRecord> records, long revision, ServedKeys spaces, List<ReadAnswer<TClient>> answers)
+    {
+        if (batch.Several is { } several)
+        {
+            var at = batch.Clients.Count;
+            foreach (var (client, count) in several.Clients)
+            {
+                var isElsewhere = several.Keys.Skip(at - batch.Clients.Count).Take(count).Any(key => !spaces.Contain(key.Span));
+                answers.Add(new ReadAnswer<TClient>(
+                    client,
+                    isElsewhere
+                        ? new SeveralOutcome(TransactionRefusals.Elsewhere, [], 0)
+                        : new SeveralOutcome(null, [.. records.Skip(at).Take(count)], revision),
+                    null));
+                at += count;
+            }
+        }
+    }
+
+    /// <summary>Adds a read to the batch that is collecting reads of the given consistency level, and returns that batch.</summary>
+    private Batch Join(ReadConsistency consistency, Activity? trace, TimeSpan now)
+    {
+        ref var batch = ref BatchFor(consistency);
+        if (batch is null)
+        {
+            batch = new Batch(++lastBatch, consistency, now);
+            batches.Add(batch.Id, batch);
+        }
+
+        Count++;
+        if (trace is not null)
+        {
+            (batch.Traces ??= []).Add(trace);
+        }
+
+        return batch;
+    }
+
+    private void Fail(Batch batch, KevaFailure failure, List<ReadAnswer<TClient>> answers)
+    {
+        batches.Remove(batch.Id);
+        Count -= batch.Count;
+        Forget(batch);
+        ForgetQuestion(batch);
+        if (batch.Confirmed)
+        {
+            forsaken.Add(batch.Id);
+        }
+
+        object outcome = new ReadOutcome(failure, false, default, 0, 0, batch.Consistency, null);
+        answers.AddRange(batch.Clients.Select(client => new ReadAnswer<TClient>(client, outcome, failure)));
+        if (batch.Several is { } several)
+        {
+            outcome = new SeveralOutcome(failure, [], 0);
+            answers.AddRange(several.Clients.Select(client => new ReadAnswer<TClient>(client.Client, outcome, failure)));
+        }
+
+        if (batch.Transactions is { } transactions)
+        {
+            outcome = new RangeOutcome(failure);
+            answers.AddRange(transactions.Clients.Select(client => new ReadAnswer<TClient>(client, outcome, failure)));
+        }
+
+        if (batch.Listings is { } listings)
+        {
+            outcome = new ListOutcome { Error = failure, Served = batch.Consistency };
+            answers.AddRange(listings.Clients.Select(client => new ReadAnswer<TClient>(client, outcome, failure)));
+        }
+    }
+
+    private void Forget(Batch batch)
+    {
+        ref var current = ref BatchFor(batch.Consistency);
+        if (ReferenceEquals(current, batch))
+        {
+            current = null;
+        }
+    }
+
+    private void ForgetQuestion(Batch batch)
+    {
+        asked -= batch.IsAsked ? 1 : 0;
+        batch.IsAsked = false;
+    }
+
+    private ref Batch? BatchFor(ReadConsistency consistency)
+    {
+        switch (consistency)
+        {
+            case ReadConsistency.Lease:
+                return ref lease;
+            case ReadConsistency.Stale:
+                return ref stale;
+            default:
+                return ref linearizable;
+        }
+    }
+
+    private sealed class Batch(long id, ReadConsistency consistency, TimeSpan arrived)
+    {
+        public long Id { get; } = id;
+
+        public ReadConsistency Consistency { get; } = consistency;
+
+        /// <summary>When the first read of the batch arrived.</summary>
+        public TimeSpan Arrived { get; } = arrived;
+
+        public List<ReadOnlyMemory<byte>> Keys { get; } = [];
+
+        public List<TClient> Clients { get; } = [];
+
+        /// <summary>The reads that want several keys each; null if there are none.</summary>
+        public Several? Several { get; set; }
+
+        /// <summary>
+        /// All keys that the batch reads: first those of single-key reads, then those of multi-key reads. Use this only after the last read
+        /// has been added to the batch.
+        /// </summary>
+        public IReadOnlyList<ReadOnlyMemory<byte>> AllKeys => Several is null ? Keys : [.. Keys, .. Several.Keys];
+
+        /// <summary>The reads that list pages of keys; null if there are none, which is nearly always.</summary>
+        public Listings? Listings { get; set; }
+
+        /// <summary>The transactions that only read; null if there are none.</summary>
+        public Transactions? Transactions { get; set; }
+
+        /// <summary>The number of reads in the batch.</summary>
+        public int Count =>
+            Clients.Count + (Several?.Clients.Count ?? 0) + (Listings?.Clients.Count ?? 0) + (Transactions?.Clients.Count ?? 0);
+
+        /// <summary>The tracing spans of the reads; null if there are none.</summary>
+        public List<Activity>? Traces { get; set; }
+
+        /// <summary>Whether the batch has requested its read index and does not have it yet.</summary>
+        public bool IsAsked { get; set; }
+
+        /// <summary>Whether the batch was sent to the store.</summary>
+        public bool Confirmed { get; set; }
+
+        public StoreRead ToStoreRead(LogIndex notBefore) =>
+            new(Id, notBefore, AllKeys, Listings?.Ranges, Arrived) { Transactions = Transactions?.Wanted };
+    }
+
+    private sealed class Transactions
+    {
+        public List<RangeTransaction> Wanted { get; } = [];
+
+        public List<TClient> Clients { get; } = [];
+    }
+
+    private sealed class Several
+    {
+        public List<ReadOnlyMemory<byte>> Keys { get; } = [];
+
+        /// <summary>The clients, and the number of keys that each of them wants.</summary>
+        public List<(TClient Client, int Count)> Clients { get; } = [];
+    }
+
+    private sealed class Listings
+    {
+        public List<KeyRange> Ranges { get; } = [];
+
+        public List<TClient> Clients { get; } = [];
+    }
+}

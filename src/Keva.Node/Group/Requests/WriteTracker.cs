@@ -1,0 +1,470 @@
+using System.Diagnostics;
+using Keva.Node.Consensus;
+using Keva.Node.Gateway;
+using Keva.Node.Telemetry.Tracing;
+using Keva.Raft;
+using Keva.Raft.Driver;
+using Keva.Raft.Messages;
+using Keva.Store;
+using Keva.Store.Commands;
+
+namespace Keva.Node.Group.Requests;
+
+/// <summary>
+/// Keeps track of the writes of this node's clients, from arrival to answer. A write is proposed for one term. If an entry of a later term
+/// is applied before the proposal, the proposal will never be applied (RaftDriver.Propose). The write is then proposed again, and still
+/// takes effect only once. A write is also proposed again if the leader confirms that the write never arrived (RaftDriver.RequestBarrier).
+/// So a change of leader or a broken connection only delays the answer. The client gets <see cref="KevaError.OutcomeUnknown"/> only if the
+/// request times out while it is still unknown whether the write has happened.
+/// </summary>
+/// <typeparam name="TClient">Identifies the client that gets the answer.</typeparam>
+/// <param name="options">Limits and timeouts.</param>
+/// <param name="traces">The writes that are being traced; null to trace no writes.</param>
+internal sealed class WriteTracker<TClient>(GatewayOptions options, TracedWrites? traces = null)
+    where TClient : notnull
+{
+    // If a write has no result after this time, its message may be lost, so ask the leader whether the write arrived. The leader usually
+    // answers within a few milliseconds, and asking costs next to nothing.
+    private static readonly TimeSpan MaxSilence = TimeSpan.FromMilliseconds(100);
+
+    // A waiting write takes about this much memory, even if it has no content.
+    private const int BytesPerWrite = 512;
+    private const int FewestPending = 32_768;
+
+    private readonly long maxPending = Math.Max(FewestPending, options.MaxQueuedBytes / BytesPerWrite);
+    private readonly SortedDictionary<ulong, PendingWrite> pending = [];
+    private readonly List<PendingWrite> unsent = [];
+
+    // A write waits in this list until this node knows that all members can read the kind of log entry that the write needs.
+    private readonly List<PendingWrite> early = [];
+    private int commandVersion = CommandVersions.First;
+    private Leadership leadership;
+    private bool isLeader;
+    private bool isClosing;
+    private EntryId applied;
+    private BarrierSet? barrier;
+    private ulong lastSequence;
+
+    public bool IsEmpty => pending.Count == 0;
+
+    /// <summary>The number of writes that are waiting for their answer.</summary>
+    public int Count => pending.Count;
+
+    /// <summary>Whether <see cref="TakeProposals"/> has something to return.</summary>
+    public bool HasUnsent => unsent.Count > 0 && !leadership.Leader.IsNone;
+
+    public long QueuedBytes { get; private set; }
+
+    /// <summary>Adds a write. If the write is refused at once, returns the answer; otherwise null.</summary>
+    public WriteOutcome? Add(ClientWrite write, TClient client, TimeSpan now)
+    {
+        var bytes = write.Command.ContentBytes;
+        if ((QueuedBytes > 0 && QueuedBytes + bytes > options.MaxQueuedBytes) || pending.Count >= maxPending)
+        {
+            return Failed(KevaError.Busy, "too many bytes of writes are waiting on this node; try again in a moment");
+        }
+
+        if (MustGoElsewhere(write.Routing) || IsOver(write.OnlyInTerm))
+        {
+            return NotLeader();
+        }
+
+        var origin = new ProposalOrigin(options.Session, ++lastSequence);
+        var command = InTodaysForm(write.Command);
+        var payload = command.Encode(origin);
+        var entry = new PendingWrite(bytes, write.Routing, client, now, write.Trace)
+        {
+            CommandVersion = CommandVersions.Of(command.Kind),
+            OnlyInTerm = write.OnlyInTerm,
+        };
+        Enter(entry, origin, payload);
+        (entry.CommandVersion > commandVersion ? early : unsent).Add(entry);
+        QueuedBytes += bytes;
+        return null;
+    }
+
+    /// <summary>
+    /// This node has learned of a new term or a new leader. If another node leads, refuses those waiting writes that must not be forwarded
+    /// to the leader. Writes that the former leader refused are now proposed to the new one.
+    /// </summary>
+    public List<(TClient Client, WriteOutcome Outcome)> OnLeadership(Leadership current, bool isSelf)
+    {
+        var answers = new List<(TClient Client, WriteOutcome Outcome)>();
+        leadership = current;
+        isLeader = isSelf;
+        if (!current.Leader.IsNone)
+        {
+            ProposeRefusedAgain();
+        }
+
+        var misplaced = unsent.Concat(early).Where(write => MustGoElsewhere(write.Routing) || IsOver(write.OnlyInTerm)).ToArray();
+        foreach (var write in misplaced)
+        {
+            Withhold(write);
+            answers.Add(Finish(write, NotLeader()));
+        }
+
+        return answers;
+    }
+
+    /// <summary>Called when all members can read this version of log commands.</summary>
+    public void OnCommandVersion(int version)
+    {
+        if (version > commandVersion)
+        {
+            commandVersion = version;
+            unsent.AddRange(early.Where(write => write.CommandVersion <= version));
+            early.RemoveAll(write => write.CommandVersion <= version);
+        }
+    }
+
+    /// <summary>Returns what to propose now, and for which term; null if there is nothing to propose, or no leader.</summary>
+    public (Term Term, IReadOnlyList<Proposal> Proposals)? TakeProposals(TimeSpan now)
+    {
+        if (unsent.Count == 0 || leadership.Leader.IsNone)
+        {
+            return null;
+        }
+
+        var proposals = new Proposal[unsent.Count];
+        for (var i = 0; i < proposals.Length; i++)
+        {
+            var write = unsent[i];
+            if (write.LastTerm == leadership.Term)
+            {
+                GiveNewOrigin(write);
+            }
+
+            write.LastTerm = leadership.Term;
+            write.ProposedFor = leadership.Term;
+            write.LastSign = now;
+            proposals[i] = new Proposal(new ProposalId(options.Session, write.Sequence), write.Payload);
+        }
+
+        unsent.Clear();
+        return (leadership.Term, proposals);
+    }
+
+    /// <summary>
+    /// Finds the writes that were sent to the leader long ago and may be lost. Returns the last of them, so that the caller can ask the
+    /// leader about it. The leader answers with a log index after which neither that write nor any earlier one will appear. Returns null if
+    /// no write is overdue, or if this node has not yet applied the log up to the index in the leader's previous answer.
+    /// </summary>
+    public (Term Term, ProposalId Last)? TakeOverdue(TimeSpan now)
+    {
+        if (isLeader || leadership.Leader.IsNone || barrier?.ProposedFor == leadership.Term)
+        {
+            return null;
+        }
+
+        PendingWrite? last = null;
+        foreach (var write in pending.Values.Where(write => write.ProposedFor == leadership.Term && now - write.LastSign >= MaxSilence))
+        {
+            write.LastSign = now;
+            last = write;
+        }
+
+        return last is null ? null : (leadership.Term, new ProposalId(options.Session, last.Sequence));
+    }
+
+    /// <summary>The leader has answered the question about the write that <see cref="TakeOverdue"/> returned.</summary>
+    public List<(TClient Client, WriteOutcome Outcome)> OnBarrierSet(BarrierSet message)
+    {
+        var answers = new List<(TClient Client, WriteOutcome Outcome)>();
+
+        // This node may have requested the barrier before a restart. Such a barrier says nothing about the writes of this process, because
+        // each process numbers its writes from 1 again.
+        if (message.Last.Session == options.Session)
+        {
+            barrier = message;
+            ProposeLostAgain(answers);
+        }
+
+        return answers;
+    }
+
+    /// <summary>
+    /// These writes were proposed for the given term, were refused, and will never be applied. If the reason is temporary, they are
+    /// proposed again later.
+    /// </summary>
+    /// <param name="storeFull">The error for a full store, if the leader has said which node is full.</param>
+    public List<(TClient Client, WriteOutcome Outcome)> OnRefused(
+        Term proposedFor, IReadOnlyList<ProposalId> proposals, ProposalRefusal reason, KevaFailure? storeFull = null)
+    {
+        var answers = new List<(TClient Client, WriteOutcome Outcome)>();
+        foreach (var id in proposals)
+        {
+            if (id.Session != options.Session || !pending.TryGetValue(id.Sequence, out var write) || write.ProposedFor != proposedFor)
+            {
+                continue;
+            }
+
+            switch (reason)
+            {
+                case ProposalRefusal.Busy:
+                    answers.Add(Finish(write, Failed(KevaError.Busy, "the leader has too many writes under way; try again in a moment")));
+                    break;
+                case ProposalRefusal.DiskFull:
+                    answers.Add(Finish(
+                        write, Failed(KevaError.DiskFull, "the disks of too many voters are full; free space, or delete keys")));
+                    break;
+                case ProposalRefusal.StoreFull:
+                    answers.Add(Finish(write, new WriteOutcome(storeFull ?? FullStore.Somewhere, 0, false, default)));
+                    break;
+                default:
+                    ProposeAgain(write, atOnce: false, answers);
+                    break;
+            }
+        }
+
+        return answers;
+    }
+
+    /// <summary>
+    /// All entries up to <paramref name="last"/> are applied. <paramref name="own"/> contains the results of this node's writes.
+    /// </summary>
+    public List<(TClient Client, WriteOutcome Outcome)> OnApplied(EntryId last, IReadOnlyList<ApplyResult> own)
+    {
+        var answers = new List<(TClient Client, WriteOutcome Outcome)>();
+        foreach (var result in own)
+        {
+            if (pending.TryGetValue(result.Origin.Sequence, out var write))
+            {
+                Invariant.Check(write.ProposedFor is not null, "only what was proposed is applied");
+                answers.Add(Finish(
+                    write,
+                    new WriteOutcome(
+                        result.IsElsewhere ? TransactionRefusals.Elsewhere : TransactionRefusals.FailureOf(result.Transaction),
+                        result.Revision,
+                        result.Existed,
+                        result.Previous)
+                    {
+                        Transaction = result.Transaction,
+                    }));
+            }
+        }
+
+        var isNewTerm = last.Term > applied.Term;
+        applied = last;
+        if (isNewTerm)
+        {
+            foreach (var write in pending.Values.Where(write => write.ProposedFor is { } term && term < last.Term).ToArray())
+            {
+                ProposeAgain(write, atOnce: true, answers);
+            }
+        }
+
+        ProposeLostAgain(answers);
+        return answers;
+    }
+
+    /// <summary>
+    /// A snapshot has replaced the state. This node never applies the log entries that the snapshot covers. They may include writes that
+    /// this node proposed, so the outcome of these writes is unknown. The exception is a write that was proposed for a later term than the
+    /// term of the snapshot's last entry: the snapshot cannot contain that write.
+    /// </summary>
+    public List<(TClient Client, WriteOutcome Outcome)> OnStateReplaced(EntryId last)
+    {
+        var answers = new List<(TClient Client, WriteOutcome Outcome)>();
+        applied = last;
+        foreach (var write in pending.Values.Where(write => write.ProposedFor is { } term && term <= last.Term).ToArray())
+        {
+            answers.Add(Finish(
+                write,
+                Failed(KevaError.OutcomeUnknown, "this node fell behind while the write was under way: it may or may not have happened")));
+        }
+
+        return answers;
+    }
+
+    /// <summary>Answers the writes that have waited too long, and retries the writes that were refused.</summary>
+    public List<(TClient Client, WriteOutcome Outcome)> OnTick(TimeSpan now)
+    {
+        var answers = new List<(TClient Client, WriteOutcome Outcome)>();
+        foreach (var write in pending.Values.ToArray())
+        {
+            if (write.ProposedFor is not null)
+            {
+                if (now - write.Arrived >= options.RequestTimeout)
+                {
+                    answers.Add(
+                        Finish(write, Failed(KevaError.OutcomeUnknown, "no answer came in time: the write may or may not have happened")));
+                }
+
+                continue;
+            }
+
+            // A write that was proposed and then refused has in effect been waiting for a leader all along. So measure the wait from the
+            // write's arrival.
+            if (now - write.Arrived >= options.LeaderWait)
+            {
+                Withhold(write);
+                answers.Add(Finish(write, Failed(KevaError.NoLeader, "no leader was found in time; nothing was written")));
+            }
+        }
+
+        ProposeRefusedAgain();
+        return answers;
+    }
+
+    /// <summary>
+    /// The node is stopping, so it proposes no more writes. A write that is already proposed is answered when its outcome is known.
+    /// </summary>
+    public List<(TClient Client, WriteOutcome Outcome)> OnClosing()
+    {
+        isClosing = true;
+        var answers = new List<(TClient Client, WriteOutcome Outcome)>();
+        foreach (var write in pending.Values.Where(write => write.ProposedFor is null).ToArray())
+        {
+            Withhold(write);
+            answers.Add(Finish(write, Stopping()));
+        }
+
+        return answers;
+    }
+
+    // Normally, a write waits until all members have been upgraded to a release that can read its command. But a transaction with an
+    // idempotency key has an older and a newer form. The transaction is proposed in the older form until all members can read the newer
+    // one.
+    private ICommand InTodaysForm(ICommand command) =>
+        command is Transaction { IdempotencyKey.IsEmpty: false } transaction
+        && commandVersion >= CommandVersions.Of(CommandKind.RepeatableTransaction)
+            ? transaction with { IsKeptInBrief = true }
+            : command;
+
+    private bool MustGoElsewhere(WriteRouting routing) =>
+        routing == WriteRouting.LeaderOnly && !leadership.Leader.IsNone && !isLeader;
+
+    private bool IsOver(Term? onlyInTerm) => onlyInTerm is { } term && !(isLeader && leadership.Term == term);
+
+    private void Withhold(PendingWrite write)
+    {
+        unsent.Remove(write);
+        early.Remove(write);
+    }
+
+    /// <summary>The proposed write has had no effect, and never will. Prepares it to be proposed again.</summary>
+    /// <param name="atOnce">
+    /// If false, the new proposal is delayed, because the current leader would probably refuse the write again.
+    /// </param>
+    private void ProposeAgain(PendingWrite write, bool atOnce, List<(TClient Client, WriteOutcome Outcome)> answers)
+    {
+        if (isClosing || IsOver(write.OnlyInTerm))
+        {
+            answers.Add(Finish(write, isClosing ? Stopping() : NotLeader()));
+            return;
+        }
+
+        write.ProposedFor = null;
+        write.RetryLater = !atOnce;
+        if (atOnce)
+        {
+            unsent.Add(write);
+        }
+    }
+
+    private void ProposeLostAgain(List<(TClient Client, WriteOutcome Outcome)> answers)
+    {
+        if (barrier is not { } reached || applied.Index < reached.Index)
+        {
+            return;
+        }
+
+        barrier = null;
+        foreach (var write in pending.Values
+            .Where(write => write.ProposedFor == reached.ProposedFor && write.Sequence <= reached.Last.Sequence)
+            .ToArray())
+        {
+            ProposeAgain(write, atOnce: true, answers);
+        }
+    }
+
+    private void ProposeRefusedAgain()
+    {
+        foreach (var write in pending.Values.Where(write => write.RetryLater))
+        {
+            write.RetryLater = false;
+            unsent.Add(write);
+        }
+    }
+
+    /// <summary>
+    /// Gives the write a new sequence number before it is proposed a second time in the same term. Otherwise a late message about the first
+    /// proposal could be mistaken for a message about the second.
+    /// </summary>
+    private void GiveNewOrigin(PendingWrite write)
+    {
+        Leave(write);
+        var origin = new ProposalOrigin(options.Session, ++lastSequence);
+        Enter(write, origin, CommandCodec.WithOrigin(write.Payload, origin));
+    }
+
+    private (TClient Client, WriteOutcome Outcome) Finish(PendingWrite write, WriteOutcome outcome)
+    {
+        Leave(write);
+        QueuedBytes -= write.Bytes;
+        return (write.Client, outcome);
+    }
+
+    private void Enter(PendingWrite write, ProposalOrigin origin, ReadOnlyMemory<byte> payload)
+    {
+        (write.Sequence, write.Payload) = (origin.Sequence, payload);
+        pending.Add(origin.Sequence, write);
+        if (write.Trace is { } trace)
+        {
+            traces?.Begin(origin, trace);
+        }
+    }
+
+    private void Leave(PendingWrite write)
+    {
+        pending.Remove(write.Sequence);
+        if (write.Trace is not null)
+        {
+            traces?.End(new ProposalOrigin(options.Session, write.Sequence));
+        }
+    }
+
+    private static WriteOutcome NotLeader() => Failed(KevaError.NotLeader, "this node is not the leader");
+
+    private static WriteOutcome Stopping() => Failed(KevaError.Stopping, "this node is stopping; nothing was written");
+
+    private static WriteOutcome Failed(KevaError error, string message) => new(new KevaFailure(error, message), 0, false, default);
+
+    private sealed class PendingWrite(long bytes, WriteRouting routing, TClient client, TimeSpan arrived, Activity? trace)
+    {
+        public ulong Sequence { get; set; }
+
+        public ReadOnlyMemory<byte> Payload { get; set; }
+
+        public long Bytes { get; } = bytes;
+
+        public WriteRouting Routing { get; } = routing;
+
+        public TClient Client { get; } = client;
+
+        public TimeSpan Arrived { get; } = arrived;
+
+        public Activity? Trace { get; } = trace;
+
+        /// <summary>The version of log commands that all members must be able to read before the write is proposed.</summary>
+        public required int CommandVersion { get; init; }
+
+        /// <inheritdoc cref="ClientWrite.OnlyInTerm"/>
+        public Term? OnlyInTerm { get; init; }
+
+        /// <summary>The term for which the write is proposed; null if it is not proposed yet, or was refused.</summary>
+        public Term? ProposedFor { get; set; }
+
+        /// <summary>The last term for which the write was proposed, even if it was refused.</summary>
+        public Term LastTerm { get; set; }
+
+        /// <summary>When the write was proposed, or when the leader was last asked about it.</summary>
+        public TimeSpan LastSign { get; set; }
+
+        /// <summary>
+        /// Whether the write was refused for a temporary reason. It is proposed again at the next tick, or to the next leader.
+        /// </summary>
+        public bool RetryLater { get; set; }
+    }
+}

@@ -1,0 +1,17 @@
+using Keva.Node.Configuration;
+using Keva.Node.Hosting.Settings;
+using Keva.Node.Platform.Telemetry.Otlp;
+
+// The class is in Microsoft's namespace, so that code that configures a host's logging needs no extra "using" directive.
+namespace Microsoft.Extensions.Logging;
+
+/// <summary>Sends the log lines of a host to the same place as the metrics and traces of its node.</summary>
+public static class KevaLoggingExtensions
+{
+    /// <summary>Sends log lines to <c>telemetry.otlp-endpoint</c>. Does nothing if that setting is empty.</summary>
+    public static ILoggingBuilder AddKevaOtlp(this ILoggingBuilder builder, NodeSettings settings)
+    {
+        OtlpExport.AddLogs(builder, TelemetrySetupFrom.Settings(settings));
+        return builder;
+    }
+}

@@ -1,0 +1,53 @@
+using Keva.Node.Base;
+using Keva.Node.Base.Configuration.Layers;
+using Keva.Node.Configuration;
+using Keva.Node.Gateway;
+using Keva.Node.Hosting;
+using Keva.Node.Hosting.Embedding;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+
+// The class is in Microsoft's namespace, so that code that builds a host needs no extra "using" directive.
+namespace Microsoft.Extensions.DependencyInjection;
+
+/// <summary>Adds a Keva node to any .NET host.</summary>
+public static class KevaServiceCollectionExtensions
+{
+    /// <summary>
+    /// Adds a node with these options. The host starts and stops the node. If the node fails, the host stops. Code in the host uses the
+    /// store through <see cref="IKeyValueStore"/> or <see cref="IKeyValueService"/>, manages the members through
+    /// <see cref="IClusterService"/>, and uses gossip through <see cref="Keva.Node.Gossip.IGossipService"/>. Other programs use the node
+    /// over HTTP.
+    /// </summary>
+    /// <exception cref="KevaConfigurationException">The options are invalid. Thrown when the host starts.</exception>
+    public static IServiceCollection AddKeva(this IServiceCollection services, StartOptions options)
+    {
+        if (services.Any(service => service.ServiceType == typeof(KevaNode)))
+        {
+            return services;
+        }
+
+        services.TryAddSingleton(_ => LoadedSettings.Of(options));
+        services.AddSingleton(provider =>
+        {
+            var (settings, loggers) = (provider.GetRequiredService<NodeSettings>(), provider.GetRequiredService<ILoggerFactory>());
+            if (provider.GetService<IConfiguration>() is { } configuration && configuration.GetSection("Keva").Exists())
+            {
+                foreach (var (key, path) in LoadedSettings.IgnoredIn(configuration, options))
+                {
+                    NodeLog.SettingIgnored(loggers.CreateLogger<KevaNode>(), key, path, EnvironmentLayer.NameOf(path));
+                }
+            }
+
+            return new KevaNode(settings, loggers, ApplicationActorSystem.Find(provider));
+        });
+        services.TryAddSingleton<IKeyValueStore>(provider => provider.GetRequiredService<KevaNode>().Store);
+        services.TryAddSingleton<IKeyValueService>(provider => provider.GetRequiredService<KevaNode>().Store);
+        services.TryAddSingleton(provider => provider.GetRequiredService<KevaNode>().Gossip);
+        services.TryAddSingleton(provider => provider.GetRequiredService<KevaNode>().Cluster);
+        services.AddHostedService<KevaHostedService>();
+        return services;
+    }
+}

@@ -1,0 +1,84 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using Keva.Api;
+using Keva.Node.Placement.Backups;
+using Keva.Store.Layouts;
+
+namespace Keva.Node.Copies;
+
+/// <summary>The description at the beginning of a backup.</summary>
+/// <param name="Cluster">The name of the cluster.</param>
+/// <param name="ClusterId">The id of the cluster.</param>
+/// <param name="Node">The node that wrote the backup.</param>
+/// <param name="Time">When the backup was made, by the node's clock, in UTC.</param>
+/// <param name="Revision">The store's revision in the backup.</param>
+/// <param name="Release">The release of Keva that wrote the backup.</param>
+public sealed record BackupDescription(string Cluster, string ClusterId, string Node, DateTime Time, long Revision, string Release)
+{
+    /// <summary>The last log entry of group 0 that the backup includes; null if an older release wrote the backup.</summary>
+    [JsonInclude]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal LogEntryModel? Main { get; init; }
+
+    /// <summary>The spaces of the cluster; null if it had none, or if an older release wrote the backup.</summary>
+    [JsonInclude]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal IReadOnlyList<BackupSpace>? Spaces { get; init; }
+
+    /// <summary>The spaces whose keys the backup lacks.</summary>
+    internal IEnumerable<string> MissingSpaces => Spaces?.Where(space => space.IsMissing).Select(space => space.Prefix) ?? [];
+
+    /// <summary>The parts of the cluster; null if it had none. Older readers would refuse a part among the spaces.</summary>
+    [JsonInclude]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal IReadOnlyList<BackupSpace>? Parts { get; init; }
+
+    /// <summary>Where the cluster wanted its keys; null if it had never moved keys.</summary>
+    [JsonInclude]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal IReadOnlyList<BackupRule>? Rules { get; init; }
+
+    /// <summary>The parts whose keys the backup lacks.</summary>
+    internal IEnumerable<string> MissingParts => Parts?.Where(part => part.IsMissing).Select(part => part.Prefix) ?? [];
+
+    /// <summary>The spaces and the parts.</summary>
+    internal IEnumerable<BackupSpace> Groups => (Spaces ?? []).Concat(Parts ?? []);
+
+    internal DateTimeOffset TakenAt => new(DateTime.SpecifyKind(Time, DateTimeKind.Utc));
+
+    internal bool HasSpreadKeys => Parts is [_, ..];
+
+    /// <param name="groups">The spaces and parts, in the order of their names.</param>
+    /// <param name="layout">Null if the cluster has none.</param>
+    internal BackupDescription With(IReadOnlyList<BackupSpace> groups, Layout? layout) => this with
+    {
+        Spaces = groups.Where(group => !group.IsPart).ToArray() is [_, ..] spaces ? spaces : null,
+        Parts = groups.Where(group => group.IsPart).ToArray() is [_, ..] parts ? parts : null,
+        Rules = layout?.Rules.All.Select(BackupRule.Of).ToArray(),
+    };
+
+    internal byte[] Encode() => JsonSerializer.SerializeToUtf8Bytes(this, BackupJson.Default.BackupDescription);
+
+    /// <summary>Returns null if the bytes are not a description.</summary>
+    internal static BackupDescription? Decode(ReadOnlySpan<byte> bytes)
+    {
+        try
+        {
+            var description = JsonSerializer.Deserialize(bytes, BackupJson.Default.BackupDescription);
+            return description is { Revision: >= 0 and <= MaxRevision }
+                && BackupSpace.AreValid(description.Spaces ?? [])
+                && BackupRule.AreValid(description.Rules ?? [])
+                && (description.Parts ?? []).All(part => part is { IsPart: true, LastTerm: >= 0, LastIndex: >= 0 })
+                    ? description
+                    : null;
+        }
+        catch (JsonException)
+        {
+            return null;
+        }
+    }
+
+    // The highest revision that a backup may contain. No real store reaches it, because each change raises the revision by only one. A
+    // restore raises the revision further, and this limit keeps that addition from overflowing.
+    private const long MaxRevision = long.MaxValue / 4;
+}

@@ -1,0 +1,13 @@
+using System.Text.Json.Serialization;
+using Keva.Node.Copies;
+
+namespace Keva.Node.Placement.Backups;
+
+/// <summary>The JSON of a backup's description. A description is invalid if it lacks a parameter of a record's constructor.</summary>
+[JsonSourceGenerationOptions(
+    PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower,
+    RespectNullableAnnotations = true,
+    RespectRequiredConstructorParameters = true,
+    GenerationMode = JsonSourceGenerationMode.Metadata)]
+[JsonSerializable(typeof(BackupDescription))]
+internal sealed partial class BackupJson : JsonSerializerContext;

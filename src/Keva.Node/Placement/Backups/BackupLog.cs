@@ -1,0 +1,20 @@
+using Microsoft.Extensions.Logging;
+
+namespace Keva.Node.Placement.Backups;
+
+/// <summary>The log lines about backups, events 3200 to 3299.</summary>
+internal static partial class BackupLog
+{
+    [LoggerMessage(3200, LogLevel.Information, "Sent a backup at revision {Revision}: {Records} records")]
+    public static partial void Given(ILogger logger, long revision, long records);
+
+    [LoggerMessage(3201, LogLevel.Warning, "The backup at revision {Revision} failed: {Problem}")]
+    public static partial void NotRead(ILogger logger, long revision, string problem);
+
+    [LoggerMessage(
+        3202,
+        LogLevel.Warning,
+        "A backup failed: its client received less than 1 MiB a second for too long. "
+        + "Write the backup to a machine near the node, and copy it from there")]
+    public static partial void ClientTooSlow(ILogger logger);
+}

@@ -1,0 +1,58 @@
+using System.Text;
+using System.Text.Json.Serialization;
+using Keva.Raft;
+using Keva.Store;
+using Keva.Store.Layouts;
+
+namespace Keva.Node.Placement.Backups;
+
+/// <summary>A space or a part in the description of a backup.</summary>
+/// <param name="Prefix">The prefix of the space's keys.</param>
+/// <param name="Group">The number of the space's Raft group.</param>
+/// <param name="LastTerm">The term of the last log entry that the backup includes.</param>
+/// <param name="LastIndex">The index of that entry.</param>
+/// <param name="IsMissing">Whether the backup lacks the keys of the space.</param>
+internal sealed record BackupSpace(
+    string Prefix, uint Group, long LastTerm, long LastIndex, [property: JsonPropertyName("missing")] bool IsMissing)
+{
+    /// <summary>The longest prefix of a space.</summary>
+    public const int MaxPrefixBytes = 256;
+
+    /// <summary>The maximum number of spaces in a cluster. For each space, its members run a Raft group with its own checkpoint.</summary>
+    public const int MaxCount = 100;
+
+    /// <summary>How many replicas the group should have; 0 for the default.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public int Replicas { get; init; }
+
+    [JsonIgnore]
+    public bool IsPart => IsPartName(Prefix);
+
+    [JsonIgnore]
+    public EntryId Applied => new(new LogIndex(LastIndex), new Term(LastTerm));
+
+    public static bool IsPartName(string name) => Home.IsPartName(Encoding.UTF8.GetBytes(name));
+
+    /// <inheritdoc cref="Replicas"/>
+    public static int ReplicasOf(Space space) => space.HasManyReplicas ? space.Replicas : 0;
+
+    /// <param name="prefix">The prefix of the space's keys.</param>
+    /// <param name="group">The number of the space's Raft group.</param>
+    /// <param name="applied">The last log entry that the backup includes; null if the backup lacks the space.</param>
+    public static BackupSpace Of(ReadOnlyMemory<byte> prefix, uint group, EntryId? applied) =>
+        new(Encoding.UTF8.GetString(prefix.Span), group, applied?.Term.Value ?? 0, applied?.Index.Value ?? 0, applied is null);
+
+    /// <summary>Whether a cluster can have these spaces: they are in the order of their prefixes, and none contains another one.</summary>
+    public static bool AreValid(IReadOnlyList<BackupSpace?> spaces)
+    {
+        if (spaces.Count > MaxCount || spaces.Any(space => space is not { Prefix: [.., '/'], LastTerm: >= 0, LastIndex: >= 0 }))
+        {
+            return false;
+        }
+
+        var prefixes = spaces.Select(space => Encoding.UTF8.GetBytes(space!.Prefix)).ToArray();
+        return prefixes.All(prefix => prefix.Length <= MaxPrefixBytes)
+            && prefixes.Zip(prefixes.Skip(1))
+                .All(pair => pair.First.SequenceCompareTo(pair.Second) < 0 && !pair.Second.StartsWith(pair.First));
+    }
+}

@@ -1,0 +1,90 @@
+using System.Buffers;
+using System.Buffers.Binary;
+using System.Security.Cryptography;
+using Keva.Journal.Checkpoints;
+using Keva.Node.Copies;
+using Keva.Node.Group.State;
+using Keva.Store.Backups;
+
+namespace Keva.Node.Placement.Backups;
+
+/// <summary>Writes a backup, part by part. The bytes that a method returns are valid until the next call.</summary>
+internal sealed class BackupWriter : IDisposable
+{
+    private readonly IncrementalHash hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+    private readonly ArrayBufferWriter<byte> part = new();
+
+    /// <summary>The number of records so far.</summary>
+    public long Count { get; private set; }
+
+    public ReadOnlyMemory<byte> Begin(BackupDescription description)
+    {
+        part.ResetWrittenCount();
+        part.Write(BackupFormat.Magic);
+        BinaryPrimitives.WriteUInt32LittleEndian(part.GetSpan(sizeof(uint)), BackupFormat.Latest);
+        part.Advance(sizeof(uint));
+        var content = description.Encode();
+        WriteHeader(BackupFormat.Description, content.Length);
+        part.Write(content);
+        return Hashed();
+    }
+
+    /// <summary>
+    /// Adds the next records from a checkpoint to the backup. Skips records that are valid only in this cluster, such as the keys of
+    /// sessions. Returns no bytes if it skips all records.
+    /// </summary>
+    public ReadOnlyMemory<byte> Add(ReadOnlySpan<CheckpointRecord> records)
+    {
+        part.ResetWrittenCount();
+        var length = 0;
+        foreach (ref readonly var kept in records)
+        {
+            length += BackupRecord.TryOf(CheckpointRecords.View(kept), out var record) ? record.Size : 0;
+        }
+
+        if (length == 0)
+        {
+            return default;
+        }
+
+        WriteHeader(BackupFormat.Records, length);
+        foreach (ref readonly var kept in records)
+        {
+            if (BackupRecord.TryOf(CheckpointRecords.View(kept), out var record))
+            {
+                record.Write(part.GetSpan(record.Size));
+                part.Advance(record.Size);
+                Count++;
+            }
+        }
+
+        return Hashed();
+    }
+
+    public ReadOnlyMemory<byte> End()
+    {
+        part.ResetWrittenCount();
+        WriteHeader(BackupFormat.End, BackupFormat.EndSize);
+        BinaryPrimitives.WriteInt64LittleEndian(part.GetSpan(sizeof(long)), Count);
+        part.Advance(sizeof(long));
+        hash.AppendData(part.WrittenSpan);
+        part.Write(hash.GetHashAndReset());
+        return part.WrittenMemory;
+    }
+
+    public void Dispose() => hash.Dispose();
+
+    private void WriteHeader(byte kind, int length)
+    {
+        var header = part.GetSpan(BackupFormat.PartHeaderSize);
+        header[0] = kind;
+        BinaryPrimitives.WriteUInt32LittleEndian(header[1..], (uint)length);
+        part.Advance(BackupFormat.PartHeaderSize);
+    }
+
+    private ReadOnlyMemory<byte> Hashed()
+    {
+        hash.AppendData(part.WrittenSpan);
+        return part.WrittenMemory;
+    }
+}

@@ -1,0 +1,50 @@
+using System.Text;
+using Keva.Node.Gateway;
+using Keva.Node.Group.Requests;
+using Keva.Node.Routing;
+using Keva.Store;
+
+namespace Keva.Node.Placement.Backups;
+
+/// <summary>
+/// Opens snapshots of the spaces for a backup: from this node's replica if the node has one, and otherwise from a member of the space.
+/// </summary>
+/// <param name="directory">The spaces, and the routes to them.</param>
+/// <param name="timeout">The timeout for a request to a space.</param>
+/// <param name="clock">Schedules the keep-alive messages to a member that holds a snapshot open.</param>
+internal sealed class SpaceSnapshots(SpaceDirectory directory, TimeSpan timeout, TimeProvider clock)
+{
+    /// <summary>All spaces and parts, in the order of their names.</summary>
+    public IEnumerable<BackupGroup> GroupsOf(ClusterView view)
+    {
+        var stopped = view.JudgeSpaces().Where(space => space.HasMajority == false).Select(space => space.Group).ToHashSet();
+        var table = directory.Table;
+        return table.All.Select(space => new BackupGroup(space.Prefix, cancellation => OpenAsync(space, cancellation))
+        {
+            Number = space.Group,
+            Replicas = BackupSpace.ReplicasOf(space),
+            IsStopped = stopped.Contains(space.Group),
+            AwaitsRestore = !space.IsPart && table.SeedOf(space) is { Origin: null },
+        });
+    }
+
+    private async Task<BackupOpening> OpenAsync(Space space, CancellationToken cancellation)
+    {
+        var name = Encoding.UTF8.GetString(space.Prefix.Span);
+        var route = await directory.WaitForRouteAsync(space, timeout, clock);
+        var opening = route switch
+        {
+            null => new BackupOpening(null, new KevaFailure(KevaError.NotReady, "The space has just been created or deleted; try again.")),
+            { Replica: { } replica, Gateway: var gateway, Views: var views } => await new GroupReplica(
+                new KeyValueService(gateway, views, timeout), replica.Store, replica.Checkpoints).OpenAsync(cancellation),
+            { Gateway: var members } => await RemoteSnapshot.OpenAsync(members, name, timeout, clock, cancellation),
+        };
+        return opening.Failure is { } failure
+            ? new BackupOpening(null, failure with
+            {
+                Message = $"The backup failed, because it needs the {(space.IsPart ? "part" : "space")} '{name}': "
+                    + $"{failure.Message.TrimEnd('.')}. To back up the rest, add --skip-unavailable (in HTTP: ?skip-unavailable=true).",
+            })
+            : opening;
+    }
+}

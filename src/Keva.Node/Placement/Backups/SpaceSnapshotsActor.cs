@@ -1,0 +1,246 @@
+using Akka.Actor;
+using Keva.Journal.Checkpoints;
+using Keva.Node.Gateway;
+using Keva.Node.Group.State;
+using Keva.Node.Routing.Forwarding;
+using Keva.Raft;
+
+namespace Keva.Node.Placement.Backups;
+
+/// <summary>
+/// Keeps snapshots of a space open, so that nodes without a replica can make backups. A snapshot closes when the node that asked for it no
+/// longer needs it, or has been silent for a while.
+/// </summary>
+internal sealed class SpaceSnapshotsActor : ReceiveActor, IWithTimers
+{
+    /// <summary>
+    /// The maximum number of open snapshots. Each one occupies a thread, and keeps the checkpoint's write-ahead log from shrinking.
+    /// </summary>
+    public const int MaxOpen = 4;
+
+    /// <summary>
+    /// A snapshot closes if the reading node is silent for this long. This is several times the interval between keep-alive messages.
+    /// </summary>
+    public static readonly TimeSpan MaxSilence = TimeSpan.FromMinutes(1);
+
+    // The asking node waits only a few seconds for an answer, and bringing the checkpoint up to date may take longer. So this actor checks
+    // its snapshots at this interval, and tells waiting nodes that their snapshot is still being prepared.
+    private static readonly TimeSpan BetweenLooks = TimeSpan.FromMilliseconds(250);
+
+    private static readonly KevaFailure TooMany = new(KevaError.NotReady, $"the member has {MaxOpen} snapshots open for other backups");
+
+    private static readonly KevaFailure NotOpen = new(
+        KevaError.NotFound, "the member no longer has the snapshot; it was restarted, or lost the replica");
+
+    private readonly NodeId self;
+    private readonly Func<CancellationToken, Task<BackupOpening>> open;
+    private readonly Func<TimeSpan> now;
+    private readonly CancellationTokenSource stopping = new();
+    private readonly SortedDictionary<long, Snapshot> snapshots = [];
+    private long lastNumber;
+
+    /// <param name="self">This node.</param>
+    /// <param name="open">Opens a snapshot of the replica.</param>
+    /// <param name="now">Monotonic time since some fixed moment.</param>
+    /// <param name="firstNumber">
+    /// A random number. Snapshot numbers must not repeat after a restart, or a reader could mix the chunks of two snapshots.
+    /// </param>
+    public SpaceSnapshotsActor(NodeId self, Func<CancellationToken, Task<BackupOpening>> open, Func<TimeSpan> now, long firstNumber)
+    {
+        (this.self, this.open, this.now, lastNumber) = (self, open, now, firstNumber);
+        Receive<OpenSpaceSnapshot>(_ => OnOpen());
+        Receive<Opened>(OnOpened);
+        Receive<KeepSpaceSnapshot>(OnKeep);
+        Receive<ReadSpaceSnapshot>(OnRead);
+        Receive<ChunkRead>(OnChunkRead);
+        Receive<CloseSpaceSnapshot>(OnClose);
+        Receive<Look>(_ => OnLook());
+    }
+
+    public ITimerScheduler Timers { get; set; } = null!;
+
+    protected override void PostStop()
+    {
+        stopping.Cancel();
+        stopping.Dispose();
+        foreach (var snapshot in snapshots.Values)
+        {
+            snapshot.Dispose();
+        }
+    }
+
+    private void OnOpen()
+    {
+        if (snapshots.Count == MaxOpen)
+        {
+            Sender.Tell(SpaceSnapshotState.Failed(TooMany));
+            return;
+        }
+
+        if (snapshots.Count == 0)
+        {
+            Timers.StartPeriodicTimer(Look.Instance, Look.Instance, BetweenLooks, BetweenLooks);
+        }
+
+        snapshots.Add(++lastNumber, new Snapshot { LastSign = now(), Asker = Sender });
+        _ = OpenAsync(Self, lastNumber, stopping.Token);
+    }
+
+    private async Task OpenAsync(IActorRef actor, long number, CancellationToken cancellation)
+    {
+        BackupOpening opening;
+        try
+        {
+            opening = await open(cancellation);
+        }
+        catch (Exception exception)
+        {
+            // Whatever went wrong, the other node must get an error.
+            opening = new BackupOpening(null, new KevaFailure(KevaError.NotReady, exception.Message));
+        }
+
+        actor.Tell(new Opened(number, opening), ActorRefs.NoSender);
+    }
+
+    private void OnOpened(Opened message)
+    {
+        if (snapshots.TryGetValue(message.Number, out var snapshot))
+        {
+            snapshot.Opening = message.Opening;
+            AnswerAsker(message.Number, snapshot);
+        }
+        else
+        {
+            message.Opening.Snapshot?.Dispose();
+        }
+    }
+
+    private void OnKeep(KeepSpaceSnapshot message)
+    {
+        if (!snapshots.TryGetValue(message.Number, out var snapshot))
+        {
+            Sender.Tell(SpaceSnapshotState.Failed(NotOpen));
+            return;
+        }
+
+        (snapshot.LastSign, snapshot.Asker) = (now(), Sender);
+        if (snapshot.Opening is not null)
+        {
+            AnswerAsker(message.Number, snapshot);
+        }
+    }
+
+    private void AnswerAsker(long number, Snapshot snapshot)
+    {
+        if (snapshot.Asker is not { } asker)
+        {
+            return;
+        }
+
+        snapshot.Asker = null;
+        if (snapshot.Opening?.Failure is { } failure)
+        {
+            // Answer NotReady, so that the asking node tries another member, which may be able to open a snapshot.
+            asker.Tell(SpaceSnapshotState.Failed(failure with { Error = KevaError.NotReady }));
+            Close(number, snapshot);
+        }
+        else
+        {
+            asker.Tell(new SpaceSnapshotState(
+                null, self, number, snapshot.Opened is { } opened ? CheckpointRecords.ToStore(opened.Metadata, opened.RecordCount) : null));
+        }
+    }
+
+    private void OnRead(ReadSpaceSnapshot message)
+    {
+        // Never try to read a chunk beyond the last one from the checkpoint file.
+        if (!snapshots.TryGetValue(message.Number, out var snapshot) || snapshot.Opened is not { } opened
+            || message.Chunk >= snapshot.KnownChunks)
+        {
+            Sender.Tell(new SpaceSnapshotChunk(NotOpen, null));
+            return;
+        }
+
+        snapshot.LastSign = now();
+        var (actor, asker) = (Self, Sender);
+        opened.Read(message.Chunk, reading => actor.Tell(new ChunkRead(message.Number, asker, reading), ActorRefs.NoSender));
+    }
+
+    private void OnChunkRead(ChunkRead message)
+    {
+        if (message.Reading.Chunk is not { } chunk)
+        {
+            message.Asker.Tell(new SpaceSnapshotChunk(new KevaFailure(KevaError.NotReady, message.Reading.Problem!.Message), null));
+            return;
+        }
+
+        if (!chunk.IsLast && snapshots.TryGetValue(message.Number, out var snapshot))
+        {
+            snapshot.KnownChunks = Math.Max(snapshot.KnownChunks, chunk.Number + 2);
+        }
+
+        message.Asker.Tell(new SpaceSnapshotChunk(null, chunk));
+    }
+
+    private void OnClose(CloseSpaceSnapshot message)
+    {
+        if (snapshots.TryGetValue(message.Number, out var snapshot))
+        {
+            Close(message.Number, snapshot);
+        }
+
+        Sender.Tell(new SpaceSnapshotState(null, self, message.Number, null));
+    }
+
+    private void OnLook()
+    {
+        foreach (var (number, snapshot) in snapshots.ToArray())
+        {
+            if (now() - snapshot.LastSign > MaxSilence)
+            {
+                Close(number, snapshot);
+            }
+            else
+            {
+                AnswerAsker(number, snapshot);
+            }
+        }
+    }
+
+    private void Close(long number, Snapshot snapshot)
+    {
+        snapshot.Dispose();
+        snapshots.Remove(number);
+        if (snapshots.Count == 0)
+        {
+            Timers.Cancel(Look.Instance);
+        }
+    }
+
+    private sealed class Snapshot : IDisposable
+    {
+        /// <summary>Null until the checkpoint is up to date.</summary>
+        public BackupOpening? Opening { get; set; }
+
+        public ICheckpointSnapshot? Opened => Opening?.Snapshot;
+
+        /// <summary>The actor that waits for the snapshot to open; null if no actor waits.</summary>
+        public IActorRef? Asker { get; set; }
+
+        public TimeSpan LastSign { get; set; }
+
+        /// <summary>A lower bound for the number of chunks in the snapshot.</summary>
+        public long KnownChunks { get; set; } = 1;
+
+        public void Dispose() => Opened?.Dispose();
+    }
+
+    private sealed record Opened(long Number, BackupOpening Opening);
+
+    private sealed record ChunkRead(long Number, IActorRef Asker, ChunkReading Reading);
+
+    private sealed record Look
+    {
+        public static readonly Look Instance = new();
+    }
+}

@@ -1,0 +1,208 @@
+using System.Text;
+using System.Text.Json;
+using Keva.Api;
+using Keva.Node.Base.Text;
+using Keva.Node.Gateway;
+using Keva.Node.Group.Requests;
+using Keva.Node.Placement.Replicas;
+using Keva.Node.Routing;
+using Keva.Store;
+using Keva.Store.Commands;
+using Keva.Store.Layouts;
+
+namespace Keva.Node.Placement.Moves;
+
+/// <summary>Plans and stores where an operator wants the keys. The <see cref="Mover"/> then moves the keys.</summary>
+internal sealed class LayoutOperations(GroupStores stores, SpaceDirectory directory, ClusterUpgrade upgrade, Func<Task<ClusterUse>> survey)
+{
+    private const string Leases = "akka-lease/";
+
+    private static readonly KevaFailure HasEtcdClients = new(
+        KevaError.PreconditionFailed,
+        "The cluster serves etcd's clients, and they would lose the spread keys and every range that overlaps them. Nothing was done. "
+        + "To spread the keys anyway, add --force.");
+
+    private ClusterView View => stores.Main.View;
+
+    public async Task<(SpreadPlanModel? Plan, KevaFailure? Failure)> SpreadAsync(SpreadRequest request)
+    {
+        if ((await ConfirmTableAsync() ?? WhyNotAt(request.Prefix) ?? WhyNotKeep(request)) is { } refusal)
+        {
+            return (null, refusal);
+        }
+
+        var (use, table) = (await survey(), directory.Table);
+        if (use.ServesEtcd && !request.Force)
+        {
+            return (null, HasEtcdClients);
+        }
+
+        var rules = table.LayoutOrDefault.Rules;
+        var parts = request.Parts ?? Math.Clamp(Math.Max(View.Health.Members.Count, rules.Parts), 1, Home.MaxParts);
+        var together = request.Together ?? rules.All.FirstOrDefault(rule => rule.Prefix == request.Prefix)?.Home.Together ?? "";
+        var kept = KeptOf(request, rules, LayoutPlanner.Spread(rules, request.Prefix, together, parts, keep: []), use);
+
+        // If a program needs all keys of the prefix together, none of them moves.
+        var wanted = kept.Any(one => one.Prefix == request.Prefix)
+            ? rules
+            : LayoutPlanner.Spread(rules, request.Prefix, together, parts, kept.Select(one => one.Prefix));
+        var replicas = request.Replicas ?? ReplicasOfParts(table);
+        var (plan, failure) = await ApplyAsync(table, new WantedLayout(wanted, replicas) { UpgradesFully = true }, request.IsDryRun);
+        var sizes = new MoveEstimate(stores, table, View);
+        var measured = new List<KeptModel>();
+        foreach (var (prefix, reason) in plan is null ? [] : kept)
+        {
+            var (keys, bytes) = await sizes.MeasureAsync(KeyInterval.OfPrefix(Encoding.UTF8.GetBytes(prefix)));
+            measured.Add(new KeptModel(prefix, JsonNamingPolicy.SnakeCaseLower.ConvertName(reason.ToString()), keys, bytes));
+        }
+
+        return (plan is null ? null : plan with { Kept = measured, CountedSeconds = use.Seconds, Uncounted = use.Uncounted }, failure);
+    }
+
+    /// <param name="ignoresRoom">Whether to begin although the estimate exceeds a node's limit. The move stops at a full node.</param>
+    public async Task<(SpreadPlanModel? Plan, KevaFailure? Failure)> UnspreadAsync(string prefix, bool isDryRun, bool ignoresRoom = false)
+    {
+        if ((await ConfirmTableAsync() ?? WhyNotAt(prefix)) is { } refusal)
+        {
+            return (null, refusal);
+        }
+
+        var table = directory.Table;
+        var wanted = LayoutPlanner.Unspread(table.LayoutOrDefault.Rules, prefix);
+        return await ApplyAsync(table, new WantedLayout(wanted, ReplicasOfParts(table)) { IgnoresRoom = ignoresRoom }, isDryRun);
+    }
+
+    /// <summary>Creates a space, and begins to move the keys with its prefix there. Returns null on success; otherwise the error.</summary>
+    public async Task<KevaFailure?> MoveIntoSpaceAsync(string prefix, int replicas)
+    {
+        if (await ConfirmTableAsync() is { } refusal)
+        {
+            return refusal;
+        }
+
+        var table = directory.Table;
+        var wanted = LayoutPlanner.MoveIntoSpace(table.LayoutOrDefault.Rules, prefix);
+        return table.Overlapping(Encoding.UTF8.GetBytes(prefix)).Any(space => space.Name != prefix)
+            ? TransactionRefusals.SpaceOverlaps
+            : (await ApplyAsync(table, new WantedLayout(wanted, replicas) { SetsParts = false }, isDryRun: false)).Failure;
+    }
+
+    /// <summary>Checks that the cluster has room for the rules, and stores them unless this is a dry run.</summary>
+    /// <param name="table">The table from which the rules were made. If its rules have changed since, nothing is done.</param>
+    public async Task<(SpreadPlanModel? Plan, KevaFailure? Failure)> ApplyAsync(SpaceTable table, WantedLayout request, bool isDryRun)
+    {
+        var (wanted, replicas, setsParts) = (request.Rules, request.Replicas, request.SetsParts);
+        if (LayoutPlanner.PlanOf(View, table, wanted, replicas, keys: 0) is null)
+        {
+            await stores.WaitForFoundersAsync(replicas);
+        }
+
+        var (view, layout) = (View, table.LayoutOrDefault);
+        if (LayoutPlanner.PlanOf(view, table, wanted, replicas, keys: 0) is not { } change)
+        {
+            return (null, SpaceOperations.TooFewMembers(replicas));
+        }
+
+        change = change with { ChangesParts = setsParts };
+        var estimate = new MoveEstimate(stores, table, view);
+        await estimate.AddAsync(change);
+
+        var spares = wanted.Map.Groups.Where(name => name.Length > 0)
+            .Select(name => table.Named(name) is { } space && !(space.IsPart && setsParts) ? space.Replicas : replicas)
+            .Select(count => (Math.Min(count, view.Health.Members.Count) - 1) / 2);
+        var plan = new SpreadPlanModel
+        {
+            DryRun = isDryRun,
+            Changes = !wanted.IsSameAs(layout.Rules) || (setsParts && wanted.Parts > 0 && replicas != ReplicasOfParts(table)),
+            Parts = wanted.Parts,
+            Replicas = replicas,
+            KeysToMove = estimate.Keys,
+            BytesToMove = estimate.Bytes,
+            LargeStem = estimate.LargeStem,
+            Nodes = estimate.Nodes,
+            FailuresSurvivedBefore = view.JudgeSpaces().Select(space => space.Spare).Append(view.Health.Spare).Min(),
+            FailuresSurvivedAfter = spares.Append(view.Health.Spare).Min(),
+        };
+        var failure = WhyNot(table, change, plan) ?? (request.IgnoresRoom ? null : WhyNoRoom(plan));
+        if (failure is null && plan.Changes && !isDryRun)
+        {
+            var step = change with { KeysToMove = estimate.Keys };
+            if (request.UpgradesFully)
+            {
+                // If a member holds back the latest version, the move only needs the version with layouts.
+                await upgrade.RaiseAsync(CommandVersions.Latest);
+            }
+
+            failure = await upgrade.RaiseAsync(CommandVersions.Layouts)
+                ?? SpaceOperations.WhyNotFounded(await stores.Main.TransactAsync(step.ToTransaction()));
+        }
+
+        return (failure is null ? plan : null, failure);
+    }
+
+    private static int ReplicasOfParts(SpaceTable table) =>
+        table.All.FirstOrDefault(space => space is { IsPart: true, IsEnding: false })?.Replicas ?? Space.DefaultReplicas;
+
+    /// <summary>The prefixes that stay in group 0: those that the operator names, and those whose use the rules would break.</summary>
+    private static KeptPrefix[] KeptOf(SpreadRequest request, LayoutRules before, LayoutRules after, ClusterUse use)
+    {
+        var spread = new Layout(0, after.Map, after);
+        var used = use.Uses.Prepend(new KeptPrefix(Leases, KeepReason.Leases))
+            .Where(_ => !request.Force)
+            .Where(one => one.Reason is KeepReason.Leases or KeepReason.Sessions
+                || spread.OwnerOfAll(Encoding.UTF8.GetBytes(one.Prefix)) is null)
+            .Select(one => request.Prefix.StartsWith(one.Prefix, StringComparison.Ordinal) ? one with { Prefix = request.Prefix } : one)
+
+            // A use of keys that are spread already was refused, and a space inside the prefix does not move.
+            .Where(one => one.Prefix.StartsWith(request.Prefix, StringComparison.Ordinal)
+                && before.RuleOf(one.Prefix)?.Home.IsSpread != true && after.RuleOf(one.Prefix)?.Home.IsSpread == true);
+        var kept = new List<KeptPrefix>();
+        foreach (var one in request.Keep.Select(prefix => new KeptPrefix(prefix, KeepReason.Asked)).Concat(used)
+            .OrderBy(one => one.Prefix, StringComparer.Ordinal))
+        {
+            if (kept.Count == 0 || !one.Prefix.StartsWith(kept[^1].Prefix, StringComparison.Ordinal))
+            {
+                kept.Add(one);
+            }
+        }
+
+        return [.. kept];
+    }
+
+    private static KevaFailure? WhyNot(SpaceTable table, LayoutChange.Plan change, SpreadPlanModel plan) =>
+        table.Layout is { IsInDoubt: true } or { Slice.IsRestore: true }
+            ? new KevaFailure(
+                KevaError.ChangeUnderWay, "The cluster is being restored or recovered; see keva spread --status. Nothing was done.")
+        : change.Wanted.Map.Groups.FirstOrDefault(name => table.Named(name) is { IsEnding: true }) is { } ending && plan.Changes
+            ? new KevaFailure(KevaError.ChangeUnderWay, $"'{ending}' is being deleted; nothing was done, try again in a moment.")
+        : change.Wanted.All.Length > LayoutRules.MaxCount || table.All.Length + change.Groups.Length > SpaceOperations.MaxSpaces
+            ? new KevaFailure(
+                KevaError.BadRequest,
+                $"A cluster has at most {SpaceOperations.MaxSpaces} spaces and parts, and {LayoutRules.MaxCount} prefixes that are spread, "
+                + "kept or spaces. Nothing was done.")
+        : null;
+
+    private static KevaFailure? WhyNoRoom(SpreadPlanModel plan) =>
+        plan.Nodes.FirstOrDefault(node => node.BytesAfter > node.MaxBytes && node.BytesAfter > node.BytesBefore) is { } full
+            ? new KevaFailure(
+                KevaError.StoreFull,
+                $"{full.Name} would hold about {RoundedSize.Of(full.BytesAfter)}, and its limit is {RoundedSize.Of(full.MaxBytes!.Value)} "
+                + "(store.max-bytes). Nothing was done.",
+                full.MaxBytes)
+            : null;
+
+    // After a linearizable read, this node's table has every change that was acknowledged.
+    private async Task<KevaFailure?> ConfirmTableAsync() => (await stores.Main.GetAsync(SystemKeys.Layout)).Error;
+
+    private KevaFailure? WhyNotAt(string prefix) =>
+        directory.Table.LayoutOrDefault.Rules.RuleOf(prefix) is { Home.Group.Length: > 0 } space && space.Prefix != prefix
+            ? new KevaFailure(KevaError.BadRequest, $"'{prefix}' is inside the space '{space.Prefix}', whose keys move only all together.")
+            : null;
+
+    private KevaFailure? WhyNotKeep(SpreadRequest request) =>
+        request.Keep.FirstOrDefault(kept => !kept.StartsWith(request.Prefix, StringComparison.Ordinal) || kept == request.Prefix
+            || (directory.Table.Find(Encoding.UTF8.GetBytes(kept)) is { } space && space.Name != request.Prefix)) is { } wrong
+            ? new KevaFailure(
+                KevaError.BadRequest, $"'{wrong}' cannot be kept: a kept prefix lies inside '{request.Prefix}', and outside other spaces.")
+            : null;
+}

@@ -1,0 +1,219 @@
+using Keva.Node.Base.Text;
+using Keva.Node.Gateway;
+using Keva.Node.Placement.Replicas;
+using Keva.Node.Routing;
+using Keva.Store;
+using Keva.Store.Commands;
+using Keva.Store.Layouts;
+
+namespace Keva.Node.Placement.Moves;
+
+/// <summary>
+/// Moves keys to their wanted homes, one slice at a time, while this node leads group 0. The mover keeps nothing that must survive it:
+/// whoever leads group 0 reopens a slice that is not its own, and every step is refused once the layout's number has changed.
+/// </summary>
+/// <param name="pageBytes">The size of the records in one command. A slice has about four such pages.</param>
+/// <param name="isHealthy">Whether a group is known to take writes.</param>
+internal sealed class Mover(MoverRequests requests, int pageBytes, Func<Space, bool> isHealthy)
+{
+    private const int KeysPerSlice = 1000;
+    private const int PagesPerSlice = 4;
+    /// <summary>How the only obstacle begins that names a key.</summary>
+    public const string NamesKey = "The key '";
+
+    private const int MaxObstacleCharacters = 400;
+
+    private static readonly TimeSpan FirstTimeout = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MaxTimeout = TimeSpan.FromSeconds(32);
+    private static readonly TimeSpan MaxRest = TimeSpan.FromSeconds(5);
+
+    // Keys may be closed while the mover waits to change the layout again, so this wait is short.
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(50);
+
+    // New parts need a moment for their first election. That is no obstacle yet.
+    private static readonly TimeSpan HealthTimeout = TimeSpan.FromSeconds(10);
+
+    private TimeSpan now;
+    private TimeSpan restUntil;
+    private TimeSpan retryAt;
+    private TimeSpan timeout = FirstTimeout;
+    private TimeSpan answeredAt;
+    private TimeSpan? closedAt;
+    private TimeSpan? unhealthySince;
+    private Slice? unopened;
+    private Home? answering;
+    private string? obstacle;
+
+    /// <summary>When to call <see cref="Look"/> again; null if only an answer or a change in the cluster can give work.</summary>
+    public TimeSpan? NextLook =>
+        requests.IsWaiting ? requests.PausesUntil ?? Deadline : retryAt > now ? retryAt : restUntil > now ? restUntil : null;
+
+    // No slice divides a stem or the answers of a key, so a slice can be too large for any timeout. After a failure, the mover therefore
+    // goes on as long as the groups answer.
+    private TimeSpan? Deadline => closedAt is not null && timeout > FirstTimeout ? answeredAt + timeout : closedAt + timeout;
+
+    /// <summary>Call this regularly, and after each answer.</summary>
+    public void Look(SpaceTable table, bool leads, TimeSpan time)
+    {
+        now = time;
+        if (!leads || table.Layout is not { } layout)
+        {
+            requests.GiveUp();
+            (closedAt, unhealthySince, answering, obstacle) = (null, null, null, null);
+            return;
+        }
+
+        answeredAt = requests.Proceed(now) ? now : answeredAt;
+        if (requests.IsWaiting && now >= Deadline)
+        {
+            requests.GiveUp();
+            OnFailed(null);
+        }
+
+        if (!requests.IsWaiting && now >= retryAt && layout.Slice is not { IsRestore: true })
+        {
+            Begin(table, layout);
+        }
+    }
+
+    private static KeyInterval Cut(Slice pending, ReadOnlyMemory<byte> last)
+    {
+        // A stem is never in two groups, so the slice ends with a stem of both homes.
+        var stem = new[] { pending.From, pending.To }.Min(home => home.StemLengthOf(last.Span));
+        var end = (stem is { } length ? KeyInterval.OfPrefix(last[..length]) : KeyInterval.OfKey(last)).End;
+        return pending.Keys.Intersect(KeyInterval.UserKeys with { End = end });
+    }
+
+    private void Begin(SpaceTable table, Layout layout)
+    {
+        if (layout is { Slice: { } abandoned, IsInDoubt: false })
+        {
+            unopened = abandoned;
+            Replace(layout, layout.Reopened());
+        }
+        else if (unopened is { } slice && !layout.IsInDoubt)
+        {
+            // A group that misses this request adopts the layout from its own node's table.
+            unopened = null;
+            requests.Write(
+                slice.Groups.Where(name => name.Length > 0).Select(name => (name, (LayoutChange)new LayoutChange.Adopt(name, layout))),
+                _ => { },
+                _ => { });
+        }
+        else if (obstacle is { } text && text != layout.Obstacle && !table.IsMoveHeld && layout.Pending.Any())
+        {
+            obstacle = null;
+            Replace(layout, layout.Reopened() with { Obstacle = text });
+        }
+        else if (now >= restUntil)
+        {
+            obstacle = null;
+            BeginWork(table, layout);
+        }
+    }
+
+    private void BeginWork(SpaceTable table, Layout layout)
+    {
+        var needed = layout.Groups.ToHashSet(StringComparer.Ordinal);
+        if (layout.IsInDoubt)
+        {
+            requests.ReadLayouts(table.All.Where(space => !space.IsEnding), found => CatchUp(table, layout, found), OnFailed);
+        }
+        else if (table.All.FirstOrDefault(space => !space.IsEnding && !needed.Contains(space.Name)) is { } empty)
+        {
+            var end = SpaceChanges.BeginEnd(empty);
+            requests.Write(end with { If = end.If.Add(Condition.RevisionIs(SystemKeys.Layout, table.LayoutRevision)) }, OnFailed);
+        }
+        else if (!table.IsMoveHeld && layout.Pending.FirstOrDefault() is { } pending && AreHealthy(table, pending))
+        {
+            Survey(layout, pending);
+        }
+    }
+
+    private bool AreHealthy(SpaceTable table, Slice pending)
+    {
+        var ill = pending.Groups.FirstOrDefault(name =>
+            name.Length > 0 && !(table.Named(name) is { IsEnding: false } space && isHealthy(space)));
+        unhealthySince = ill is null ? null : unhealthySince ?? now;
+        obstacle = now - unhealthySince >= HealthTimeout ? $"'{ill}' takes no writes. See keva cluster status." : null;
+        return ill is null;
+    }
+
+    // Group 0 may have lost its last layouts. The group with the highest one knows where the keys are.
+    private void CatchUp(SpaceTable table, Layout own, IEnumerable<Layout> found)
+    {
+        var highest = found.Prepend(own).MaxBy(layout => layout.Number)!;
+        restUntil = now + FirstTimeout;
+        if (highest.Groups.FirstOrDefault(name => name.Length > 0 && table.Named(name) is not { IsEnding: false }) is { } unknown)
+        {
+            requests.ReadCounter(counter => requests.Write(SpaceChanges.AddWaiting(unknown, table, counter), OnFailed), OnFailed);
+        }
+        else
+        {
+            // The lost mover may have given out the next number, too.
+            Replace(own, highest.Reopened() with { Number = highest.Number + 2, IsInDoubt = false });
+        }
+    }
+
+    private void Survey(Layout layout, Slice pending)
+    {
+        var sources = pending.From.Groups;
+        var (maxKeys, maxBytes) = (KeysPerSlice / sources.Count, PagesPerSlice * (pageBytes / sources.Count));
+
+        // Nothing is closed until the new groups have shown that they answer.
+        var probes = answering == pending.To ? [] : pending.To.Groups.Except(sources, StringComparer.Ordinal);
+        requests.Write(
+            sources.Select(name => (name, (LayoutChange)new LayoutChange.Survey(name, layout, pending.Keys, maxKeys, maxBytes)))
+                .Concat(probes.Select(name => (name, (LayoutChange)new LayoutChange.Adopt(name, layout)))),
+            results => Announce(layout, pending, results),
+            OnFailed);
+    }
+
+    private void Announce(Layout layout, Slice pending, IReadOnlyDictionary<string, TransactionResult> surveys)
+    {
+        if (surveys.FirstOrDefault(survey => !survey.Value.Succeeded).Key is { } space)
+        {
+            obstacle = $"'{space}' keeps answers for Idempotency-Key from before the move. They expire within ten minutes.";
+            restUntil = now + MaxRest;
+            return;
+        }
+
+        var keys = surveys.Values.SelectMany(survey => survey.Steps)
+            .Aggregate(pending.Keys, (cut, last) => cut.Intersect(Cut(pending, last.Key)));
+        var closed = layout.Closing(pending with { Keys = keys.Copy() });
+        (closedAt, unopened) = (now, closed.Slice);
+        Replace(layout, closed, () => new SliceCopy(requests, closed, pageBytes, count => Switch(closed, count), OnFailed).Begin());
+    }
+
+    private void Switch(Layout closed, long keys) => Replace(closed, closed.Switched(keys), () =>
+    {
+        // The mover rests half of the time, so that clients keep most of the cluster's power.
+        restUntil = now + (now - closedAt!.Value);
+        (closedAt, answering) = (null, closed.Slice!.To);
+        timeout = timeout / 2 > FirstTimeout ? timeout / 2 : FirstTimeout;
+    });
+
+    private void Replace(Layout layout, Layout next, Action? then = null) =>
+        requests.Write([("", new LayoutChange.Replace(layout.Number, next))], _ => then?.Invoke(), outcome =>
+        {
+            retryAt = now + RetryDelay;
+            OnFailed(outcome);
+        });
+
+    /// <param name="outcome">Null if the slice has taken too long.</param>
+    private void OnFailed(WriteOutcome? outcome)
+    {
+        var text = outcome switch
+        {
+            { Transaction: { Refusal: TransactionRefusal.KeyOfSession, Steps: [var record] } } =>
+                $"{NamesKey}{KeyGroups.Show(record.Key)}' belongs to a session, and cannot move. End the session, or unspread the key.",
+            { Error: { Error: KevaError.StoreFull or KevaError.DiskFull } full } => full.Message,
+            _ when timeout == MaxTimeout => $"The next keys cannot be moved: {outcome?.Error?.Message ?? "no answer came in time"}",
+            _ => null,
+        };
+        obstacle = text is null ? null : WholeCharacters.First(text, MaxObstacleCharacters).ToString();
+        restUntil = now + (timeout < MaxRest ? timeout : MaxRest);
+        timeout = closedAt is null ? timeout : 2 * timeout < MaxTimeout ? 2 * timeout : MaxTimeout;
+        (closedAt, answering) = (null, null);
+    }
+}

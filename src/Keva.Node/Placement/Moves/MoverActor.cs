@@ -1,0 +1,59 @@
+using Akka.Actor;
+using Keva.Node.Base.Dispatch;
+using Keva.Node.Gateway;
+using Keva.Node.Placement.Replicas;
+using Keva.Node.Routing;
+
+namespace Keva.Node.Placement.Moves;
+
+/// <summary>Runs the node's <see cref="Mover"/>. It exists only in a cluster with a layout.</summary>
+internal sealed class MoverActor : ReceiveActor, IWithTimers
+{
+    private const int MaxPageBytes = 256 * 1024;
+
+    private static readonly TimeSpan BetweenLooks = TimeSpan.FromMilliseconds(250);
+
+    private readonly SpaceReplicaSetup setup;
+    private readonly Mover mover;
+
+    public MoverActor(SpaceReplicaSetup setup, SpaceJudge judge)
+    {
+        this.setup = setup;
+        var requests = new MoverRequests(Send);
+        var pageBytes = (int)Math.Min(setup.Raft.MaxAppendBytes, MaxPageBytes);
+        mover = new Mover(requests, pageBytes, space => judge.Judge(space, setup.Views.Current).HasMajority == true);
+        Receive<LookAtSpace>(_ => Look());
+        Receive<MoverAnswer>(answer =>
+        {
+            requests.OnAnswer(answer);
+            Look();
+        });
+    }
+
+    public ITimerScheduler Timers { get; set; } = null!;
+
+    protected override void PreStart() => Look();
+
+    private void Look()
+    {
+        var (view, now) = (setup.Views.Current, setup.Now());
+        mover.Look(setup.Directory.Table, view.Leader == view.Self && view.IsReady, now);
+        var wait = mover.NextLook - now is { } soon && soon < BetweenLooks ? soon : BetweenLooks;
+        Timers.StartSingleTimer(LookAtSpace.Instance, LookAtSpace.Instance, wait > TimeSpan.Zero ? wait : TimeSpan.FromMilliseconds(1));
+    }
+
+    private void Send(long round, string group, object request)
+    {
+        var self = (IInternalActorRef)Self;
+        var gateway = group.Length == 0 ? setup.Cluster
+            : setup.Directory.Table.Named(group) is { } space ? setup.Directory.Find(space)?.Gateway
+            : null;
+        void Answer(object outcome) => self.Tell(new MoverAnswer(round, group, outcome), ActorRefs.NoSender);
+        if (gateway is null)
+        {
+            Answer(new WriteOutcome(GroupStores.StillLoading, 0, false, default));
+        }
+
+        gateway?.Tell(request, new ReplyRef(self.Provider, Answer));
+    }
+}

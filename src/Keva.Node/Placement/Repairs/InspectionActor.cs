@@ -1,0 +1,60 @@
+using Akka.Actor;
+using Keva.Journal.Checkpoints;
+using Keva.Node.Consensus;
+using Keva.Node.Offline;
+using Keva.Node.Placement.Replicas;
+using Keva.Node.Routing;
+using Keva.Node.State;
+using Keva.Raft;
+using Keva.Raft.Driver;
+using Keva.Store;
+
+namespace Keva.Node.Placement.Repairs;
+
+/// <summary>
+/// Finds out what a replica would have after all entries of its log. Without a leader, a restarted replica applies none of them. So this
+/// actor applies a copy of the log to a copy of the checkpoint, answers with a <see cref="ReplicaInspected"/>, and stops.
+/// </summary>
+internal sealed class InspectionActor : ReceiveActor
+{
+    private readonly IActorRef consensus;
+    private RecoveredLog? log;
+
+    public InspectionActor(NodeId node, Space space, IActorRef consensus, ICheckpointStore checkpoints, IActorRef asker)
+    {
+        this.consensus = consensus;
+        var self = Self;
+        Receive<RecoveredLog>(copy =>
+        {
+            // A checkpoint that is read after the log was copied reaches at least to the log's start.
+            log = copy;
+            checkpoints.Load(new CheckpointLoading(message => self.Tell(message, ActorRefs.NoSender)));
+        });
+        Receive<CheckpointLoaded>(checkpoint => Answer(asker, Inspect(node, space, checkpoint)));
+        Receive<CheckpointRefused>(_ => Answer(asker, new ReplicaInspected(space.Group, EntryId.Zero, Content: null)));
+    }
+
+    protected override void PreStart() => consensus.Tell(CopyLog.Instance);
+
+    private ReplicaInspected Inspect(NodeId node, Space space, CheckpointLoaded checkpoint)
+    {
+        try
+        {
+            var stored = StoredReplica.Of(node, space, log!, checkpoint);
+            var group = StoredGroup.Of(log!, stored.Checkpoint, stored.First);
+            var content = ReplicaContent.Of(space, group.State.Count, group.State.Spaces);
+            return new ReplicaInspected(space.Group, group.Server.Log.LastEntry, content);
+        }
+        catch (ClusterRecoveryException)
+        {
+            // A leader may have appeared, and replaced the log meanwhile. The next question inspects the replica again.
+            return new ReplicaInspected(space.Group, EntryId.Zero, Content: null);
+        }
+    }
+
+    private void Answer(IActorRef asker, ReplicaInspected answer)
+    {
+        asker.Tell(answer);
+        Context.Stop(Self);
+    }
+}

@@ -1,0 +1,228 @@
+using Akka.Actor;
+using Keva.Journal;
+using Keva.Journal.Checkpoints;
+using Keva.Node.Base;
+using Keva.Node.Consensus;
+using Keva.Node.Hosting;
+using Keva.Node.Journaling;
+using Keva.Node.Placement.Replicas;
+using Keva.Node.Routing;
+using Keva.Node.State;
+using Keva.Raft;
+using Keva.Raft.Driver;
+using Keva.Store;
+
+namespace Keva.Node.Placement.Repairs;
+
+/// <summary>This node's replica of a space that has lost its majority.</summary>
+/// <param name="Space">The former space.</param>
+/// <param name="Checkpoints">The replica's checkpoint.</param>
+/// <param name="Log">The replica's log; null if the replica has not run since the node started.</param>
+internal sealed record SeedOrigin(Space Space, ICheckpointStore Checkpoints, RecoveredLog? Log);
+
+/// <summary>
+/// Prepares the first checkpoint of a space that has a <see cref="SpaceSeed"/>. For a rebuilt space, this actor copies the state of the
+/// former replica, and then deletes that replica's log. For a restored space, it hands the checkpoint to the request that brings the
+/// backup. After a crash, the work starts again, unless the checkpoint is complete. The parent gets a <see cref="SeedPlanted"/>.
+/// </summary>
+internal sealed class SeedActor : ReceiveActor, IWithTimers
+{
+    private static readonly TimeSpan BetweenAttempts = TimeSpan.FromSeconds(5);
+
+    private readonly SpaceReplicaSetup setup;
+    private readonly Space space;
+    private readonly ICheckpointStore target;
+    private readonly SeedOrigin? origin;
+
+    private bool? isPlanted;
+    private IActorRef? restorer;
+    private RecoveredLog? log;
+    private StateMachine? state;
+    private StateSnapshot? snapshot;
+    private IIncomingCheckpoint? incoming;
+    private long nextChunk;
+    private bool isCopied;
+
+    /// <param name="setup">What all actors of spaces have in common.</param>
+    /// <param name="space">The new space.</param>
+    /// <param name="target">The checkpoint of the new space.</param>
+    /// <param name="origin">The former replica; null if the data comes from a backup.</param>
+    public SeedActor(SpaceReplicaSetup setup, Space space, ICheckpointStore target, SeedOrigin? origin)
+    {
+        (this.setup, this.space, this.target, this.origin) = (setup, space, target, origin);
+        Receive<CheckpointLoaded>(OnLoaded);
+        Receive<CheckpointRefused>(message => throw new NodeStartException(message.Problem));
+        Receive<OpenSeed>(_ => OnOpenSeed());
+        Receive<JournalRecovered>(message => OnLog(message.Log));
+        Receive<BeginCopy>(_ => OnBeginCopy());
+        Receive<ReceiveOpening>(OnOpened);
+        Receive<Written>(OnWritten);
+        Receive<Installed>(OnInstalled);
+        Receive<WritesPersisted>(_ => OnPlanted(), message => message.Sequence == ForgetLog.Sequence);
+        Receive<WritesPersisted>(_ => { });
+    }
+
+    public ITimerScheduler Timers { get; set; } = null!;
+
+    protected override void PreStart() => Load(target);
+
+    protected override void PostStop() => incoming?.Dispose();
+
+    private void Load(ICheckpointStore checkpoints)
+    {
+        var self = Self;
+        checkpoints.Load(new CheckpointLoading(message => self.Tell(message, ActorRefs.NoSender)));
+    }
+
+    private void OnLoaded(CheckpointLoaded checkpoint)
+    {
+        if (isPlanted is not null)
+        {
+            OnOriginLoaded(checkpoint);
+            return;
+        }
+
+        isPlanted = checkpoint.Configuration is { Members.IsEmpty: false };
+        if (origin is { Log: { } known })
+        {
+            OnLog(known);
+        }
+        else if (origin is not null)
+        {
+            setup.JournalActor.Tell(new RecoverJournal(new GroupId(origin.Space.Group)));
+        }
+        else if (isPlanted == true)
+        {
+            OnPlanted();
+        }
+        else
+        {
+            restorer?.Tell(target);
+        }
+    }
+
+    private void OnOpenSeed()
+    {
+        restorer = Sender;
+        if (isPlanted == false && origin is null)
+        {
+            restorer.Tell(target);
+        }
+    }
+
+    private void OnLog(RecoveredLog recovered)
+    {
+        log = recovered;
+        if (isPlanted == true)
+        {
+            ForgetOrigin();
+        }
+        else
+        {
+            Load(origin!.Checkpoints);
+        }
+    }
+
+    private void OnOriginLoaded(CheckpointLoaded checkpoint)
+    {
+        var stored = StoredReplica.Of(setup.Identity.Self, origin!.Space, log!, checkpoint);
+        if (!stored.IsComplete)
+        {
+            // An empty space would claim that its keys do not exist. So the space keeps waiting, and an operator can restore it.
+            NodeLog.SpaceNotRebuilt(setup.Logger, KeyGroups.Show(space.Prefix), "its replica on this node has no data");
+            return;
+        }
+
+        state = StoredGroup.Of(log!, stored.Checkpoint, stored.First).State;
+
+        // The replica may have missed the end of a move. With its old layout, it would serve keys that another group has by now.
+        var layout = setup.Directory.Table.Layout;
+        if (layout is { IsInDoubt: true })
+        {
+            state.Doubt(space.Name, state.Spaces.Layout ?? layout);
+        }
+        else if (layout is not null && !(state.Spaces.Layout?.Number > layout.Number))
+        {
+            state.Reset(space.Name, layout);
+        }
+
+        OnBeginCopy();
+    }
+
+    private void OnBeginCopy()
+    {
+        var self = Self;
+        (snapshot, nextChunk, isCopied) = (new StateSnapshot(state!), 0, false);
+        target.BeginReceive(opening => self.Tell(opening, ActorRefs.NoSender));
+    }
+
+    private void OnOpened(ReceiveOpening opening)
+    {
+        incoming = opening.Incoming;
+        OnWritten(new Written(opening.Problem));
+    }
+
+    private void OnWritten(Written message)
+    {
+        var self = Self;
+        if (message.Problem is { } problem)
+        {
+            OnProblem(problem);
+        }
+        else if (isCopied)
+        {
+            incoming!.Install(Describe(), failure => self.Tell(new Installed(failure), ActorRefs.NoSender));
+        }
+        else
+        {
+            snapshot!.Read(nextChunk++, reading =>
+            {
+                isCopied = reading.Chunk!.IsLast;
+                incoming!.Add(reading.Chunk.Records, failure => self.Tell(new Written(failure), ActorRefs.NoSender));
+            });
+        }
+    }
+
+    // The lost replicas may have given out revisions that this one never saw, so the revisions continue far above those of this one.
+    private CheckpointMetadata Describe()
+    {
+        var revision = Math.Max(space.Start.Revision, state!.Revision + RestoredRevision.SmallestStep);
+        var applied = new EntryId(new LogIndex(state.AppliedIndex + 1), new Term(state.AppliedTerm + 1));
+        return new CheckpointMetadata(applied, revision, state.HashAt(revision), SpaceMembers.Known(space));
+    }
+
+    private void OnInstalled(Installed message)
+    {
+        if (message.Problem is { } problem)
+        {
+            OnProblem(problem);
+            return;
+        }
+
+        NodeLog.SpaceRebuilt(setup.Logger, KeyGroups.Show(space.Prefix), state!.Count);
+        (state, snapshot) = (null, null);
+        ForgetOrigin();
+    }
+
+    private void OnProblem(StorageProblem problem)
+    {
+        if (!problem.IsTransient)
+        {
+            throw new CheckpointFailedException(problem.Message);
+        }
+
+        NodeLog.SpaceNotRebuilt(setup.Logger, KeyGroups.Show(space.Prefix), problem.Message);
+        incoming?.Dispose();
+        Timers.StartSingleTimer(nameof(BeginCopy), new BeginCopy(), BetweenAttempts);
+    }
+
+    private void ForgetOrigin() => setup.JournalActor.Tell(new ForgetLog(new GroupId(origin!.Space.Group)));
+
+    private void OnPlanted() => Context.Parent.Tell(new SeedPlanted(space.Group));
+
+    private sealed record BeginCopy;
+
+    private sealed record Written(StorageProblem? Problem);
+
+    private sealed record Installed(StorageProblem? Problem);
+}

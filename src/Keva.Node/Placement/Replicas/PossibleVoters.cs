@@ -1,0 +1,74 @@
+using System.Buffers.Binary;
+using System.Collections.Immutable;
+using Keva.Node.Routing;
+using Keva.Raft;
+using Keva.Store;
+using Keva.Store.Commands;
+
+namespace Keva.Node.Placement.Replicas;
+
+/// <summary>
+/// The sets of voters that a space has or may get, as the table of spaces records them. Each order adds a set. Only the space's leader
+/// removes sets, once no leader can follow their orders any more (<see cref="SpaceStewardship"/>). In <see cref="Space.EarlierOrders"/>,
+/// a set is one byte for its size, and then its node ids as uint64, little endian.
+/// </summary>
+internal static class PossibleVoters
+{
+    /// <summary>Whether the cluster may record possible voters. An older release could not read such a record.</summary>
+    public static bool AreEnabled(int commandVersion) => commandVersion >= CommandVersions.PossibleVoters;
+
+    public static bool AreRecorded(Space space, int commandVersion) =>
+        space.EarlierOrders is not null || (space.IsAsFounded && AreEnabled(commandVersion));
+
+    /// <summary>The sets that the table names. Unless <see cref="AreRecorded"/>, the space may have further voters.</summary>
+    public static IEnumerable<ImmutableArray<NodeId>> Of(Space space)
+    {
+        yield return SpaceMembers.Known(space).Voters;
+        if (!space.IsSettled)
+        {
+            yield return SpaceMembers.Wanted(space).Voters;
+        }
+
+        foreach (var order in Decode(space.EarlierOrders ?? []))
+        {
+            yield return order;
+        }
+    }
+
+    public static bool Include(Space space, NodeId node) => Of(space).Any(voters => voters.Contains(node));
+
+    /// <summary>The <see cref="Space.EarlierOrders"/> after a new order has replaced the present one.</summary>
+    public static byte[]? AfterNewOrder(Space space, int commandVersion)
+    {
+        if (!AreRecorded(space, commandVersion))
+        {
+            return null;
+        }
+
+        var earlier = space.EarlierOrders ?? [];
+        var replaced = SpaceMembers.Wanted(space).Voters;
+        var isListed = Decode(earlier).Append(SpaceMembers.Known(space).Voters).Any(voters => voters.SequenceEqual(replaced));
+        return isListed ? earlier : [.. earlier, .. Encode(replaced)];
+    }
+
+    private static byte[] Encode(ImmutableArray<NodeId> voters)
+    {
+        var bytes = new byte[1 + (voters.Length * sizeof(ulong))];
+        bytes[0] = checked((byte)voters.Length);
+        for (var i = 0; i < voters.Length; i++)
+        {
+            BinaryPrimitives.WriteUInt64LittleEndian(bytes.AsSpan(1 + (i * sizeof(ulong))), voters[i].Value);
+        }
+
+        return bytes;
+    }
+
+    private static IEnumerable<ImmutableArray<NodeId>> Decode(byte[] orders)
+    {
+        for (var at = 0; at < orders.Length; at += 1 + (orders[at] * sizeof(ulong)))
+        {
+            var ids = orders.Skip(at + 1).Chunk(sizeof(ulong)).Take(orders[at]);
+            yield return [.. ids.Select(id => new NodeId(BinaryPrimitives.ReadUInt64LittleEndian(id)))];
+        }
+    }
+}

@@ -1,0 +1,97 @@
+using Keva.Journal.Checkpoints;
+using Keva.Node.Gateway;
+using Keva.Node.Placement.Repairs;
+using Keva.Node.Routing;
+using Keva.Raft;
+using Keva.Raft.Driver;
+using Keva.Store;
+
+namespace Keva.Node.Placement.Replicas;
+
+/// <summary>
+/// Lists all spaces. The store actor of the cluster's main Raft group (group 0) sends this message when it starts, and after each change to
+/// the table of spaces.
+/// </summary>
+internal sealed record SpacesChanged(SpaceTable Table);
+
+/// <summary>This space's record in the table of spaces has changed.</summary>
+/// <param name="Space">The new record.</param>
+/// <param name="PreferredLeader">The member that should lead the space.</param>
+internal sealed record SpaceChanged(Space Space, NodeId PreferredLeader);
+
+/// <summary>The space was removed from the table of spaces.</summary>
+internal sealed record SpaceDropped
+{
+    public static readonly SpaceDropped Instance = new();
+}
+
+/// <summary>Tells the actor to check whether the space needs any action.</summary>
+internal sealed record LookAtSpace
+{
+    public static readonly LookAtSpace Instance = new();
+}
+
+/// <summary>Group 0 has answered a read of the space's record, which the space's leader began in this term.</summary>
+internal sealed record OrderRead(Term Term, ReadOutcome Outcome);
+
+/// <summary>The space has answered a linearizable read, which its leader began in this term after it had seen this record.</summary>
+internal sealed record LeadershipRead(Term Term, long RecordRevision, ReadOutcome Outcome);
+
+/// <summary>Group 0 has answered a read of its layout, which began after the space's own layout had this revision.</summary>
+internal sealed record LayoutRead(long OwnRevision, ReadOutcome Outcome);
+
+/// <summary>The replica has loaded its data from the disk.</summary>
+/// <param name="Route">The route to the replica.</param>
+/// <param name="IsComplete">False if this replica must first get the space's data from another member.</param>
+/// <param name="OwnTable">Returns the table in the replica's own state.</param>
+internal sealed record ReplicaLoaded(SpaceRoute Route, bool IsComplete, Func<SpaceTable> OwnTable);
+
+/// <summary>Asks a replica to start an <see cref="InspectionActor"/>.</summary>
+internal sealed record InspectReplica
+{
+    public static readonly InspectReplica Instance = new();
+}
+
+/// <param name="Content">What the replica has after this last entry; null if it could not be read.</param>
+internal sealed record ReplicaInspected(uint Group, EntryId LastEntry, ReplicaContent? Content);
+
+/// <summary>The replica has deleted its data, because the space no longer needs this replica.</summary>
+internal sealed record ReplicaGone
+{
+    public static readonly ReplicaGone Instance = new();
+}
+
+/// <summary>
+/// This node has confirmed with the main Raft group that its table of spaces is up to date. From now on, the replica may vote.
+/// </summary>
+internal sealed record TableConfirmed
+{
+    public static readonly TableConfirmed Instance = new();
+}
+
+/// <summary>
+/// Stop the replica, but keep its data, because a new Raft group begins with that data. The answer is <see cref="ReplicaRetired"/>.
+/// </summary>
+internal sealed record RetireReplica
+{
+    public static readonly RetireReplica Instance = new();
+}
+
+/// <param name="Log">The replica's log, which the journal cannot read again while the node runs.</param>
+internal sealed record ReplicaRetired(RecoveredLog Log);
+
+/// <summary>Asks a node, which may be this one, for its replica of a space. The answer is a <see cref="SpaceStatus"/>.</summary>
+internal sealed record FindReplica(uint Group, NodeId Node)
+{
+    /// <summary>Whether this node describes its replica even if group 0 has not confirmed that the space still exists.</summary>
+    public bool AcceptsOldTable { get; init; }
+}
+
+/// <summary>
+/// Asks for the checkpoint of a space that waits for a backup on this node. The answer is the <see cref="ICheckpointStore"/>, as soon as it
+/// is open.
+/// </summary>
+internal sealed record OpenSeed(uint Group);
+
+/// <summary>The checkpoint of a space with a seed is complete and durable.</summary>
+internal sealed record SeedPlanted(uint Group);

@@ -1,0 +1,320 @@
+using System.Text;
+using Keva.Node.Base;
+using Keva.Node.Gateway;
+using Keva.Node.Group.Requests;
+using Keva.Node.Placement.Backups;
+using Keva.Node.Placement.Moves;
+using Keva.Node.Placement.Removals;
+using Keva.Node.Routing;
+using Keva.Raft;
+using Keva.Raft.Membership;
+using Keva.Store;
+using Keva.Store.Commands;
+using Keva.Store.Layouts;
+
+namespace Keva.Node.Placement.Replicas;
+
+/// <summary>Creates and deletes spaces and moves their replicas, on an operator's request.</summary>
+/// <param name="cluster">The cluster's main Raft group (group 0), which keeps the table of spaces.</param>
+/// <param name="store">The whole key-value store, including all spaces.</param>
+/// <param name="directory">The existing spaces.</param>
+/// <param name="clock">Measures the timeout while waiting for a space to be created or deleted.</param>
+internal sealed class SpaceOperations(IKeyValueStore cluster, IKeyValueStore store, SpaceDirectory directory, TimeProvider clock)
+{
+    public const int MostPrefixBytes = BackupSpace.MaxPrefixBytes;
+
+    public const int MaxSpaces = BackupSpace.MaxCount;
+
+    public static readonly KevaFailure NoSuchSpace = new(KevaError.NotFound, "There is no such space. GET /v1/spaces lists them.");
+
+    private const int MaxAttempts = 3;
+
+    private static readonly KevaFailure JustChanged = new(
+        KevaError.ChangeUnderWay, "Somebody else has just changed the space; nothing was done, try again.");
+
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
+
+    // The first read may time out while the members start their replicas, so this leaves time for more reads.
+    private static readonly TimeSpan FirstElection = TimeSpan.FromSeconds(15);
+
+    private static readonly TimeSpan BetweenLooks = TimeSpan.FromMilliseconds(20);
+
+    // No space may contain the keys of Akka.Cluster's leases. These keys belong to sessions, and only keys in group 0 can belong to a
+    // session.
+    private static readonly byte[] Leases = Encoding.UTF8.GetBytes("akka-lease/");
+
+    public required GroupStores Groups { get; init; }
+
+    /// <summary>Moves existing keys into new spaces.</summary>
+    public required LayoutOperations Layouts { get; init; }
+
+    public static KevaFailure TooFewMembers(int replicas) => new(
+        KevaError.NotReady,
+        $"A space needs {replicas} running members; in a smaller cluster, all members must run. "
+        + "Nothing was done: see keva cluster status.");
+
+    /// <summary>
+    /// Creates the space if it does not exist, and waits until it serves requests. Returns null on success; otherwise the error.
+    /// </summary>
+    /// <param name="watches">Finds watches that the space would end; null to end them.</param>
+    /// <param name="movesKeys">Whether existing keys move into the space. The move goes on after this method has returned.</param>
+    public async Task<KevaFailure?> CreateAsync(byte[] prefix, WatchSurvey? watches, bool movesKeys, int replicas)
+    {
+        var (name, layout) = (Encoding.UTF8.GetString(prefix), directory.Table.LayoutOrDefault);
+        if (layout.Rules.RuleOf(name)?.Home.Group == name && FindExactly(prefix) is { IsEnding: false })
+        {
+            return null;
+        }
+
+        var keys = KeyInterval.OfPrefix(prefix);
+        var isInSpace = directory.Table.Overlapping(prefix).Any(space => space.Name != name || space.IsEnding);
+        if (movesKeys || replicas != Space.DefaultReplicas
+            || (!isInSpace && !(layout.Homes.IsAll(keys, Home.Main) && layout.Rules.Map.IsAll(keys, Home.Main))))
+        {
+            return WhyNot(prefix) ?? (watches is null ? null : await watches.WhyNotCreateAsync(prefix))
+                ?? await CreateByMoveAsync(prefix, movesKeys, replicas);
+        }
+
+        if ((WhyNot(prefix) ?? (watches is null ? null : await watches.WhyNotCreateAsync(prefix)) ?? await UseCommandsAsync())
+            is { } refusal)
+        {
+            return refusal;
+        }
+
+        await Groups.WaitForFoundersAsync(replicas);
+        if (SpacePlacement.Choose(cluster.View, directory.Table) is not { } founders)
+        {
+            var view = cluster.View;
+            return view.Members.FirstOrDefault(member => !SpaceRoom.Fits(view, directory.Table, null, member.Id)) is { } full
+                ? FullStore.On(full.Name, full.Capacity!.Value)
+                : TooFewMembers(Space.DefaultReplicas);
+        }
+
+        var outcome = await cluster.TransactAsync(
+            Transaction.Of(TransactionStep.CreateSpace(prefix, ClusterConfigurationCodec.Encode(founders))));
+        return WhyNotFounded(outcome) ?? await WaitUntilServingAsync(prefix);
+    }
+
+    /// <summary>Returns null as soon as the space answers a read; otherwise the error of the last read.</summary>
+    public Task<KevaFailure?> WaitUntilServingAsync(byte[] prefix) =>
+        WaitAsync(async () => (await store.GetAsync(prefix)).Error, FirstElection);
+
+    /// <summary>Whether the space is certain to have no keys. Returns null if the space does not answer.</summary>
+    public async Task<bool?> IsEmptyAsync(byte[] prefix) =>
+        await store.ListAsync(new KeyRange { Prefix = prefix, Limit = 1 }) is { Error: null } page ? page.Keys.Count == 0 : null;
+
+    /// <summary>Deletes the space with its keys, and waits until the keys are gone. Returns null on success; otherwise the error.</summary>
+    public Task<KevaFailure?> DeleteAsync(byte[] prefix) => ChangeAsync(prefix, EndAsync);
+
+    /// <summary>
+    /// Deletes a space whose Raft group has lost its majority for good, and so cannot commit its own deletion. Returns null on success;
+    /// otherwise the error.
+    /// </summary>
+    public Task<KevaFailure?> DeleteLostAsync(byte[] prefix) => ChangeAsync(prefix, DropLostAsync);
+
+    /// <summary>Moves a replica to another member. Returns null as soon as the move has begun; otherwise the error.</summary>
+    public Task<KevaFailure?> MoveAsync(byte[] prefix, string from, string to) => ChangeAsync(prefix, space => MoveAsync(space, from, to));
+
+    /// <summary>Lets the space keep the members that it had before a move. Returns null on success; otherwise the error.</summary>
+    public Task<KevaFailure?> CancelMoveAsync(byte[] prefix) => ChangeAsync(prefix, CancelMoveAsync);
+
+    /// <summary>
+    /// Decides a change by the latest record of the space. The cluster's own bookkeeping changes that record, too. So if the record has
+    /// changed meanwhile, this method decides again.
+    /// </summary>
+    private async Task<KevaFailure?> ChangeAsync(byte[] prefix, Func<Space, Task<KevaFailure?>> change)
+    {
+        // After a linearizable read, this node's table has every change that was acknowledged.
+        if ((await cluster.GetAsync(SystemKeys.Spaces)).Error is { } unread)
+        {
+            return unread;
+        }
+
+        for (var attempt = 1; ; attempt++)
+        {
+            var failure = FindExactly(prefix) is { } space ? await change(space) : NoSuchSpace;
+            if (failure != JustChanged || attempt == MaxAttempts)
+            {
+                return failure;
+            }
+        }
+    }
+
+    private async Task<KevaFailure?> EndAsync(Space space)
+    {
+        if (WhyNotDelete(space, isLost: false) is { } refusal)
+        {
+            return refusal;
+        }
+
+        if (directory.Table.SeedOf(space) is not null)
+        {
+            // The group has never run, so it has nothing to end.
+            return await DropAsync(space);
+        }
+
+        var outcome = space.IsEnding ? default : await cluster.TransactAsync(SpaceChanges.BeginEnd(space));
+        return outcome.Error ?? WhyUnchanged(outcome) ?? await WaitAsync(() => Task.FromResult(
+            directory.Table.All.Any(other => other.Group == space.Group)
+                ? new KevaFailure(
+                    KevaError.OutcomeUnknown,
+                    "The space is being deleted, which takes longer than usual: a majority of its members must answer. "
+                    + "If these nodes are lost for good, add --force (in HTTP: ?force=true).")
+                : null));
+    }
+
+    private async Task<KevaFailure?> DropLostAsync(Space space)
+    {
+        if (WhyNotDelete(space, isLost: true) is { } refusal)
+        {
+            return refusal;
+        }
+
+        if (await Groups.OfAsync(space) is { } group
+            && (await group.GetAsync(directory.Table.Layout is null ? space.Prefix : SystemKeys.Layout)).Error is null)
+        {
+            return new KevaFailure(KevaError.BadRequest, "The space still serves, so it needs no force. Nothing was done.");
+        }
+
+        return await DropAsync(space);
+    }
+
+    private async Task<KevaFailure?> CreateByMoveAsync(byte[] prefix, bool movesKeys, int replicas)
+    {
+        var name = Encoding.UTF8.GetString(prefix);
+        var page = movesKeys ? null : await store.ListAsync(new KeyRange { Prefix = prefix, Limit = 1 });
+        return page?.Error ?? (page?.Keys.Count > 0 ? TransactionRefusals.SpaceHasKeys : null)
+            ?? await Layouts.MoveIntoSpaceAsync(name, replicas)
+            ?? (movesKeys ? null : await WaitAsync(
+                () => Task.FromResult(directory.Table.Layout?.OwnerOfAll(prefix) == name ? null : new KevaFailure(
+                    KevaError.OutcomeUnknown, "The space exists, and takes over its prefix soon. See keva spread --status.")),
+                FirstElection));
+    }
+
+    /// <summary>Deleting a group that has only some keys of a prefix would leave the others behind.</summary>
+    private KevaFailure? WhyNotDelete(Space space, bool isLost) =>
+        directory.Table.Layout is not { } layout || !layout.Groups.Contains(space.Name, StringComparer.Ordinal) ? null
+        : space.IsPart ? new KevaFailure(
+            KevaError.BadRequest,
+            "A part with keys cannot be deleted. Use keva unspread, or keva space rebuild if the part is lost. Nothing was done.")
+        : !isLost && layout.Pending.Any(pending => pending.Groups.Contains(space.Name, StringComparer.Ordinal)) ? new KevaFailure(
+            KevaError.ChangeUnderWay, "Keys are moving into or out of the space; see keva spread --status. Nothing was done.")
+        : null;
+
+    private async Task<KevaFailure?> DropAsync(Space space)
+    {
+        // The last revision of the space is unknown. But group 0 takes over the prefix, and must continue with revisions that are higher
+        // than any revision of the space. So group 0's revision jumps far ahead, as it does after a backup is restored.
+        var outcome = await cluster.TransactAsync(
+            SpaceChanges.Drop(space, RestoredRevision.After(space.Start.Revision, clock.GetUtcNow())));
+        return outcome.Error ?? WhyUnchanged(outcome);
+    }
+
+    private async Task<KevaFailure?> MoveAsync(Space space, string from, string to)
+    {
+        var (view, wanted) = (cluster.View, SpaceMembers.Wanted(space));
+        var source = wanted.Members.FirstOrDefault(member => member.Name == from);
+        var target = view.Members.FirstOrDefault(member => member.Name == to);
+        var refusal = space.IsEnding ? "The space is being deleted."
+            : directory.Table.SeedOf(space) is not null ? "The space waits for its keys."
+            : !space.IsSettled ? "Another replica of the space is moving. Wait until it has arrived, or cancel that move."
+            : source is null ? $"'{from}' has no replica of the space."
+            : target is null ? $"The cluster has no member called '{to}'."
+            : wanted.Find(target.Id) is not null ? $"'{to}' has a replica of the space already."
+            : !SpacePlacement.CanTake(view, directory.Table, target.Id)
+                ? $"'{to}' does not serve now, or is about to leave, so it cannot take a replica."
+            : !SpaceRoom.Fits(view, directory.Table, space, target.Id) ? $"'{to}' has no room for the space within its store.max-bytes."
+            : null;
+        if (refusal is not null)
+        {
+            return new KevaFailure(
+                space is { IsEnding: false, IsSettled: false } ? KevaError.ChangeUnderWay : KevaError.BadRequest,
+                $"{refusal} Nothing was done.");
+        }
+
+        var outcome = await cluster.TransactAsync(SpaceChanges.Move(space, SpacePlacement.Move(view, space, source!.Id, target!.Id)));
+        return outcome.Error ?? WhyUnchanged(outcome);
+    }
+
+    private async Task<KevaFailure?> CancelMoveAsync(Space space)
+    {
+        var outcome = space.IsSettled ? default : await cluster.TransactAsync(SpaceChanges.Move(space, SpaceMembers.Known(space)));
+        return outcome.Error ?? WhyUnchanged(outcome);
+    }
+
+    /// <summary>
+    /// Checks the prefix of a new space, and prepares the cluster for spaces. Returns null on success; otherwise the error.
+    /// </summary>
+    public async Task<KevaFailure?> PrepareAsync(byte[] prefix) => WhyNot(prefix) ?? await UseCommandsAsync();
+
+    public static KevaFailure? WhyUnchanged(WriteOutcome outcome) => outcome.Transaction is { Succeeded: false } ? JustChanged : null;
+
+    /// <summary>The leader answers "busy" if a founder of the new group is leaving (<see cref="PlacementGuard"/>).</summary>
+    public static KevaFailure? WhyNotFounded(WriteOutcome outcome) => outcome.Error is { Error: KevaError.Busy }
+        ? new KevaFailure(KevaError.ChangeUnderWay, "A member is leaving, or the leader is busy. Nothing was done; try again.")
+        : outcome.Error;
+
+    public Space? FindExactly(byte[] prefix) => directory.Table.Named(Encoding.UTF8.GetString(prefix));
+
+    private KevaFailure? WhyNot(byte[] prefix) =>
+        prefix is not [.., (byte)'/'] || prefix.Length > MostPrefixBytes
+            ? new KevaFailure(
+                KevaError.BadRequest,
+                "The name of a space is the beginning of its keys. "
+                + $"It ends with a slash, such as cache/, and has at most {MostPrefixBytes} bytes.")
+        : Leases.AsSpan().StartsWith(prefix) || prefix.AsSpan().StartsWith(Leases)
+            ? new KevaFailure(
+                KevaError.BadRequest,
+                "The keys under 'akka-lease/' are deleted when their session ends. Keys in a space cannot belong to a session.")
+        : directory.Table.All.Length >= MaxSpaces
+            ? new KevaFailure(KevaError.BadRequest, $"The cluster has {MaxSpaces} spaces already, and can have no more.")
+        : null;
+
+    /// <summary>
+    /// Raises the cluster's command version, so that the Raft log may contain the entry types that spaces need. From then on, the nodes
+    /// cannot go back to a release without spaces.
+    /// </summary>
+    private async Task<KevaFailure?> UseCommandsAsync()
+    {
+        var needed = CommandVersions.Of(CommandKind.SpaceTransaction);
+        if (cluster.View.CommandVersion >= needed)
+        {
+            return null;
+        }
+
+        if (WhyHeldBack() is { } refusal)
+        {
+            return refusal;
+        }
+
+        // The wish expires unless a space is created. Otherwise a refused request would end the way back when the last node is upgraded.
+        var counter = TransactionStep.Set(SystemKeys.Spaces, new byte[sizeof(uint)]) with { TimeToLive = (long)Timeout.TotalMilliseconds };
+        var wish = new Transaction([Condition.RevisionIs(SystemKeys.Spaces, 0)], [counter], []);
+        var tooSlow = new KevaFailure(KevaError.NoLeader, "No leader was found in time; nothing was done.");
+        return (await cluster.TransactAsync(wish)).Error
+            ?? await WaitAsync(() => Task.FromResult(cluster.View.CommandVersion >= needed ? null : WhyHeldBack() ?? tooSlow));
+
+        KevaFailure? WhyHeldBack() => cluster.View.HeldBackBy(needed) is { Count: > 0 } old
+            ? new KevaFailure(
+                KevaError.UpgradeNeeded,
+                $"Not all nodes of the cluster know spaces: {string.Join(", ", old)} must be started with the release of this node.")
+            : null;
+    }
+
+    /// <summary>Calls <paramref name="look"/> repeatedly until it returns no failure. On timeout, returns the last failure.</summary>
+    private async Task<KevaFailure?> WaitAsync(Func<Task<KevaFailure?>> look, TimeSpan? timeout = null)
+    {
+        var began = clock.GetTimestamp();
+        while (await look() is { } failure)
+        {
+            if (clock.GetElapsedTime(began) > (timeout ?? Timeout))
+            {
+                return failure;
+            }
+
+            await Task.Delay(BetweenLooks, clock);
+        }
+
+        return null;
+    }
+}

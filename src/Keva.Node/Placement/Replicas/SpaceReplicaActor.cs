@@ -1,0 +1,343 @@
+using Akka.Actor;
+using Keva.Journal.Checkpoints;
+using Keva.Node.Base;
+using Keva.Node.Base.Dispatch;
+using Keva.Node.Consensus;
+using Keva.Node.Gateway;
+using Keva.Node.Group;
+using Keva.Node.Group.Requests;
+using Keva.Node.Group.State;
+using Keva.Node.Hosting;
+using Keva.Node.Journaling;
+using Keva.Node.Membership;
+using Keva.Node.Placement.Backups;
+using Keva.Node.Placement.Repairs;
+using Keva.Node.Routing;
+using Keva.Node.Routing.Forwarding;
+using Keva.Raft;
+using Keva.Raft.Driver;
+using Keva.Raft.Membership;
+using Keva.Raft.Messages;
+using Keva.Store;
+
+namespace Keva.Node.Placement.Replicas;
+
+/// <summary>
+/// The parent of the actors of one space on this node. Loads the replica's data from the disk, and then starts the same kinds of actors
+/// that the cluster's main Raft group (group 0) uses. If the replica leads, it does what <see cref="SpaceDuties"/> says. When the space no
+/// longer needs the replica, this actor deletes the replica's data and stops.
+/// </summary>
+internal sealed class SpaceReplicaActor : ReceiveActor
+{
+    /// <summary>
+    /// A node without a replica fetches the changes for its clients' watches in pages of at most this many bytes. With this limit, clients
+    /// that read slowly cost that node little memory.
+    /// </summary>
+    private const int MaxBytesOfPage = 64 * 1024;
+
+    private readonly SpaceReplicaSetup setup;
+    private readonly IActorRef responder;
+    private readonly GroupId group;
+    private readonly ClusterViewHolder views;
+    private readonly NodeStatistics statistics = new();
+    private readonly ICheckpointStore checkpoints;
+    private readonly SpaceStewardship stewardship;
+    private readonly GroupHost host;
+    private SpaceTable moved = SpaceTable.Empty;
+    private IActorRef? snapshots;
+    private IActorRef? watches;
+    private RecoveredLog? retiredLog;
+    private bool isComplete;
+    private bool hasConsensusStarted;
+    private bool isConfirmed;
+    private bool isRetiring;
+    private bool isDropped;
+    private bool isLeaving;
+    private int stopping;
+
+    /// <param name="setup">What all replicas have in common.</param>
+    /// <param name="first">The space's record in the table of spaces when the actor starts.</param>
+    /// <param name="checkpoints">The file with the space's checkpoint.</param>
+    /// <param name="responder">The actor that receives the requests of other nodes.</param>
+    public SpaceReplicaActor(SpaceReplicaSetup setup, SpaceChanged first, ICheckpointStore checkpoints, IActorRef responder)
+    {
+        (this.setup, this.checkpoints, this.responder) = (setup, checkpoints, responder);
+        group = new GroupId(first.Space.Group);
+        views = new ClusterViewHolder(setup.InitialView);
+        var options = setup.Gateway with { IsOfSpace = true, NeedsLayout = first.Space.IsFilledByMove };
+        statistics.Gateway.Total = setup.Groups.Requests;
+        host = new GroupHost(Context, setup.Groups, group, options, checkpoints, views, statistics);
+        stewardship = new SpaceStewardship(setup, first, views, host.Gateway, Self);
+        Receive<object>(OnLoaded, GroupHost.IsLoadResult);
+        Receive<ConsensusStarted>(_ => OnMayTakePart(() => hasConsensusStarted = true));
+        Receive<TableConfirmed>(_ => OnMayTakePart(() => isConfirmed = true));
+        Receive<PrepareToStop>(OnPrepareToStop);
+        Receive<GatewayClosing>(OnClosing);
+        Receive<object>(
+            request => Snapshots().Forward(request),
+            request => request is OpenSpaceSnapshot or KeepSpaceSnapshot or ReadSpaceSnapshot or CloseSpaceSnapshot);
+        Receive<object>(request => (watches ??= StartWatches()).Forward(request), request => request is ReadWatch or EndWatch);
+        Receive<ReplicaCloses>(_ => (watches ?? host.Gateway).Tell(GatewayClosing.Instance));
+        Receive<SpaceChanged>(OnSpace);
+        Receive<SpaceDropped>(_ => OnDropped());
+        Receive<RetireReplica>(_ => OnRetire());
+        Receive<RecoveredLog>(OnLogCopied);
+        Receive<InspectReplica>(_ => OnInspect());
+        Receive<LookAtSpace>(_ => OnLook());
+        Receive<ConfigurationInForce>(stewardship.OnConfiguration);
+        Receive<MembershipHasEnded>(_ => stewardship.OnMembershipEnded());
+        Receive<WriteOutcome>(outcome => stewardship.OnWritten(Sender, outcome));
+        Receive<LayoutRead>(stewardship.OnLayoutRead);
+        Receive<OrderRead>(stewardship.OnOrderRead);
+        Receive<LeadershipRead>(stewardship.OnLeadershipRead);
+        Receive<TransferBegun>(_ => { });
+        Receive<GatewayDrained>(_ => StopActors());
+        Receive<Terminated>(_ => OnActorStopped());
+        Receive<WritesPersisted>(message => ClearCheckpoint(), message => message.Sequence == ForgetLog.Sequence);
+        Receive<WritesPersisted>(_ => { });
+        Receive<CheckpointCleared>(OnCheckpointCleared);
+    }
+
+    // If a child actor fails, the whole node fails.
+    protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(_ => Directive.Escalate, loggingEnabled: false);
+
+    protected override void PreStart() => host.Load(setup.JournalActor);
+
+    protected override void PostStop() => host.Dispose();
+
+    private void OnLoaded(object result)
+    {
+        if (!host.Take(result))
+        {
+            return;
+        }
+
+        var space = stewardship.Space;
+        var stored = StoredReplica.Of(setup.Identity.Self, space, host.Log!, host.Checkpoint!);
+        (host.Checkpoint, isComplete) = (stored.Checkpoint, stored.IsComplete);
+        if (stored.IsFounder)
+        {
+            host.Gateway.Tell(GroupBegins.Instance);
+        }
+
+        // In the space's own Raft group, the table of spaces is empty until the space is deleted (see SpaceChanges.End). From then on, the
+        // table makes the replica answer that the keys are in another group.
+        var actors = host.Start(
+            setup.Identity,
+            setup.Raft with { SharesHeartbeats = true, FoundingTerm = new Term(space.Start.Term) },
+            new MemberPolicy(setup.Membership, Self, () => stored.First),
+            new Random(setup.Random.Next()),
+            setup.Observer?.OnReplica(group),
+            table => Volatile.Write(ref moved, table));
+        stewardship.Consensus = actors.Consensus;
+        var replica = new SpaceReplica(statistics.Store, actors.Store, checkpoints) { Requests = statistics.Gateway };
+        var route = new SpaceRoute(host.Gateway, views, replica);
+        Context.Parent.Tell(new ReplicaLoaded(route, stored.IsComplete, () => Volatile.Read(ref moved)));
+
+        // All initial members of the space begin with the same empty log. If one of them starts an election at once, the space need not
+        // wait for an election timeout.
+        if (stored.IsFounder && SpaceMembers.Known(space).Voters[0] == setup.Identity.Self)
+        {
+            actors.Consensus.Tell(Campaign.Instance);
+        }
+
+        if (isDropped)
+        {
+            OnDropped();
+        }
+    }
+
+    /// <summary>
+    /// Connects the consensus to the other nodes, but only once the table of spaces is confirmed. While this node was down, it may have
+    /// been removed, and the space may have been rebuilt. Two such nodes could otherwise form a majority of the old Raft group.
+    /// </summary>
+    private void OnMayTakePart(Action remember)
+    {
+        remember();
+        if (hasConsensusStarted && isConfirmed)
+        {
+            setup.MembershipActor.Tell(new ConsensusStarted(group), host.Actors!.Consensus);
+            ServeOtherNodes();
+        }
+    }
+
+    private void OnInspect()
+    {
+        if (!isLeaving)
+        {
+            var (node, space, consensus, asker) = (setup.Identity.Self, stewardship.Space, host.Actors!.Consensus, Sender);
+            Context.ActorOf(ActorProps.Of(() => new InspectionActor(node, space, consensus, checkpoints, asker)));
+        }
+    }
+
+    private void OnRetire()
+    {
+        isRetiring = true;
+        OnDropped();
+    }
+
+    private void OnDropped()
+    {
+        isDropped = true;
+        if (isRetiring && !isLeaving)
+        {
+            host.Actors?.Consensus.Tell(CopyLog.Instance);
+        }
+        else
+        {
+            Leave();
+        }
+    }
+
+    private void OnLogCopied(RecoveredLog copy)
+    {
+        retiredLog = copy;
+        Leave();
+    }
+
+    private void OnSpace(SpaceChanged message)
+    {
+        stewardship.OnSpace(message);
+        ServeOtherNodes();
+    }
+
+    private void ServeOtherNodes()
+    {
+        if (hasConsensusStarted && isConfirmed && !isLeaving)
+        {
+            responder.Tell(new ServedReplica(group, Self, host.Gateway, views, statistics.Store, isComplete, stewardship.IsWanted));
+        }
+    }
+
+    /// <summary>The actor that keeps snapshots for other nodes. Most replicas never need one.</summary>
+    private IActorRef Snapshots()
+    {
+        if (snapshots is null)
+        {
+            var (serving, node) = (new KeyValueService(host.Gateway, views, setup.Gateway.RequestTimeout), setup.Identity.Self);
+            var replica = new GroupReplica(serving, host.Actors!.Store, checkpoints);
+            var firstNumber = setup.Random.NextInt64(long.MaxValue / 2);
+            var props = ActorProps.Of(() => new SpaceSnapshotsActor(node, replica.OpenAsync, setup.Now, firstNumber));
+            snapshots = Context.ActorOf(props, "backups");
+        }
+
+        return snapshots;
+    }
+
+    private IActorRef StartWatches() =>
+        Context.ActorOf(ActorProps.Of(() => new WatchPagesActor(host.Gateway, MaxBytesOfPage, setup.Now)), "watches");
+
+    private void OnPrepareToStop(PrepareToStop message)
+    {
+        if (host.Actors is { } running && !isLeaving)
+        {
+            running.Consensus.Forward(message);
+        }
+        else
+        {
+            Sender.Tell(LeadershipHandedOver.Instance);
+        }
+    }
+
+    private void OnClosing(GatewayClosing message)
+    {
+        if (isLeaving)
+        {
+            Sender.Tell(GatewayDrained.Instance);
+        }
+        else
+        {
+            (watches ?? host.Gateway).Forward(message);
+        }
+    }
+
+    private void OnLook()
+    {
+        if (stewardship.MayLeave)
+        {
+            Leave();
+        }
+        else if (!isLeaving && host.Actors is not null)
+        {
+            stewardship.Look(Volatile.Read(ref moved));
+        }
+    }
+
+    /// <summary>Answers the pending requests, stops the actors, and deletes the data.</summary>
+    private void Leave()
+    {
+        if (!isLeaving && host.Actors is not null)
+        {
+            isLeaving = true;
+            Context.Parent.Tell(new ReplicaCloses(group));
+        }
+    }
+
+    private void StopActors()
+    {
+        // Stop the actors only once, even if the gateway reports several times that it has no pending requests.
+        if (stopping == 0)
+        {
+            foreach (var actor in Context.GetChildren())
+            {
+                stopping++;
+                Context.Watch(actor);
+                Context.Stop(actor);
+            }
+        }
+    }
+
+    private void OnActorStopped()
+    {
+        if (--stopping > 0)
+        {
+            return;
+        }
+
+        if (retiredLog is not null)
+        {
+            Context.Parent.Tell(new ReplicaRetired(retiredLog));
+            Context.Stop(Self);
+        }
+        else
+        {
+            setup.JournalActor.Tell(new ForgetLog(group));
+        }
+    }
+
+    private void ClearCheckpoint()
+    {
+        // Replace the checkpoint with an empty one. It is safe for the node to stop before the replacement is done, because the journal
+        // already records that the old checkpoint is obsolete.
+        var self = Self;
+        void Tell(Keva.Journal.StorageProblem? problem) => self.Tell(new CheckpointCleared(problem), ActorRefs.NoSender);
+        checkpoints.BeginReceive(opening =>
+        {
+            if (opening.Incoming is { } incoming)
+            {
+                incoming.Install(CheckpointRecords.Describe(new StateMachine().Describe(), ClusterConfiguration.Empty), Tell);
+            }
+            else
+            {
+                Tell(opening.Problem);
+            }
+        });
+    }
+
+    private void OnCheckpointCleared(CheckpointCleared message)
+    {
+        if (message.Problem is { } problem)
+        {
+            NodeLog.ReplicaNotDeleted(setup.Logger, stewardship.Name, problem.Message);
+        }
+        else
+        {
+            NodeLog.ReplicaDeleted(setup.Logger, stewardship.Name);
+        }
+
+        Context.Parent.Tell(ReplicaGone.Instance);
+        Context.Stop(Self);
+    }
+
+    private sealed record CheckpointCleared(Keva.Journal.StorageProblem? Problem);
+}

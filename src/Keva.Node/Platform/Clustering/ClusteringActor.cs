@@ -1,0 +1,74 @@
+using Akka.Actor;
+using Keva.Node.Platform.Clustering;
+
+namespace Keva.Node.Clustering;
+
+/// <summary>
+/// Runs the node's <see cref="ActorClusterPart"/> and passes it the current time. Serving keys never waits for this actor.
+/// </summary>
+public sealed class ClusteringActor : ReceiveActor, IWithTimers
+{
+    private static readonly TimeSpan Beat = TimeSpan.FromSeconds(1);
+
+    private readonly IActorCluster cluster;
+    private readonly ActorClusterPart part;
+    private readonly IActorRef membership;
+
+    /// <param name="cluster">The Akka cluster.</param>
+    /// <param name="downAfter">How long a node may be unreachable before the other nodes consider its actors dead.</param>
+    /// <param name="now">Returns the monotonic time.</param>
+    /// <param name="membership">
+    /// The membership actor. It receives the state of the Akka cluster. In return, it reports what Raft's log has decided about the Akka
+    /// cluster, which peers exist, and whether Raft has a leader.
+    /// </param>
+    public ClusteringActor(IActorCluster cluster, TimeSpan downAfter, Func<TimeSpan> now, IActorRef membership)
+    {
+        this.cluster = cluster;
+        this.membership = membership;
+        part = new ActorClusterPart(cluster, downAfter);
+        Receive<SurroundingsChanged>(message =>
+        {
+            var seed = part.View.Seed;
+            part.OnSurroundings(message);
+            if (part.View.Seed != seed)
+            {
+                Tell();
+            }
+        });
+        Receive<MembersChanged>(message =>
+        {
+            part.OnMembers(message.Members);
+            Tell();
+        });
+        Receive<BeatDue>(_ =>
+        {
+            if (part.OnBeat(now()) is { } reason)
+            {
+                throw new ActorsGivenUpException(reason);
+            }
+        });
+    }
+
+    public ITimerScheduler Timers { get; set; } = null!;
+
+    protected override void PreStart()
+    {
+        var self = Self;
+        cluster.Watch(members => self.Tell(new MembersChanged(members), ActorRefs.NoSender));
+        if (cluster.HasApplication)
+        {
+            Timers.StartPeriodicTimer(BeatDue.Instance, BeatDue.Instance, Beat);
+        }
+
+        Tell();
+    }
+
+    private void Tell() => membership.Tell(new ActorClusterSeen(part.View));
+
+    private sealed record MembersChanged(IReadOnlyList<ActorClusterMember> Members);
+
+    private sealed record BeatDue
+    {
+        public static readonly BeatDue Instance = new();
+    }
+}

@@ -1,0 +1,12 @@
+using Keva.Node.Base.Configuration.Layers;
+
+namespace Keva.Node.Clustering;
+
+/// <summary>The settings in the section <c>cluster</c>, except the cluster's name.</summary>
+public sealed record ClusteringSettings
+{
+    /// <summary>How long a node may be unreachable before the other nodes consider its application's actors dead. 5 s to 1 h.</summary>
+    public required TimeSpan DownAfter { get; init; }
+
+    internal static ClusteringSettings Bind(SettingsSection section) => new() { DownAfter = section.Duration("down-after", "5s", "1h") };
+}

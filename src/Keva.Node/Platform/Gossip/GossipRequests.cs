@@ -1,0 +1,61 @@
+using System.Net;
+using System.Threading.Channels;
+using Keva.Node.Gossip;
+using Keva.Serf;
+
+namespace Keva.Node.Platform.Gossip;
+
+// The requests that GossipService sends to the gossip actor. If a request fails, the answer is a failure with a GossipException.
+
+internal sealed record GetGossipView
+{
+    public static readonly GetGossipView Instance = new();
+}
+
+/// <summary>Answered with <see cref="GossipDone"/>.</summary>
+internal sealed record SendUserEvent(string Name, ReadOnlyMemory<byte> Payload, bool Coalesce);
+
+/// <summary>
+/// Answered with <see cref="GossipDone"/> once the query is sent. The answers of other nodes go to <paramref name="Progress"/>, which is
+/// completed when the query ends.
+/// </summary>
+internal sealed record StartQuery(
+    string Name, ReadOnlyMemory<byte> Payload, QueryParameters Parameters, ChannelWriter<QueryProgress> Progress);
+
+/// <summary>The answer says whether there is such a member.</summary>
+internal sealed record ForceLeaveMember(string Member, bool Prune);
+
+/// <summary>Answered with a <see cref="GossipJoinOutcome"/>.</summary>
+internal sealed record JoinAddresses(IReadOnlyList<string> Addresses, bool IgnoreOldEvents);
+
+/// <summary>Answered with a <see cref="KeyOperationResult"/>.</summary>
+internal sealed record ChangeKeys(KeyringChange Change, ReadOnlyMemory<byte> Key);
+
+internal enum KeyringChange
+{
+    Install,
+    Use,
+    Remove,
+    List,
+}
+
+/// <summary>Answered with a <see cref="RoundTripEstimate"/>.</summary>
+internal sealed record EstimateRoundTrip(string From, string To);
+
+internal sealed record RoundTripEstimate(TimeSpan? Time);
+
+/// <summary>
+/// Answered with <see cref="GossipDone"/>. From then on, all membership changes, user events and queries are written to
+/// <paramref name="News"/>.
+/// </summary>
+internal sealed record StartWatching(ChannelWriter<GossipNews> News);
+
+internal sealed record StopWatching(ChannelWriter<GossipNews> News);
+
+internal sealed record GossipDone
+{
+    public static readonly GossipDone Instance = new();
+}
+
+/// <summary>The DNS lookup has finished for one of the addresses that this node is trying to join.</summary>
+internal sealed record AddressResolved(JoinAttempt Attempt, string Address, IReadOnlyList<IPEndPoint> EndPoints, string? Problem);

@@ -1,0 +1,479 @@
+using System.Collections.Immutable;
+using Akka.Actor;
+using Keva.Node.Platform.Gossip;
+using Keva.Node.Remoting;
+using Keva.Serf;
+
+namespace Keva.Node.Gossip;
+
+/// <summary>
+/// Runs the gossip protocol on this node. The actor passes messages, the time and requests to the <see cref="SerfNode"/>, carries out the
+/// actions that this object asks for, and tells the membership actor which nodes there are. Gossip only finds nodes. Raft's log decides who
+/// is a member of the cluster.
+/// </summary>
+public sealed class SerfActor : ReceiveActor, IWithTimers
+{
+    // The seeds may belong to two different clusters. To detect that, a node that looks for its cluster waits for all seeds, instead of
+    // joining the cluster that answers first. This is the longest time that the node waits for a silent seed.
+    private static readonly TimeSpan SeedTimeout = TimeSpan.FromSeconds(2);
+
+    private readonly IActorRef membership;
+    private readonly SerfNode serf;
+    private readonly GossipInbox inbox;
+    private readonly SeedJoining seeds;
+    private readonly GossipLog log;
+    private readonly GossipWatchers watchers = new();
+    private readonly OpenQueries queries = new();
+    private readonly Dictionary<QueryId, IActorRef> keyOperations = [];
+    private readonly Dictionary<long, JoinAttempt> joins = [];
+    private readonly SortedDictionary<long, StreamLink> streams = [];
+    private readonly List<IActorRef> awaitingFarewell = [];
+    private SerfActorSetup setup;
+    private ClusterId cluster;
+    private ImmutableArray<GossipPeer> peers = [];
+    private ImmutableArray<string> otherClusters = [];
+    private bool areOtherClustersNews;
+    private int malformedPeers;
+    private int openSeedAttempts;
+    private bool isJoining;
+    private bool isSeedWaitOver;
+    private long seenRevision;
+    private TimeSpan? armedFor;
+
+    /// <param name="setup">The node and its dependencies.</param>
+    /// <param name="membership">The actor that is told which nodes there are.</param>
+    public SerfActor(SerfActorSetup setup, IActorRef membership)
+    {
+        this.setup = setup;
+        this.membership = membership;
+        cluster = setup.Cluster;
+        serf = new SerfNode(
+            SerfOptionsFrom.Setup(setup, tags => MemberTags.IsOfCluster(this.setup.ClusterName, cluster, tags)),
+            setup.Random,
+            setup.Keys.Nonces);
+        inbox = new GossipInbox(Self);
+        seeds = new SeedJoining(setup.PeerAddress, new Random(setup.Random.Next()));
+        log = new GossipLog(setup.Logger, setup.Name);
+        ReceiveFromNode();
+        ReceiveFromNetwork();
+        ReceiveFromOperators();
+    }
+
+    public ITimerScheduler Timers { get; set; } = null!;
+
+    protected override void PreStart()
+    {
+        serf.Start(Now());
+        setup.Network.Open(inbox);
+        Carry();
+    }
+
+    protected override void PostStop()
+    {
+        foreach (var link in streams.Values)
+        {
+            link.Stream?.Close();
+        }
+
+        watchers.Complete();
+        queries.Complete();
+    }
+
+    private void ReceiveFromNode()
+    {
+        Receive<JoinGossip>(message =>
+        {
+            seeds.Use(message.Addresses);
+            JoinSeeds();
+        });
+        Receive<JoinSeedsDue>(_ => JoinSeeds());
+        Receive<SeedWaitOver>(_ =>
+        {
+            isSeedWaitOver = true;
+            ReportPeers();
+        });
+        Receive<OwnTagsChanged>(OnOwnTagsChanged);
+        Receive<ClusterNameAdopted>(message =>
+        {
+            setup = setup with { ClusterName = message.Name };
+            OnOwnTagsChanged(new OwnTagsChanged(cluster, IsJoining: false));
+        });
+        Receive<PeerConnectionLost>(message => Do(() => serf.ProbeSoon(Now(), message.Name)));
+        Receive<LeaveGossip>(_ => OnLeave());
+        Receive<SerfDue>(_ =>
+        {
+            armedFor = null;
+            Do(() => serf.OnTimer(Now()));
+        });
+    }
+
+    private void ReceiveFromNetwork()
+    {
+        Receive<DatagramArrived>(message =>
+        {
+            inbox.OnHandled(message.Datagram.Length);
+            Do(() => serf.OnDatagram(Now(), message.From, message.Datagram.Span));
+        });
+        Receive<StreamArrived>(message => Do(() =>
+        {
+            message.Link.Number = serf.AcceptStream(Now());
+            streams.Add(message.Link.Number, message.Link);
+        }));
+        Receive<StreamBytesArrived>(message =>
+        {
+            inbox.OnHandled(message.Bytes.Length);
+            Do(() => serf.OnStreamData(Now(), message.Link.Number, message.Bytes.Span));
+        });
+        Receive<StreamEnded>(message => Do(() => serf.OnStreamClosed(Now(), message.Link.Number)));
+        Receive<AddressResolved>(OnAddressResolved);
+        Receive<KeyringSaved>(message =>
+        {
+            log.KeyringNotSaved(message.Problem);
+            Do(() => serf.OnKeyringSaved(Now(), message.Query, message.Problem));
+        });
+    }
+
+    private void ReceiveFromOperators()
+    {
+        Receive<GetGossipView>(_ => Sender.Tell(View()));
+        Receive<SendUserEvent>(message => Answer(() =>
+        {
+            serf.SendEvent(Now(), message.Name, message.Payload.ToArray(), message.Coalesce);
+            return GossipDone.Instance;
+        }));
+        Receive<StartQuery>(message => Answer(() =>
+        {
+            Require(queries.HasRoom, "too many queries are open on this node; try again when some have ended");
+            queries.Add(serf.Query(Now(), message.Name, message.Payload.ToArray(), message.Parameters), message.Progress);
+            return GossipDone.Instance;
+        }));
+        Receive<ForceLeaveMember>(message => Answer(() => serf.ForceLeave(Now(), message.Member, message.Prune)));
+        Receive<JoinAddresses>(message => Answer(() =>
+        {
+            var asker = Sender;
+            Join(new JoinAttempt(message.Addresses, message.IgnoreOldEvents, outcome => asker.Tell(outcome)));
+            return null;
+        }));
+        Receive<ChangeKeys>(message => Answer(() =>
+        {
+            keyOperations.Add(Start(message), Sender);
+            return null;
+        }));
+        Receive<EstimateRoundTrip>(message => Answer(() => new RoundTripEstimate(serf.EstimateRoundTrip(message.From, message.To))));
+        Receive<StartWatching>(message => Answer(() =>
+        {
+            Require(watchers.TryAdd(message.News), "too many clients watch this node; stop some of them");
+            return GossipDone.Instance;
+        }));
+        Receive<StopWatching>(message => watchers.Remove(message.News));
+    }
+
+    private TimeSpan Now() => setup.Clock.GetElapsedTime(0);
+
+    private void Do(Action input)
+    {
+        input();
+        Carry();
+    }
+
+    /// <summary>Handles a request and answers it. If <paramref name="act"/> returns null, the request is answered later.</summary>
+    private void Answer(Func<object?> act)
+    {
+        try
+        {
+            Require(!serf.IsStopped, "this node has left the gossip");
+            if (act() is { } answer)
+            {
+                Sender.Tell(answer);
+            }
+        }
+        catch (GossipException exception)
+        {
+            Sender.Tell(new Status.Failure(new GossipException(exception.Message)));
+        }
+        catch (ArgumentException exception)
+        {
+            Sender.Tell(new Status.Failure(new GossipException(SentenceOf(exception)) { IsBadRequest = true }));
+        }
+
+        Carry();
+    }
+
+    /// <summary>The exception's message without the parameter name that .NET appends, which means nothing to an operator.</summary>
+    private static string SentenceOf(ArgumentException exception) =>
+        exception.Message.Split(" (Parameter '", 2, StringSplitOptions.None)[0];
+
+    private static void Require(bool condition, string otherwise)
+    {
+        if (!condition)
+        {
+            throw new GossipException(otherwise);
+        }
+    }
+
+    private void OnOwnTagsChanged(OwnTagsChanged message)
+    {
+        Do(() =>
+        {
+            cluster = message.Cluster;
+            serf.SetTags(Now(), MemberTags.Of(setup, cluster, message.IsJoining, message.ActorSeed));
+            serf.ExpelStrangers(Now());
+        });
+        var hasBegun = message.IsJoining && !isJoining;
+        isJoining = message.IsJoining;
+        if (hasBegun)
+        {
+            JoinSeeds();
+        }
+    }
+
+    private void OnLeave()
+    {
+        if (serf.IsStopped)
+        {
+            Sender.Tell(GossipLeft.Instance);
+            return;
+        }
+
+        Timers.Cancel(JoinSeedsDue.Instance);
+        awaitingFarewell.Add(Sender);
+        Do(() => serf.Leave(Now()));
+    }
+
+    private void JoinSeeds()
+    {
+        if (serf.IsStopped || awaitingFarewell.Count > 0)
+        {
+            return;
+        }
+
+        var next = seeds.Next(serf.HasOthersAlive, isJoining, peers);
+        var isNews = seeds.IsFirstAttempt;
+        Timers.StartSingleTimer(JoinSeedsDue.Instance, JoinSeedsDue.Instance, seeds.Pause());
+        if (next.Count > 0)
+        {
+            if (openSeedAttempts++ == 0 && cluster.IsNone)
+            {
+                isSeedWaitOver = false;
+                Timers.StartSingleTimer(SeedWaitOver.Instance, SeedWaitOver.Instance, SeedTimeout);
+            }
+
+            // A node that knows no other live node is new, and ignores user events from before it joined. Any other node may be
+            // reconnecting to the other half of a split cluster, so it accepts the events that it has missed.
+            Join(new JoinAttempt(next, ignoreOldEvents: !serf.HasOthersAlive, Finished)
+            {
+                IsForStrangers = serf.HasOthersAlive && !isJoining,
+            });
+        }
+
+        void Finished(GossipJoinOutcome outcome)
+        {
+            openSeedAttempts--;
+            log.SeedsJoined(outcome, isNews);
+        }
+    }
+
+    private void Join(JoinAttempt attempt)
+    {
+        Require(attempt.Addresses.Count > 0, "there is no address to join");
+        var self = Self;
+        foreach (var address in attempt.Addresses)
+        {
+            setup.Network.Resolve(
+                address, (found, problem) => self.Tell(new AddressResolved(attempt, address, found, problem), ActorRefs.NoSender));
+        }
+    }
+
+    private void OnAddressResolved(AddressResolved message)
+    {
+        var attempt = message.Attempt;
+        if (!attempt.OnResolved(message.Address, message.EndPoints, message.Problem))
+        {
+            return;
+        }
+
+        if (attempt.IsForStrangers)
+        {
+            // Skip the nodes that are already known. Compare resolved IP addresses, because a seed may be one DNS name for all nodes, and
+            // no node announces that name as its own address.
+            attempt.LeaveOut(serf.Members.Where(member => member.Status == MemberStatus.Alive).Select(member => member.Address));
+        }
+
+        Do(() => joins.Add(serf.Join(Now(), attempt.EndPoints, attempt.IgnoreOldEvents), attempt));
+    }
+
+    private QueryId Start(ChangeKeys message) => message.Change switch
+    {
+        KeyringChange.Install => serf.InstallKey(Now(), message.Key.ToArray()),
+        KeyringChange.Use => serf.UseKey(Now(), message.Key.ToArray()),
+        KeyringChange.Remove => serf.RemoveKey(Now(), message.Key.ToArray()),
+        _ => serf.ListKeys(Now()),
+    };
+
+    private GossipView View() => new(
+        serf.Name,
+        serf.Members,
+        serf.Clocks,
+        serf.HealthScore,
+        !serf.Keyring.IsEmpty,
+        serf.RefusedMessages,
+        setup.Network.Dropped + inbox.Dropped,
+        malformedPeers);
+
+    /// <summary>
+    /// Carries out the actions that the <see cref="SerfNode"/> has queued, such as sending a datagram. An action may cause further actions.
+    /// Those are carried out either in the same loop, or after the actor has handled a later message.
+    /// </summary>
+    private void Carry()
+    {
+        foreach (var output in serf.Drain())
+        {
+            switch (output)
+            {
+                case SendDatagram datagram:
+                    setup.Network.Send(datagram.To, datagram.Bytes);
+                    break;
+                case OpenStream open:
+                    var link = inbox.LinkTo(open.Stream);
+                    streams.Add(open.Stream, link);
+                    link.Stream = setup.Network.Connect(open.To, open.Bytes, link);
+                    break;
+                case WriteStream write:
+                    streams.GetValueOrDefault(write.Stream)?.Stream?.Write(write.Bytes);
+                    break;
+                case CloseStream close when streams.Remove(close.Stream, out var closed):
+                    closed.Stream?.Close();
+                    break;
+                default:
+                    Report(output);
+                    break;
+            }
+        }
+
+        setup.Statistics.Show(serf, setup.Network.Dropped + inbox.Dropped);
+        ReportPeers();
+        ArmTimer();
+    }
+
+    private void Report(SerfOutput output)
+    {
+        log.Report(output);
+        watchers.Report(output);
+        switch (output)
+        {
+            case MemberPinged pinged:
+                setup.Statistics.RoundTripMeasured?.Invoke(pinged.Name, pinged.RoundTrip);
+                break;
+            case QueryAcknowledged acknowledged:
+                queries.Report(acknowledged.Query, new QueryAcknowledgement(acknowledged.From));
+                break;
+            case QueryAnswered answered:
+                queries.Report(answered.Query, new QueryAnswer(answered.From, answered.Payload));
+                break;
+            case QueryFinished finished:
+                queries.Report(finished.Query, new QueryEnded(finished.Acknowledgements, finished.Answers));
+                break;
+            case JoinFinished finished when joins.Remove(finished.Join, out var attempt):
+                NoteOtherClusters(finished.Failures);
+                NoteRivals(finished.Failures);
+                attempt.OnFinished(finished with { Failures = [.. finished.Failures.Select(Explain)] });
+                break;
+            case KeyOperationFinished finished when keyOperations.Remove(finished.Query, out var asker):
+                asker.Tell(finished.Result);
+                break;
+            case KeyringChanged changed:
+                var self = Self;
+                setup.Keys.Save(changed.Keyring, problem => self.Tell(new KeyringSaved(changed.Query, problem), ActorRefs.NoSender));
+                break;
+            case NameConflictLost lost:
+                membership.Tell(new OwnNameLost(GossipLog.WhyNameLost(setup.Name, lost)));
+                break;
+            case LeaveFinished:
+                queries.Complete();
+                awaitingFarewell.ForEach(asker => asker.Tell(GossipLeft.Instance));
+                awaitingFarewell.Clear();
+                break;
+        }
+    }
+
+    private static string? OtherClusterOf(JoinFailure failure) => failure.StrangerTags is { } tags ? MemberTags.ClusterNameOf(tags) : null;
+
+    private void NoteOtherClusters(IEnumerable<JoinFailure> failures)
+    {
+        ImmutableArray<string> names = cluster.IsNone
+            ? [.. failures.Select(OtherClusterOf)
+                .OfType<string>()
+                .Where(name => name != setup.ClusterName)
+                .Distinct(StringComparer.Ordinal)
+                .Order(StringComparer.Ordinal)]
+            : [];
+        if (!names.AsSpan().SequenceEqual(otherClusters.AsSpan()))
+        {
+            (otherClusters, areOtherClustersNews) = (names, true);
+        }
+    }
+
+    // A seed that has the right name refuses this node only if the ids of the clusters differ.
+    private void NoteRivals(IEnumerable<JoinFailure> failures) => setup.Statistics.Rivals.Note(
+        [.. failures.Where(failure => OtherClusterOf(failure) == setup.ClusterName).Select(failure => failure.Address.ToString())], Now());
+
+    private JoinFailure Explain(JoinFailure failure) => OtherClusterOf(failure) is { } other && other != setup.ClusterName
+        ? failure with { Reason = $"it is in the cluster '{other}', but this node is configured for '{setup.ClusterName}'" }
+        : failure;
+
+    private void ReportPeers()
+    {
+        var waitsForSeeds = cluster.IsNone && openSeedAttempts > 0 && !isSeedWaitOver;
+        if ((serf.MembersRevision == seenRevision && !areOtherClustersNews) || waitsForSeeds)
+        {
+            return;
+        }
+
+        seenRevision = serf.MembersRevision;
+        var members = serf.Members;
+        setup.Statistics.Show(members);
+        var nodes = members.Where(member => MemberTags.IsNode(member.Tags)).Select(MemberTags.Read).ToList();
+        malformedPeers = nodes.Count(peer => peer is null);
+        var now = nodes.OfType<GossipPeer>().ToImmutableArray();
+        if (areOtherClustersNews || !now.AsSpan().SequenceEqual(peers.AsSpan()))
+        {
+            (peers, areOtherClustersNews) = (now, false);
+            membership.Tell(new GossipPeersChanged(now) { OtherClusters = otherClusters });
+        }
+    }
+
+    private void ArmTimer()
+    {
+        if (serf.NextDue == armedFor)
+        {
+            return;
+        }
+
+        armedFor = serf.NextDue;
+        if (armedFor is not { } due)
+        {
+            Timers.Cancel(SerfDue.Instance);
+            return;
+        }
+
+        var wait = due - Now();
+        Timers.StartSingleTimer(SerfDue.Instance, SerfDue.Instance, wait > TimeSpan.Zero ? wait : TimeSpan.Zero);
+    }
+
+    private sealed record SerfDue
+    {
+        public static readonly SerfDue Instance = new();
+    }
+
+    private sealed record JoinSeedsDue
+    {
+        public static readonly JoinSeedsDue Instance = new();
+    }
+
+    private sealed record SeedWaitOver
+    {
+        public static readonly SeedWaitOver Instance = new();
+    }
+
+    private sealed record KeyringSaved(ReceivedQuery Query, string? Problem);
+}

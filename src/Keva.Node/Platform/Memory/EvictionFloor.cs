@@ -1,0 +1,84 @@
+using Keva.Raft.Messages;
+
+namespace Keva.Node.Platform.Memory;
+
+/// <summary>
+/// Divides a node's need for room among its Raft groups, so that the keys with the least time to live go first, in whichever group they
+/// are. Only a group's leader can evict. So each member tells that leader a floor: the size below which the group need not shrink for the
+/// sake of this member. Unlike a number of bytes to evict, a floor stays true while the leader evicts, and while clients write.
+/// </summary>
+internal static class EvictionFloor
+{
+    /// <summary>Eviction begins above this share of the limit.</summary>
+    public const double BeginsAt = 0.9;
+
+    /// <summary>A round frees a little more than necessary, so that not every write causes a round.</summary>
+    public const double EndsAt = 0.88;
+
+    /// <summary>The floor of a group that must evict nothing, because other groups are first in line.</summary>
+    public const long Spared = 1L << 56;
+
+    // A follower may not have applied what a leader has evicted already, and then asks its other groups for the same bytes. So the floors
+    // descend in steps of this share of the limit, and the groups evict at most one step too much.
+    private const double MaxStep = 0.03;
+
+    /// <param name="own">The replica whose floor is wanted.</param>
+    /// <param name="others">The node's other replicas that are able to evict.</param>
+    /// <param name="node">The use and the limit of the node.</param>
+    public static long Of(ReplicaUse own, IReadOnlyList<ReplicaUse> others, NodeCapacity node)
+    {
+        if (others.Count == 0)
+        {
+            return 0;
+        }
+
+        if (others.Append(own).Any(replica => replica is { UsedBytes: > 0, Evictable: null }))
+        {
+            return Spared;
+        }
+
+        var (ofNode, ofOwn) = (SumByLifetime(others.Append(own)), SumByLifetime([own]));
+
+        // A node that returns may be far above its limit. There, even two larger steps evict nothing too much.
+        var step = (long)(MaxStep * node.MaxBytes) + (Math.Max(0, node.BytesAbove(1)) / 2);
+
+        // Below the limit, the floors divide the room that is left among the groups that are next in line.
+        var excess = Math.Min(node.BytesAbove(EndsAt), step);
+        var wanted = Math.Max(excess, (long)((BeginsAt - EndsAt) * node.MaxBytes));
+        var (taken, takenFromOwn) = (0L, 0.0);
+        for (var lifetime = 0; lifetime < ofNode.Length && taken < wanted; lifetime++)
+        {
+            var bytes = Math.Min(ofNode[lifetime], wanted - taken);
+            taken += bytes;
+            takenFromOwn += bytes == 0 ? 0 : (double)bytes * ofOwn[lifetime] / ofNode[lifetime];
+        }
+
+        if (taken == 0)
+        {
+            // Let the leader search in vain. It then refuses writes at once, instead of letting them wait for room.
+            return 0;
+        }
+
+        // If the last count found no keys, the group's share is only a guess about its new keys. They may be long-lived.
+        if (takenFromOwn == 0 || own.Evictable is { Classes.IsEmpty: true })
+        {
+            return Spared;
+        }
+
+        return Math.Clamp(own.UsedBytes - (long)Math.Ceiling(excess * takenFromOwn / taken), 0, Spared);
+    }
+
+    private static long[] SumByLifetime(IEnumerable<ReplicaUse> replicas)
+    {
+        var sums = new long[EvictableBytes.Endless + 1];
+        foreach (var (lifetime, bytes) in replicas.SelectMany(replica => replica.Evictable?.At(replica.UsedBytes) ?? []))
+        {
+            sums[lifetime] += bytes;
+        }
+
+        return sums;
+    }
+}
+
+/// <param name="Evictable">Null until the replica has counted its keys.</param>
+internal readonly record struct ReplicaUse(long UsedBytes, EvictableBytes? Evictable);

@@ -1,0 +1,45 @@
+using System.Collections.Immutable;
+
+namespace Keva.Node.Platform.Memory;
+
+/// <summary>How many bytes a node may use for each purpose, in all its Raft groups together.</summary>
+internal sealed record MemoryBudgets
+{
+    // So large that nothing reaches it, and so small that sums cannot overflow.
+    private const long NoLimit = 1L << 56;
+
+    public static MemoryBudgets Unlimited { get; } = new();
+
+    /// <summary>The limit on keys and values: <c>store.max-bytes</c>.</summary>
+    public long MaxDataBytes { get; init; } = NoLimit;
+
+    /// <summary>By how much sessions, locks, tokens and kept answers may still grow once the store is full.</summary>
+    public long BookkeepingBytes { get; init; } = NoLimit;
+
+    /// <summary>The limit on the log that no checkpoint covers yet, while the data is small.</summary>
+    public long MaxLogBytes { get; init; } = NoLimit;
+
+    /// <summary>The most that large data may raise <see cref="MaxLogBytes"/> to; 0 if that limit is fixed.</summary>
+    public long MaxGrownLogBytes { get; init; }
+
+    /// <summary>The limit on the log that a leader keeps for followers that lag behind.</summary>
+    public long FollowerLogBytes { get; init; } = NoLimit;
+
+    /// <summary>If one revision removes more keys than fit into this size, their watchers are ended instead of being told.</summary>
+    public long MaxRevisionBytes { get; init; } = NoLimit;
+
+    /// <summary>How much of the history in memory goes into a checkpoint.</summary>
+    public long SavedHistoryBytes { get; init; } = NoLimit;
+
+    /// <summary>Whether the history also holds the records that its changes replaced.</summary>
+    public bool KeepsPreviousValues { get; init; }
+
+    /// <summary>The limit on the changes that watchers have not read yet.</summary>
+    public long UnreadChangeBytes { get; init; } = NoLimit;
+
+    /// <summary>The limit on the answers that clients have not read yet.</summary>
+    public long UnreadAnswerBytes { get; init; } = NoLimit;
+
+    /// <summary>Keys with these prefixes may be evicted. No prefix begins with another one.</summary>
+    public ImmutableArray<byte[]> EvictPrefixes { get; init; } = [];
+}

@@ -1,0 +1,254 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Runtime.InteropServices;
+using System.Threading.Channels;
+using Keva.Node.Base;
+using Keva.Node.Watching;
+
+namespace Keva.Node.Platform.Memory;
+
+/// <summary>
+/// Limits the memory that unread changes take, for all watchers of a node together. A change counts once, however many watchers wait for
+/// it. Above the limit, the watches that have waited longest are ended. Any thread may use this class.
+/// </summary>
+internal sealed class WatchBacklog(long maxBytes)
+{
+    // A watcher's references to one batch of changes.
+    private const int BytesPerPlace = 32;
+
+    // A batch without its records, and each change in the batch.
+    private const int BytesPerBatch = 128;
+    private const int BytesPerChange = 64;
+
+    private readonly Lock gate = new();
+    private readonly PinnedMemory records = new();
+    private readonly Dictionary<KeyChanges, int> readers = new(ReferenceEqualityComparer.Instance);
+    private readonly HashSet<Queue> lagging = [];
+    private long listBytes;
+    private long lastNumber;
+    private long endedWatches;
+
+    public long Bytes => Volatile.Read(ref listBytes) + records.Bytes;
+
+    /// <summary>How many watches were ended because their clients did not read.</summary>
+    public long EndedWatches => Volatile.Read(ref endedWatches);
+
+    /// <param name="maxBatches">How many batches of changes the queue holds.</param>
+    public Queue Open(int maxBatches) => new(this, maxBatches);
+
+    private void Hold(KeyChanges batch)
+    {
+        listBytes += BytesPerPlace;
+        if (CollectionsMarshal.GetValueRefOrAddDefault(readers, batch, out _)++ == 0)
+        {
+            listBytes += BytesPerBatch + ((long)BytesPerChange * batch.Changes.Count);
+            foreach (var change in batch.Changes)
+            {
+                records.Hold(change.Record.Key);
+                records.Hold(change.Previous.IsNone ? default : change.Previous.Key);
+            }
+        }
+    }
+
+    private void Release(KeyChanges batch)
+    {
+        listBytes -= BytesPerPlace;
+        if (--readers[batch] == 0)
+        {
+            readers.Remove(batch);
+            listBytes -= BytesPerBatch + ((long)BytesPerChange * batch.Changes.Count);
+            foreach (var change in batch.Changes)
+            {
+                records.Release(change.Record.Key);
+                records.Release(change.Previous.IsNone ? default : change.Previous.Key);
+            }
+        }
+    }
+
+    /// <summary>Call this before a batch is added. So a batch of any size reaches the watchers that have read everything before.</summary>
+    private void MakeRoom(KeyChanges next)
+    {
+        if (Bytes <= maxBytes || readers.ContainsKey(next))
+        {
+            return;
+        }
+
+        foreach (var queue in lagging.OrderBy(queue => queue.OldestNumber).ToArray())
+        {
+            queue.EndAsTooSlow();
+            if (Bytes <= maxBytes)
+            {
+                return;
+            }
+        }
+    }
+
+    /// <summary>The changes for one watcher. A batch counts as unread until the reader asks for the next one.</summary>
+    internal sealed class Queue : Channel<KeyChanges>, IDisposable
+    {
+        private readonly WatchBacklog backlog;
+        private readonly Channel<KeyChanges> unread;
+        private readonly Queue<(KeyChanges Batch, long Number)> held = new();
+        private readonly CancellationTokenSource tooSlow = new();
+        private bool isReadingFirst;
+        private bool isEnded;
+
+        public Queue(WatchBacklog backlog, int maxBatches)
+        {
+            this.backlog = backlog;
+            unread = Channel.CreateBounded<KeyChanges>(maxBatches);
+            (Reader, Writer) = (new QueueReader(this), new QueueWriter(this));
+        }
+
+        /// <summary>Cancelled when the watch is ended because its reader is too slow.</summary>
+        public CancellationToken TooSlow => tooSlow.Token;
+
+        public long OldestNumber => held.Peek().Number;
+
+        /// <summary>Counts the changes that a new watcher has missed. They do not go through its queue.</summary>
+        public static void CountMissed(ChannelWriter<KeyChanges> watcher, KeyChanges missed) =>
+            (watcher as QueueWriter)?.CountMissed(missed);
+
+        /// <summary>Ends the watch of a reader whose queue is full.</summary>
+        public static void EndAsTooSlow(ChannelWriter<KeyChanges> watcher)
+        {
+            (watcher as QueueWriter)?.EndAsTooSlow();
+            watcher.TryComplete();
+        }
+
+        public void Dispose()
+        {
+            lock (backlog.gate)
+            {
+                End();
+            }
+        }
+
+        internal void EndAsTooSlow()
+        {
+            if (!isEnded)
+            {
+                End();
+                backlog.endedWatches++;
+
+                // The callbacks close a connection, and must not run within the lock.
+                _ = tooSlow.CancelAsync();
+            }
+        }
+
+        private void End()
+        {
+            isEnded = true;
+            unread.Writer.TryComplete();
+            while (unread.Reader.TryRead(out _))
+            {
+                // The reader gets no further change, so it sees no gap.
+            }
+
+            while (held.Count > 0)
+            {
+                ReleaseFirst();
+            }
+        }
+
+        private void Hold(KeyChanges batch)
+        {
+            held.Enqueue((batch, ++backlog.lastNumber));
+            backlog.lagging.Add(this);
+            backlog.Hold(batch);
+        }
+
+        private void FinishReading()
+        {
+            if (isReadingFirst)
+            {
+                ReleaseFirst();
+            }
+        }
+
+        private void ReleaseFirst()
+        {
+            isReadingFirst = false;
+            backlog.Release(held.Dequeue().Batch);
+            if (held.Count == 0)
+            {
+                backlog.lagging.Remove(this);
+            }
+        }
+
+        private sealed class QueueWriter(Queue queue) : ChannelWriter<KeyChanges>
+        {
+            public void CountMissed(KeyChanges missed)
+            {
+                lock (queue.backlog.gate)
+                {
+                    if (missed.Changes.Count > 0 && !queue.isEnded)
+                    {
+                        queue.backlog.MakeRoom(missed);
+                        queue.Hold(missed);
+                        queue.isReadingFirst = true;
+                    }
+                }
+            }
+
+            public void EndAsTooSlow()
+            {
+                lock (queue.backlog.gate)
+                {
+                    queue.EndAsTooSlow();
+                }
+            }
+
+            public override bool TryWrite(KeyChanges item)
+            {
+                lock (queue.backlog.gate)
+                {
+                    queue.backlog.MakeRoom(item);
+                    var isWritten = queue.unread.Writer.TryWrite(item);
+                    if (isWritten)
+                    {
+                        queue.Hold(item);
+                    }
+
+                    return isWritten;
+                }
+            }
+
+            public override bool TryComplete(Exception? error = null) => queue.unread.Writer.TryComplete(error);
+
+            public override ValueTask<bool> WaitToWriteAsync(CancellationToken cancellationToken = default) =>
+                queue.unread.Writer.WaitToWriteAsync(cancellationToken);
+        }
+
+        private sealed class QueueReader(Queue queue) : ChannelReader<KeyChanges>
+        {
+            public override Task Completion => queue.unread.Reader.Completion;
+
+            public override bool CanCount => true;
+
+            public override int Count => queue.unread.Reader.Count;
+
+            public override bool CanPeek => true;
+
+            public override bool TryPeek([MaybeNullWhen(false)] out KeyChanges item) => queue.unread.Reader.TryPeek(out item);
+
+            public override bool TryRead([MaybeNullWhen(false)] out KeyChanges item)
+            {
+                lock (queue.backlog.gate)
+                {
+                    queue.FinishReading();
+                    return queue.isReadingFirst = queue.unread.Reader.TryRead(out item);
+                }
+            }
+
+            public override ValueTask<bool> WaitToReadAsync(CancellationToken cancellationToken = default)
+            {
+                lock (queue.backlog.gate)
+                {
+                    queue.FinishReading();
+                }
+
+                return queue.unread.Reader.WaitToReadAsync(cancellationToken);
+            }
+        }
+    }
+}

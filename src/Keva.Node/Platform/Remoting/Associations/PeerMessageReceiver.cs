@@ -1,0 +1,62 @@
+using Akka.Actor;
+using Keva.Node.Remoting;
+using Keva.Raft;
+using Keva.Raft.Messages;
+
+namespace Keva.Node.Platform.Remoting.Associations;
+
+/// <summary>
+/// Receives the messages for this node. It is not an actor, because an actor would add one more pass through a mailbox to each message.
+/// </summary>
+internal sealed class PeerMessageReceiver : MinimalActorRef
+{
+    private const string Name = "keva";
+
+    private readonly IInboundPeers inbound;
+
+    private PeerMessageReceiver(IActorRefProvider provider, IInboundPeers inbound)
+    {
+        (Provider, this.inbound) = (provider, inbound);
+        Path = provider.TempPath().Parent / Name;
+    }
+
+    public override ActorPath Path { get; }
+
+    public override IActorRefProvider Provider { get; }
+
+    /// <summary>From now on, messages that arrive in the actor system go to <paramref name="inbound"/>.</summary>
+    public static void Register(ActorSystem system, IInboundPeers inbound)
+    {
+        var provider = ((ExtendedActorSystem)system).Provider;
+        var receiver = new PeerMessageReceiver(provider, inbound);
+        provider.RegisterTempActor(receiver, receiver.Path);
+    }
+
+    /// <summary>Returns a reference to the message receiver on the node with this address.</summary>
+    public static IActorRef At(ActorSystem system, Address node) =>
+        ((ExtendedActorSystem)system).Provider.ResolveActorRef(new RootActorPath(node) / "temp" / Name);
+
+    protected override void TellInternal(object message, IActorRef sender)
+    {
+        if (message is IncomingPeerMessage incoming)
+        {
+            Deliver(incoming);
+        }
+        else if (message is List<IncomingPeerMessage> bundle)
+        {
+            bundle.ForEach(Deliver);
+        }
+    }
+
+    private void Deliver(IncomingPeerMessage incoming)
+    {
+        if (incoming.Message is { } raftMessage)
+        {
+            inbound.OnMessage(incoming.From, incoming.Group, raftMessage);
+        }
+        else
+        {
+            inbound.OnRejected(incoming.From.ToString(), incoming.Problem);
+        }
+    }
+}

@@ -1,0 +1,88 @@
+using System.Collections.Frozen;
+using System.Diagnostics.CodeAnalysis;
+using System.Globalization;
+using Google.Protobuf;
+using Keva.Raft.Messages;
+using static Keva.Node.Platform.Remoting.Codec.PeerMessageType;
+
+namespace Keva.Node.Platform.Remoting.Codec;
+
+/// <summary>
+/// Encodes and decodes Raft messages (<c>peer.proto</c>, docs/development/PROTOCOL.md). Decoding is strict: a decoded message is complete,
+/// its numbers are in range, and it satisfies the rules that the documentation of its C# record states. So the Raft core gets only messages
+/// that a correct server could have sent.
+/// </summary>
+internal static class PeerMessageCodec
+{
+    /// <summary>
+    /// All types of message that nodes exchange. Each type has a number, which is part of the protocol and never changes its meaning.
+    /// </summary>
+    public static readonly IReadOnlyList<PeerMessageType> Types =
+    [
+        Of(16, firstVersion: 2, Wire.PreVoteRequest.Parser, ElectionCodec.ToWire, ElectionCodec.FromWire),
+        Of(17, firstVersion: 2, Wire.PreVoteResponse.Parser, ElectionCodec.ToWire, ElectionCodec.FromWire),
+        Of(18, firstVersion: 2, Wire.VoteRequest.Parser, ElectionCodec.ToWire, ElectionCodec.FromWire),
+        Of(19, firstVersion: 2, Wire.VoteResponse.Parser, ElectionCodec.ToWire, ElectionCodec.FromWire),
+        Of(20, firstVersion: 2, Wire.TimeoutNow.Parser, ElectionCodec.ToWire, ElectionCodec.FromWire),
+        Of(21, firstVersion: 2, Wire.AppendEntriesRequest.Parser, ReplicationCodec.ToWire, ReplicationCodec.FromWire),
+        Of(22, firstVersion: 2, Wire.AppendEntriesAccepted.Parser, ReplicationCodec.ToWire, ReplicationCodec.FromWire),
+        Of(23, firstVersion: 2, Wire.AppendEntriesRejected.Parser, ReplicationCodec.ToWire, ReplicationCodec.FromWire),
+        Of(24, firstVersion: 2, Wire.HeartbeatRequest.Parser, ReplicationCodec.ToWire, ReplicationCodec.FromWire),
+        Of(25, firstVersion: 2, Wire.HeartbeatResponse.Parser, ReplicationCodec.ToWire, ReplicationCodec.FromWire),
+        Of(26, firstVersion: 2, Wire.InstallSnapshotRequest.Parser, SnapshotCodec.ToWire, SnapshotCodec.FromWire),
+        Of(27, firstVersion: 2, Wire.InstallSnapshotResponse.Parser, SnapshotCodec.ToWire, SnapshotCodec.FromWire),
+        Of(28, firstVersion: 2, Wire.ForwardProposals.Parser, ForwardingCodec.ToWire, ForwardingCodec.FromWire),
+        Of(29, firstVersion: 2, Wire.ForwardRefused.Parser, ForwardingCodec.ToWire, ForwardingCodec.FromWire),
+        Of(30, firstVersion: 2, Wire.ReadIndexRequest.Parser, ClientCodec.ToWire, ClientCodec.FromWire),
+        Of(31, firstVersion: 2, Wire.ReadIndexResponse.Parser, ClientCodec.ToWire, ClientCodec.FromWire),
+        Of(32, firstVersion: 2, Wire.CommitNotice.Parser, ReplicationCodec.ToWire, ReplicationCodec.FromWire),
+        Of(33, firstVersion: 2, Wire.ForwardChange.Parser, MembershipCodec.ToWire, MembershipCodec.FromWire),
+        Of(34, firstVersion: 2, Wire.ForwardChangeAnswer.Parser, MembershipCodec.ToWire, MembershipCodec.FromWire),
+        Of(35, firstVersion: 2, Wire.ForwardTransfer.Parser, MembershipCodec.ToWire, MembershipCodec.FromWire),
+        Of(36, firstVersion: 2, Wire.MembershipEnded.Parser, MembershipCodec.ToWire, MembershipCodec.FromWire),
+        Of(37, firstVersion: 3, Wire.ConditionReport.Parser, HealthCodec.ToWire, HealthCodec.FromWire),
+        Of(38, firstVersion: 3, Wire.HealthReport.Parser, HealthCodec.ToWire, HealthCodec.FromWire),
+        Of(39, firstVersion: 3, Wire.ForwardBarrier.Parser, ForwardingCodec.ToWire, ForwardingCodec.FromWire),
+        Of(40, firstVersion: 3, Wire.ForwardBarrierSet.Parser, ForwardingCodec.ToWire, ForwardingCodec.FromWire),
+        Of(41, firstVersion: 3, Wire.ClientRequest.Parser, ClientCodec.ToWire, ClientCodec.FromWire),
+        Of(42, firstVersion: 3, Wire.ClientAnswer.Parser, ClientCodec.ToWire, ClientCodec.FromWire),
+    ];
+
+    private static readonly FrozenDictionary<Type, PeerMessageType> ByRecord = Types.ToFrozenDictionary(type => type.Record);
+
+    private static readonly PeerMessageType?[] ByNumber =
+        [.. Enumerable.Range(0, byte.MaxValue + 1).Select(number => Types.SingleOrDefault(type => type.Number == number))];
+
+    /// <summary>Encodes a message. The result refers to the message's payloads instead of copying them.</summary>
+    public static EncodedMessage Encode(RaftMessage message) => ByRecord.TryGetValue(message.GetType(), out var type)
+        ? type.Encode(message)
+        : throw new ArgumentException($"{message.GetType().Name} has no form on the wire", nameof(message));
+
+    /// <summary>
+    /// Reads the body of a frame. Payloads of the message refer to <paramref name="body"/>, so the caller must not modify that memory
+    /// afterwards. Returns false with the reason unless the body is exactly one valid message of the type that <paramref name="number"/>
+    /// identifies.
+    /// </summary>
+    public static bool TryDecode(byte number, ReadOnlyMemory<byte> body, [NotNullWhen(true)] out RaftMessage? message, out string problem)
+    {
+        var checks = new FieldChecks();
+        var type = ByNumber[number];
+        checks.Require(type is not null, "no message of this type can come here");
+        message = null;
+        try
+        {
+            message = type?.Decode(body, ref checks);
+        }
+        catch (InvalidProtocolBufferException)
+        {
+            checks.Require(condition: false, "it is not a protobuf message");
+        }
+
+        problem = checks.Problem is null ? "" : $"malformed {NameOf(number)}: {checks.Problem}";
+        message = checks.Problem is null ? message : null;
+        return message is not null;
+    }
+
+    /// <summary>The name of the message with this number, or the number itself if no message has it.</summary>
+    public static string NameOf(byte number) => ByNumber[number]?.Record.Name ?? number.ToString(CultureInfo.InvariantCulture);
+}

@@ -1,0 +1,120 @@
+using System.Collections.Frozen;
+using Akka.Actor;
+using Keva.Node.Base.Network;
+using Keva.Node.Consensus;
+using Keva.Node.Membership;
+using Keva.Raft;
+using Keva.Raft.Membership;
+using Keva.Raft.Messages;
+using Microsoft.Extensions.Logging;
+
+namespace Keva.Node.Remoting;
+
+/// <summary>
+/// Handles connections from other nodes, on the network layer's threads. Decides which peers to accept, and passes messages on to the
+/// actors that handle them. This class keeps its state in a few immutable objects, and updates the state by replacing these objects.
+/// </summary>
+public sealed class InboundPeers(ILogger logger, TimeProvider clock) : IInboundPeers
+{
+    private const string StillLoading = "this node is still loading its data";
+
+    private readonly RejectionLog rejections = new(logger, clock);
+    private long rejected;
+    private volatile PeerHello? greeting;
+    private volatile Known known = new(Configuration: null, FrozenDictionary<NodeId, string>.Empty);
+    private volatile IActorRef membership = ActorRefs.Nobody;
+    private volatile IActorRef requests = ActorRefs.Nobody;
+    private volatile IActorRef answers = ActorRefs.Nobody;
+    private volatile FrozenDictionary<GroupId, IActorRef> groups = FrozenDictionary<GroupId, IActorRef>.Empty;
+
+    /// <summary>The number of refused peers, and of connections that were closed because of unreadable input.</summary>
+    public long Rejected => Interlocked.Read(ref rejected);
+
+    /// <summary>
+    /// From now on, this node answers each peer's greeting with its own greeting, and passes the peer's greeting on to the membership
+    /// actor.
+    /// </summary>
+    public void Open(PeerHello own, IActorRef membershipActor)
+    {
+        membership = membershipActor;
+        greeting = own;
+    }
+
+    /// <summary>
+    /// Updates what the node knows about its cluster: the Raft configuration (null if there is none), and the nodes to which this node is
+    /// connected.
+    /// </summary>
+    public void Know(ClusterConfiguration? configuration, IEnumerable<PeerHello> connected) =>
+        known = new Known(configuration, connected.ToFrozenDictionary(peer => peer.Node, peer => peer.PeerAddress));
+
+    /// <summary>
+    /// If the peer's release is too old to read the cluster's log, returns the reason why this node must send it nothing. Otherwise returns
+    /// null. Can be called from any thread.
+    /// </summary>
+    public string? WhyTooOld(PeerHello remote) =>
+        known.Configuration is { } configuration ? HelloPolicy.WhyTooOld(configuration, remote) : null;
+
+    /// <summary>From now on, messages for this Raft group go to the given actor. Only the membership actor calls this.</summary>
+    public void Serve(GroupId group, IActorRef consensus) =>
+        groups = groups.Where(served => served.Key != group).Append(KeyValuePair.Create(group, consensus)).ToFrozenDictionary();
+
+    /// <summary>Drops the messages for a consensus actor that has stopped. Only the membership actor calls this.</summary>
+    internal void Forget(IActorRef consensus) => groups = groups.Where(served => !served.Value.Equals(consensus)).ToFrozenDictionary();
+
+    /// <summary>From now on, forwarded requests and their answers go to these actors. Raft never sees them.</summary>
+    internal void Route(IActorRef requestsTo, IActorRef answersTo) => (requests, answers) = (requestsTo, answersTo);
+
+    /// <summary>From now on, the given actor gets the requests that other nodes forward.</summary>
+    [Obsolete("The node routes forwarded requests by itself.")]
+    public void RefuseWith(IActorRef actor) => requests = actor;
+
+    public string? Accept(PeerHello remote, out PeerHello answer)
+    {
+        if (greeting is not { } own)
+        {
+            answer = remote;
+            return StillLoading;
+        }
+
+        answer = own;
+        var (configuration, connected) = known;
+        var refusal = HelloPolicy.WhyRefused(own, configuration, connected.GetValueOrDefault, remote);
+        if (refusal is null)
+        {
+            membership.Tell(new GreetingReceived(remote), ActorRefs.NoSender);
+        }
+
+        return refusal;
+    }
+
+    public void OnMessage(NodeId from, GroupId group, RaftMessage message)
+    {
+        if (message is ClientRequest request)
+        {
+            requests.Tell(new RequestReceived(from, group, request), ActorRefs.NoSender);
+        }
+        else if (message is ClientAnswer answer)
+        {
+            answers.Tell(new AnswerReceived(from, group, answer), ActorRefs.NoSender);
+        }
+        else if (groups.TryGetValue(group, out var consensus))
+        {
+            consensus.Tell(new PeerMessageReceived(from, message), ActorRefs.NoSender);
+        }
+
+        // All other messages are dropped: their senders repeat them until the group has started on this node.
+    }
+
+    public void OnRejected(string remoteEndPoint, string reason)
+    {
+        // Nodes do not all start at the same moment. A node that connects too early retries, so there is no need to log or count this
+        // refusal.
+        if (reason != StillLoading)
+        {
+            Interlocked.Increment(ref rejected);
+            rejections.Add(remoteEndPoint, reason);
+        }
+    }
+
+    private sealed record Known(ClusterConfiguration? Configuration, FrozenDictionary<NodeId, string> Connected);
+}

@@ -1,0 +1,86 @@
+using System.Net;
+using System.Net.Sockets;
+
+namespace Keva.Node.Platform.Remoting.Tcp;
+
+/// <summary>
+/// Tries the addresses of a host until one answers. If an address refuses the connection, the next one is tried at once. If an address is
+/// silent, the next one is tried once the silent address has used its share of the total time. Both attempts then continue, because the
+/// silent address may just be slow, and may be the only address that works.
+/// </summary>
+internal sealed class AddressAttempts : IDisposable
+{
+    private readonly TimeSpan time;
+    private readonly Func<IPAddress, CancellationToken, Task<Socket>> connect;
+    private readonly CancellationToken closing;
+    private readonly CancellationTokenSource over;
+    private readonly Lock gate = new();
+    private readonly List<string> problems = [];
+    private Socket? answered;
+
+    /// <param name="time">The time for all addresses together.</param>
+    /// <param name="connect">Connects to an address. Throws <see cref="SocketException"/> if the address refuses the connection.</param>
+    /// <param name="closing">Cancels all attempts.</param>
+    public AddressAttempts(TimeSpan time, Func<IPAddress, CancellationToken, Task<Socket>> connect, CancellationToken closing)
+    {
+        (this.time, this.connect, this.closing) = (time, connect, closing);
+        over = CancellationTokenSource.CreateLinkedTokenSource(closing);
+        over.CancelAfter(time);
+    }
+
+    /// <summary>Returns a connection to the first address that answers. Call this only once.</summary>
+    /// <exception cref="IOException">No address answered in time. The message gives the error of each address.</exception>
+    public async Task<Socket> ConnectAsync(IReadOnlyList<IPAddress> addresses)
+    {
+        var attempts = new List<Task>();
+        foreach (var address in addresses)
+        {
+            if (Volatile.Read(ref answered) is null)
+            {
+                attempts.Add(TryAsync(address));
+                await Task.WhenAny(attempts[^1], Task.Delay(time / addresses.Count, over.Token));
+            }
+        }
+
+        await Task.WhenAll(attempts);
+        if (answered is null)
+        {
+            closing.ThrowIfCancellationRequested();
+            throw new IOException(string.Join("; ", problems));
+        }
+
+        return answered;
+    }
+
+    public void Dispose() => over.Dispose();
+
+    private async Task TryAsync(IPAddress address)
+    {
+        try
+        {
+            var socket = await connect(address, over.Token);
+            if (Interlocked.CompareExchange(ref answered, socket, comparand: null) is not null)
+            {
+                socket.Dispose();
+            }
+
+            await over.CancelAsync();
+        }
+        catch (SocketException exception)
+        {
+            Note($"{address}: {exception.Message}");
+        }
+        catch (OperationCanceledException)
+        {
+            Note($"{address}: no answer within {time.TotalSeconds:G2} s");
+        }
+    }
+
+    private void Note(string problem)
+    {
+        lock (gate)
+        {
+            problems.Add(problem);
+        }
+    }
+}

@@ -1,0 +1,287 @@
+using System.Net.Sockets;
+using System.Security.Authentication;
+using Keva.Node.Base.Network;
+using Keva.Node.Platform.Remoting.Associations;
+using Keva.Node.Platform.Remoting.Codec;
+using Keva.Node.Platform.Remoting.Framing;
+using Keva.Node.Remoting;
+
+namespace Keva.Node.Platform.Remoting.Tcp;
+
+/// <summary>
+/// A connection that another program opened to this node. The program's first frame must be its greeting, which must be small and must
+/// arrive within a short timeout. If unreadable data arrives, only this connection ends.
+/// </summary>
+internal sealed class InboundConnection
+{
+    private readonly Socket socket;
+    private readonly PeerNetworkOptions options;
+    private readonly IInboundPeers inbound;
+    private readonly IReadOnlyDictionary<PeerLane, AssociationLane> lanes;
+    private readonly Func<InboundConnection, bool> takePlace;
+    private readonly Func<Socket, ReadOnlyMemory<byte>, bool>? adoptGossip;
+    private readonly PeerTls? tls;
+    private string? closeReason;
+    private SocketAssociation? association;
+    private bool isAdopted;
+
+    /// <param name="socket">Owned by the connection from now on.</param>
+    /// <param name="options">Limits and timeouts.</param>
+    /// <param name="inbound">Decides whether to accept the peer, and is notified of rejections.</param>
+    /// <param name="lanes">Akka.Remote's transports for each kind of traffic. One of them gets the connection after the greeting.</param>
+    /// <param name="takePlace">
+    /// Called after the greeting. From then on, the connection counts towards the limit for peers, and no longer towards the limit for
+    /// connections without a greeting. Returns false if there are too many peers.
+    /// </param>
+    /// <param name="adoptGossip">
+    /// Takes over the socket of a connection that speaks gossip, with the bytes already read; null to refuse gossip.
+    /// </param>
+    /// <param name="tls">Secures the connections; null for plain connections only.</param>
+    public InboundConnection(
+        Socket socket,
+        PeerNetworkOptions options,
+        IInboundPeers inbound,
+        IReadOnlyDictionary<PeerLane, AssociationLane> lanes,
+        Func<InboundConnection, bool> takePlace,
+        Func<Socket, ReadOnlyMemory<byte>, bool>? adoptGossip,
+        PeerTls? tls)
+    {
+        (this.adoptGossip, this.tls) = (adoptGossip, tls);
+        this.socket = socket;
+        this.options = options;
+        this.inbound = inbound;
+        this.lanes = lanes;
+        this.takePlace = takePlace;
+        RemoteName = PeerSockets.RemoteName(socket);
+    }
+
+    public string RemoteName { get; }
+
+    private string TooSlow => $"it did not introduce itself within {options.Settings.HandshakeTimeout.TotalSeconds:0.###} s";
+
+    /// <summary>Closes the connection. If the reason is not empty, the close is reported as a rejection.</summary>
+    public void Close(string reason)
+    {
+        Interlocked.CompareExchange(ref closeReason, reason, null);
+        socket.Dispose();
+
+        // Until Akka has taken the association, nobody reads from the socket, so closing the socket alone would not end the association.
+        Volatile.Read(ref association)?.Close(reason);
+    }
+
+    /// <summary>Serves the connection until it ends, and reports the end if it was not an orderly one. Never throws.</summary>
+    public async Task RunAsync()
+    {
+        string? rejection;
+        try
+        {
+            rejection = await ConverseAsync();
+        }
+        catch (Exception exception) when (ConnectionErrors.Include(exception))
+        {
+            // Do not report this. It is normal for peers to crash, and for port scanners to connect and then disconnect.
+            rejection = null;
+        }
+        catch (Exception exception)
+        {
+            // Catch every exception, so that no input on a connection can stop the node.
+            rejection = $"internal error: {exception}";
+        }
+
+        if (isAdopted)
+        {
+            return;
+        }
+
+        socket.Dispose();
+        rejection = Volatile.Read(ref closeReason) ?? rejection;
+        if (!string.IsNullOrEmpty(rejection))
+        {
+            inbound.OnRejected(RemoteName, rejection);
+        }
+    }
+
+    private async Task<string?> ConverseAsync()
+    {
+        PeerSockets.Configure(socket, options);
+        using var deadline = new CancellationTokenSource(options.Settings.HandshakeTimeout);
+        var (channel, problem) = tls is null ? (new PeerChannel(socket), null) : await SecureAsync(tls, deadline.Token);
+        if (channel is null)
+        {
+            return problem;
+        }
+
+        var reader = new FrameReader(channel.Input);
+        var meeting = default(Meeting);
+        try
+        {
+            meeting = await MeetAsync(channel, reader, deadline.Token);
+        }
+        finally
+        {
+            if (meeting.Remote is null)
+            {
+                reader.Dispose();
+                if (!isAdopted)
+                {
+                    channel.Dispose();
+                }
+            }
+        }
+
+        if (meeting.Remote is not { } remote)
+        {
+            return meeting.Rejection;
+        }
+
+        var accepted = await lanes[meeting.Lane].AcceptAsync(new GreetedSocket(channel, reader, meeting.Version, remote));
+        Volatile.Write(ref association, accepted);
+        if (Volatile.Read(ref closeReason) is { } closed)
+        {
+            accepted.Close(closed);
+        }
+
+        var end = await accepted.Ended;
+        return end.IsMalformed ? end.Reason : null;
+    }
+
+    // This is a separate method because its catch clauses name exception types from the TLS assembly. This way, only nodes with TLS load
+    // that assembly. Each loaded assembly takes up file descriptors.
+    private async Task<(PeerChannel? Channel, string? Problem)> SecureAsync(PeerTls by, CancellationToken deadline)
+    {
+        try
+        {
+            return (await by.AcceptAsync(socket, deadline), null);
+        }
+        catch (AuthenticationException exception)
+        {
+            return (null, $"TLS failed: {ConnectionErrors.Describe(exception)}");
+        }
+        catch (OperationCanceledException)
+        {
+            return (null, TooSlow);
+        }
+    }
+
+    /// <summary>Exchanges greetings.</summary>
+    private async Task<Meeting> MeetAsync(PeerChannel channel, FrameReader reader, CancellationToken deadline)
+    {
+        using var batch = new FrameBatch();
+        try
+        {
+            if (adoptGossip is not null && !channel.IsSecured
+                && await reader.PeekAsync(deadline) is { } first && FirstByte.Classify(first) == ConnectionKind.Gossip)
+            {
+                // If gossip does not take over the connection, there is no need to tell the peer: gossip retries, and counts the messages
+                // that it drops.
+                isAdopted = adoptGossip(socket, reader.TakeBuffered());
+                return default;
+            }
+
+            var (preface, prefaceProblem) = await reader.ReadPrefaceAsync(deadline);
+            if (preface is null)
+            {
+                return new Meeting(prefaceProblem);
+            }
+
+            batch.Append(Preface.Own);
+            var version = Preface.Own.Agree(preface.Value, out var disagreement);
+            var meeting = version == 0 ? new Meeting(disagreement) : await AnswerGreetingAsync(version, channel, reader, batch, deadline);
+            if (meeting.Rejection is not { } problem)
+            {
+                await channel.SendAsync(batch, deadline);
+                return meeting;
+            }
+
+            batch.Append(FrameHeader.HandshakeVersion, FrameType.Refusal, GreetingCodec.EncodeRefusal(problem));
+            await RefuseAsync(channel, reader, batch, deadline);
+            return meeting;
+        }
+        catch (OperationCanceledException)
+        {
+            return new Meeting(TooSlow);
+        }
+    }
+
+    /// <summary>
+    /// Reads the greeting and appends the answer to the batch. Appends nothing if the greeting is invalid or the peer is refused.
+    /// </summary>
+    private async ValueTask<Meeting> AnswerGreetingAsync(
+        byte version,
+        PeerChannel channel,
+        FrameReader reader,
+        FrameBatch batch,
+        CancellationToken cancellation)
+    {
+        var frame = await reader.ReadAsync(FrameHeader.HandshakeVersion, options.MaxGreetingBytes, cancellation);
+        if (frame.IsEnd || frame.Problem is not null)
+        {
+            return new Meeting(frame.Problem ?? "it closed the connection before its greeting");
+        }
+
+        if (frame.Type == FrameType.Refusal)
+        {
+            return new Meeting($"it does not talk to this node: {GreetingCodec.DecodeRefusal(frame.Body.Span)}");
+        }
+
+        if (frame.Type != FrameType.Greeting)
+        {
+            return new Meeting($"it began with a frame of type {(byte)frame.Type} instead of a greeting");
+        }
+
+        if (channel.WhyRefused is { } why)
+        {
+            return new Meeting(why);
+        }
+
+        if (!GreetingCodec.TryDecode(frame.Body.Span, out var remote, out var lane, out var problem))
+        {
+            return new Meeting(problem);
+        }
+
+        if (channel.WhyNot(remote.Name) is { } another)
+        {
+            return new Meeting(another);
+        }
+
+        if (inbound.Accept(remote, out var answer) is { } refusal)
+        {
+            return new Meeting(refusal);
+        }
+
+        if (!takePlace(this))
+        {
+            return new Meeting($"too many connections: the limit is {options.MaxConnections}");
+        }
+
+        batch.Append(FrameHeader.HandshakeVersion, FrameType.Greeting, GreetingCodec.Encode(answer, lane));
+        return new Meeting(remote, version, lane, Rejection: null);
+    }
+
+    /// <summary>
+    /// Tells the peer why it is refused, and waits until the peer closes the connection. If this node closed the connection while the peer
+    /// was still sending, the connection would be reset, and the reason could get lost.
+    /// </summary>
+    private static async Task RefuseAsync(PeerChannel channel, FrameReader reader, FrameBatch batch, CancellationToken cancellation)
+    {
+        try
+        {
+            await channel.SendAsync(batch, cancellation);
+            await channel.ShutdownSendAsync();
+            await reader.DiscardAsync(cancellation);
+        }
+        catch (Exception exception) when (ConnectionErrors.Include(exception))
+        {
+            // Ignore the error: the peer is refused anyway.
+        }
+    }
+
+    /// <summary>The result of the handshake. If it has neither a peer nor a rejection, the other side has closed the connection.</summary>
+    private readonly record struct Meeting(PeerHello? Remote, byte Version, PeerLane Lane, string? Rejection)
+    {
+        public Meeting(string? rejection)
+            : this(Remote: null, Version: 0, PeerLane.Control, rejection)
+        {
+        }
+    }
+}

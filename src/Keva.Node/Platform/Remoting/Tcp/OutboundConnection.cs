@@ -1,0 +1,214 @@
+using Akka.Actor;
+using Keva.Node.Base.Network;
+using Keva.Node.Platform.Remoting.Associations;
+using Keva.Node.Platform.Remoting.Codec;
+using Keva.Node.Remoting;
+using Keva.Raft;
+using Keva.Raft.Messages;
+
+namespace Keva.Node.Platform.Remoting.Tcp;
+
+/// <summary>
+/// A connection that this node opens. After both sides have exchanged greetings, Akka.Remote uses the connection to send messages to the
+/// peer.
+/// </summary>
+internal sealed class OutboundConnection : IPeerConnection
+{
+    // FirstPeerMessage is resent at this interval until Akka takes the connection. Resending is needed because, after an association has
+    // ended, Akka drops messages to that address for a while (akka.remote.retry-gate-closed-for).
+    private static readonly TimeSpan Retry = TimeSpan.FromMilliseconds(20);
+
+    // An upper bound for the bytes in the send queue that are not Raft's: Akka's handshake, its heartbeats, and each FirstPeerMessage.
+    private const int BytesOfAkka = 2048;
+
+    private readonly string address;
+    private readonly PeerLane name;
+    private readonly AssociationLane lane;
+    private readonly PeerHello greeting;
+    private readonly PeerNetworkOptions options;
+    private readonly PeerTls? tls;
+    private readonly PeerTraffic traffic;
+    private readonly NodePlaces places;
+    private readonly Func<Address, IActorRef> findReceiver;
+    private readonly IPeerConnectionEvents events;
+    private readonly CancellationTokenSource closing = new();
+
+    private string? closeReason;
+    private long bytesInAkka;
+    private volatile Peer? peer;
+
+    /// <param name="address">The peer's address.</param>
+    /// <param name="name">The purpose of the connection.</param>
+    /// <param name="lane">The transport through which Akka.Remote takes the connection.</param>
+    /// <param name="greeting">This node's greeting.</param>
+    /// <param name="options">Limits and timeouts.</param>
+    /// <param name="tls">Secures the connections; null for plain connections only.</param>
+    /// <param name="traffic">Counts the messages that are dropped.</param>
+    /// <param name="places">Remembers which node answers at which address.</param>
+    /// <param name="findReceiver">Returns the actor that receives messages at another node.</param>
+    /// <param name="events">Is notified when the connection opens and when it ends.</param>
+    public OutboundConnection(
+        string address,
+        PeerLane name,
+        AssociationLane lane,
+        PeerHello greeting,
+        PeerNetworkOptions options,
+        PeerTls? tls,
+        PeerTraffic traffic,
+        NodePlaces places,
+        Func<Address, IActorRef> findReceiver,
+        IPeerConnectionEvents events)
+    {
+        (this.address, this.name, this.lane, this.greeting) = (address, name, lane, greeting);
+        (this.options, this.tls, this.traffic, this.places, this.findReceiver, this.events) =
+            (options, tls, traffic, places, findReceiver, events);
+    }
+
+    public bool TrySend(GroupId group, RaftMessage message)
+    {
+        if (peer is not { } to)
+        {
+            return false;
+        }
+
+        var encoded = PeerMessageCodec.Encode(message);
+        if (encoded.Type.FirstVersion > to.Version)
+        {
+            return false;
+        }
+
+        var length = encoded.Length;
+        if (length > options.Settings.MaxFrameBytes)
+        {
+            // With valid settings, a message can be this large only if it contains a value that was stored while the size limits were
+            // higher.
+            Close(
+                $"{address} would refuse a message of {length} bytes: set transport.max-frame-bytes higher on all nodes; "
+                + $"it is {options.Settings.MaxFrameBytes}");
+            return false;
+        }
+
+        // Akka's mailboxes are unbounded, so the messages in them also count towards the limit of the send buffer. If no other Raft message
+        // is waiting, a message is sent even if it is larger than the whole send buffer.
+        var waiting = Interlocked.Add(ref bytesInAkka, length) + to.Association.UnsentBytes;
+        if (waiting > options.Settings.SendBufferBytes && waiting - length > BytesOfAkka)
+        {
+            OnWritten(length);
+            if (message is not (ClientRequest or ClientAnswer))
+            {
+                // Forwarded requests and answers wait in the peer actor's outbox instead.
+                to.Counters.Dropped();
+            }
+
+            return false;
+        }
+
+        if (to.Latest?.TryAdd(group, encoded, (int)length) != true)
+        {
+            var bundle = new OutgoingBundle(greeting.Node, OnWritten);
+            bundle.TryAdd(group, encoded, (int)length);
+            to.Latest = to.ReadsBundles && length < OutgoingBundle.MaxBytes ? bundle : null;
+            to.Receiver.Tell(bundle, ActorRefs.NoSender);
+        }
+
+        return true;
+    }
+
+    public void Close() => Close("closed by this node");
+
+    /// <summary>Closes the connection. If this is called more than once, the first reason is reported.</summary>
+    public void Close(string reason)
+    {
+        Interlocked.CompareExchange(ref closeReason, reason, comparand: null);
+
+        // Not Cancel(): that would run the callbacks of waiting tasks on the caller's thread.
+        _ = closing.CancelAsync();
+    }
+
+    /// <summary>Opens the connection, uses it until it ends, and reports the end. Never throws.</summary>
+    public async Task RunAsync()
+    {
+        string reason;
+        try
+        {
+            reason = await ConverseAsync();
+        }
+        catch (IntroductionException exception)
+        {
+            reason = exception.Message;
+        }
+        catch (Exception exception) when (ConnectionErrors.Include(exception))
+        {
+            reason = $"connection to {address} failed: {ConnectionErrors.Describe(exception)}";
+        }
+        catch (Exception exception)
+        {
+            // Whatever went wrong, the owner of the connection must learn that it has ended.
+            reason = $"internal error in the connection to {address}: {exception}";
+        }
+
+        peer = null;
+        events.OnClosed(Volatile.Read(ref closeReason) ?? reason);
+    }
+
+    private async Task<string> ConverseAsync()
+    {
+        var (end, remote) = await ConverseAsync(known: null);
+
+        // If the peer has restarted and Akka still remembers the peer's previous actor system, Akka closes the connections to the peer. It
+        // closes even those that were opened after the restart. So try once more.
+        return end.IsLetGo && !closing.IsCancellationRequested ? (await ConverseAsync(remote)).End.Reason : end.Reason;
+    }
+
+    /// <param name="known">The peer that answered before; null if no connection has been reported yet.</param>
+    private async Task<(AssociationEnd End, PeerHello Remote)> ConverseAsync(PeerHello? known)
+    {
+        var connection = await Introduction.DialAsync(address, name, greeting, options, tls, closing.Token);
+        var remote = connection.Remote;
+        if (known is not null && (known.Node, known.Cluster, known.FounderSet) != (remote.Node, remote.Cluster, remote.FounderSet))
+        {
+            connection.Dispose();
+            return (new AssociationEnd($"another node answers at {address} now", IsMalformed: false), remote);
+        }
+
+        places.Note(remote, address, greeting);
+        var association = lane.Offer(connection);
+        await using var registration = closing.Token.Register(() => association.Close("closed by this node"));
+        var receiver = findReceiver(lane.AddressOf(remote));
+        if (await IsTakenAsync(association, receiver))
+        {
+            var readsBundles = remote.Abilities.HasFlag(NodeAbilities.Bundles);
+            peer = new Peer(association, receiver, connection.Version, traffic.Of(remote.Name), readsBundles);
+            if (known is null)
+            {
+                events.OnConnected(remote);
+            }
+        }
+        else
+        {
+            association.Close($"{address} was greeted, but nothing can be sent to it");
+        }
+
+        return (await association.Ended, remote);
+    }
+
+    private async Task<bool> IsTakenAsync(SocketAssociation association, IActorRef receiver)
+    {
+        using var deadline = new CancellationTokenSource(options.Settings.HandshakeTimeout);
+        while (!association.Taken.IsCompleted && !association.Ended.IsCompleted && !deadline.IsCancellationRequested)
+        {
+            receiver.Tell(FirstPeerMessage.Instance, ActorRefs.NoSender);
+            await Task.WhenAny(association.Taken, association.Ended, Task.Delay(Retry, deadline.Token));
+        }
+
+        return association.Taken.IsCompletedSuccessfully;
+    }
+
+    private void OnWritten(long bytes) => Interlocked.Add(ref bytesInAkka, -bytes);
+
+    private sealed record Peer(SocketAssociation Association, IActorRef Receiver, byte Version, PeerCounters Counters, bool ReadsBundles)
+    {
+        /// <summary>The bundle that Akka got last, if further messages may be able to join it.</summary>
+        public OutgoingBundle? Latest { get; set; }
+    }
+}

@@ -1,0 +1,143 @@
+using Keva.Journal;
+using Keva.Journal.Checkpoints;
+
+namespace Keva.Node.Platform.Telemetry.Measuring;
+
+/// <summary>Measures the writes to a checkpoint store, and counts its snapshots.</summary>
+internal sealed class MeasuredCheckpointStore(ICheckpointStore inner, CheckpointTimes times, SnapshotCounts snapshots) : ICheckpointStore
+{
+    private long failuresInRow;
+
+    public void Load(ICheckpointLoad load) => inner.Load(load);
+
+    public void Write(Func<ReadOnlyMemory<CheckpointChange>> changes, CheckpointMetadata metadata, Action<StorageProblem?> completed)
+    {
+        var began = times.Timestamp();
+        var keys = 0;
+        inner.Write(Counted, metadata, problem =>
+        {
+            times.Written(began, keys, problem is null);
+            if (problem is null)
+            {
+                EndFailures();
+            }
+            else
+            {
+                Interlocked.Increment(ref failuresInRow);
+            }
+
+            completed(problem);
+        });
+
+        ReadOnlyMemory<CheckpointChange> Counted()
+        {
+            var given = changes();
+            keys = given.Length;
+            return given;
+        }
+    }
+
+    public void OpenSnapshot(int chunkBytes, Action<SnapshotOpening> completed) => inner.OpenSnapshot(chunkBytes, opening =>
+    {
+        if (opening.Snapshot is { } snapshot)
+        {
+            snapshots.SendOpened();
+            completed(opening with { Snapshot = new MeasuredSnapshot(snapshot, times, snapshots) });
+            return;
+        }
+
+        snapshots.SendFailed();
+        times.NotRead(opening.Problem);
+        completed(opening);
+    });
+
+    public void BeginReceive(Action<ReceiveOpening> completed)
+    {
+        snapshots.ReceiveStarted();
+        inner.BeginReceive(opening =>
+        {
+            if (opening.Incoming is { } incoming)
+            {
+                completed(opening with { Incoming = new MeasuredIncoming(incoming, snapshots) });
+                return;
+            }
+
+            snapshots.ReceiveFailed();
+            completed(opening);
+        });
+    }
+
+    public void Dispose()
+    {
+        inner.Dispose();
+        EndFailures();
+    }
+
+    private void EndFailures() => times.EndFailures(Interlocked.Exchange(ref failuresInRow, 0));
+
+    private sealed class MeasuredSnapshot(ICheckpointSnapshot inner, CheckpointTimes times, SnapshotCounts snapshots) : ICheckpointSnapshot
+    {
+        private int isDisposed;
+
+        public CheckpointMetadata Metadata => inner.Metadata;
+
+        public long RecordCount => inner.RecordCount;
+
+        public void Read(long chunkNumber, Action<ChunkReading> completed) => inner.Read(chunkNumber, reading =>
+        {
+            if (reading.Chunk is not null)
+            {
+                snapshots.ChunkRead();
+            }
+            else
+            {
+                snapshots.SendFailed();
+                times.NotRead(reading.Problem);
+            }
+
+            completed(reading);
+        });
+
+        public void Dispose()
+        {
+            if (Interlocked.Exchange(ref isDisposed, 1) == 0)
+            {
+                snapshots.SendClosed();
+            }
+
+            inner.Dispose();
+        }
+    }
+
+    private sealed class MeasuredIncoming(IIncomingCheckpoint inner, SnapshotCounts snapshots) : IIncomingCheckpoint
+    {
+        public void Add(ReadOnlyMemory<CheckpointRecord> records, Action<StorageProblem?> completed) =>
+            inner.Add(records, problem =>
+            {
+                CountFailure(problem);
+                completed(problem);
+            });
+
+        public void Install(CheckpointMetadata metadata, Action<StorageProblem?> completed) =>
+            inner.Install(metadata, problem =>
+            {
+                CountFailure(problem);
+                if (problem is null)
+                {
+                    snapshots.ReceiveInstalled();
+                }
+
+                completed(problem);
+            });
+
+        public void Dispose() => inner.Dispose();
+
+        private void CountFailure(StorageProblem? problem)
+        {
+            if (problem is not null)
+            {
+                snapshots.ReceiveFailed();
+            }
+        }
+    }
+}

@@ -1,0 +1,286 @@
+using System.Diagnostics.Metrics;
+using Akka.Actor;
+using Keva.Journal;
+using Keva.Journal.Checkpoints;
+using Keva.Journal.Directories;
+using Keva.Journal.Storage;
+using Keva.Node.Base.Contracts;
+using Keva.Node.Base.Security;
+using Keva.Node.Base.Statistics;
+using Keva.Node.Fronts.Http.Routes.Cluster;
+using Keva.Node.Gateway;
+using Keva.Node.Gateway.Http;
+using Keva.Node.Hosting;
+using Keva.Node.Journaling;
+using Keva.Node.Platform.Memory;
+using Keva.Node.Platform.Telemetry.Instruments;
+using Keva.Node.Platform.Telemetry.Measuring;
+using Keva.Node.Platform.Telemetry.Otlp;
+using Keva.Node.Platform.Telemetry.Prometheus;
+using Keva.Node.Platform.Telemetry.Tracing;
+using Keva.Node.Platform.Telemetry.Warnings;
+using Keva.Node.Remoting;
+using Keva.Node.Telemetry.Warnings;
+using Keva.Store.Layouts;
+using Microsoft.Extensions.Logging;
+
+namespace Keva.Node.Platform.Telemetry;
+
+/// <summary>
+/// Everything that shows how a node is doing: its instruments, the aggregator for <c>/metrics</c>, traces, and the warnings. The node
+/// creates this object first and disposes it last, because other parts of the node report to it.
+/// </summary>
+internal sealed class NodeTelemetry : IAsyncDisposable
+{
+    /// <summary>The name of the node's meter. Exporters select the meter by this name.</summary>
+    public const string MeterName = "Keva";
+
+    /// <summary>The name of the meter of the .NET runtime.</summary>
+    public const string RuntimeMeterName = "System.Runtime";
+
+    private const int LooksBetweenDiskQuestions = 5;
+
+    private static readonly TimeSpan ProbeBudget = TimeSpan.FromMilliseconds(100);
+
+    private readonly Meter meter;
+    private readonly MetricAggregator aggregator;
+    private readonly WarningBoard board;
+    private readonly WarningWatch watch;
+    private readonly DiskInstruments disk;
+    private readonly JournalSpans journalSpans;
+    private readonly PeerSpans peerSpans;
+    private readonly DiskGauge diskGauge;
+    private readonly ClusterViewHolder views;
+    private readonly TimeProvider clock;
+    private readonly WorkingDirectory directory;
+    private readonly string name;
+    private readonly ILogger logger;
+    private readonly OtlpExport? export;
+    private volatile Func<JournalStatistics>? journal;
+    private volatile IActorRef? actors;
+    private volatile DeadLetterCount? deadLetters;
+    private volatile SecurityWatch? security;
+    private volatile Func<AnonymousSigns>? anonymous;
+    private volatile Func<IReadOnlyList<SpaceSigns>> spaces = static () => [];
+    private volatile Func<Layout?> layout = static () => null;
+    private volatile NodeMemory? memory;
+    private long largestWrite;
+    private int looksUntilDiskQuestion;
+
+    /// <param name="setup">The name of the node, and the settings for its telemetry.</param>
+    /// <param name="directory">The node's working directory.</param>
+    /// <param name="views">Holds the present view of the cluster.</param>
+    /// <param name="traffic">Counts the messages between nodes.</param>
+    /// <param name="inbound">Counts rejected connections from other nodes.</param>
+    /// <param name="clock">Gives monotonic time and the wall clock.</param>
+    /// <param name="logger">Logs warnings.</param>
+    public NodeTelemetry(
+        TelemetrySetup setup,
+        WorkingDirectory directory,
+        ClusterViewHolder views,
+        PeerTraffic traffic,
+        InboundPeers inbound,
+        TimeProvider clock,
+        ILogger logger)
+    {
+        (this.directory, this.views, this.clock, this.logger) = (directory, views, clock, logger);
+        name = setup.Node;
+        meter = new Meter(
+            new MeterOptions(MeterName) { Version = NodeVersion.Text, Tags = [new("node", setup.Node), new("cluster", setup.Cluster)] });
+
+        // Select this node's meter by reference, because other nodes in this process have meters with the same name.
+        aggregator = new MetricAggregator(other => ReferenceEquals(other, meter) || other.Name == RuntimeMeterName);
+        diskGauge = new DiskGauge(() => DiskUsage.Of(directory.DirectoryPath, directory.JournalPath, directory.CheckpointPath), clock);
+        board = new WarningBoard(logger);
+        var (clockRule, pauseRule) = (new ClockRule(), new PauseRule());
+        watch = new WarningWatch(Look, [.. Rules(setup.Warnings), clockRule, pauseRule], board, logger);
+        journalSpans = new JournalSpans(Statistics.TracedWrites);
+        peerSpans = new PeerSpans(Statistics.TracedWrites);
+        Requests = new RequestMetrics(meter);
+        disk = new DiskInstruments(meter, clock);
+        disk.Add(meter, () => journal?.Invoke(), Statistics.Store, diskGauge);
+        var groups = new AllGroups(Statistics, views, () => spaces());
+        ServerInstruments.Add(meter, views, Statistics.Gateway, groups);
+        StoreInstruments.Add(meter, Statistics.Store, groups);
+        SpaceInstruments.AddLags(meter, () => spaces());
+        SpaceInstruments.Add(meter, views, () => spaces());
+        SpaceInstruments.Add(meter, () => layout());
+        NetworkInstruments.Add(meter, views, traffic, Statistics.Gossip, () => inbound.Rejected);
+        GossipInstruments.Add(meter, Statistics.Gossip);
+        var startedAt = clock.GetTimestamp();
+        ProcessInstruments.Add(meter, () => actors, () => deadLetters?.Value ?? 0, () => clock.GetElapsedTime(startedAt));
+        SecurityInstruments.Add(meter, () => security?.Signs, () => anonymous?.Invoke());
+        WarningInstruments.Add(meter, board, clockRule, pauseRule);
+        export = OtlpExport.Start(setup, logger);
+    }
+
+    /// <summary>The node's actors store their statistics here.</summary>
+    public NodeStatistics Statistics { get; } = new();
+
+    /// <summary>Counts the requests of users.</summary>
+    public RequestMetrics Requests { get; }
+
+    /// <summary>The meter with the node's instruments.</summary>
+    public Meter Meter => meter;
+
+    /// <summary>The last known state of the disk; null if it is unknown.</summary>
+    public DiskUsage? Disk => diskGauge.Latest;
+
+    /// <summary>The journal's counters; null before it is open.</summary>
+    public JournalStatistics? Journal => journal?.Invoke();
+
+    /// <summary>The node's warnings for operators.</summary>
+    public IReadOnlyList<Warning> Warnings => board.Current;
+
+    /// <summary>The routes for metrics and warnings.</summary>
+    public IEnumerable<HttpRoute> Routes => [new MetricsEndpoint(aggregator, logger).Route, new WarningsEndpoint(name, board).Route];
+
+    /// <summary>Adds warnings and metrics about the node's memory.</summary>
+    /// <param name="largestWriteBytes">The size of the longest key together with the longest value.</param>
+    public void Watch(NodeMemory watched, WatchBacklog backlog, long largestWriteBytes)
+    {
+        (largestWrite, memory) = (largestWriteBytes, watched);
+        StoreInstruments.Add(meter, watched, backlog);
+    }
+
+    /// <summary>Adds warnings and metrics about TLS.</summary>
+    public void Watch(SecurityWatch watched) => security = watched;
+
+    /// <summary>Adds metrics about the spaces of which the node has a replica, and about the layout.</summary>
+    public void Watch(Func<IReadOnlyList<SpaceSigns>> replicas, Func<Layout?> latest) => (spaces, layout) = (replicas, latest);
+
+    /// <summary>Adds warnings and metrics about requests without a token.</summary>
+    public void Watch(Func<AnonymousSigns> watched) => anonymous = watched;
+
+    /// <summary>Measures the journal's transactions.</summary>
+    public IJournalEvents Watching(IJournalEvents events) => new MeasuredJournalEvents(events, disk.Journal, journalSpans);
+
+    /// <summary>Traces writes to the journal. From now on, telemetry shows the statistics of this journal.</summary>
+    public IJournal Watching(IJournal opened)
+    {
+        journal = () => opened.Statistics;
+        return new TracedJournal(opened, journalSpans);
+    }
+
+    /// <summary>
+    /// Creates the counters for a journal that is implemented as an actor. From now on, telemetry shows the statistics of this journal.
+    /// </summary>
+    public JournalCounters WatchingJournal()
+    {
+        var counters = new JournalCounters(disk.Journal.Note);
+        journal = () => counters.Current;
+        return counters;
+    }
+
+    /// <summary>Traces messages to other nodes.</summary>
+    public IPeerNetwork Watching(IPeerNetwork network) => new TracedPeerNetwork(network, peerSpans);
+
+    /// <summary>Traces the answers of other nodes.</summary>
+    public IInboundPeers Watching(IInboundPeers peers) => new TracedInboundPeers(peers, peerSpans);
+
+    /// <summary>Measures the work of the checkpoint store.</summary>
+    public ICheckpointStore Watching(ICheckpointStore checkpoints) =>
+        new MeasuredCheckpointStore(checkpoints, disk.Checkpoints, disk.Snapshots);
+
+    /// <summary>Counts no snapshots, because a backup reads one of every space, which would look like many followers that lag.</summary>
+    public ICheckpointStore WatchingSpace(ICheckpointStore checkpoints) =>
+        new MeasuredCheckpointStore(checkpoints, disk.Checkpoints, new SnapshotCounts());
+
+    /// <summary>Adds metrics and warnings about the node's actors.</summary>
+    /// <param name="system">The actor system of the node.</param>
+    /// <param name="root">The parent of the node's actors.</param>
+    public void Watch(ActorSystem system, IActorRef root)
+    {
+        deadLetters = new DeadLetterCount(system);
+        actors = root;
+    }
+
+    /// <summary>Starts to check for warnings, and measures the speed of the disk.</summary>
+    public void Start()
+    {
+        watch.Start(clock);
+
+        // Do not wait for the measurement. If the disk hangs, the node must still be able to warn about the disk.
+        _ = Task.Run(() => disk.ProbeMedian = SyncProbe.MedianOf(directory.DirectoryPath, ProbeBudget) ?? TimeSpan.Zero);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        watch.Dispose();
+        diskGauge.Dispose();
+        if (export is not null)
+        {
+            await export.DisposeAsync();
+        }
+
+        aggregator.Dispose();
+        meter.Dispose();
+    }
+
+    private static IEnumerable<IWarningRule> Rules(WarningSettings settings) =>
+    [
+        new SlowDiskRule(settings.SlowSync),
+        new FullDiskRule(),
+        new FillingStoreRule(),
+        new FullStoreRule(),
+        new SmallLearnerRule(),
+        new EvictPrefixRule(),
+        new SmallCacheRule(),
+        new LowDiskRule(settings.LowDiskBytes),
+        new CheckpointRule(),
+        new DamagedCheckpointRule(),
+        new MailboxRule(settings.MailboxDepth),
+        new LaggingPeerRule(settings.PeerLagEntries),
+        new MissingMemberRule(),
+        new QuorumRule(),
+        new SpaceRule(),
+        new MoveRule(),
+        new PartsRule(),
+        new ZoneRule(),
+        new LeaderRule(),
+        new ClockDifferenceRule(),
+        new IsolationRule(),
+        new OtherClusterRule(),
+        new OpenNodeRule(),
+        new AnonymousRightsRule(),
+        new CertificateEndRule(),
+        new CertificateFileRule(),
+    ];
+
+    private VitalSigns Look()
+    {
+        if (--looksUntilDiskQuestion <= 0)
+        {
+            looksUntilDiskQuestion = LooksBetweenDiskQuestions;
+            diskGauge.Refresh();
+        }
+
+        return new VitalSigns(
+            clock.GetElapsedTime(0),
+            clock.GetUtcNow(),
+            views.Current,
+            views.Statistics,
+            journal?.Invoke(),
+            disk.Journal.TakeWorst(),
+            disk.ProbeMedian,
+            disk.Checkpoints.FailuresInRow,
+            disk.Checkpoints.Damage,
+            diskGauge.Latest,
+            diskGauge.Silence,
+            [.. MailboxDepths.Of(actors)])
+        {
+            Isolation = views.Isolation,
+            RivalSeeds = Statistics.Gossip.Rivals.At(clock.GetElapsedTime(0)),
+            LogTime = views.LogTimeAt(clock.GetElapsedTime(0)),
+            Security = security?.Signs,
+            Anonymous = anonymous?.Invoke(),
+            Spaces = views.Current.JudgeSpaces(),
+            Replicas = spaces(),
+            Layout = layout(),
+            Capacity = memory?.Capacity,
+            EvictPrefixes = memory?.Budgets.EvictPrefixes ?? [],
+            Victims = memory?.Victims ?? default,
+            LargestWrite = largestWrite,
+        };
+    }
+}

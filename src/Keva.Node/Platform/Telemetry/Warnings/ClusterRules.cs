@@ -1,0 +1,115 @@
+using Keva.Node.Base.Health;
+using Keva.Node.Gateway;
+using Keva.Node.Telemetry.Warnings;
+
+namespace Keva.Node.Platform.Telemetry.Warnings;
+
+/// <summary>Warns if a member does not answer.</summary>
+internal sealed class MissingMemberRule : IWarningRule
+{
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
+
+    private readonly SortedDictionary<string, Persistence> members = new(StringComparer.Ordinal);
+
+    public string Code => "member_down";
+
+    public Finding? Judge(VitalSigns signs)
+    {
+        var missing = new List<string>();
+        foreach (var member in signs.View.Members)
+        {
+            if (!members.TryGetValue(member.Name, out var persistence))
+            {
+                members.Add(member.Name, persistence = new Persistence());
+            }
+
+            if (persistence.Note(member.Status == MemberStatus.Failed, signs.Now) >= Timeout)
+            {
+                missing.Add($"{member.Name} at {member.PeerAddress}");
+            }
+        }
+
+        return missing.Count == 0
+            ? null
+            : new Finding(
+                $"{string.Join(", ", missing)} {(missing.Count == 1 ? "does" : "do")} not answer; {signs.View.Health}.",
+                "Check that the process runs and does not hang, and that other nodes reach its keva_port. "
+                + "A node that comes back catches up by itself. If a node is lost for good, remove it with keva cluster down.");
+    }
+}
+
+/// <summary>Warns if the next failure would stop writes, or if writes have stopped already.</summary>
+internal sealed class QuorumRule : IWarningRule
+{
+    private const int LeastThatTolerates = 3;
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
+
+    private readonly Persistence persistence = new();
+
+    public string Code => "quorum_at_risk";
+
+    public Finding? Judge(VitalSigns signs)
+    {
+        // A cluster with one or two voters never tolerates a failure. Its operator has chosen that, so do not warn.
+        var health = signs.View.Health;
+        var isAtRisk = health.HasMajority == false || health is { HasMajority: true, Spare: 0, Voters: >= LeastThatTolerates };
+        if (persistence.Note(isAtRisk, signs.Now) < Timeout)
+        {
+            return null;
+        }
+
+        var advice = new HealthAdvice(signs.Health);
+        var consequence = health switch
+        {
+            { HasMajority: true } => "The next failure stops all writes",
+            { HasLeader: true } => "There is no majority that takes writes",
+            _ => "This node reaches no majority, and takes no writes",
+        };
+        return new Finding(
+            $"{consequence}: {string.Join("; ", advice.Problems)}; {health}.",
+            $"To do: {string.Join("; ", advice.ToDo)}.");
+    }
+}
+
+/// <summary>Warns if other nodes cannot reach this one.</summary>
+internal sealed class IsolationRule : IWarningRule
+{
+    public string Code => "loopback_only";
+
+    public Finding? Judge(VitalSigns signs) => signs.Isolation is { } reason
+        ? new Finding(
+            $"Other machines cannot reach this node: {reason}.",
+            "Give this node an address that the other nodes can reach: "
+            + "an IP address in keva.toml (or --keva-address), or a name that /etc/hosts does not map to 127.0.0.1 or 127.0.1.1.")
+        : null;
+}
+
+/// <summary>Warns if the nodes of one seed list have formed two clusters. Clients then see different keys on different nodes.</summary>
+internal sealed class OtherClusterRule : IWarningRule
+{
+    public string Code => "other_cluster";
+
+    public Finding? Judge(VitalSigns signs) => signs.RivalSeeds.Count > 0
+        ? new Finding(
+            $"Another cluster of the same name runs at {string.Join(", ", signs.RivalSeeds)}, which this node was told to join.",
+            "Send clients to only one cluster. Export the keys of the other cluster, and let its nodes join with empty directories.")
+        : null;
+}
+
+/// <summary>Warns if the cluster has no leader.</summary>
+internal sealed class LeaderRule : IWarningRule
+{
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(3);
+
+    private readonly Persistence persistence = new();
+
+    public string Code => "no_leader";
+
+    public Finding? Judge(VitalSigns signs) =>
+        persistence.Note(signs.View.Leader.IsNone && !signs.View.IsStopping, signs.Now) >= Timeout
+            ? new Finding(
+                $"This node knows no leader{(signs.View.NotReadyReason is { } reason ? $": {reason}" : "")}.",
+                "Writes and linearizable reads wait. "
+                + "If a majority is running, check whether the nodes reach each other on keva_port, and whether their disks answer.")
+            : null;
+}

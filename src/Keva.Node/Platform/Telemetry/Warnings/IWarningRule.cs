@@ -1,0 +1,26 @@
+using Keva.Node.Telemetry.Warnings;
+
+namespace Keva.Node.Platform.Telemetry.Warnings;
+
+/// <summary>Detects one kind of problem. The node evaluates each rule once a second. A rule may keep state between evaluations.</summary>
+internal interface IWarningRule
+{
+    /// <summary>The stable name of the warning.</summary>
+    string Code { get; }
+
+    /// <summary>Returns the problem that exists now; null if there is none.</summary>
+    Finding? Judge(VitalSigns signs);
+}
+
+/// <summary>Measures how long a condition has held without a break.</summary>
+internal sealed class Persistence
+{
+    private TimeSpan? since;
+
+    /// <summary>Returns how long the condition has held; zero if it does not hold.</summary>
+    public TimeSpan Note(bool isSo, TimeSpan now)
+    {
+        since = isSo ? since ?? now : null;
+        return since is { } start ? now - start : TimeSpan.Zero;
+    }
+}

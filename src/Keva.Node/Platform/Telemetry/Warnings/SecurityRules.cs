@@ -1,0 +1,133 @@
+using System.Globalization;
+using Keva.Node.Base.Security;
+using Keva.Node.Service.Access;
+using Keva.Node.Telemetry.Warnings;
+
+namespace Keva.Node.Platform.Telemetry.Warnings;
+
+/// <summary>The state of the node's TLS.</summary>
+/// <param name="OpenAt">An address at which other machines reach the node without TLS; null if there is none.</param>
+/// <param name="IsInTransition">
+/// Whether the cluster is migrating to TLS: the node has a certificate, but still accepts connections without TLS.
+/// </param>
+/// <param name="Certificate">The first and the last moment at which the certificate is valid (UTC); null without a certificate.</param>
+/// <param name="CertificateProblem">
+/// Why the certificate files that are on the disk now cannot be used; null if they are valid and the node uses them.
+/// </param>
+internal sealed record SecuritySigns(
+    string? OpenAt, bool IsInTransition, (DateTime Begins, DateTime Ends)? Certificate, string? CertificateProblem);
+
+/// <summary>
+/// Says which warnings are about missing TLS or missing tokens. Operators choose how to protect a cluster, so a cluster counts as healthy
+/// even with such a warning.
+/// </summary>
+internal static class LockWarnings
+{
+    public static bool Contain(string code) => code is OpenNodeRule.OpenNode or AnonymousRightsRule.AnonymousRights;
+}
+
+/// <summary>
+/// Warns while requests without a token have rights. Operators grant such rights temporarily, while they roll out tokens to clients.
+/// </summary>
+internal sealed class AnonymousRightsRule : IWarningRule
+{
+    public const string AnonymousRights = "anonymous_rights";
+
+    private const int MaxShown = 20;
+
+    public string Code => AnonymousRights;
+
+    public Finding? Judge(VitalSigns signs)
+    {
+        if (signs.Anonymous is not { Rights.Count: > 0 } anonymous)
+        {
+            return null;
+        }
+
+        return new Finding(
+            $"Requests without a token have the rights {string.Join(", ", anonymous.Rights)}. {WhoCame(anonymous)}.",
+            "Give a token to each client that still sends none. When no node receives requests without a token any more, end these rights: "
+            + "keva token anonymous --none.");
+    }
+
+    private static string WhoCame(AnonymousSigns anonymous)
+    {
+        if (anonymous.Clients.Count == 0)
+        {
+            return $"No such request has come to this node since {TextOf(anonymous.Since)}";
+        }
+
+        var clients = anonymous.Clients.Take(MaxShown).Select(
+            client => string.Create(
+                CultureInfo.InvariantCulture, $"{client.Address} ({client.Requests} so far, the last at {TextOf(client.Last)})"));
+        var others = anonymous.Clients.Count - MaxShown;
+        var rest = others > 0 ? string.Create(CultureInfo.InvariantCulture, $" and {others} other addresses") : "";
+        return $"Such requests came to this node from {string.Join(", ", clients)}{rest}";
+    }
+
+    private static string TextOf(DateTimeOffset time) => time.ToString("yyyy-MM-dd HH:mm:ss 'UTC'", CultureInfo.InvariantCulture);
+}
+
+/// <summary>Warns if other machines can reach the node without TLS.</summary>
+internal sealed class OpenNodeRule : IWarningRule
+{
+    public const string OpenNode = "open_node";
+
+    public string Code => OpenNode;
+
+    public Finding? Judge(VitalSigns signs) => signs.Security switch
+    {
+        { OpenAt: { } address, IsInTransition: true } => new Finding(
+            $"This node still accepts connections without TLS at {address}.",
+            "keva cluster status says when all nodes are ready for the next step to TLS. "
+            + "In the last step, remove security.transition from the settings."),
+        { OpenAt: { } address } => new Finding(
+            $"This node is open at {address}: "
+            + "without TLS, anybody who reaches it can read and change all data, and anybody on the network can read the traffic.",
+            "keva cert create makes certificates, and a running cluster can change to TLS without downtime. "
+            + "Until then, let only nodes and trusted clients reach its ports."),
+        _ => null,
+    };
+}
+
+/// <summary>Warns if the node's certificate has expired or will expire soon.</summary>
+internal sealed class CertificateEndRule : IWarningRule
+{
+    private static readonly TimeSpan Early = TimeSpan.FromDays(30);
+
+    // Some certificates are valid for only one day, and are renewed daily. So warn only in the last third of a certificate's lifetime.
+    private const int PartOfItsTime = 3;
+
+    public string Code => "certificate_ends";
+
+    public Finding? Judge(VitalSigns signs)
+    {
+        if (signs.Security?.Certificate is not var (begins, ends))
+        {
+            return null;
+        }
+
+        var left = ends - signs.WallClock.UtcDateTime;
+        var early = (ends - begins) / PartOfItsTime;
+        return left > (early < Early ? early : Early)
+            ? null
+            : new Finding(
+                string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"The certificate of this node {(left > TimeSpan.Zero ? "is valid until" : "was valid until")} "
+                    + $"{ends:yyyy-MM-dd HH:mm} UTC{(left > TimeSpan.Zero ? "" : ": other nodes and users refuse it")}."),
+                "Renew it: keva cert create DIRECTORY does so, and the node takes the new files without a restart.");
+    }
+}
+
+/// <summary>Warns if the files of the certificate have changed and cannot be used.</summary>
+internal sealed class CertificateFileRule : IWarningRule
+{
+    public string Code => "certificate_unusable";
+
+    public Finding? Judge(VitalSigns signs) => signs.Security?.CertificateProblem is { } problem
+        ? new Finding(
+            $"The node keeps using its last certificate, because it cannot use the present files: {problem}",
+            "The node could not restart with these files. Correct them, and the node loads them by itself.")
+        : null;
+}

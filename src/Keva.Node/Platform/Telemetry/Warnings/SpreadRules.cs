@@ -1,0 +1,56 @@
+using Keva.Node.Telemetry.Warnings;
+using Keva.Store.Layouts;
+
+namespace Keva.Node.Platform.Telemetry.Warnings;
+
+/// <summary>Warns if keys should move between Raft groups, but cannot.</summary>
+internal sealed class MoveRule : IWarningRule
+{
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
+
+    private readonly Persistence persistence = new();
+
+    public string Code => "move_stalled";
+
+    /// <summary>Why the layout does not settle; null if nothing is in its way.</summary>
+    public static string? ObstacleOf(Layout layout) => layout switch
+    {
+        { Slice.IsRestore: true } => "All keys wait for a restore. If it has broken off, repeat keva restore FILE --spread.",
+        { IsInDoubt: true } =>
+            "After a recovery, keys stay closed until all spaces and parts answer, so that the cluster learns where the keys are. "
+            + "Go on with keva cluster repair.",
+        { Obstacle.Length: > 0, IsSettled: false } => layout.Obstacle,
+        _ => null,
+    };
+
+    // Every client may read warnings, and an obstacle can name a key. So only the status, which checks rights, shows the obstacle.
+    public Finding? Judge(VitalSigns signs) =>
+        persistence.Note(signs.Layout is { } layout && ObstacleOf(layout) is not null, signs.Now) < Timeout
+            ? null
+            : new Finding("Keys are waiting to move between Raft groups, and cannot.", "See why with keva spread --status.");
+}
+
+/// <summary>Warns if the cluster has grown so much that its parts no longer divide keys and load evenly.</summary>
+internal sealed class PartsRule : IWarningRule
+{
+    // With ten nodes and nine parts, the fullest node holds at most 10/9 of the mean. Up to this limit, a new part would copy many keys
+    // for a small gain.
+    private const int MaxPercentOfMean = 115;
+
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(1);
+
+    private readonly Persistence persistence = new();
+
+    public string Code => "few_parts";
+
+    public Finding? Judge(VitalSigns signs)
+    {
+        var (parts, nodes) = (signs.Layout?.Rules.Parts ?? 0, signs.View.Health.Members.Count);
+        var isUneven = parts is > 0 and < Home.MaxParts && nodes * 100 > parts * MaxPercentOfMean;
+        return persistence.Note(isUneven, signs.Now) < Timeout
+            ? null
+            : new Finding(
+                $"The cluster has {nodes} nodes, but only {parts} parts, so keys and load are uneven.",
+                "Repeat your keva spread command. It adds parts, and moves only the keys of the new parts.");
+    }
+}

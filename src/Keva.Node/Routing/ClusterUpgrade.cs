@@ -1,0 +1,63 @@
+using System.Buffers.Binary;
+using Keva.Node.Base;
+using Keva.Node.Gateway;
+using Keva.Store;
+using Keva.Store.Commands;
+
+namespace Keva.Node.Routing;
+
+/// <summary>
+/// Raises the cluster's command version when a user first needs an opt-in command. From then on, the nodes cannot go back to a release
+/// without that command.
+/// </summary>
+/// <param name="cluster">Group 0.</param>
+/// <param name="clock">Measures the wait for the leader.</param>
+internal sealed class ClusterUpgrade(IKeyValueStore cluster, TimeProvider clock)
+{
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
+
+    /// <summary>The version that the transaction needs; null if the cluster has that version, or moves to it by itself.</summary>
+    public int? NeededFor(Transaction transaction) =>
+        CommandVersions.Of(transaction.Kind) is var version && version > CommandVersions.Automatic && version > cluster.View.CommandVersion
+            ? version
+            : null;
+
+    /// <summary>Returns null once the cluster has at least this version; otherwise the error.</summary>
+    public async Task<KevaFailure?> RaiseAsync(int version)
+    {
+        // This node may not know yet that the version is raised. After a linearizable read, it does.
+        if ((await cluster.GetAsync(SystemKeys.WantedVersion)).Error is { } unreadable)
+        {
+            return unreadable;
+        }
+
+        if (cluster.View.CommandVersion >= version || HeldBack(version) is not null)
+        {
+            return FailureOf(version);
+        }
+
+        // The request expires. Otherwise a refused request could end the way back days later, when the last node is upgraded.
+        var wanted = new byte[sizeof(ushort)];
+        BinaryPrimitives.WriteUInt16LittleEndian(wanted, checked((ushort)version));
+        var request = TransactionStep.Set(SystemKeys.WantedVersion, wanted) with { TimeToLive = (long)Timeout.TotalMilliseconds };
+        if ((await cluster.TransactAsync(Transaction.Of(request))).Error is { Error: not KevaError.OutcomeUnknown } refused)
+        {
+            return refused;
+        }
+
+        await Polling.UntilAsync(() => cluster.View.CommandVersion >= version, Timeout, clock);
+        return FailureOf(version);
+    }
+
+    private KevaFailure? FailureOf(int version) => cluster.View.CommandVersion >= version
+        ? null
+        : HeldBack(version)
+            ?? new KevaFailure(KevaError.NoLeader, "The leader has not raised the command version in time; nothing was done.");
+
+    private KevaFailure? HeldBack(int version) => cluster.View.HeldBackBy(version) is { Count: > 0 } members
+        ? new KevaFailure(
+            KevaError.UpgradeNeeded,
+            $"This needs a higher command version, and all members must run to raise it. Start {string.Join(", ", members)} with the "
+            + "release of this node. Nothing was done.")
+        : null;
+}

@@ -1,0 +1,273 @@
+using Google.Protobuf;
+using Keva.Node.Base.Health;
+using Keva.Node.Gateway;
+using Keva.Raft;
+using Keva.Raft.Messages;
+using Keva.Store;
+using Keva.Store.Layouts;
+
+namespace Keva.Node.Routing.Forwarding;
+
+/// <summary>Converts the answers about keys and about a space's status to their form in <c>requests.proto</c>, and back.</summary>
+internal static class AnswerCodec
+{
+    // The answer to a read contains this placeholder instead of the key, because the asking node already knows the key. The placeholder is
+    // not empty, because a non-empty key in the answer means "found".
+    private static readonly ReadOnlyMemory<byte> Found = new byte[1];
+
+    public static KevaFailure? ToFailure(Wire.Answer wire) => wire.Failure is { } failure
+        ? new KevaFailure((KevaError)failure.Error, failure.Message, failure.HasLimit ? failure.Limit : null)
+        {
+            Revision = failure.HasRevision ? failure.Revision : null,
+            Used = failure.HasUsed ? failure.Used : null,
+            IsElsewhere = failure.IsElsewhere,
+        }
+        : null;
+
+    public static WriteOutcome ToWrite(Wire.Answer wire) => new(ToFailure(wire), wire.Revision, wire.Held, wire.Previous.Memory)
+    {
+        Transaction = wire.IsTransaction ? ToTransaction(wire) : null,
+        SpaceLeader = new NodeId(wire.Leader),
+    };
+
+    public static ReadOutcome ToRead(ClientRead read, Wire.Answer wire, DateTimeOffset now)
+    {
+        var missing = new ReadOutcome(ToFailure(wire), false, default, 0, wire.Revision, read.Consistency, AgeIn(wire))
+        {
+            SpaceLeader = new NodeId(wire.Leader),
+        };
+        return wire.Records is [var one]
+            ? missing with { Found = true, Value = one.Value.Memory, ModRevision = one.Changed, EndsAt = DateAfter(one.TimeLeft, now) }
+            : missing;
+    }
+
+    public static Wire.Answer OfSeveral(SeveralOutcome read) =>
+        new() { Failure = OfFailure(read.Error), Revision = read.StoreRevision, Records = { read.Records.Select(OfRecord) } };
+
+    public static SeveralOutcome? ToSeveral(ClientReadSeveral read, Wire.Answer wire) =>
+        wire.Failure is not null || wire.Records.Count == read.Keys.Count
+            ? new SeveralOutcome(ToFailure(wire), [.. wire.Records.Select(ToRecord)], wire.Revision)
+            : null;
+
+    public static SpaceStatus? ToStatus(Wire.Answer wire) => ToFailure(wire) is { } failure ? SpaceStatus.Unknown(failure)
+        : wire.Status is { BrokenLinks.Count: var ends, LastIndex: >= 0, LastTerm: >= 0 } status && ends % 2 == 0 ? ToStatus(status)
+        : null;
+
+    private static TimeSpan? AgeIn(Wire.Answer wire) => wire.HasAge ? TimeSpan.FromMicroseconds(wire.Age) : null;
+
+    public static Wire.Answer OfRead(ReadOutcome read, DateTimeOffset now)
+    {
+        var answer = new Wire.Answer { Failure = OfFailure(read.Error), Revision = read.StoreRevision, Leader = read.SpaceLeader.Value };
+        if (read.Found)
+        {
+            answer.Records.Add(new Wire.Record
+            {
+                Key = Bytes(Found),
+                Value = Bytes(read.Value),
+                Changed = read.ModRevision,
+                TimeLeft = LeftUntil(read.EndsAt, now),
+            });
+        }
+
+        SetAge(answer, read.Age);
+        return answer;
+    }
+
+    private static void SetAge(Wire.Answer answer, TimeSpan? age)
+    {
+        if (age is { } known)
+        {
+            answer.Age = (long)known.TotalMicroseconds;
+        }
+    }
+
+    public static Wire.Answer OfWrite(WriteOutcome write)
+    {
+        var answer = new Wire.Answer
+        {
+            Failure = OfFailure(write.Error),
+            Revision = write.Revision,
+            Held = write.Existed,
+            Previous = Bytes(write.Previous),
+            Leader = write.SpaceLeader.Value,
+        };
+        if (write.Transaction is { } transaction)
+        {
+            answer.IsTransaction = true;
+            answer.Held = transaction.Succeeded;
+            answer.Deleted = transaction.Deleted;
+            answer.LacksValues = transaction.LacksValues;
+            answer.Records.AddRange(transaction.Steps.Select(OfRecord));
+        }
+
+        return answer;
+    }
+
+    private static TransactionResult ToTransaction(Wire.Answer wire) =>
+        new(wire.Held, [.. wire.Records.Select(ToRecord)], wire.Deleted) { LacksValues = wire.LacksValues };
+
+    public static Wire.Answer OfList(ListOutcome list, DateTimeOffset now)
+    {
+        var answer = new Wire.Answer
+        {
+            Failure = OfFailure(list.Error),
+            Revision = list.StoreRevision,
+            Prefixes = { list.Prefixes.Select(Bytes) },
+            Records =
+            {
+                list.Keys.Select(key => new Wire.Record
+                {
+                    Key = Bytes(key.Key),
+                    Value = Bytes(key.Value),
+                    Size = key.ValueLength,
+                    Changed = key.ModRevision,
+                    Created = key.CreateRevision,
+                    Version = key.Version,
+                    TimeLeft = LeftUntil(key.EndsAt, now),
+                }),
+            },
+        };
+        SetAge(answer, list.Age);
+        if (list.Count is { } count)
+        {
+            answer.Count = count;
+        }
+
+        if (list.Next is { } next)
+        {
+            answer.Next = Bytes(next);
+        }
+
+        return answer;
+    }
+
+    public static ListOutcome ToList(ClientListing listing, Wire.Answer wire, DateTimeOffset now) =>
+        new()
+        {
+            Error = ToFailure(wire) ?? WhyIgnored(listing.Range, wire),
+            Count = wire.HasCount ? wire.Count : null,
+            StoreRevision = wire.Revision,
+            Served = listing.Consistency,
+            Age = AgeIn(wire),
+            Next = wire.HasNext ? wire.Next.Memory : (ReadOnlyMemory<byte>?)null,
+            Prefixes = [.. wire.Prefixes.Select(prefix => prefix.Memory)],
+            Keys =
+            [
+                .. wire.Records.Select(record => new ListedKey
+                {
+                    Key = record.Key.Memory,
+                    Value = record.Value.Memory,
+                    ValueLength = record.Size,
+                    ModRevision = record.Changed,
+                    CreateRevision = record.Created,
+                    Version = record.Version,
+                    EndsAt = DateAfter(record.TimeLeft, now),
+                }),
+            ],
+        };
+
+    public static Wire.Answer OfStatus(SpaceStatus status) =>
+        status.Error is { } error ? new Wire.Answer { Failure = OfFailure(error) } : new Wire.Answer
+        {
+            Status = new Wire.Status
+            {
+                Leader = status.Leader ?? "",
+                Keys = status.Keys,
+                Bytes = status.Bytes,
+                Judge = status.Health.Judge.Value,
+                LastIndex = status.LastEntry?.Index.Value ?? 0,
+                LastTerm = status.LastEntry?.Term.Value ?? 0,
+                VotesFromIndex = status.VotesFrom.Index.Value,
+                VotesFromTerm = status.VotesFrom.Term.Value,
+                KeysAfterLog = status.Content?.Keys ?? 0,
+                Layout = Bytes(status.Content is { } content ? LayoutCodec.Encode("", content.Layout) : []),
+                NewestAt = status.NewestAt?.ToUnixTimeMilliseconds() ?? 0,
+                BrokenLinks = { status.Health.BrokenLinks.SelectMany(link => (ulong[])[link.One.Value, link.Other.Value]) },
+                Members =
+                {
+                    status.Health.Members.Select(member => new Wire.Member
+                    {
+                        Id = member.Id.Value,
+                        Name = member.Name,
+                        Address = member.Address,
+                        Part = (uint)member.Part,
+                        Standing = (uint)member.Standing,
+                    }),
+                },
+            },
+        };
+
+    private static SpaceStatus ToStatus(Wire.Status wire)
+    {
+        var members = wire.Members.Select(member => new MemberHealth(
+            new NodeId(member.Id), member.Name, member.Address, (VotingPart)member.Part, (MemberStanding)member.Standing));
+        var links = wire.BrokenLinks.Chunk(2).Select(ends => BrokenLink.Between(new NodeId(ends[0]), new NodeId(ends[1])));
+        var health = new ClusterHealth([.. members], [.. links], hasLeader: wire.Leader.Length > 0) { Judge = new NodeId(wire.Judge) };
+        return new SpaceStatus(null, wire.Leader.Length > 0 ? wire.Leader : null, wire.Keys, wire.Bytes, health)
+        {
+            LastEntry = wire.LastIndex > 0 ? new EntryId(new LogIndex(wire.LastIndex), new Term(wire.LastTerm)) : null,
+            VotesFrom = new EntryId(new LogIndex(Math.Max(0, wire.VotesFromIndex)), new Term(Math.Max(0, wire.VotesFromTerm))),
+            Content = LayoutCodec.DecodeRecord(wire.Layout.Memory) is var (_, layout) ? new(wire.KeysAfterLog, layout) : null,
+            NewestAt = wire.NewestAt > 0 && wire.NewestAt <= DateTimeOffset.MaxValue.ToUnixTimeMilliseconds()
+                ? DateTimeOffset.FromUnixTimeMilliseconds(wire.NewestAt)
+                : null,
+        };
+    }
+
+    public static Wire.Failure? OfFailure(KevaFailure? failure)
+    {
+        if (failure is null)
+        {
+            return null;
+        }
+
+        var wire = new Wire.Failure { Error = (uint)failure.Error, Message = failure.Message, IsElsewhere = failure.IsElsewhere };
+        if (failure.Limit is { } limit)
+        {
+            wire.Limit = limit;
+        }
+
+        if (failure.Used is { } used)
+        {
+            wire.Used = used;
+        }
+
+        if (failure.Revision is { } revision)
+        {
+            wire.Revision = revision;
+        }
+
+        return wire;
+    }
+
+    private static Wire.Record OfRecord(KeyValueRecord record) => record.IsNone
+        ? new Wire.Record()
+        : new Wire.Record
+        {
+            Key = Bytes(record.Key),
+            Value = Bytes(record.KeptValue),
+            Created = record.CreateRevision,
+            Changed = record.ModRevision,
+            Version = record.KeptVersion,
+        };
+
+    private static KeyValueRecord ToRecord(Wire.Record wire)
+    {
+        var view = new RecordView(wire.Key.Span, wire.Value.Span, wire.Created, wire.Changed, wire.Version);
+        return view.IsWellFormed ? KeyValueRecord.Create(view) : default;
+    }
+
+    private static long LeftUntil(DateTimeOffset? end, DateTimeOffset now) =>
+        end is { } date ? Math.Max(1, (long)(date - now).TotalMilliseconds) : 0;
+
+    private static DateTimeOffset? DateAfter(long milliseconds, DateTimeOffset now) =>
+        milliseconds > 0 && milliseconds < (DateTimeOffset.MaxValue - now).TotalMilliseconds ? now.AddMilliseconds(milliseconds) : null;
+
+    // No copy: nobody changes the bytes of a request or of a record.
+    public static ByteString Bytes(ReadOnlyMemory<byte> bytes) => UnsafeByteOperations.UnsafeWrap(bytes);
+
+    private static KevaFailure? WhyIgnored(KeyRange range, Wire.Answer wire) =>
+        (range.WithCount && !wire.HasCount) || (range.Revision > 0 && range.Revision != wire.Revision)
+            ? new KevaFailure(KevaError.UpgradeNeeded, "A member of the space runs an older release, which has no 'count' and 'revision'.")
+            : null;
+}

@@ -1,0 +1,57 @@
+using Akka.Actor;
+using Keva.Node.Gateway;
+using Keva.Raft;
+
+namespace Keva.Node.Routing.Forwarding;
+
+/// <summary>A request that the <see cref="Forwarder"/> has not answered yet.</summary>
+/// <param name="only">The only node that can answer; none if every member can.</param>
+internal sealed class ForwardedRequest(long number, RemoteGroup group, object request, NodeId only, IActorRef asker)
+{
+    private List<NodeId>? tried;
+
+    public long Number => number;
+
+    public RemoteGroup Group => group;
+
+    public object Request => request;
+
+    public NodeId Only => only;
+
+    public IActorRef Asker => asker;
+
+    public RequestKind Kind { get; } = SpaceRequests.KindOf(request);
+
+    public bool IsWrite => Kind.Delivery == Delivery.Write;
+
+    /// <summary>The memory that counts towards the limit on waiting writes.</summary>
+    public long Bytes { get; init; }
+
+    public required TimeSpan Arrived { get; set; }
+
+    /// <summary>The member whose answer is awaited; none while the request waits to be sent.</summary>
+    public NodeId SentTo { get; private set; }
+
+    public TimeSpan SentAt { get; private set; }
+
+    /// <summary>Why no member has served the request so far; null if none has said why.</summary>
+    public KevaFailure? Obstacle { get; set; }
+
+    /// <summary>The status according to a member without a leader. It is the answer only if no member knows better.</summary>
+    public SpaceStatus? Guess { get; set; }
+
+    public bool WasSentTo(NodeId member) => member == SentTo || tried?.Contains(member) == true;
+
+    public void OnSent(NodeId member, TimeSpan now)
+    {
+        if (!SentTo.IsNone)
+        {
+            (tried ??= []).Add(SentTo);
+        }
+
+        (SentTo, SentAt) = (member, now);
+    }
+
+    /// <summary>No member can take the request now. The next round may ask all of them again.</summary>
+    public void EndRound() => (SentTo, tried) = (NodeId.None, null);
+}

@@ -1,0 +1,24 @@
+using Keva.Node.Gateway;
+using Keva.Node.Remoting;
+using Keva.Raft;
+
+namespace Keva.Node.Routing.Forwarding;
+
+/// <summary>The settings of both ends of forwarding.</summary>
+/// <param name="Gateway">The timeouts, and the limit on waiting writes.</param>
+/// <param name="ElectionTimeout">A leader that has been silent for this long may have a successor.</param>
+/// <param name="Inbound">Receives what this node sends to itself.</param>
+internal sealed record ForwardingSetup(
+    NodeId Self, GatewayOptions Gateway, TimeSpan ElectionTimeout, TransportSettings Transport, IInboundPeers Inbound, TimeProvider Clock)
+{
+    // The room for the other fields of the message that carries an answer.
+    private const int FrameAllowance = 1024;
+
+    public int MaxAnswerBytes => Transport.MaxFrameBytes - FrameAllowance;
+
+    /// <summary>Once this much waits for room in a peer's connection, that peer gets no further requests and no long answers.</summary>
+    public long MaxBacklogBytes => Transport.SendBufferBytes / 4;
+
+    /// <summary>The monotonic time.</summary>
+    public TimeSpan Now() => Clock.GetElapsedTime(0);
+}

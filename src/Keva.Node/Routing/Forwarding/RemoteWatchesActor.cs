@@ -1,0 +1,168 @@
+using System.Threading.Channels;
+using Akka.Actor;
+using Keva.Node.Base.Dispatch;
+using Keva.Node.Group.Requests;
+using Keva.Node.Platform.Memory;
+using Keva.Node.Watching;
+
+namespace Keva.Node.Routing.Forwarding;
+
+/// <summary>
+/// Serves clients that watch keys of a space when this node has no replica of that space. Reads the changes page by page from the members
+/// of the space, and only as fast as the client takes them. So a slow client needs little memory. If no member can serve the next page, the
+/// watch ends, and the client resumes from the same position with a new watch.
+/// </summary>
+internal sealed class RemoteWatchesActor : ReceiveActor, IWithTimers
+{
+    /// <summary>The maximum number of pages of changes that are buffered until the client reads them.</summary>
+    public const int MaxUnread = 4;
+
+    /// <summary>
+    /// A member waits this long for a change. If no key changes, the client gets an empty page, which shows that its watch still works.
+    /// </summary>
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
+
+    private static readonly TimeSpan BetweenTries = TimeSpan.FromMilliseconds(20);
+
+    private readonly IActorRef members;
+    private readonly Dictionary<ChannelWriter<KeyChanges>, Watch> watches = [];
+    private readonly Queue<Watch> blocked = new();
+    private ulong lastNumber;
+
+    /// <param name="members">Sends requests to the members of the space.</param>
+    /// <param name="firstNumber">The starting value for numbering watches. It must differ between nodes and between restarts.</param>
+    public RemoteWatchesActor(IActorRef members, ulong firstNumber)
+    {
+        (this.members, lastNumber) = (members, firstNumber);
+        Receive<WatchKeys>(OnWatch);
+        Receive<UnwatchKeys>(OnUnwatch);
+        Receive<PageRead>(message => OnPage(message.Watch, message.Page));
+        Receive<TryAgain>(_ => OnTryAgain());
+    }
+
+    public ITimerScheduler Timers { get; set; } = null!;
+
+    protected override void PostStop()
+    {
+        foreach (var watch in watches.Values)
+        {
+            watch.Asker?.Tell(new KeysWatched(null, TransactionRefusals.Elsewhere));
+            watch.Client.TryComplete();
+        }
+    }
+
+    private void OnWatch(WatchKeys message)
+    {
+        var watch = new Watch(unchecked(++lastNumber), message.Prefix, message.Watcher)
+        {
+            Position = new WatchPosition(message.Since, 0),
+            Asker = Sender,
+            IsOfKey = message.IsOfKey,
+        };
+        watches.Add(message.Watcher, watch);
+        Read(watch);
+    }
+
+    private void OnUnwatch(UnwatchKeys message)
+    {
+        if (watches.Remove(message.Watcher, out var watch))
+        {
+            members.Tell(new EndWatch(watch.Number));
+        }
+    }
+
+    private void Read(Watch watch)
+    {
+        // The client's watch begins only with the member's first answer. So for the first page, the member must answer at once and not wait
+        // for a change.
+        var (self, patience) = (Self, watch.Asker is null ? Timeout : TimeSpan.Zero);
+        members.Tell(new ReadWatch(watch.Number, watch.Prefix, watch.Position, patience) { IsOfKey = watch.IsOfKey }, new ReplyRef(
+            ((IInternalActorRef)self).Provider, answer => self.Tell(new PageRead(watch, (WatchPage)answer), ActorRefs.NoSender)));
+    }
+
+    private void OnPage(Watch watch, WatchPage page)
+    {
+        if (!watches.ContainsKey(watch.Client))
+        {
+            return;
+        }
+
+        if (page.Error is null)
+        {
+            watch.Position = watch.Position.After(page);
+            Pass(watch, new KeyChanges(page.Changes, page.Revision));
+        }
+        else
+        {
+            watches.Remove(watch.Client);
+            watch.Asker?.Tell(new KeysWatched(null, page.Error));
+            watch.Client.TryComplete();
+        }
+    }
+
+    /// <summary>Gives the changes to the client, and asks for the next ones as soon as the client has taken them.</summary>
+    private void Pass(Watch watch, KeyChanges changes)
+    {
+        if (watch.Asker is { } asker)
+        {
+            WatchBacklog.Queue.CountMissed(watch.Client, changes);
+            asker.Tell(new KeysWatched(changes, null));
+            watch.Asker = null;
+        }
+        else if (!watch.Client.TryWrite(changes))
+        {
+            watch.Unread = changes;
+            blocked.Enqueue(watch);
+            TryAgainSoon();
+            return;
+        }
+
+        Read(watch);
+    }
+
+    private void OnTryAgain()
+    {
+        for (var i = blocked.Count; i > 0; i--)
+        {
+            var watch = blocked.Dequeue();
+            if (watches.ContainsKey(watch.Client))
+            {
+                Pass(watch, watch.Unread!);
+            }
+        }
+    }
+
+    private void TryAgainSoon()
+    {
+        if (!Timers.IsTimerActive(TryAgain.Instance))
+        {
+            Timers.StartSingleTimer(TryAgain.Instance, TryAgain.Instance, BetweenTries);
+        }
+    }
+
+    private sealed class Watch(ulong number, ReadOnlyMemory<byte> prefix, ChannelWriter<KeyChanges> client)
+    {
+        public ulong Number => number;
+
+        public ReadOnlyMemory<byte> Prefix => prefix;
+
+        public ChannelWriter<KeyChanges> Client => client;
+
+        public bool IsOfKey { get; init; }
+
+        public WatchPosition Position { get; set; }
+
+        /// <summary>The actor that waits for the watch to begin; null once the watch has begun.</summary>
+        public IActorRef? Asker { get; set; }
+
+        /// <summary>Changes that did not fit into the client's buffer, and must be delivered later.</summary>
+        public KeyChanges? Unread { get; set; }
+    }
+
+    private sealed record PageRead(Watch Watch, WatchPage Page);
+
+    private sealed record TryAgain
+    {
+        public static readonly TryAgain Instance = new();
+    }
+}

@@ -1,0 +1,146 @@
+using Akka.Actor;
+using Google.Protobuf;
+using Keva.Node.Base.Contracts;
+using Keva.Node.Base.Dispatch;
+using Keva.Node.Gateway;
+using Keva.Node.Placement.Replicas;
+using Keva.Node.Remoting;
+using Keva.Raft;
+using Keva.Raft.Messages;
+
+namespace Keva.Node.Routing.Forwarding;
+
+/// <summary>
+/// Passes the requests that other nodes forward to this node's replicas, and sends the answers back. It outlives every replica, so a
+/// replica that moves away loses no answer. Its parent answers the questions about the node itself.
+/// </summary>
+internal sealed class ResponderActor(ForwardingSetup setup) : UntypedActor
+{
+    private const int ShortAnswerBytes = 1024;
+
+    private static readonly KevaFailure NotServed =
+        new(KevaError.Joining, "this node has no replica of the space yet; nothing was done, ask another node");
+
+    private static readonly KevaFailure NoRoom =
+        new(KevaError.Busy, "too many bytes of answers are on their way between the nodes; try again in a moment");
+
+    private readonly PeerLinks peers = new(setup.Self, setup.Inbound);
+    private readonly Dictionary<GroupId, ServedReplica> replicas = [];
+    private readonly List<RequestReceived> arrived = [];
+    private bool isFlushScheduled;
+
+    protected override void OnReceive(object received)
+    {
+        switch (received)
+        {
+            case RequestReceived message:
+                arrived.Add(message);
+                ScheduleFlush();
+                break;
+            case Answered message:
+                Answer(message.Asker, message.Answer);
+                ScheduleFlush();
+                break;
+            case Flush:
+                isFlushScheduled = false;
+                arrived.ForEach(Serve);
+                arrived.Clear();
+                peers.Flush();
+                break;
+            case ServedReplica message:
+                replicas[message.Group] = message;
+                break;
+            case ReplicaCloses message:
+                replicas.Remove(message.Group);
+                Sender.Tell(message);
+                break;
+            case var report when !peers.TryTake(report):
+                Unhandled(received);
+                break;
+        }
+    }
+
+    private void ScheduleFlush()
+    {
+        if (!isFlushScheduled)
+        {
+            isFlushScheduled = true;
+            Self.Tell(Flush.Instance);
+        }
+    }
+
+    private void Serve(RequestReceived message)
+    {
+        // A malformed request gets no answer.
+        if (SpaceRequests.Decode(message.Request.Content) is not { } request)
+        {
+            return;
+        }
+
+        var asker = new Asker(message.From, message.Group, message.Request.Number, SpaceRequests.KindOf(request).Delivery);
+        var replica = replicas.GetValueOrDefault(message.Group) is { HasData: true } served ? served : null;
+        if (request is DescribeReplica)
+        {
+            Context.Parent.Tell(new FindReplica(message.Group.Value, setup.Self), ReplyTo(asker));
+        }
+        else if (request is CountWatches or AskKeyUse)
+        {
+            Context.Parent.Tell(request, ReplyTo(asker));
+        }
+        else if (request is AskSpaceStatus && replica is not null)
+        {
+            Answer(asker, SpaceStatus.Of(replica.Views, replica.Statistics) ?? (object)NotServed);
+        }
+        else if (replica?.ReceiverOf(request) is { } receiver)
+        {
+            receiver.Tell(request, ReplyTo(asker));
+        }
+        else
+        {
+            Answer(asker, NotServed);
+        }
+    }
+
+    private ReplyRef ReplyTo(Asker asker)
+    {
+        var self = (IInternalActorRef)Self;
+        return new ReplyRef(self.Provider, answer => self.Tell(new Answered(asker, answer), ActorRefs.NoSender));
+    }
+
+    private void Answer(Asker asker, object answer)
+    {
+        var backlog = peers.BacklogOf(asker.Node);
+        if (backlog >= setup.Transport.SendBufferBytes)
+        {
+            // The node reads nothing, so its request times out anyway.
+            return;
+        }
+
+        var wire = SpaceRequests.ToWire(answer, setup.Clock.GetUtcNow(), setup.MaxAnswerBytes);
+        if (backlog >= setup.MaxBacklogBytes && asker.Delivery == Delivery.Read && wire.CalculateSize() > ShortAnswerBytes)
+        {
+            // The forwarder repeats the read. A read that waits there takes no memory for its values.
+            wire = SpaceRequests.ToWire(NoRoom, default);
+        }
+
+        // An older release drops an answer with an error that it does not know. A full disk has the same HTTP status.
+        if (wire.Failure is { Error: (uint)KevaError.StoreFull } full && !OwnAbilities.KnowsStoreLimit(peers.AbilitiesOf(asker.Node)))
+        {
+            full.Error = (uint)KevaError.DiskFull;
+            full.ClearUsed();
+        }
+
+        var view = replicas.GetValueOrDefault(asker.Group)?.Views.Current;
+        (wire.Leader, wire.Term) = (view?.Leader.Value ?? 0, view?.Term.Value ?? 0);
+        peers.Send(asker.Node, asker.Group, new ClientAnswer(asker.Number, wire.ToByteArray()));
+    }
+
+    private readonly record struct Asker(NodeId Node, GroupId Group, long Number, Delivery Delivery);
+
+    private sealed record Answered(Asker Asker, object Answer);
+
+    private sealed record Flush
+    {
+        public static readonly Flush Instance = new();
+    }
+}

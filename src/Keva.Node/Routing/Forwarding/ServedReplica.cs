@@ -1,0 +1,31 @@
+using Akka.Actor;
+using Keva.Node.Gateway;
+using Keva.Node.State;
+using Keva.Raft;
+
+namespace Keva.Node.Routing.Forwarding;
+
+/// <summary>Tells the <see cref="ResponderActor"/> that this replica takes requests from other nodes, or that it has changed.</summary>
+/// <param name="Host">Gets the requests for snapshots and for pages of watches.</param>
+/// <param name="IsComplete">Whether the replica had the space's data when it started.</param>
+/// <param name="IsWanted">Whether the table of spaces assigns a replica to this node.</param>
+internal sealed record ServedReplica(
+    GroupId Group, IActorRef Host, IActorRef Gateway, ClusterViewHolder Views, StoreStatistics Statistics, bool IsComplete, bool IsWanted)
+{
+    /// <summary>A replica without data must refuse every request, because its answer would be "no keys".</summary>
+    public bool HasData => IsComplete || Views.WasReady;
+
+    /// <summary>The actor that serves the request; null if another member must serve it.</summary>
+    public IActorRef? ReceiverOf(object request) => SpaceRequests.KindOf(request).Delivery switch
+    {
+        // The group may have removed an unwanted follower already, which would then wait for commits in vain.
+        Delivery.Write or Delivery.Read => IsWanted || Views.Current.Leader == Views.Current.Self ? Gateway : null,
+        _ => request is not ReadWatch || Views.Current.IsReady ? Host : null,
+    };
+}
+
+/// <summary>
+/// The replica takes no more requests. Its parent sends this node's clients elsewhere, and forwards this message to the
+/// <see cref="ResponderActor"/>. That actor sends the message back to the replica after the last request that it passes on.
+/// </summary>
+internal sealed record ReplicaCloses(GroupId Group);

@@ -1,0 +1,209 @@
+using System.Collections.Frozen;
+using System.Text;
+using Google.Protobuf;
+using Keva.Node.Gateway;
+using Keva.Node.Platform.Remoting.Codec;
+using Keva.Raft;
+using Keva.Store.Commands;
+using Keva.Store.Layouts;
+using static Keva.Node.Routing.Forwarding.AnswerCodec;
+
+namespace Keva.Node.Routing.Forwarding;
+
+/// <summary>
+/// The requests that a node forwards to a member of a space, one row for each kind (<c>requests.proto</c>). Decoding returns null for
+/// malformed input.
+/// </summary>
+internal static class SpaceRequests
+{
+    private const long MaxAge = long.MaxValue / TimeSpan.TicksPerMicrosecond;
+
+    private static readonly RequestKind[] Kinds =
+    [
+        RequestKind.Of<ClientWrite, WriteOutcome>(
+            1, Delivery.Write, EncodeWrite, DecodeWrite, (outcome, _) => OfWrite(outcome), (_, wire, _) => ToWrite(wire)),
+        RequestKind.Of<ClientRead, ReadOutcome>(
+            2,
+            Delivery.Read,
+            read => new() { Keys = { Bytes(read.Key) }, Consistency = (uint)read.Consistency },
+            wire => wire.Keys is [{ IsEmpty: false } key] ? new(key.Memory, (ReadConsistency)wire.Consistency) : null,
+            OfRead,
+            ToRead),
+        RequestKind.Of<ClientReadSeveral, SeveralOutcome>(
+            3,
+            Delivery.Read,
+            read => new() { Keys = { read.Keys.Select(Bytes) } },
+            wire => wire.Keys.All(key => !key.IsEmpty) ? new([.. wire.Keys.Select(key => key.Memory)]) : null,
+            (outcome, _) => OfSeveral(outcome),
+            (read, wire, _) => ToSeveral(read, wire)),
+        RequestKind.Of<ClientListing, ListOutcome>(4, Delivery.Read, EncodeListing, DecodeListing, OfList, ToList),
+        ForStatus(5, AskSpaceStatus.Instance),
+        ForSnapshot(6, _ => 0, _ => OpenSpaceSnapshot.Instance),
+        ForSnapshot(7, keep => keep.Number, number => new KeepSpaceSnapshot(number)),
+        RequestKind.Of<ReadSpaceSnapshot, SpaceSnapshotChunk>(
+            8,
+            Delivery.Stream,
+            read => new() { Snapshot = read.Number, Chunk = read.Chunk },
+            wire => wire.Chunk >= 0 ? new(wire.Snapshot, wire.Chunk) : null,
+            (chunk, _) => SnapshotAnswers.Encode(chunk, OfFailure(chunk.Error)),
+            (read, wire, _) => SnapshotAnswers.DecodeChunk(wire, ToFailure(wire), read.Chunk)),
+        ForSnapshot(9, close => close.Number, number => new CloseSpaceSnapshot(number)),
+        RequestKind.Of<ReadWatch, WatchPage>(
+            10,
+            Delivery.Stream,
+            WatchCodec.Encode,
+            WatchCodec.Decode,
+            (page, _) => WatchCodec.Encode(page, OfFailure(page.Error)),
+            (_, wire, _) => WatchCodec.DecodePage(wire, ToFailure(wire))),
+        RequestKind.Of<EndWatch, object>(
+            11, Delivery.Notice, end => new() { Watch = end.Watch }, wire => new(wire.Watch), (_, _) => new(), (_, _, _) => null),
+        ForStatus(12, DescribeReplica.Instance),
+        RequestKind.Of<CountWatches, WatchCount>(
+            13,
+            Delivery.Survey,
+            count => new() { Keys = { Bytes(count.Prefix) } },
+            wire => wire.Keys is [var prefix] ? new(prefix.Memory) : null,
+            (answer, _) => new() { Watches = answer.Count },
+            (_, wire, _) => new(wire.Watches)),
+        RequestKind.Of<AskKeyUse, KeyUseReport>(
+            14, Delivery.Survey, _ => new(), _ => AskKeyUse.Instance, (report, _) => EncodeUse(report), (_, wire, _) => DecodeUse(wire)),
+    ];
+
+    private static readonly FrozenDictionary<uint, RequestKind> ByNumber = Kinds.ToFrozenDictionary(kind => kind.Number);
+    private static readonly FrozenDictionary<Type, RequestKind> ByRequest = Kinds.ToFrozenDictionary(kind => kind.Request);
+    private static readonly FrozenDictionary<Type, RequestKind> ByAnswer =
+        Kinds.DistinctBy(kind => kind.Answer).ToFrozenDictionary(kind => kind.Answer);
+
+    public static RequestKind KindOf(object request) => ByRequest[request.GetType()];
+
+    /// <param name="request">A message for a gateway, such as <see cref="ClientRead"/>.</param>
+    public static byte[] Encode(object request)
+    {
+        var kind = KindOf(request);
+        var wire = kind.Encode(request);
+        wire.Kind = kind.Number;
+        return wire.ToByteArray();
+    }
+
+    public static object? Decode(ReadOnlyMemory<byte> bytes) =>
+        Parse(Wire.Request.Parser, bytes) is { Consistency: <= (uint)ReadConsistency.Stale, Term: >= 0 } wire
+            ? ByNumber.GetValueOrDefault(wire.Kind)?.Decode(wire)
+            : null;
+
+    /// <summary>The result refers to the answer's values, and copies none.</summary>
+    /// <param name="answer">What a gateway answers, such as <see cref="ReadOutcome"/>, or only a <see cref="KevaFailure"/>.</param>
+    /// <param name="now">The time of day on this node.</param>
+    /// <param name="maxBytes">A longer answer is replaced by an error.</param>
+    public static Wire.Answer ToWire(object answer, DateTimeOffset now, int maxBytes = int.MaxValue)
+    {
+        if (answer is KevaFailure failure)
+        {
+            return new Wire.Answer { Failure = OfFailure(failure) };
+        }
+
+        // Add up first: a short request can ask for the same long value so often that CalculateSize overflows.
+        var whole = ByAnswer[answer.GetType()].EncodeAnswer(answer, now);
+        var fits = (whole.Records.Count < 2 || whole.Records.Sum(record => (long)record.Value.Length) <= maxBytes)
+            && whole.CalculateSize() <= maxBytes;
+        return fits ? whole : ToWire(TooLarge(wasCarriedOut: answer is WriteOutcome), now);
+    }
+
+    /// <summary>Reads what all answers have in common. <see cref="RequestKind.DecodeAnswer"/> reads the rest.</summary>
+    public static Wire.Answer? ParseAnswer(ReadOnlyMemory<byte> bytes) =>
+        Parse(Wire.Answer.Parser, bytes) is { Age: >= -MaxAge and <= MaxAge, Term: >= 0 } wire
+        && (wire.Failure is null || Enum.IsDefined((KevaError)wire.Failure.Error))
+            ? wire
+            : null;
+
+    private static KevaFailure TooLarge(bool wasCarriedOut) => new(KevaError.AnswerTooLarge, wasCarriedOut
+        ? "This request was carried out, but its answer is too large to pass from node to node. Read the keys again, fewer at a time."
+        : "The answer is too large to pass from node to node. "
+            + "Read fewer keys at a time, or ask a node with a replica: GET /v1/spaces lists them.");
+
+    private static RequestKind ForStatus<T>(uint number, T request)
+        where T : class => RequestKind.Of<T, SpaceStatus>(
+            number, Delivery.Survey, _ => new(), _ => request, (status, _) => OfStatus(status), (_, wire, _) => ToStatus(wire));
+
+    private static RequestKind ForSnapshot<T>(uint number, Func<T, long> snapshotOf, Func<long, T> create)
+        where T : class => RequestKind.Of<T, SpaceSnapshotState>(
+            number,
+            Delivery.Stream,
+            request => new() { Snapshot = snapshotOf(request) },
+            wire => create(wire.Snapshot),
+            (state, _) => SnapshotAnswers.Encode(state, OfFailure(state.Error)),
+            (_, wire, _) => SnapshotAnswers.DecodeState(wire, ToFailure(wire)));
+
+    private static Wire.Request EncodeWrite(ClientWrite write) => new()
+    {
+        Command = Bytes(write.Command.Encode(default)),
+        LeaderOnly = write.Routing == WriteRouting.LeaderOnly,
+        Term = write.OnlyInTerm?.Value ?? 0,
+    };
+
+    private static ClientWrite? DecodeWrite(Wire.Request wire) => CommandCodec.TryReadCommand(wire.Command.Memory, out var command)
+        ? new ClientWrite(command, wire.LeaderOnly ? WriteRouting.LeaderOnly : WriteRouting.Forward)
+        {
+            OnlyInTerm = wire.Term > 0 ? new Term(wire.Term) : null,
+        }
+        : null;
+
+    private static Wire.Answer EncodeUse(KeyUseReport report) => new()
+    {
+        Count = report.Seconds ?? 0,
+        Records =
+        {
+            report.Uses.Select(use => new Wire.Record { Key = Bytes(Encoding.UTF8.GetBytes(use.Prefix)), Change = (uint)use.Reason }),
+        },
+    };
+
+    private static KeyUseReport? DecodeUse(Wire.Answer wire) => wire.Records.Count <= KeyUse.MaxCount
+        && wire.Records.All(use => use.Key.Length <= LayoutRules.MaxPrefixBytes && Enum.IsDefined((KeepReason)use.Change))
+            ? new(
+                wire.HasCount ? wire.Count : null,
+                [.. wire.Records.Select(use => new KeptPrefix(use.Key.ToStringUtf8(), (KeepReason)use.Change))])
+            : null;
+
+    private static Wire.Request EncodeListing(ClientListing listing) => new()
+    {
+        Keys = { Bytes(listing.Range.Prefix), Bytes(listing.Range.After), Bytes(listing.Range.Delimiter) },
+        Consistency = (uint)listing.Consistency,
+        Limit = (uint)Math.Clamp(listing.Range.Limit, 1, KeyRange.MaxLimit),
+        WithValues = listing.Range.WithValues,
+        WithCount = listing.Range.WithCount,
+        Revision = listing.Range.Revision,
+        Within = Bytes(listing.Range.Within is { } within ? LayoutCodec.Encode(within) : []),
+        IsEstimate = listing.Range.IsEstimate,
+    };
+
+    private static ClientListing? DecodeListing(Wire.Request wire) =>
+        wire is { Keys: [var prefix, var after, var delimiter], Limit: >= 1 and <= KeyRange.MaxLimit, Revision: >= 0 }
+        && LayoutCodec.DecodeRange(wire.Within.Memory) is var within && (within is not null || wire.Within.IsEmpty)
+            ? new ClientListing(
+                new KeyRange
+                {
+                    Prefix = prefix.Memory,
+                    After = after.Memory,
+                    Delimiter = delimiter.Memory,
+                    Limit = (int)wire.Limit,
+                    WithValues = wire.WithValues,
+                    WithCount = wire.WithCount,
+                    Revision = wire.Revision,
+                    Within = within,
+                    IsEstimate = wire.IsEstimate,
+                },
+                (ReadConsistency)wire.Consistency)
+            : null;
+
+    private static T? Parse<T>(MessageParser<T> parser, ReadOnlyMemory<byte> bytes)
+        where T : class, IMessage<T>
+    {
+        try
+        {
+            return TailField.HasWholeFields(bytes.Span) ? parser.ParseFrom(bytes.Span) : null;
+        }
+        catch (InvalidProtocolBufferException)
+        {
+            return null;
+        }
+    }
+}

@@ -1,0 +1,51 @@
+using System.Runtime.CompilerServices;
+using Keva.Node.Base;
+using Keva.Node.Gateway;
+using Keva.Node.Placement.Replicas;
+using Keva.Store;
+
+namespace Keva.Node.Routing;
+
+/// <summary>Gives each Raft group a store of its own, which sends requests to that group without routing them.</summary>
+/// <param name="cluster">Group 0.</param>
+/// <param name="timeout">How long a request waits until this node knows the route to a space.</param>
+/// <param name="open">Given the route to a space, creates the store for that space's keys.</param>
+internal sealed class GroupStores(
+    IKeyValueStore cluster, SpaceDirectory directory, TimeSpan timeout, TimeProvider clock, Func<SpaceRoute, IKeyValueStore> open)
+{
+    public static readonly KevaFailure StillLoading = new(
+        KevaError.Joining, "this node is still loading the space of these keys; nothing was done, ask another node");
+
+    private static readonly TimeSpan LongestLagOfView = TimeSpan.FromSeconds(5);
+
+    private readonly ConditionalWeakTable<SpaceRoute, IKeyValueStore> spaces = [];
+
+    public IKeyValueStore Main => cluster;
+
+    /// <summary>
+    /// Waits a moment if too few members serve to found a group. A member is ready for clients before the other nodes have heard of it.
+    /// </summary>
+    public Task WaitForFoundersAsync(int replicas) => Polling.UntilAsync(
+        () => SpacePlacement.ChooseForMove(cluster.View, directory.Table, replicas, isPart: false) is not null, LongestLagOfView, clock);
+
+    /// <summary>Returns the store of the space or part, or of group 0 for null. Returns null if the wait for a route times out.</summary>
+    public async ValueTask<IKeyValueStore?> OfAsync(Space? space)
+    {
+        if (space is null)
+        {
+            return cluster;
+        }
+
+        var route = directory.Find(space) ?? await directory.WaitForRouteAsync(space, timeout, clock);
+        return route is null ? null : spaces.GetOrAdd(route, open);
+    }
+
+    public async Task<ListOutcome> ListAsync(Space? space, KeyRange range, ReadConsistency consistency) =>
+        await OfAsync(space) is { } store
+            ? await store.ListAsync(range, consistency)
+            : new ListOutcome { Error = StillLoading, Served = consistency };
+
+    public async Task<WriteOutcome> TransactAsync(
+        Space? space, Keva.Store.Commands.Transaction transaction, WriteRouting routing = WriteRouting.Forward) =>
+        await OfAsync(space) is { } store ? await store.TransactAsync(transaction, routing) : new(StillLoading, 0, false, default);
+}

@@ -1,0 +1,347 @@
+using System.Text;
+using Keva.Node.Base.Contracts;
+using Keva.Node.Gateway;
+using Keva.Node.Group.Requests;
+using Keva.Node.Watching;
+using Keva.Store;
+using Keva.Store.Commands;
+
+namespace Keva.Node.Routing;
+
+/// <summary>
+/// The whole key-value store, including all spaces. It sends each request to the Raft group that has its keys. In a cluster without spaces,
+/// all requests go to the main Raft group (group 0) without extra overhead.
+/// </summary>
+/// <param name="cluster">Group 0, which has all keys outside of spaces.</param>
+/// <param name="directory">The spaces, and the routes to them.</param>
+/// <param name="readiness">Says whether this node's replicas have caught up.</param>
+/// <param name="timeout">How long a request waits until this node knows the route to a space.</param>
+/// <param name="clock">Measures the age of the stored answers to writes with an idempotency key.</param>
+/// <param name="open">Given the route to a space, creates the store for that space's keys.</param>
+internal sealed class KeyRouter(
+    IKeyValueStore cluster,
+    SpaceDirectory directory,
+    SpaceReadiness readiness,
+    TimeSpan timeout,
+    TimeProvider clock,
+    Func<SpaceRoute, IKeyValueStore> open) : IKeyValueStore
+{
+    private const int MaxSearches = 32;
+
+    // A group hears of a new layout without any change in this node's table.
+    private static readonly TimeSpan BetweenAttempts = TimeSpan.FromMilliseconds(5);
+
+    private readonly GroupStores stores = new(cluster, directory, timeout, clock, open);
+    private readonly IdempotentWrites idempotent = new(clock);
+    private int forgetting;
+
+    /// <summary>
+    /// Group 0's gateway counts its own failures here. The router adds those of other groups, because only the router knows which attempt
+    /// is the last, and because a request may fail before it reaches any replica.
+    /// </summary>
+    public GatewayStatistics Statistics { get; init; } = new();
+
+    private KeyGroups Groups => new(directory.Table);
+
+    private WatchRouter Watches => new(directory, stores.OfAsync, GroupStores.StillLoading);
+
+    public ClusterView View => readiness.AddTo(cluster.View);
+
+    public Task<WriteOutcome> SetAsync(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value, WriteRouting routing = WriteRouting.Forward) =>
+        directory.Table.IsEmpty ? cluster.SetAsync(key, value, routing) : WriteAsync(key, store => store.SetAsync(key, value, routing));
+
+    public Task<WriteOutcome> DeleteAsync(ReadOnlyMemory<byte> key, WriteRouting routing = WriteRouting.Forward) =>
+        directory.Table.IsEmpty ? cluster.DeleteAsync(key, routing) : WriteAsync(key, store => store.DeleteAsync(key, routing));
+
+    public Task<ReadOutcome> GetAsync(ReadOnlyMemory<byte> key, ReadConsistency consistency = ReadConsistency.Linearizable) =>
+        directory.Table.IsEmpty ? cluster.GetAsync(key, consistency) : ReadAsync(key, consistency);
+
+    public Task<WriteOutcome> TransactAsync(Transaction transaction, WriteRouting routing = WriteRouting.Forward)
+    {
+        directory.Use.Note(transaction);
+        return directory.Table.IsEmpty ? cluster.TransactAsync(transaction, routing) : TransactInGroupAsync(transaction, routing);
+    }
+
+    public Task<ListOutcome> ListAsync(KeyRange range, ReadConsistency consistency = ReadConsistency.Linearizable) =>
+        directory.Table.IsEmpty || SystemKeys.Contains(range.Prefix.Span)
+            ? cluster.ListAsync(range, consistency)
+            : ListAndCountAsync(range, consistency);
+
+    public Task<KeyWatch> WatchAsync(ReadOnlyMemory<byte> prefix, long? since = null, CancellationToken cancellation = default) =>
+        SystemKeys.Contains(prefix.Span)
+            ? cluster.WatchAsync(prefix, since, cancellation)
+            : RepeatAsync(() => Watches.WatchOneGroupAsync(prefix, since, cancellation), watch => watch.Error);
+
+    Task<MergedWatch> IKeyValueStore.WatchGroupsAsync(ReadOnlyMemory<byte> prefix, WatchCursor? since, CancellationToken cancellation) =>
+        RepeatAsync(() => Watches.WatchGroupsAsync(prefix, since, cancellation), watch => watch.Error);
+
+    Task<KeyWatch> IKeyValueStore.WatchKeyAsync(ReadOnlyMemory<byte> key, long since, CancellationToken cancellation) => RepeatAsync(
+        async () => await stores.OfAsync(Groups.Find(key)) is { } store
+            ? await store.WatchKeyAsync(key, since, cancellation)
+            : KeyWatch.Refused(GroupStores.StillLoading),
+        watch => watch.Error);
+
+    private static WriteOutcome Refused(KevaFailure failure) => new(failure, 0, false, default);
+
+    private Task<WriteOutcome> TransactInGroupAsync(Transaction transaction, WriteRouting routing) =>
+        IdempotentWrites.OnlyForgets(transaction) ? ForgetAsync(transaction)
+        : transaction is { IsBatch: true, If: [], Then: [{ Kind: StepKind.DeletePrefix } step], IdempotencyKey.IsEmpty: true }
+            && directory.Table.Layout is not null ? DeleteEachAsync(new PrefixDeletion(stores, step.Key))
+        : RepeatWriteAsync(transaction.FirstKey, () => AttemptAsync(transaction, routing), transaction.OnlyReads);
+
+    private async Task<WriteOutcome> DeleteEachAsync(PrefixDeletion deletion) =>
+        deletion.Conclude(await RepeatAsync(() => deletion.AttemptAsync(directory.Table), outcome => outcome.Error));
+
+    private async Task<WriteOutcome> AttemptAsync(Transaction transaction, WriteRouting routing)
+    {
+        var groups = Groups;
+        if (groups.WhyNot(transaction) is { } refusal)
+        {
+            if (transaction.IsConditionalRead)
+            {
+                return await ConditionalRead.RunAsync(transaction, reads => ReadEachAsync(groups, reads));
+            }
+
+            // The keys may have been in one group when the client first sent this transaction.
+            return await FindDoneInGroupZeroAsync(transaction, routing) ?? await RefuseAsync(groups, transaction, refusal);
+        }
+
+        var space = groups.SpaceOf(transaction);
+        if (!transaction.IdempotencyKey.IsEmpty)
+        {
+            idempotent.Remember(transaction.IdempotencyKey.Span, space?.Group ?? 0);
+        }
+
+        var mayBeDone = space is not null && !transaction.IdempotencyKey.IsEmpty && idempotent.Note(space);
+        return (mayBeDone ? await FindDoneInGroupZeroAsync(transaction, routing) : null)
+            ?? await stores.TransactAsync(space, transaction, routing);
+    }
+
+    /// <summary>
+    /// With a layout, only the group of the first key may refuse a transaction with an idempotency key. That group has the answer if the
+    /// transaction was done. Otherwise it keeps the refusal, so that a late copy of the request cannot take effect.
+    /// </summary>
+    private async Task<WriteOutcome> RefuseAsync(KeyGroups groups, Transaction transaction, KevaFailure refusal)
+    {
+        if (groups.Layout is null || transaction.IdempotencyKey.IsEmpty || refusal.IsElsewhere)
+        {
+            return Refused(refusal);
+        }
+
+        var space = groups.SpaceOf(transaction);
+        idempotent.Remember(transaction.IdempotencyKey.Span, space?.Group ?? 0);
+        var outcome = await stores.TransactAsync(space, KeptAnswers.RefusalOf(transaction));
+        return outcome.Error is { Error: KevaError.BadRequest } ? Refused(refusal) : outcome;
+    }
+
+    /// <summary>
+    /// If group 0 applied this write before the space existed, and its client repeats it now, returns the original answer. Otherwise
+    /// returns null. Reading this node's own copy of group 0 is enough: this node has applied the log entry that created the space, so it
+    /// also has all answers that group 0 stored earlier.
+    /// </summary>
+    private async Task<WriteOutcome?> FindDoneInGroupZeroAsync(Transaction transaction, WriteRouting routing)
+    {
+        var stored = transaction.IdempotencyKey.IsEmpty
+            ? default
+            : await cluster.GetAsync(SystemKeys.Answer(transaction.IdempotencyKey.Span), ReadConsistency.Stale);
+        if (!stored.Found)
+        {
+            // If the read has failed, the answer may exist all the same.
+            return stored.Error is { } unread ? Refused(unread) : null;
+        }
+
+        // Repeat the write in group 0, which returns the stored answer. If that answer has just expired, group 0 refuses the write, because
+        // the keys now belong to the space.
+        var before = await cluster.TransactAsync(transaction, routing);
+        return before.Error is { IsElsewhere: true } ? null : before;
+    }
+
+    /// <summary>
+    /// Deletes the stored answers to writes with an idempotency key, once the client no longer needs them. The client does not say which
+    /// Raft groups store them. Usually this node knows, because it has sent the writes. It looks for the other answers with reads, so that
+    /// only groups with an answer get a write.
+    /// </summary>
+    private async Task<WriteOutcome> ForgetAsync(Transaction deletion)
+    {
+        var byGroup = deletion.Then.ToLookup(step => idempotent.GroupOf(step.Key.Span));
+        var recent = idempotent.Groups.ToHashSet();
+        var asked = directory.Table.All.Where(space => space.IsPart || recent.Contains(space.Group)).Prepend(null);
+        try
+        {
+            // No client waits for a search, so only this limit bounds them. An answer that is not found expires by itself.
+            TransactionStep[] possible = Interlocked.Increment(ref forgetting) <= MaxSearches ? [.. byGroup[null]] : [];
+            var outcomes = await Task.WhenAll(asked.Select(space => ForgetInAsync(space, byGroup[space?.Group ?? 0], possible)));
+            return outcomes.FirstOrDefault(outcome => outcome.Error is not null, outcomes[0]);
+        }
+        finally
+        {
+            Interlocked.Decrement(ref forgetting);
+        }
+    }
+
+    private async Task<WriteOutcome> ForgetInAsync(Space? space, IEnumerable<TransactionStep> certain, TransactionStep[] possible)
+    {
+        if (await stores.OfAsync(space) is not { } store)
+        {
+            return Refused(GroupStores.StillLoading);
+        }
+
+        var search = new Transaction([], [.. possible.Select(step => TransactionStep.Get(step.Key))], []);
+        var found = possible.Length == 0 ? null : (await store.TransactAsync(search)).Transaction;
+        var deletion = new Transaction([], [.. certain, .. possible.Where((_, place) => found?.Steps[place].IsNone == false)], []);
+        return deletion.Then.IsEmpty ? default : await store.TransactAsync(deletion);
+    }
+
+    private Task<WriteOutcome> WriteAsync(ReadOnlyMemory<byte> key, Func<IKeyValueStore, Task<WriteOutcome>> ask) => RepeatWriteAsync(
+        key, async () => await stores.OfAsync(Groups.Find(key)) is { } store ? await ask(store) : Refused(GroupStores.StillLoading));
+
+    private async Task<WriteOutcome> RepeatWriteAsync(ReadOnlyMemory<byte> key, Func<Task<WriteOutcome>> attempt, bool onlyReads = false)
+    {
+        var written = await RepeatAsync(attempt, outcome => outcome.Error);
+        if (written.Error is not { IsCounted: false } failure)
+        {
+            return written;
+        }
+
+        if (IsUncounted(failure, key))
+        {
+            Action<KevaError> count = onlyReads ? Statistics.ReadFailed : Statistics.WriteFailed;
+            count(failure.Error);
+        }
+
+        return written with { Error = UnservedKeys.Explain(failure, directory.Table, key.Span) };
+    }
+
+    private async Task<ReadOutcome> ReadAsync(ReadOnlyMemory<byte> key, ReadConsistency consistency)
+    {
+        var read = await RepeatAsync(
+            async () => await stores.OfAsync(Groups.Find(key)) is { } store
+                ? await store.GetAsync(key, consistency)
+                : new ReadOutcome(GroupStores.StillLoading, false, default, 0, 0, consistency, null),
+            outcome => outcome.Error);
+        if (read.Error is not { } failure)
+        {
+            return read;
+        }
+
+        if (IsUncounted(failure, key))
+        {
+            Statistics.ReadFailed(failure.Error);
+        }
+
+        return read with { Error = UnservedKeys.Explain(failure, directory.Table, key.Span) };
+    }
+
+    private bool IsUncounted(KevaFailure failure, ReadOnlyMemory<byte> key) => failure.IsElsewhere || Groups.Find(key) is not null;
+
+    /// <summary>
+    /// Retries a request if its keys have changed their Raft group, or are about to. Retrying is safe because the attempt changed nothing
+    /// in that case. The table of spaces soon shows which group has the keys now.
+    /// </summary>
+    private async Task<T> RepeatAsync<T>(Func<Task<T>> attempt, Func<T, KevaFailure?> errorOf)
+    {
+        long? refusedAt = null;
+        while (true)
+        {
+            var table = directory.Table;
+            var outcome = await attempt();
+            if (errorOf(outcome) is not { IsElsewhere: true } || clock.GetElapsedTime(refusedAt ??= clock.GetTimestamp()) > timeout)
+            {
+                return outcome;
+            }
+
+            var wait = table.Layout is null ? timeout : BetweenAttempts;
+            if (!await directory.WaitUntilAsync(() => !ReferenceEquals(table, directory.Table), wait, clock) && table.Layout is null)
+            {
+                return outcome;
+            }
+        }
+    }
+
+    /// <summary>
+    /// Runs a read-only transaction across several Raft groups. The result is not atomic: each group is read at a different moment.
+    /// </summary>
+    private async Task<WriteOutcome> ReadEachAsync(KeyGroups groups, Transaction transaction)
+    {
+        var records = new KeyValueRecord[transaction.Then.Length];
+        var revision = 0L;
+        var parts = transaction.Then.Select((step, place) => (step, place)).GroupBy(one => groups.Find(one.step.Key)?.Group ?? 0)
+            .Select(group => (Steps: group.ToArray(), Read: TransactAsync(new Transaction([], [.. group.Select(one => one.step)], []))))
+            .ToArray();
+        foreach (var (part, read) in parts)
+        {
+            var outcome = await read;
+            if (outcome.Error is { } failure)
+            {
+                return outcome with { Error = failure with { IsCounted = true } };
+            }
+
+            revision = Math.Max(revision, outcome.Revision);
+            for (var i = 0; i < part.Length; i++)
+            {
+                records[part[i].place] = outcome.Transaction!.Steps[i];
+            }
+        }
+
+        return new WriteOutcome(null, revision, false, default) { Transaction = new TransactionResult(true, records, 0) };
+    }
+
+    private async Task<ListOutcome> ListAndCountAsync(KeyRange range, ReadConsistency consistency)
+    {
+        var listed = await ListEachAsync(range, consistency);
+        if (listed.Error is { } failure && (failure.IsElsewhere || Groups.Overlapping(range.Prefix).Any()))
+        {
+            Statistics.ReadFailed(failure.Error);
+        }
+
+        return listed;
+    }
+
+    private Task<ListOutcome> ListEachAsync(KeyRange range, ReadConsistency consistency) => RepeatAsync(
+        async () =>
+        {
+            var table = directory.Table;
+            if (table.Layout is not null)
+            {
+                return await new LayoutLists(stores, table, consistency).ListAsync(range);
+            }
+
+            var listed = new KeyGroups(table).IsInOneGroup(range.Prefix, out var only)
+                ? await stores.ListAsync(only, range, consistency)
+                : await ListSeveralAsync(table, range, consistency);
+            return listed.Error is not null || ReferenceEquals(table, directory.Table)
+                ? listed
+                : listed with { Error = TransactionRefusals.Elsewhere };
+        },
+        listed => listed.Error);
+
+    private async Task<ListOutcome> ListSeveralAsync(SpaceTable table, KeyRange range, ReadConsistency consistency)
+    {
+        if (range.Revision > 0)
+        {
+            return new ListOutcome { Error = SpacePages.NoCommonRevision, Served = consistency };
+        }
+
+        var page = await cluster.ListAsync(range, consistency);
+        var stopped = range.SkipsUnavailable ? cluster.View.JudgeSpaces().Where(space => space.HasMajority == false).ToArray() : [];
+        foreach (var space in table.Overlapping(range.Prefix).Where(space => range.WithCount || SpacePages.MayHaveKeys(space, range)))
+        {
+            if (page.Error is not null || (!range.WithCount && page.Next is { } end && end.Span.SequenceCompareTo(space.Prefix.Span) < 0))
+            {
+                break;
+            }
+
+            var name = Encoding.UTF8.GetString(space.Prefix.Span);
+            var more = stopped.Any(one => one.Group == space.Group) ? null : await stores.ListAsync(space, range, consistency);
+            page = more switch
+            {
+                { Error: null } => SpacePages.Merge(page, more, Math.Clamp(range.Limit, 1, KeyRange.MaxLimit)),
+                { Error.IsElsewhere: true } => more,
+                { Error: { } error } when !range.SkipsUnavailable => more with { Error = SpacePages.Needing(name, error) },
+                _ => page with { Skipped = [.. page.Skipped, name] },
+            };
+        }
+
+        return page;
+    }
+}

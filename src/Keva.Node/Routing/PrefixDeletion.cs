@@ -1,0 +1,37 @@
+using Keva.Node.Gateway;
+using Keva.Store;
+using Keva.Store.Layouts;
+
+namespace Keva.Node.Routing;
+
+/// <summary>Deletes all keys with a prefix, group by group. An attempt may be repeated, and the counts add up.</summary>
+internal sealed class PrefixDeletion(GroupStores stores, ReadOnlyMemory<byte> prefix)
+{
+    private int deleted;
+    private long revision;
+
+    public async Task<WriteOutcome> AttemptAsync(SpaceTable table)
+    {
+        KevaFailure? failure = null;
+        foreach (var range in table.Layout!.Homes.In(KeyInterval.OfPrefix(prefix)))
+        {
+            var deletion = new LayoutChange.Delete(range).ToTransaction();
+            foreach (var outcome in await Task.WhenAll(range.Home.Groups.Select(name => stores.TransactAsync(table.Named(name), deletion))))
+            {
+                failure = failure is null or { IsElsewhere: true } ? outcome.Error ?? failure : failure;
+                (deleted, revision) = (deleted + (outcome.Transaction?.Deleted ?? 0), Math.Max(revision, outcome.Revision));
+            }
+        }
+
+        return new WriteOutcome(failure, revision, false, default) { Transaction = new TransactionResult(true, [default], deleted) };
+    }
+
+    /// <summary>An error must not say "nothing was done" if some groups have deleted their keys.</summary>
+    public WriteOutcome Conclude(WriteOutcome last) => last.Error is { } error && deleted > 0
+        ? last with
+        {
+            Error = new KevaFailure(
+                KevaError.OutcomeUnknown, $"Only some of the keys were deleted; repeat the request. One Raft group says: {error.Message}"),
+        }
+        : last;
+}

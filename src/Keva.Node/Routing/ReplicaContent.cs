@@ -1,0 +1,13 @@
+using Keva.Store;
+using Keva.Store.Layouts;
+
+namespace Keva.Node.Routing;
+
+/// <summary>What a replica has after all entries of its log.</summary>
+/// <param name="Layout">Says which keys the replica has.</param>
+internal sealed record ReplicaContent(long Keys, Layout Layout)
+{
+    /// <param name="own">The table in the replica's own state.</param>
+    public static ReplicaContent Of(Space space, long keys, SpaceTable own) =>
+        new(keys, own.Layout ?? Layout.Of(space.IsFilledByMove ? [] : [space.Name]));
+}

@@ -1,0 +1,82 @@
+using Keva.Node.Gateway;
+using Keva.Raft.Membership;
+using Keva.Store;
+
+namespace Keva.Node.Routing;
+
+/// <summary>
+/// Says whether this node's replicas have caught up since the node started. A rolling restart waits until they have caught up, so that two
+/// replicas of a space are never unavailable at the same time. A new node also waits while a space lacks the replica of a former member,
+/// so that an operator can replace one node after the other. Replicas that the node gets later do not affect its readiness, and neither
+/// does a space without a majority.
+/// </summary>
+internal sealed class SpaceReadiness(SpaceDirectory directory, TimeProvider clock)
+{
+    /// <summary>
+    /// How long a space without a leader can keep this node from becoming ready. A space that has lost its majority must not keep its nodes
+    /// from serving all other keys.
+    /// </summary>
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(30);
+
+    // When the wait for the replicas began. Zero until the rest of the node is ready.
+    private long begin;
+    private volatile bool isOver;
+
+    /// <param name="view">The cluster as this node sees it.</param>
+    /// <returns>The same view, marked as not ready while any replica on this node is not ready.</returns>
+    public ClusterView AddTo(ClusterView view)
+    {
+        // Check the replicas only once the node is otherwise ready, because only then is its table of spaces up to date.
+        if (isOver || !view.IsReady)
+        {
+            return view;
+        }
+
+        Interlocked.CompareExchange(ref begin, clock.GetTimestamp(), 0);
+        var isPatient = clock.GetElapsedTime(Volatile.Read(ref begin)) <= MaxWait;
+        var behind = directory.Table.All.FirstOrDefault(space => MustWaitFor(space, view, isPatient));
+        isOver = behind is null;
+        return behind is null
+            ? view
+            : view with
+            {
+                IsReady = false,
+
+                // Clients without a token can read this reason, and a prefix says something about the keys.
+                NotReadyReason = "the node is catching up with one of its spaces or parts",
+            };
+    }
+
+    private static bool ReplacesMemberOf(ClusterConfiguration replicas, ClusterView view) =>
+        replicas.Members.Any(member => member.Name == view.SelfName && member.Id != view.Self);
+
+    // The replica's own view cannot tell: until it is connected, it considers all other members silent.
+    private static bool LacksNodes(ClusterConfiguration replicas, ClusterView view) =>
+        view.Members.Count > 0
+        && replicas.Voters.Count(id => view.FindMember(id) is { Status: MemberStatus.Up or MemberStatus.Leaving })
+            <= replicas.Voters.Length / 2;
+
+    private bool MustWaitFor(Space space, ClusterView view, bool isPatient)
+    {
+        var known = SpaceMembers.Known(space);
+        if (LacksNodes(known, view) || directory.Table.SeedOf(space) is not null)
+        {
+            return false;
+        }
+
+        if (known.IsVoter(view.Self))
+        {
+            return SpaceMembers.Wanted(space).IsVoter(view.Self) && !HasCaughtUp(space, isPatient);
+        }
+
+        var isShort = known.Voters.Count(view.IsMember)
+            < Math.Min(space.Replicas, view.Members.Count(one => view.IsMember(one.Id)));
+        return (isShort || ReplacesMemberOf(known, view))
+            && (isPatient || (!space.IsSettled && view.JudgeSpaces().Any(one => one.Group == space.Group && one.HasMajority == true)));
+    }
+
+    /// <param name="isPatient">Whether a space without a leader still counts as not caught up.</param>
+    private bool HasCaughtUp(Space space, bool isPatient) => directory.Find(space) is { Replica: not null, Views.Current: var view }
+        ? view.IsReady || (!isPatient && view.Leader.IsNone)
+        : !isPatient;
+}

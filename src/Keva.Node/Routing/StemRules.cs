@@ -1,0 +1,95 @@
+using Keva.Node.Gateway;
+using Keva.Node.Group.Requests;
+using Keva.Store;
+using Keva.Store.Commands;
+using Keva.Store.Layouts;
+
+namespace Keva.Node.Routing;
+
+/// <summary>
+/// Decides which requests a layout allows. Spread keys count as together only within one stem, even if chance has put two stems into the
+/// same part. So a program that works today still works with more parts.
+/// </summary>
+internal static class StemRules
+{
+    /// <summary>Why no single group may run the transaction; null if the group of its first key may.</summary>
+    public static KevaFailure? WhyNot(Layout layout, Transaction transaction)
+    {
+        var steps = transaction.Then.Concat(transaction.Else);
+        if (steps.FirstOrDefault(step => step.Session != UInt128.Zero && !StaysInMain(layout, step.Key.Span))
+            is { Key.IsEmpty: false } bound)
+        {
+            return Refusal(
+                layout, bound.Key, $"'{KeyGroups.Show(bound.Key)}' is outside of the main Raft group, so it cannot end with a session");
+        }
+
+        if (Stray(layout, transaction) is not { } stray)
+        {
+            return null;
+        }
+
+        var first = transaction.FirstKey;
+        var isSpread = HasSpread(layout, stray.Key, stray.IsPrefix) || HasSpread(layout, first, isPrefix: false);
+        return !isSpread && Stray(Wanted(layout), transaction) is null
+            ? TransactionRefusals.Elsewhere
+            : Refusal(layout, HasSpread(layout, first, isPrefix: false) ? first : stray.Key, stray.IsPrefix
+                ? $"The keys under '{KeyGroups.Show(stray.Key)}' are not together, so only --no-atomic (in HTTP: atomic=false) can "
+                    + "delete them"
+                : $"'{KeyGroups.Show(first)}' and '{KeyGroups.Show(stray.Key)}' are not together, so one transaction cannot change both");
+    }
+
+    /// <summary>For a prefix that is not in one group: why no watch can follow it; null if a watch of several groups can.</summary>
+    public static KevaFailure? WhyNotWatch(Layout layout, ReadOnlyMemory<byte> prefix) =>
+        HasSpread(layout, prefix, isPrefix: true)
+            ? Refusal(layout, prefix, $"Keys under '{KeyGroups.Show(prefix)}' are spread, so a watch can cover only one stem")
+            : layout.Pending.Any(pending => !pending.Keys.Intersect(KeyInterval.OfPrefix(prefix)).IsEmpty) ? TransactionRefusals.Elsewhere
+            : null;
+
+    private static Layout Wanted(Layout layout) => layout with { Homes = layout.Rules.Map };
+
+    private static Home HomeOf(Layout layout, ReadOnlySpan<byte> key) => SystemKeys.Contains(key) ? Home.Main : layout.Homes.At(key);
+
+    private static bool StaysInMain(Layout layout, ReadOnlySpan<byte> key) =>
+        SystemKeys.Contains(key) || (layout.Homes.At(key) == Home.Main && layout.Rules.Map.At(key) == Home.Main);
+
+    private static bool HasSpread(Layout layout, ReadOnlyMemory<byte> key, bool isPrefix) =>
+        isPrefix ? layout.Homes.In(KeyInterval.OfPrefix(key)).Any(range => range.Home.IsSpread) : HomeOf(layout, key.Span).IsSpread;
+
+    /// <summary>A key or prefix of the transaction that is not together with its first key; null if there is none.</summary>
+    private static (ReadOnlyMemory<byte> Key, bool IsPrefix)? Stray(Layout layout, Transaction transaction)
+    {
+        var first = transaction.FirstKey;
+        var (home, needsOneStem) = (HomeOf(layout, first.Span), transaction is { IsBatch: false, OnlyReads: false });
+        var owner = needsOneStem ? null : layout.OwnerOf(first.Span);
+        var keys = transaction.If.Select(condition => (condition.Key, IsPrefix: false))
+            .Concat(transaction.Then.Concat(transaction.Else).Select(step => (step.Key, IsPrefix: step.Form.Target == StepTarget.Prefix)));
+        foreach (var (key, isPrefix) in keys)
+        {
+            var isTogether = needsOneStem
+                ? HomeOf(layout, key.Span) == home && (!home.IsSpread || StemOf(key).SequenceEqual(StemOf(first)))
+                : layout.OwnerOf(key.Span) == owner;
+            if (isPrefix && layout.OwnerOfAll(key) is null)
+            {
+                return (key, true);
+            }
+
+            if (!isTogether)
+            {
+                return (key, false);
+            }
+        }
+
+        return null;
+
+        ReadOnlySpan<byte> StemOf(ReadOnlyMemory<byte> key) => key.Span[..(home.StemLengthOf(key.Span) ?? key.Length)];
+    }
+
+    private static KevaFailure Refusal(Layout layout, ReadOnlyMemory<byte> key, string reason)
+    {
+        var prefix = KeyGroups.Show(key.Span.LastIndexOfAny("/:"u8) is >= 0 and var at ? key[..(at + 1)] : key);
+        var space = HomeOf(layout, key.Span).Group;
+        return new KevaFailure(
+            KevaError.BadRequest,
+            $"{reason}. Nothing was done. To bring the keys together: keva unspread '{(space.Length > 0 ? space : prefix)}'");
+    }
+}

@@ -1,0 +1,147 @@
+using Keva.Node.Base.Contracts;
+using Keva.Node.Gateway;
+using Keva.Node.Group.Requests;
+using Keva.Node.Watching;
+using Keva.Store;
+
+namespace Keva.Node.Routing;
+
+/// <summary>Begins the watch of a prefix in the Raft groups that have its keys.</summary>
+/// <param name="storeOf">Returns the store of a space, or of group 0 for null. Returns null if this node has no route to the space.</param>
+/// <param name="noRoute">The error for a space without a route.</param>
+internal sealed class WatchRouter(SpaceDirectory directory, Func<Space?, ValueTask<IKeyValueStore?>> storeOf, KevaFailure noRoute)
+{
+    private const int MaxSpacesShown = 5;
+
+    private static readonly KevaFailure SpaceIsGone = new(
+        KevaError.Compacted, "A space with some of these keys was deleted or rebuilt; begin a new watch, and list the keys again.");
+
+    private static readonly KevaFailure KeysHaveMoved = new(
+        KevaError.Compacted, "Some of these keys have moved to another Raft group; begin a new watch, and list the keys again.");
+
+    /// <summary>For clients that resume a watch from a single revision. In several groups, they would miss changes unnoticed.</summary>
+    public async Task<KeyWatch> WatchOneGroupAsync(ReadOnlyMemory<byte> prefix, long? since, CancellationToken cancellation)
+    {
+        var groups = new KeyGroups(directory.Table);
+        directory.Use.Note(prefix.Span, KeepReason.Watches);
+        if (!groups.IsInOneGroup(prefix, out var space))
+        {
+            return KeyWatch.Refused(WhyNotInLayout(groups, prefix) ?? SeveralGroups(groups, prefix));
+        }
+
+        var watch = await BeginAsync(groups, space, prefix, since, cancellation);
+        if (space is null && watch.Error is null)
+        {
+            directory.Watches.Add(prefix, watch);
+        }
+
+        return watch;
+    }
+
+    public async Task<MergedWatch> WatchGroupsAsync(ReadOnlyMemory<byte> prefix, WatchCursor? since, CancellationToken cancellation)
+    {
+        var groups = new KeyGroups(directory.Table);
+        directory.Use.Note(prefix.Span, KeepReason.Watches);
+        var isInOne = groups.IsInOneGroup(prefix, out var only);
+        var spaces = isInOne ? [] : groups.Overlapping(prefix).ToArray();
+        if (!isInOne && (WhyNotInLayout(groups, prefix) ?? await WhyNotMergeAsync(groups, prefix, since)) is { } refusal)
+        {
+            return MergedWatch.Refused(refusal);
+        }
+
+        var first = await BeginAsync(groups, isInOne ? only : null, prefix, since?.Revision, cancellation);
+        if (first.Error is null && since?.Spaces.Keys.Except(spaces.Select(space => space.Group)).Any() == true)
+        {
+            first.Dispose();
+            return MergedWatch.Refused(SpaceIsGone);
+        }
+
+        // These waits are short. Cancelling one would leave the other parts open.
+        var others = first.Error is null ? await Task.WhenAll(spaces.Select(space => BeginPartAsync(groups, space, since))) : [];
+        var merged = new MergedWatch([new WatchPart(0, first, since?.Revision), .. others]);
+        if (merged.Error is not { } error)
+        {
+            return merged;
+        }
+
+        merged.Dispose();
+        return MergedWatch.Refused(error);
+    }
+
+    private static KevaFailure? WhyNotInLayout(KeyGroups groups, ReadOnlyMemory<byte> prefix) =>
+        groups.Layout is { } layout ? StemRules.WhyNotWatch(layout, prefix) : null;
+
+    private static KevaFailure SeveralGroups(KeyGroups groups, ReadOnlyMemory<byte> prefix) => new(
+        KevaError.BadRequest,
+        $"The keys under '{KeyGroups.Show(prefix)}' are in several Raft groups, and one revision cannot mark a place in all of them. "
+        + "Watch with groups=all, from now or from a cursor. Or watch the spaces one by one: "
+        + string.Join(", ", groups.Overlapping(prefix).Take(MaxSpacesShown).Select(space => $"'{KeyGroups.Show(space.Prefix)}'"))
+        + (groups.Overlapping(prefix).Skip(MaxSpacesShown).Any() ? ", and others." : "."));
+
+    /// <summary>
+    /// A watch from a revision that its group has not reached would stay silent until then. Such a revision comes from another group, or
+    /// from an earlier cluster at the same address. Usually this node's own copy has the revision, and the leader need not be asked.
+    /// </summary>
+    private static async Task<KevaFailure?> WhyNotReachedAsync(IKeyValueStore store, ReadOnlyMemory<byte> key, long revision)
+    {
+        if (await store.GetAsync(key, ReadConsistency.Stale) is { Error: null } own && own.StoreRevision >= revision)
+        {
+            return null;
+        }
+
+        var latest = await store.GetAsync(key);
+        return latest.Error ?? (latest.StoreRevision >= revision ? null : new KevaFailure(
+            KevaError.Compacted,
+            $"These keys are at revision {latest.StoreRevision}, so revision {revision} is of another space or cluster; "
+            + "list the keys again, and watch from the revision of that list.")
+        {
+            Revision = latest.StoreRevision,
+        });
+    }
+
+    private async Task<KevaFailure?> WhyNotMergeAsync(KeyGroups groups, ReadOnlyMemory<byte> prefix, WatchCursor? since)
+    {
+        var lacksSpace = since is not null
+            && groups.Overlapping(prefix).Any(space => !since.Spaces.ContainsKey(space.Group) && space.Start.Revision < since.Revision);
+
+        // The store answers any read only after it has given the watches all changes that led to this table of spaces. A linearizable read
+        // also shows whether the cursor lacks a space only because this node has not heard of its deletion.
+        var cluster = await storeOf(null);
+        var read = await cluster!.GetAsync(SystemKeys.Spaces, lacksSpace ? ReadConsistency.Linearizable : ReadConsistency.Stale);
+        var refusal = !lacksSpace ? null : groups.Layout is null ? SeveralGroups(groups, prefix) : KeysHaveMoved;
+        return read.Error ?? (IsOutdated(groups, prefix) ? TransactionRefusals.Elsewhere : refusal);
+    }
+
+    private async Task<WatchPart> BeginPartAsync(KeyGroups groups, Space space, WatchCursor? cursor)
+    {
+        // A space that the cursor does not name was created later, so the client needs all its changes.
+        var since = cursor?.Spaces.GetValueOrDefault(space.Group, space.Start.Revision);
+        return new WatchPart(space.Group, await BeginAsync(groups, space, space.Prefix, since, CancellationToken.None), since);
+    }
+
+    private async Task<KeyWatch> BeginAsync(
+        KeyGroups groups, Space? space, ReadOnlyMemory<byte> prefix, long? since, CancellationToken cancellation)
+    {
+        if (await storeOf(space) is not { } store)
+        {
+            return KeyWatch.Refused(noRoute);
+        }
+
+        if (since > 0 && await WhyNotReachedAsync(store, space is null ? SystemKeys.Spaces : prefix, since.Value) is { } future)
+        {
+            return KeyWatch.Refused(IsOutdated(groups, prefix) ? TransactionRefusals.Elsewhere : future);
+        }
+
+        var watch = await store.WatchAsync(prefix, since, cancellation);
+        if (!IsOutdated(groups, prefix))
+        {
+            return watch;
+        }
+
+        watch.Dispose();
+        return KeyWatch.Refused(TransactionRefusals.Elsewhere);
+    }
+
+    /// <summary>Whether some of these keys have changed their Raft group since the table was read.</summary>
+    private bool IsOutdated(KeyGroups groups, ReadOnlyMemory<byte> prefix) => !groups.AgreesWith(new KeyGroups(directory.Table), prefix);
+}

@@ -1,0 +1,133 @@
+using System.Globalization;
+using Keva.Node.Base.Security;
+using Microsoft.Extensions.Logging;
+
+namespace Keva.Node.Service.Access;
+
+/// <summary>
+/// Manages the small files for access control in the working directory. The file <c>tokens-asked</c> exists once the cluster requires
+/// tokens; it contains <see cref="TokenEndedAt"/> or nothing. At each start, the node writes a new secret to the file
+/// <c>bootstrap-secret</c>. Storing the secret there is safe, because a user who can read that file can read the node's data anyway.
+/// </summary>
+internal sealed class AccessFiles : IAccessMemory
+{
+    /// <summary>
+    /// The name of the file with which an operator recovers from losing the last admin token. If the operator creates this file in the
+    /// working directory, the node allows one new admin token to be created.
+    /// </summary>
+    public const string AgainFile = "bootstrap-again";
+
+    private readonly string markPath;
+    private readonly string againPath;
+    private readonly string secret = TokenSecret.Create();
+    private volatile bool areTokensAsked;
+
+    public AccessFiles(string directory, ILogger logger)
+    {
+        markPath = Path.Combine(directory, "tokens-asked");
+        againPath = Path.Combine(directory, AgainFile);
+        (areTokensAsked, TokenEndedAt) = ReadMark();
+        try
+        {
+            Write(SecretPathIn(directory), secret);
+        }
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
+        {
+            // A node whose disk is full should still serve requests.
+            AccessLog.NoBootstrap(logger, exception.Message);
+        }
+    }
+
+    public bool AreTokensAsked => areTokensAsked;
+
+    public long TokenEndedAt { get; private set; }
+
+    public bool IsFounderWanted => File.Exists(againPath);
+
+    public static string SecretPathIn(string directory) => Path.Combine(directory, "bootstrap-secret");
+
+    public void NoteTokensAsked()
+    {
+        if (areTokensAsked)
+        {
+            return;
+        }
+
+        try
+        {
+            Write(markPath, "");
+            areTokensAsked = true;
+        }
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
+        {
+            // The disk may be full. The failure can be ignored for now, because the node reads the file only after a restart. The node
+            // retries the write the next time a token changes.
+        }
+    }
+
+    public void NoteTokenEnded(long revision)
+    {
+        TokenEndedAt = revision;
+        var next = markPath + ".new";
+        try
+        {
+            // Replace the file atomically. If the node restarted while the file was missing, it would admit requests that have no token.
+            Write(next, revision.ToString(CultureInfo.InvariantCulture));
+            File.Move(next, markPath, overwrite: true);
+            areTokensAsked = true;
+        }
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
+        {
+            // The disk may be full. The revision is then not saved. So after a restart, the node may accept the token that has just expired
+            // or been revoked, until the node has heard from the cluster.
+        }
+    }
+
+    public bool IsBootstrapSecret(string text) => TokenSecret.AreSame(text, secret);
+
+    public bool TryTakeFounderWish()
+    {
+        try
+        {
+            var isWanted = IsFounderWanted;
+            File.Delete(againPath);
+            return isWanted;
+        }
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
+        {
+            // The file permits only one new admin token, so it must be deleted when it is used. If deleting fails, refuse the request.
+            return false;
+        }
+    }
+
+    private (bool IsThere, long Revision) ReadMark()
+    {
+        if (!File.Exists(markPath))
+        {
+            return (false, 0);
+        }
+
+        try
+        {
+            return (
+                true,
+                long.TryParse(File.ReadAllText(markPath), NumberStyles.None, CultureInfo.InvariantCulture, out var revision)
+                    ? revision
+                    : 0);
+        }
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
+        {
+            // The file cannot be read, so it is unknown which tokens on the node's disk have expired or been revoked. Trust none of them
+            // until the cluster has confirmed its tokens.
+            return (true, long.MaxValue);
+        }
+    }
+
+    private static void Write(string path, string text)
+    {
+        // Delete the existing file first. Other users may be able to read it, and writing to it would not change its permissions.
+        File.Delete(path);
+        using var writer = new StreamWriter(PrivateFile.Create(path));
+        writer.Write(text);
+    }
+}

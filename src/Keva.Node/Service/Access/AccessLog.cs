@@ -1,0 +1,22 @@
+using Microsoft.Extensions.Logging;
+
+namespace Keva.Node.Service.Access;
+
+/// <summary>Logs who used which right. The event ids range from 3100 to 3199. No log line contains a secret.</summary>
+internal static partial class AccessLog
+{
+    [LoggerMessage(3100, LogLevel.Information, "Token '{Name}' was created with the rights {Rights}, by {Creator}")]
+    public static partial void Created(ILogger logger, string name, string rights, string creator);
+
+    [LoggerMessage(3101, LogLevel.Information, "Token '{Name}' was revoked by {Revoker}")]
+    public static partial void Revoked(ILogger logger, string name, string revoker);
+
+    [LoggerMessage(3102, LogLevel.Information, "{Method} {Path} by {Token}")]
+    public static partial void Commanded(ILogger logger, string method, string path, string token);
+
+    [LoggerMessage(3104, LogLevel.Information, "Rights of requests without a token from now on: {Rights}; set by {Setter}")]
+    public static partial void AnonymousRightsSet(ILogger logger, string rights, string setter);
+
+    [LoggerMessage(3103, LogLevel.Warning, "The first token cannot be created on this node until the node restarts: {Problem}")]
+    public static partial void NoBootstrap(ILogger logger, string problem);
+}

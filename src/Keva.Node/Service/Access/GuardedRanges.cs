@@ -1,0 +1,59 @@
+using Keva.Node.Base.Contracts;
+using Keva.Node.Base.Messages;
+using Keva.Node.Base.Security;
+using Keva.Node.Gateway;
+using Keva.Node.Watching;
+using Keva.Store;
+using Keva.Store.Ranges;
+
+namespace Keva.Node.Service.Access;
+
+/// <summary>Like <see cref="GuardedStore"/>, for intervals of keys. One right of the token must cover the whole interval.</summary>
+internal sealed class GuardedRanges(IRangeStore store, AccessToken token) : IRangeStore
+{
+    public async Task<RangeOutcome> RunAsync(RangeTransaction transaction, ReadConsistency consistency = ReadConsistency.Linearizable)
+    {
+        // Check all branches, because only the store can tell whether the conditions hold.
+        var refusal = transaction.AllConditions.Select(condition => WhyNot(condition.Key, isWrite: false))
+            .Concat(transaction.AllSteps.Select(step => WhyNot(step, transaction)))
+            .FirstOrDefault(failure => failure is not null);
+        var outcome = refusal is null ? await store.RunAsync(transaction, consistency) : new RangeOutcome(refusal);
+        return outcome.Error is null && OnlyAsksForLease(transaction)
+            && WhyNot(outcome.Result!.Steps[0].Records, isWrite: false) is { } hidden
+            ? new RangeOutcome(hidden)
+            : outcome;
+    }
+
+    public Task<KeyWatch> WatchAsync(KeyInterval keys, long? since, CancellationToken cancellation) =>
+        WhyNot(keys, isWrite: false) is { } refusal
+            ? Task.FromResult(KeyWatch.Refused(refusal))
+            : store.WatchAsync(keys, since, cancellation);
+
+    public Task<RangeOutcome> GetWatchProgressAsync() => store.GetWatchProgressAsync();
+
+    /// <summary>Returns null if the token has the right for all these records.</summary>
+    public KevaFailure? WhyNot(IEnumerable<KeyValueRecord> records, bool isWrite) =>
+        records.Select(record => WhyNot(record.Key, isWrite)).FirstOrDefault(failure => failure is not null);
+
+    private static bool OnlyAsksForLease(RangeTransaction transaction) => transaction is { If: [], Then: [RangeStep.KeysOfLease] };
+
+    private KevaFailure? WhyNot(RangeStep step, RangeTransaction transaction) => step switch
+    {
+        RangeStep.Get get => WhyNot(get.Keys, isWrite: false),
+        RangeStep.Put put => WhyNot(put.Key, isWrite: true),
+        RangeStep.Delete delete => WhyNot(delete.Keys, isWrite: true),
+
+        // Only the answer shows which keys a lease has.
+        _ => OnlyAsksForLease(transaction) ? null : GuardedStore.WhyNotRead(token, []),
+    };
+
+    private KevaFailure? WhyNot(KeyInterval keys, bool isWrite) => keys.IsOneKey ? WhyNot(keys.Start, isWrite)
+        : !isWrite ? GuardedStore.WhyNotRead(token, keys.CommonPrefix.Span)
+        : token.Rights.MayWriteAllBelow(keys.CommonPrefix.Span) ? null
+        : GuardedStore.Missing(token, GuardedStore.Write, keys.CommonPrefix.Span, "*");
+
+    private KevaFailure? WhyNot(ReadOnlyMemory<byte> key, bool isWrite) =>
+        (isWrite ? token.Rights.MayWrite(key.Span) : token.Rights.MayRead(key.Span))
+            ? null
+            : GuardedStore.Missing(token, isWrite ? GuardedStore.Write : GuardedStore.Read, key.Span, "");
+}

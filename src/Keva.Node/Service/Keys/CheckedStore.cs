@@ -1,0 +1,70 @@
+using Keva.Node.Base.Contracts;
+using Keva.Node.Gateway;
+using Keva.Node.Routing;
+using Keva.Node.Watching;
+using Keva.Store.Commands;
+
+namespace Keva.Node.Service.Keys;
+
+/// <summary>The store as clients get it, over HTTP or in the same process. It refuses the requests that break a rule.</summary>
+internal sealed class CheckedStore(IKeyValueStore store, RequestRules rules) : IKeyValueStore
+{
+    /// <summary>Raises the command version for opt-in commands; null if the store below has no command version.</summary>
+    public ClusterUpgrade? Upgrade { get; init; }
+
+    public ClusterView View => store.View;
+
+    public Task<WriteOutcome> SetAsync(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value, WriteRouting routing = WriteRouting.Forward) =>
+        rules.CheckSet(key.Span, value.Span) is { } failure ? RefuseAsync(failure) : store.SetAsync(key, value, routing);
+
+    public Task<WriteOutcome> DeleteAsync(ReadOnlyMemory<byte> key, WriteRouting routing = WriteRouting.Forward) =>
+        rules.CheckDelete(key.Span) is { } failure ? RefuseAsync(failure) : store.DeleteAsync(key, routing);
+
+    public Task<WriteOutcome> TransactAsync(Transaction transaction, WriteRouting routing = WriteRouting.Forward)
+    {
+        if (rules.CheckTransaction(transaction) is { } failure)
+        {
+            return RefuseAsync(failure);
+        }
+
+        if (Upgrade?.NeededFor(transaction) is not { } version)
+        {
+            return store.TransactAsync(transaction, routing);
+        }
+
+        // A client that may only read must not end the way back to an older release. A read can be repeated, so it needs no kept answer.
+        return transaction.IsConditionalRead
+            ? store.TransactAsync(transaction with { BypassesLog = true, IdempotencyKey = default }, routing)
+            : UpgradeAndTransactAsync(version, transaction, routing);
+    }
+
+    public Task<ReadOutcome> GetAsync(ReadOnlyMemory<byte> key, ReadConsistency consistency = ReadConsistency.Linearizable) =>
+        rules.CheckRead(key.Span, consistency) is { } failure
+            ? Task.FromResult(new ReadOutcome(failure, false, default, 0, 0, consistency, null))
+            : store.GetAsync(key, consistency);
+
+    public Task<ListOutcome> ListAsync(KeyRange range, ReadConsistency consistency = ReadConsistency.Linearizable) =>
+        rules.CheckList(range, consistency) is { } failure
+            ? Task.FromResult(new ListOutcome { Error = failure, Served = consistency })
+            : store.ListAsync(range, consistency);
+
+    public Task<KeyWatch> WatchAsync(ReadOnlyMemory<byte> prefix, long? since = null, CancellationToken cancellation = default) =>
+        rules.CheckPrefix(prefix.Span) is { } failure
+            ? Task.FromResult(KeyWatch.Refused(failure))
+            : store.WatchAsync(prefix, since, cancellation);
+
+    Task<KeyWatch> IKeyValueStore.WatchKeyAsync(ReadOnlyMemory<byte> key, long since, CancellationToken cancellation) =>
+        rules.CheckPrefix(key.Span) is { } failure
+            ? Task.FromResult(KeyWatch.Refused(failure))
+            : store.WatchKeyAsync(key, since, cancellation);
+
+    Task<MergedWatch> IKeyValueStore.WatchGroupsAsync(ReadOnlyMemory<byte> prefix, WatchCursor? since, CancellationToken cancellation) =>
+        rules.CheckPrefix(prefix.Span) is { } failure
+            ? Task.FromResult(MergedWatch.Refused(failure))
+            : store.WatchGroupsAsync(prefix, since, cancellation);
+
+    private static Task<WriteOutcome> RefuseAsync(KevaFailure failure) => Task.FromResult(new WriteOutcome(failure, 0, false, default));
+
+    private async Task<WriteOutcome> UpgradeAndTransactAsync(int version, Transaction transaction, WriteRouting routing) =>
+        await (await Upgrade!.RaiseAsync(version) is { } failure ? RefuseAsync(failure) : store.TransactAsync(transaction, routing));
+}

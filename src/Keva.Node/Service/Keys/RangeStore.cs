@@ -1,0 +1,63 @@
+using Keva.Node.Base.Contracts;
+using Keva.Node.Base.Messages;
+using Keva.Node.Gateway;
+using Keva.Node.Group.Requests;
+using Keva.Node.Watching;
+using Keva.Store;
+using Keva.Store.Commands;
+using Keva.Store.Ranges;
+
+namespace Keva.Node.Service.Keys;
+
+/// <summary>
+/// Checks the requests for intervals of keys, and passes them to group 0. The caller must first raise the cluster's command version to
+/// <see cref="CommandVersions.Ranges"/>.
+/// </summary>
+internal sealed class RangeStore(KeyValueService cluster, RequestRules rules, Func<SpaceTable> spaces) : IRangeStore
+{
+    private static readonly RangeResult OfPlainPut = new(true, [new RangeStepResult([])]);
+
+    public Task<RangeOutcome> RunAsync(RangeTransaction transaction, ReadConsistency consistency = ReadConsistency.Linearizable) =>
+        rules.CheckRanges(transaction) is { } failure ? Task.FromResult(new RangeOutcome(failure))
+        : transaction.OnlyReads ? cluster.ReadAsync(transaction, consistency)
+        : WriteAsync(transaction);
+
+    public async Task<KeyWatch> WatchAsync(KeyInterval keys, long? since, CancellationToken cancellation)
+    {
+        if ((rules.CheckInterval(keys) ?? await WaitForPublishingAsync()) is { } failure)
+        {
+            return KeyWatch.Refused(failure);
+        }
+
+        // Look at the spaces only now. A space that is created later ends the watch.
+        var watch = await cluster.WatchAsync(keys.CommonPrefix, since, cancellation);
+        if (!spaces().Overlaps(keys))
+        {
+            return watch;
+        }
+
+        watch.Dispose();
+        return KeyWatch.Refused(RangeRefusals.InSpace);
+    }
+
+    public async Task<RangeOutcome> GetWatchProgressAsync() =>
+        await WaitForPublishingAsync() is { } failure ? new RangeOutcome(failure) : await cluster.AskWatchProgressAsync();
+
+    // The store answers a write before it passes the changes on to the watches, but it answers a read only afterwards.
+    private async Task<KevaFailure?> WaitForPublishingAsync() => (await cluster.GetAsync(SystemKeys.Spaces, ReadConsistency.Stale)).Error;
+
+    private async Task<RangeOutcome> WriteAsync(RangeTransaction transaction)
+    {
+        // The most common write has a command that every node applies with less work.
+        ICommand command = transaction is
+        {
+            If: [], Then: [RangeStep.Put { Lease: 0, KeepsValue: false, KeepsLifetime: false, ReturnsPrevious: false } put], Else: [],
+        }
+            ? new SetCommand(put.Key, put.Value)
+            : transaction;
+        var outcome = await cluster.WriteAsync(new ClientWrite(command, WriteRouting.Forward));
+        return outcome.Error is { } error
+            ? new RangeOutcome(error.IsElsewhere ? RangeRefusals.InSpace : error)
+            : RangeRefusals.OutcomeOf(outcome.Transaction?.Ranges ?? OfPlainPut, outcome.Revision);
+    }
+}

@@ -1,0 +1,192 @@
+using System.Buffers.Binary;
+using System.Collections.Immutable;
+using System.Text.Unicode;
+using Keva.Node.Gateway;
+using Keva.Store;
+using Keva.Store.Commands;
+using Keva.Store.Ranges;
+
+namespace Keva.Node.Service.Keys;
+
+/// <summary>
+/// Decides whether a client's request may reach a Raft group. Each method returns the error, or null if the request is valid.
+/// </summary>
+/// <remarks>
+/// A committed command that the state machine cannot apply stops every node, also after a restart. So these rules must hold before the log.
+/// They are stricter for a key that is set than for a key that is read or deleted. Older releases stored keys that are too long or not
+/// UTF-8, and users must be able to read and delete these keys.
+/// </remarks>
+internal sealed class RequestRules(int maxKeyBytes, int maxValueBytes)
+{
+    private const int MaxIdempotencyKeyBytes = 1024;
+
+    // In the log, each condition and each step takes at most this many bytes beside its key and its value.
+    private const int BytesPerPart = 33;
+
+    private static readonly KevaFailure NoText = Invalid("The key is not UTF-8.");
+
+    // A conditional write names its key three times. The rest is room for the overhead of the most parts that HTTP allows.
+    private readonly long maxRequestBytes = maxValueBytes + (3L * maxKeyBytes) + (48 * 1024);
+
+    public KevaFailure? CheckSet(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) =>
+        KeyRules.CheckLength(key.Length, maxKeyBytes)
+        ?? (!Utf8.IsValid(key) ? NoText : value.Length > maxValueBytes ? KeyRules.ValueTooLarge(maxValueBytes) : null);
+
+    public KevaFailure? CheckDelete(ReadOnlySpan<byte> key) => SystemKeys.Contains(key) ? NoText : CheckExistingKey(key);
+
+    public KevaFailure? CheckRead(ReadOnlySpan<byte> key, ReadConsistency consistency) => CheckExistingKey(key) ?? Check(consistency);
+
+    public KevaFailure? CheckList(KeyRange range, ReadConsistency consistency) =>
+        CheckPrefix(range.Prefix.Span) ?? CheckPrefix(range.After.Span) ?? CheckPrefix(range.Delimiter.Span) ?? Check(consistency);
+
+    /// <summary>Checks a part of a key, which may be empty.</summary>
+    public KevaFailure? CheckPrefix(ReadOnlySpan<byte> prefix) => prefix.IsEmpty ? null : CheckExistingKey(prefix);
+
+    public KevaFailure? CheckTransaction(Transaction transaction)
+    {
+        if (transaction.If.IsDefault || transaction.Then.IsDefault || transaction.Else.IsDefault)
+        {
+            return Invalid("A list of the transaction is missing; use an empty list.");
+        }
+
+        if (transaction.IdempotencyKey.Length > MaxIdempotencyKeyBytes)
+        {
+            return Invalid($"The idempotency key has more than {MaxIdempotencyKeyBytes} bytes.");
+        }
+
+        var parts = (long)transaction.If.Length + transaction.Then.Length + transaction.Else.Length;
+        if (parts > ushort.MaxValue)
+        {
+            return Invalid($"The transaction has more than {ushort.MaxValue} conditions and steps.");
+        }
+
+        return Check(transaction.If) ?? Check(transaction.Then) ?? Check(transaction.Else)
+            ?? CheckSize(transaction.ContentBytes + (parts * BytesPerPart));
+    }
+
+    public KevaFailure? CheckRanges(RangeTransaction transaction)
+    {
+        var failure = transaction.Depth > RangeTransaction.MaxDepth
+            ? Invalid($"More than {RangeTransaction.MaxDepth} transactions are inside each other.")
+            : null;
+        foreach (var condition in transaction.AllConditions)
+        {
+            failure ??= CheckUserKey(condition.Key.Span);
+        }
+
+        var onlyReads = transaction.OnlyReads;
+        foreach (var step in transaction.AllSteps)
+        {
+            failure ??= step switch
+            {
+                RangeStep.Put put => CheckSet(put.Key.Span, put.Value.Span),
+                RangeStep.Get { Revision: > 0 } when !onlyReads => Invalid("A transaction that writes cannot read a past revision."),
+                RangeStep.Get get => CheckInterval(get.Keys),
+                RangeStep.Delete delete => CheckInterval(delete.Keys),
+                _ => null,
+            };
+        }
+
+        return failure ?? CheckSize(transaction.ContentBytes);
+    }
+
+    // The page after the longest key begins one byte further.
+    public KevaFailure? CheckInterval(KeyInterval keys) => keys.IsOneKey || keys.Start.IsEmpty ? CheckUserKey(keys.Start.Span)
+        : !keys.HasOnlyUserKeys ? NoText
+        : KeyRules.CheckLength(Math.Max(1, Math.Max(keys.Start.Length, keys.End.Length) - 1), maxKeyBytes);
+
+    private static KevaFailure Invalid(string message) => new(KevaError.BadRequest, message);
+
+    private static KevaFailure? Check(ReadConsistency consistency) =>
+        consistency is >= ReadConsistency.Linearizable and <= ReadConsistency.Stale ? null : Invalid("There is no such consistency.");
+
+    /// <summary>Clients may change sessions, lock queues, tokens and kept answers. All other records of the store are its own.</summary>
+    private static bool IsValidOnSystemKey(in TransactionStep step)
+    {
+        var key = step.Key.Span;
+        var isSession = SystemKeys.IsSession(key, out var session) && session != UInt128.Zero;
+        return step.Kind switch
+        {
+            StepKind.Set => step.Session == UInt128.Zero && (isSession ? IsTimeToLive(step.Value.Span) : SystemKeys.IsToken(key)),
+            StepKind.Touch => isSession,
+            StepKind.Delete => isSession || SystemKeys.IsToken(key) || SystemKeys.IsAnswer(key) || SystemKeys.IsQueue(key, out _),
+            StepKind.Join or StepKind.Leave => step.Session != UInt128.Zero && SystemKeys.IsQueue(key, out _),
+            _ => false,
+        };
+    }
+
+    private static bool IsTimeToLive(ReadOnlySpan<byte> value) =>
+        value.Length == sizeof(long) && BinaryPrimitives.ReadInt64LittleEndian(value) is > 0 and <= Lifetime.Longest;
+
+    private KevaFailure? CheckSize(long bytes) => bytes > maxRequestBytes
+        ? new KevaFailure(
+            KevaError.ValueTooLarge, $"The transaction is longer than the {maxRequestBytes} bytes that are allowed.", maxRequestBytes)
+        : null;
+
+    private KevaFailure? CheckUserKey(ReadOnlySpan<byte> key) =>
+        SystemKeys.Contains(key) ? NoText : KeyRules.CheckLength(key.Length, maxKeyBytes);
+
+    private KevaFailure? CheckExistingKey(ReadOnlySpan<byte> key) =>
+        key.IsEmpty || key.Length > maxRequestBytes ? KeyRules.CheckLength(key.Length, maxKeyBytes) : null;
+
+    private KevaFailure? Check(ImmutableArray<Condition> conditions)
+    {
+        foreach (var condition in conditions)
+        {
+            if ((Enum.IsDefined(condition.Kind) ? CheckExistingKey(condition.Key.Span) : Invalid("There is no such kind of condition."))
+                is { } failure)
+            {
+                return failure;
+            }
+        }
+
+        return null;
+    }
+
+    private KevaFailure? Check(ImmutableArray<TransactionStep> steps)
+    {
+        var (increments, deletesUnnamedKeys) = (false, false);
+        foreach (var step in steps)
+        {
+            if (Check(step) is { } failure)
+            {
+                return failure;
+            }
+
+            increments |= step.Kind == StepKind.Increment;
+            deletesUnnamedKeys |= step.Kind == StepKind.DeletePrefix
+                || (step.Kind == StepKind.Delete && SystemKeys.IsSession(step.Key.Span, out _));
+        }
+
+        return increments && deletesUnnamedKeys
+            ? Invalid("A transaction with an increment cannot delete a prefix or end a session.")
+            : null;
+    }
+
+    private KevaFailure? Check(in TransactionStep step)
+    {
+        if (!Enum.IsDefined(step.Kind))
+        {
+            return Invalid("There is no such kind of step.");
+        }
+
+        if (step.TimeToLive is < 0 or > Lifetime.Longest)
+        {
+            return Invalid($"A time to live is from 0 to {Lifetime.Longest} milliseconds.");
+        }
+
+        var key = step.Key.Span;
+        return step.Kind switch
+        {
+            StepKind.ChangeLayout or StepKind.Refuse => Invalid("Only nodes use this kind of step."),
+            _ when step.Form.Target == StepTarget.Space => Invalid("Create and delete spaces with 'keva space', or at /v1/spaces."),
+            _ when step.Form.OnlyReads => CheckExistingKey(key),
+            _ when SystemKeys.Contains(key) => IsValidOnSystemKey(step) ? null : NoText,
+            StepKind.Set => CheckSet(key, step.Value.Span),
+            StepKind.Increment => CheckSet(key, default)
+                ?? (step.Value.Length == sizeof(long) ? null : Invalid("Create an increment with TransactionStep.Increment.")),
+            StepKind.Join or StepKind.Leave => Invalid("The key of this step must name a lock queue."),
+            _ => CheckExistingKey(key),
+        };
+    }
+}

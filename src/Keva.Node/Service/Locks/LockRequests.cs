@@ -1,0 +1,173 @@
+namespace Keva.Node.Service.Locks;
+
+/// <summary>
+/// Keeps track of the requests for locks on this node. All requests of one session for the same lock share one place in the lock's queue.
+/// That place is removed only when the last of these requests gives up. If there is no leader at that time, this class removes the place
+/// later. If the place stayed in the queue, the session would get the lock without knowing it.
+/// </summary>
+/// <param name="clock">Measures the pauses between attempts.</param>
+internal sealed class LockRequests(TimeProvider clock)
+{
+    /// <summary>
+    /// How long this node keeps trying to remove a place from a queue. After that, the place remains until its session ends.
+    /// </summary>
+    private static readonly TimeSpan MaxTrying = TimeSpan.FromMinutes(10);
+
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
+
+    private readonly Lock gate = new();
+    private readonly Dictionary<(UInt128 Session, string Name), int> underWay = [];
+    private readonly Dictionary<(UInt128 Session, string Name), Func<Task<bool>>> leftBehind = [];
+    private readonly CancellationTokenSource stopping = new();
+    private readonly TaskCompletionSource allEnded = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private int open;
+
+    /// <summary>Cancelled when the node stops. This ends all waits.</summary>
+    public CancellationToken Stopping => stopping.Token;
+
+    public LockRequest Begin(UInt128 session, string name)
+    {
+        lock (gate)
+        {
+            open++;
+            underWay[(session, name)] = underWay.GetValueOrDefault((session, name)) + 1;
+            return new LockRequest(this, session, name);
+        }
+    }
+
+    /// <summary>
+    /// Ends all waits. Returns when the sessions have left the lock queues, or when <paramref name="patience"/> is cancelled.
+    /// </summary>
+    public async Task StopAsync(CancellationToken patience)
+    {
+        await stopping.CancelAsync();
+        lock (gate)
+        {
+            CompleteIfAllEnded();
+        }
+
+        await allEnded.Task.WaitAsync(patience).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    /// <summary>
+    /// Called when the request gets a place in the queue. If an earlier request gave up but could not remove this place, the new request
+    /// takes the place over.
+    /// </summary>
+    internal void OnJoined(LockRequest request)
+    {
+        lock (gate)
+        {
+            leftBehind.Remove((request.Session, request.Name));
+        }
+    }
+
+    /// <returns>True if the session has no other open request for the lock.</returns>
+    internal bool OnGivenUp(LockRequest request)
+    {
+        var who = (request.Session, request.Name);
+        lock (gate)
+        {
+            var others = underWay[who] - 1;
+            if (others > 0)
+            {
+                underWay[who] = others;
+                return false;
+            }
+
+            return underWay.Remove(who);
+        }
+    }
+
+    internal void OnEnded()
+    {
+        lock (gate)
+        {
+            open--;
+            CompleteIfAllEnded();
+        }
+    }
+
+    /// <summary>
+    /// Keeps trying to remove the request's place from the queue, for up to <see cref="MaxTrying"/>. Stops early if a newer request of
+    /// the session takes over the place.
+    /// </summary>
+    /// <param name="request">The request that had the place.</param>
+    /// <param name="leave">Removes the place. Returns false if that failed.</param>
+    internal async Task LeaveLaterAsync(LockRequest request, Func<Task<bool>> leave)
+    {
+        var who = (request.Session, request.Name);
+        var began = clock.GetTimestamp();
+        lock (gate)
+        {
+            leftBehind[who] = leave;
+        }
+
+        while (clock.GetElapsedTime(began) < MaxTrying)
+        {
+            await Task.Delay(Pause, clock, Stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            lock (gate)
+            {
+                if (Stopping.IsCancellationRequested || leftBehind.GetValueOrDefault(who) != leave)
+                {
+                    return;
+                }
+
+                if (underWay.ContainsKey(who))
+                {
+                    continue;
+                }
+            }
+
+            if (await leave())
+            {
+                break;
+            }
+        }
+
+        lock (gate)
+        {
+            if (leftBehind.GetValueOrDefault(who) == leave)
+            {
+                leftBehind.Remove(who);
+            }
+        }
+    }
+
+    private void CompleteIfAllEnded()
+    {
+        if (open == 0 && Stopping.IsCancellationRequested)
+        {
+            allEnded.TrySetResult();
+        }
+    }
+}
+
+/// <summary>A request for a lock. It lasts until it gets the lock or gives up.</summary>
+internal sealed class LockRequest(LockRequests requests, UInt128 session, string name) : IDisposable
+{
+    private bool hasGivenUp;
+
+    public UInt128 Session => session;
+
+    public string Name => name;
+
+    /// <summary>Records that the request has a place in the queue. The place may be left over from an earlier request.</summary>
+    public void Join() => requests.OnJoined(this);
+
+    /// <returns>True if no other request of the session needs the place in the queue.</returns>
+    public bool GiveUp()
+    {
+        hasGivenUp = true;
+        return requests.OnGivenUp(this);
+    }
+
+    public void Dispose()
+    {
+        if (!hasGivenUp)
+        {
+            GiveUp();
+        }
+
+        requests.OnEnded();
+    }
+}

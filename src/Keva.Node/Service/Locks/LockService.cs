@@ -1,0 +1,192 @@
+using System.Text;
+using Keva.Node.Gateway;
+using Keva.Node.Watching;
+using Keva.Store;
+using Keva.Store.Commands;
+
+namespace Keva.Node.Service.Locks;
+
+/// <summary>
+/// Implements each lock as a queue of sessions. The first session in the queue holds the lock. The fence (the fencing token) is the
+/// revision at which that session joined the queue. The lock goes to the sessions in the order in which they joined, so each fence is
+/// greater than all earlier ones.
+/// </summary>
+/// <param name="store">Stores the queues.</param>
+/// <param name="requests">The requests for locks on this node.</param>
+/// <param name="clock">Measures the waiting time.</param>
+internal sealed class LockService(IKeyValueStore store, LockRequests requests, TimeProvider clock)
+{
+    private static readonly LockOutcome Stopping = new()
+    {
+        Error = new KevaFailure(KevaError.Stopping, "This node is stopping, so it no longer waits for the lock; ask another node."),
+    };
+
+    /// <summary>
+    /// Waits for the lock. If the wait times out or <paramref name="cancellation"/> is cancelled, the session leaves the queue, unless
+    /// another request of the same session is still waiting for this lock.
+    /// </summary>
+    /// <param name="name">The name of the lock.</param>
+    /// <param name="session">The session that wants the lock.</param>
+    /// <param name="wait">How long to wait.</param>
+    /// <param name="keepsPlace">
+    /// Whether the session stays in the queue even if the wait ends without the lock. The client is then expected to ask for the lock
+    /// again, or to end the session.
+    /// </param>
+    /// <param name="routing">Whether a node that is not the leader forwards the writes to the leader.</param>
+    /// <param name="cancellation">Ends the wait.</param>
+    public async Task<LockOutcome> AcquireAsync(
+        ReadOnlyMemory<byte> name, UInt128 session, TimeSpan wait, bool keepsPlace, WriteRouting routing, CancellationToken cancellation)
+    {
+        var queue = SystemKeys.Queue(name.Span);
+
+        // Names can contain any bytes. Decoding them as Latin-1 guarantees that different names give different strings.
+        var text = Encoding.Latin1.GetString(name.Span);
+        long? began = null;
+        while (!requests.Stopping.IsCancellationRequested)
+        {
+            using var request = requests.Begin(session, text);
+            var joined = await store.TransactAsync(
+                new Transaction([], [TransactionStep.Join(queue, session), TransactionStep.First(queue)], []), routing);
+            if (joined.Error is { } error)
+            {
+                return new LockOutcome { Error = error };
+            }
+
+            request.Join();
+            began ??= clock.GetTimestamp();
+            var left = wait - clock.GetElapsedTime(began.Value);
+            var (place, first) = (joined.Transaction!.Steps[0], joined.Transaction.Steps[1]);
+            if (AreSame(place.Key, first.Key)
+                || (left > TimeSpan.Zero && await BecomesFirstAsync(queue, place, joined.Revision, left, cancellation)))
+            {
+                return new LockOutcome { Fence = place.CreateRevision };
+            }
+
+            if (await GiveUpAsync(queue, place, request, keepsPlace, routing) is { } outcome)
+            {
+                var isCutShort = outcome.Error is { Error: KevaError.Locked }
+                    && left > TimeSpan.Zero
+                    && requests.Stopping.IsCancellationRequested;
+                return isCutShort ? Stopping : outcome;
+            }
+
+            // The session's place in the queue is gone. Another request of the session may have removed it through another node, so join
+            // the queue again. If the place is gone because the session has ended, joining fails.
+            cancellation.ThrowIfCancellationRequested();
+        }
+
+        return Stopping;
+    }
+
+    /// <summary>
+    /// Releases the lock, or removes a waiting session from the lock's queue. <see cref="WriteOutcome.Existed"/> is false if the session
+    /// neither held the lock nor waited for it.
+    /// </summary>
+    public async Task<WriteOutcome> ReleaseAsync(ReadOnlyMemory<byte> name, UInt128 session, WriteRouting routing)
+    {
+        var left = await store.TransactAsync(Transaction.Of(TransactionStep.Leave(SystemKeys.Queue(name.Span), session)), routing);
+        return left.Transaction is { } done ? left with { Existed = !done.Steps[0].IsNone } : left;
+    }
+
+    private static bool AreSame(ReadOnlyMemory<byte> one, ReadOnlyMemory<byte> other) => one.Span.SequenceEqual(other.Span);
+
+    // Waits until the session is first in the queue. This node's copy of the queue is enough, even if it is stale: the first session in a
+    // queue stays first until it leaves. Returns false if the wait ends before the session's turn comes, or if the session's place in the
+    // queue is gone.
+    private async Task<bool> BecomesFirstAsync(
+        ReadOnlyMemory<byte> queue, KeyValueRecord place, long revision, TimeSpan wait, CancellationToken cancellation)
+    {
+        using var patience = new CancellationTokenSource(wait, clock);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(patience.Token, cancellation, requests.Stopping);
+        try
+        {
+            using var watch = await store.WatchAsync(queue, revision, either.Token);
+            if (watch.Error is not null || HasGone(place, watch.Missed))
+            {
+                return false;
+            }
+
+            watch.ForgetMissed();
+            do
+            {
+                var page = await store.ListAsync(new KeyRange { Prefix = queue, Limit = 1 }, ReadConsistency.Stale);
+                if (page.Keys is [var first] && AreSame(first.Key, place.Key))
+                {
+                    return true;
+                }
+            }
+            while (await StaysAsync(place, watch, either.Token));
+        }
+        catch (OperationCanceledException)
+        {
+            // The wait has timed out, the client has disconnected, or the node is stopping.
+        }
+
+        return false;
+    }
+
+    /// <summary>Waits for a change of the queue. Returns false if the place is gone, or if the watch has ended.</summary>
+    private static async Task<bool> StaysAsync(KeyValueRecord place, KeyWatch watch, CancellationToken cancellation)
+    {
+        var stays = await watch.Changes.WaitToReadAsync(cancellation);
+        while (watch.Changes.TryRead(out var changes))
+        {
+            stays &= !HasGone(place, changes);
+        }
+
+        return stays;
+    }
+
+    private static bool HasGone(KeyValueRecord place, KeyChanges changes) =>
+        changes.Changes.Any(change => change.Kind != KeyChangeKind.Set && AreSame(change.Record.Key, place.Key));
+
+    /// <returns>Null if the place was already gone.</returns>
+    private async Task<LockOutcome?> GiveUpAsync(
+        ReadOnlyMemory<byte> queue, KeyValueRecord place, LockRequest request, bool keepsPlace, WriteRouting routing)
+    {
+        var leaves = request.GiveUp() && !keepsPlace;
+
+        // The session may have just become first in the queue. In that case it holds the lock, and another request of the session may
+        // already know that, so the transaction keeps the place. Otherwise the transaction may delete this request's place. The session may
+        // also have a newer place in the queue, which must stay.
+        var step = leaves ? TransactionStep.Delete(place.Key) : TransactionStep.Get(place.Key);
+        var leaving = new Transaction(
+            [Condition.IsFirst(place.Key)], [TransactionStep.Get(place.Key)], [step, TransactionStep.First(queue)]);
+        var left = await store.TransactAsync(leaving, routing);
+        if (left.Error is not null && leaves)
+        {
+            _ = requests.LeaveLaterAsync(request, async () => (await store.TransactAsync(leaving)).Error is null);
+        }
+
+        return left switch
+        {
+            { Error: { } error } => new LockOutcome
+            {
+                Error = new KevaFailure(
+                    KevaError.NotReady,
+                    $"It is not known whether the session still waits for the lock ({error.Message}); "
+                    + "ask again with the same session, or end it."),
+            },
+            { Transaction.Succeeded: true } => new LockOutcome { Fence = place.CreateRevision },
+            { Transaction.Steps: [var own, _] } when own.IsNone => null,
+            _ => new LockOutcome
+            {
+                Error = new KevaFailure(KevaError.Locked, "Another session holds the lock."),
+                Holder = left.Transaction!.Steps[1].Lifetime.Session,
+            },
+        };
+    }
+}
+
+/// <summary>The result of a wait for a lock.</summary>
+internal readonly record struct LockOutcome
+{
+    /// <summary>The error; null if the session holds the lock.</summary>
+    public KevaFailure? Error { get; init; }
+
+    /// <summary>Greater than the fences of all earlier holders.</summary>
+    public long Fence { get; init; }
+
+    /// <summary>For <see cref="KevaError.Locked"/>: the session that holds the lock.</summary>
+    public UInt128 Holder { get; init; }
+}

@@ -1,0 +1,84 @@
+using Akka.Actor;
+using Akka.Hosting;
+using Keva.Node.Consensus;
+using Keva.Node.Gateway;
+using Keva.Node.Placement.Removals;
+using Keva.Raft;
+
+namespace Keva.Node.Service.Operations;
+
+/// <summary>
+/// Changes the members of the cluster for <see cref="IClusterService"/>. Each call sends a message to one of the node's actors and waits
+/// for its answer.
+/// </summary>
+/// <param name="node">The node's top-level actor.</param>
+/// <param name="actors">The node's other actors.</param>
+/// <param name="views">The cluster as the node sees it.</param>
+/// <param name="timeout">How long to wait for an actor. The actors' own timeouts are shorter.</param>
+/// <param name="hasLeft">Called when this node has left the cluster. The host then stops the node.</param>
+internal sealed class ClusterService(
+    IActorRef node, IReadOnlyActorRegistry actors, ClusterViewHolder views, TimeSpan timeout, Action hasLeft) : IClusterOperations
+{
+    public static readonly KevaFailure NotInCluster = new(KevaError.Joining, "This node is not yet part of a cluster.");
+
+    private static readonly KevaFailure NoAnswer = new(KevaError.OutcomeUnknown, "There was no answer in time; check the list of members.");
+
+    public async Task<KevaFailure?> LeaveAsync(bool force) =>
+        (await RemoveAsync(new RemoveMember(Name: null, OnlyIfFailed: false, force))).Failure;
+
+    public async Task<KevaFailure?> RemoveAsync(string member, bool onlyIfFailed, bool force) =>
+        (await RemoveAsync(new RemoveMember(member, onlyIfFailed, force))).Failure;
+
+    public async Task<RemovalEnded> RemoveAsync(RemoveMember request)
+    {
+        var ended = await AskAsync<RemovalEnded>(node, request) ?? new RemovalEnded(NoAnswer);
+        if (request is { Name: null, Cancels: false } && ended.Failure is null)
+        {
+            hasLeft();
+        }
+
+        return ended;
+    }
+
+    public async Task<KevaFailure?> TransferAsync(string? member)
+    {
+        var view = views.Current;
+        var found = view.Members.FirstOrDefault(one => one.Name == member);
+        if (member is not null && found is null)
+        {
+            return Removal.NoSuchMember(view, member);
+        }
+
+        if (found is { Role: MemberRole.Learner } or { Status: not MemberStatus.Up })
+        {
+            var reason = found.Role == MemberRole.Learner ? "does not vote" : "does not answer";
+            return new KevaFailure(KevaError.BadRequest, $"'{member}' cannot lead: it {reason}.");
+        }
+
+        if (!actors.TryGet<RaftActor>(out var consensus))
+        {
+            return NotInCluster;
+        }
+
+        return await AskAsync<TransferBegun>(consensus, new TransferLeadership(found?.Id ?? NodeId.None)) switch
+        {
+            null => NoAnswer,
+            { IsUnderWay: true } => null,
+            _ => new KevaFailure(KevaError.NoLeader, "There is no leader, or no other member that could lead."),
+        };
+    }
+
+    /// <summary>Returns null if the actor does not answer in time.</summary>
+    private async Task<T?> AskAsync<T>(IActorRef actor, object message)
+        where T : class
+    {
+        try
+        {
+            return await actor.Ask<T>(message, timeout);
+        }
+        catch (AskTimeoutException)
+        {
+            return null;
+        }
+    }
+}

@@ -1,0 +1,61 @@
+using System.Buffers.Binary;
+using System.Security.Cryptography;
+using Keva.Node.Gateway;
+using Keva.Store;
+using Keva.Store.Commands;
+
+namespace Keva.Node.Service.Sessions;
+
+/// <param name="Error">The error; null if the session exists.</param>
+/// <param name="TimeToLive">In milliseconds.</param>
+internal readonly record struct SessionOutcome(KevaFailure? Error, UInt128 Session = default, long TimeToLive = 0);
+
+/// <summary>Creates, renews and ends sessions, for any protocol.</summary>
+/// <param name="store">The store, with the rights of the client.</param>
+internal sealed class SessionService(IKeyValueStore store, WriteRouting routing)
+{
+    public static readonly TimeSpan MaxTimeToLive = TimeSpan.FromDays(1);
+    public static readonly TimeSpan MinTimeToLive = TimeSpan.FromSeconds(2);
+
+    private static readonly TimeSpan DefaultTimeToLive = TimeSpan.FromSeconds(15);
+    private static readonly KevaFailure NoSuchSession = new(KevaError.NotFound, "There is no such session, or it has ended.");
+
+    private static readonly KevaFailure OutOfRange = new(
+        KevaError.BadRequest,
+        "The 'ttl' of a session must be at least 2s, so that the session outlasts a change of leadership, and at most a day.");
+
+    /// <summary>The step that creates a session with this time to live.</summary>
+    public static TransactionStep Creation(UInt128 session, long milliseconds)
+    {
+        var value = new byte[sizeof(long)];
+        BinaryPrimitives.WriteInt64LittleEndian(value, milliseconds);
+        return TransactionStep.Set(SystemKeys.Session(session), value) with { TimeToLive = milliseconds };
+    }
+
+    public async Task<SessionOutcome> CreateAsync(TimeSpan? timeToLive)
+    {
+        if (timeToLive < MinTimeToLive || timeToLive > MaxTimeToLive)
+        {
+            return new SessionOutcome(OutOfRange);
+        }
+
+        var session = BinaryPrimitives.ReadUInt128LittleEndian(RandomNumberGenerator.GetBytes(16));
+        var milliseconds = (long)(timeToLive ?? DefaultTimeToLive).TotalMilliseconds;
+        var outcome = await RunAsync(Creation(session, milliseconds));
+        return new SessionOutcome(outcome.Error, session, milliseconds);
+    }
+
+    public async Task<SessionOutcome> RenewAsync(UInt128 session)
+    {
+        var outcome = await RunAsync(TransactionStep.Touch(SystemKeys.Session(session), timeToLive: 0));
+        return outcome is { Error: null, Transaction.Steps: [{ IsNone: false } record] }
+            ? new SessionOutcome(null, session, BinaryPrimitives.ReadInt64LittleEndian(record.Value.Span))
+            : new SessionOutcome(outcome.Error ?? NoSuchSession);
+    }
+
+    /// <summary>It is no error if the session has ended already.</summary>
+    public async Task<KevaFailure?> EndAsync(UInt128 session) =>
+        (await RunAsync(TransactionStep.Delete(SystemKeys.Session(session)))).Error;
+
+    private Task<WriteOutcome> RunAsync(TransactionStep step) => store.TransactAsync(Transaction.Of(step), routing);
+}

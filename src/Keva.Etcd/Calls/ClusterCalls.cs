@@ -1,5 +1,4 @@
 using Keva.Etcd.Wire;
-using Keva.Node.Base.Security;
 using Keva.Node.Gateway;
 using Keva.Store.Ranges;
 using static Keva.Etcd.Calls.EtcdErrors;
@@ -15,7 +14,7 @@ internal static class ClusterCalls
     public static async Task<MembersAnswer> MembersAsync(EtcdCall call, MembersRequest request)
     {
         var header = request.Linearizable ? (await call.RunAsync(new RangeTransaction([], [], []))).Header : call.Header();
-        var view = call.Node.Store.View;
+        var view = call.Node.Services.View;
         return new MembersAnswer { Header = header, Members = { view.Members.Where(one => view.IsMember(one.Id)).Select(MemberOf) } };
 
         Member MemberOf(MemberView member) => new()
@@ -30,7 +29,7 @@ internal static class ClusterCalls
 
     public static StatusAnswer Status(EtcdCall call)
     {
-        var (view, bytes) = (call.Node.Store.View, call.Node.Statistics.Bytes);
+        var (view, bytes) = (call.Node.Services.View, call.Node.Statistics.Bytes);
         return new StatusAnswer
         {
             Header = call.Header(),
@@ -62,7 +61,7 @@ internal static class ClusterCalls
     {
         var tokens = call.Node.Access.Tokens;
         ThrowIf(!tokens.AreAsked, NoAuthentication);
-        ThrowIf(!tokens.ByHash.ContainsKey(TokenSecret.HashOf(request.Password)), WrongPassword);
+        ThrowIf(tokens.WithSecret(request.Password) is null, WrongPassword);
         return new AuthenticateAnswer { Header = call.Header(), Token = request.Password };
     }
 }

@@ -1,10 +1,8 @@
 using System.Globalization;
 using Keva.Etcd.Wire;
-using Keva.Node.Base.Contracts;
-using Keva.Node.Base.Security;
 using Keva.Node.Gateway;
 using Keva.Node.Hosting;
-using Keva.Node.Service.Access;
+using Keva.Node.Service;
 using Keva.Store.Ranges;
 using static Keva.Etcd.Calls.EtcdErrors;
 
@@ -30,19 +28,15 @@ internal sealed class EtcdCall(FrontSetup node, AnswerBudget budget, int cost, A
 
     public FrontSetup Node => node;
 
-    /// <summary>The token whose rights the call has; null if the cluster has no tokens, or if the method needs none.</summary>
-    public AccessToken? Token { get; set; }
-
-    public IKeyValueStore Store => Token is null ? node.Store : new GuardedStore(node.Store, Token);
-
-    public IRangeStore Ranges => Token is null ? node.Ranges : new GuardedRanges(node.Ranges, Token);
+    /// <summary>The services with the rights of the call. They have all rights if the cluster or the method needs no token.</summary>
+    public Services Services { get; set; } = node.Services;
 
     /// <summary>Whether the call must last until the client has read the answer.</summary>
     public bool HasLongAnswer => answerBytes > 0;
 
     public Header HeaderAt(long revision)
     {
-        var view = node.Store.View;
+        var view = node.Services.View;
         return new Header
         {
             ClusterId = ulong.Parse(view.ClusterId ?? "0", NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture),
@@ -88,7 +82,7 @@ internal sealed class EtcdCall(FrontSetup node, AnswerBudget budget, int cost, A
         var consistency = isSerializable ? ReadConsistency.Stale : ReadConsistency.Linearizable;
         while (true)
         {
-            var (error, result, revision) = await Ranges.RunAsync(transaction with { MaxAnswerBytes = room }, consistency);
+            var (error, result, revision) = await Services.Ranges.RunAsync(transaction with { MaxAnswerBytes = room }, consistency);
             if (result?.Refusal != RangeRefusal.AnswerTooLarge || room >= max)
             {
                 TryHoldAnswer(result?.AnswerBytes ?? 0);

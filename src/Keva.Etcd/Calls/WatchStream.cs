@@ -104,7 +104,7 @@ internal sealed class WatchStream : IDisposable
         }
 
         long? since = request.StartRevision > 0 ? request.StartRevision - 1 : null;
-        var source = await call.Ranges.WatchAsync(keys, since, stream.Ended);
+        var source = await call.Services.Ranges.WatchAsync(keys, since, stream.Ended);
         if (source.Error is { Error: not KevaError.Compacted } failure)
         {
             // Another node may serve the whole stream.
@@ -208,7 +208,7 @@ internal sealed class WatchStream : IDisposable
 
     private async Task ReportProgressAsync()
     {
-        var (error, _, revision) = await call.Ranges.GetWatchProgressAsync();
+        var (error, _, revision) = await call.Services.Ranges.GetWatchProgressAsync();
         ThrowIf(error);
         foreach (var watch in watches.Values.ToArray())
         {

@@ -1,7 +1,6 @@
 using System.Net;
 using Grpc.Core;
 using Keva.Node.Base.Security;
-using Keva.Node.Fronts.Http.Server;
 using Keva.Node.Gateway;
 using Keva.Node.Hosting;
 using Keva.Node.Service.Access;
@@ -30,12 +29,12 @@ internal sealed class Admission(FrontSetup node)
     {
         for (; !stopping.IsCancellationRequested; await Task.Delay(BetweenLooks, TimeProvider.System, CancellationToken.None))
         {
-            if (!node.Store.View.IsReady || !node.Access.Tokens.AreCertain)
+            if (!node.Services.View.IsReady || !node.Access.Tokens.AreCertain)
             {
                 continue;
             }
 
-            if (await node.Upgrade.RaiseAsync(CommandVersions.Ranges) is not { } failure)
+            if (await node.Services.Operations.Upgrade.RaiseAsync(CommandVersions.Ranges) is not { } failure)
             {
                 opened.SetResult();
                 return;
@@ -60,16 +59,19 @@ internal sealed class Admission(FrontSetup node)
         }
 
         ThrowIf(WhyClosed);
-        ThrowIf(node.Store.View.Leader.IsNone && exchange.RequiresLeader, NoLeader);
+        ThrowIf(node.Services.View.Leader.IsNone && exchange.RequiresLeader, NoLeader);
         var tokens = node.Access.Tokens;
-        if (tokens.AreAsked && exchange.Method!.NeedsToken)
+        if (!tokens.AreAsked || !exchange.Method!.NeedsToken)
         {
-            var token = exchange.Call.Token = TokenOf(exchange, tokens);
-            ThrowIf(token.Rights.IsClient ? null : AccessGuard.LacksRight(token, "read:…"));
+            // The rights of a cluster without tokens end with its first token.
+            exchange.Revoked = tokens.Anonymous?.Revoked ?? CancellationToken.None;
+            return;
         }
 
-        // The rights of a cluster without tokens end with its first token.
-        exchange.Revoked = (exchange.Call.Token ?? tokens.Anonymous)?.Revoked ?? CancellationToken.None;
+        var token = TokenOf(exchange, tokens);
+        ThrowIf(MissingRight.OfClient(token));
+        exchange.Call.Services = node.Services.For(token);
+        exchange.Revoked = token.Revoked;
     }
 
     private AccessToken TokenOf(Exchange exchange, Tokens tokens)
@@ -78,17 +80,16 @@ internal sealed class Admission(FrontSetup node)
         if (((string?)headers["token"] ?? headers.Authorization) is { Length: > 0 } header)
         {
             var secret = TokenSecret.TryRead(header, out var withScheme) ? withScheme : header;
-            return tokens.ByHash.GetValueOrDefault(TokenSecret.HashOf(secret)) ?? throw new RpcException(WrongToken);
+            return tokens.WithSecret(secret) ?? throw new RpcException(WrongToken);
         }
 
         if (exchange.Http.Features.Get<ClientName>() is { } certified)
         {
-            return tokens.ByHash.Values.FirstOrDefault(token => token.Name == certified.Name) ?? throw new RpcException(PermissionDenied);
+            return tokens.Named(certified.Name) ?? throw new RpcException(PermissionDenied);
         }
 
         ThrowIf(tokens.Anonymous is null, NoToken);
-        var address = exchange.Http.Connection.RemoteIpAddress ?? IPAddress.None;
-        node.Access.Anonymous.Note(address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address);
+        node.Access.Anonymous.Note(exchange.Http.Connection.RemoteIpAddress ?? IPAddress.None);
         return tokens.Anonymous!;
     }
 }

@@ -121,7 +121,7 @@ internal sealed class CallPipeline(FrontSetup node, Admission admission, AnswerB
             case "/version":
                 return exchange.SendJsonAsync($$"""{"etcdserver":"{{ClusterCalls.Version}}","etcdcluster":"3.5.0"}""");
             case "/health":
-                var reason = node.Store.View.NotReadyReason ?? admission.WhyClosed?.Message;
+                var reason = node.Services.View.NotReadyReason ?? admission.WhyClosed?.Message;
                 var health = new JsonObject { ["health"] = reason is null ? "true" : "false", ["reason"] = reason ?? "" };
                 return exchange.SendJsonAsync(health.ToJsonString(), reason is null ? StatusCode.OK : StatusCode.Unavailable);
             default:

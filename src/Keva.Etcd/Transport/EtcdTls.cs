@@ -17,7 +17,7 @@ internal static class EtcdTls
     private const string CommonName = "2.5.4.3";
 
     public static UserTls Create(FrontSetup node, CertificateStore certificates) => new(
-        certificates, (connection, reason) => node.Connections.Refuse(connection.RemoteEndPoint, reason), () => node.Store.View.SelfName)
+        certificates, (connection, reason) => node.Connections.Refuse(connection.RemoteEndPoint, reason), () => node.Services.View.SelfName)
     {
         BeforeHandshake = options =>
         {

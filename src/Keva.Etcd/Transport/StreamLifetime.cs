@@ -56,7 +56,7 @@ internal sealed class StreamLifetime : IAsyncDisposable
 
     private void Look()
     {
-        looksWithoutLeader = exchange.Call.Node.Store.View.Leader.IsNone ? looksWithoutLeader + 1 : 0;
+        looksWithoutLeader = exchange.Call.Node.Services.View.Leader.IsNone ? looksWithoutLeader + 1 : 0;
         if (Reason is not null)
         {
             // The stream is still sending to a client that does not read.

@@ -1,9 +1,7 @@
-using Keva.Node.Base.Contracts;
 using Keva.Node.Configuration;
 using Keva.Node.Fronts.Http.Connections;
-using Keva.Node.Gateway;
 using Keva.Node.Gateway.Http;
-using Keva.Node.Routing;
+using Keva.Node.Service;
 using Keva.Node.Service.Access;
 using Keva.Node.State;
 using Microsoft.Extensions.Logging;
@@ -20,16 +18,14 @@ internal interface IFront : IAsyncDisposable
     Task StopAsync(CancellationToken cancellation);
 }
 
-/// <summary>What a node gives to an <see cref="IFront"/>. The stores check the rules and limits, but no rights.</summary>
+/// <summary>What a node gives to an <see cref="IFront"/>. Its services have all rights.</summary>
 /// <param name="Http">The limits and the certificate of the HTTP server.</param>
 /// <param name="Connections">The limit on connections, which all ports of the node share.</param>
 /// <param name="RequestBytes">The limit on the requests in memory, which all ports of the node share.</param>
 internal sealed record FrontSetup(
     NodeSettings Settings,
     KevaHttpOptions Http,
-    IKeyValueStore Store,
-    IRangeStore Ranges,
-    ClusterUpgrade Upgrade,
+    Services Services,
     AccessControl Access,
     UserConnections Connections,
     ByteQuota RequestBytes,

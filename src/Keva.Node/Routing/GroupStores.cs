@@ -1,7 +1,5 @@
 using System.Runtime.CompilerServices;
-using Keva.Node.Base;
 using Keva.Node.Gateway;
-using Keva.Node.Placement.Replicas;
 using Keva.Store;
 
 namespace Keva.Node.Routing;
@@ -16,17 +14,9 @@ internal sealed class GroupStores(
     public static readonly KevaFailure StillLoading = new(
         KevaError.Joining, "this node is still loading the space of these keys; nothing was done, ask another node");
 
-    private static readonly TimeSpan LongestLagOfView = TimeSpan.FromSeconds(5);
-
     private readonly ConditionalWeakTable<SpaceRoute, IKeyValueStore> spaces = [];
 
     public IKeyValueStore Main => cluster;
-
-    /// <summary>
-    /// Waits a moment if too few members serve to found a group. A member is ready for clients before the other nodes have heard of it.
-    /// </summary>
-    public Task WaitForFoundersAsync(int replicas) => Polling.UntilAsync(
-        () => SpacePlacement.ChooseForMove(cluster.View, directory.Table, replicas, isPart: false) is not null, LongestLagOfView, clock);
 
     /// <summary>Returns the store of the space or part, or of group 0 for null. Returns null if the wait for a route times out.</summary>
     public async ValueTask<IKeyValueStore?> OfAsync(Space? space)

@@ -12,26 +12,19 @@ namespace Keva.Node.Routing;
 /// The whole key-value store, including all spaces. It sends each request to the Raft group that has its keys. In a cluster without spaces,
 /// all requests go to the main Raft group (group 0) without extra overhead.
 /// </summary>
-/// <param name="cluster">Group 0, which has all keys outside of spaces.</param>
 /// <param name="directory">The spaces, and the routes to them.</param>
 /// <param name="readiness">Says whether this node's replicas have caught up.</param>
-/// <param name="timeout">How long a request waits until this node knows the route to a space.</param>
+/// <param name="timeout">How long a request waits for keys that are changing their group.</param>
 /// <param name="clock">Measures the age of the stored answers to writes with an idempotency key.</param>
-/// <param name="open">Given the route to a space, creates the store for that space's keys.</param>
 internal sealed class KeyRouter(
-    IKeyValueStore cluster,
-    SpaceDirectory directory,
-    SpaceReadiness readiness,
-    TimeSpan timeout,
-    TimeProvider clock,
-    Func<SpaceRoute, IKeyValueStore> open) : IKeyValueStore
+    GroupStores stores, SpaceDirectory directory, SpaceReadiness readiness, TimeSpan timeout, TimeProvider clock) : IKeyValueStore
 {
     private const int MaxSearches = 32;
 
     // A group hears of a new layout without any change in this node's table.
     private static readonly TimeSpan BetweenAttempts = TimeSpan.FromMilliseconds(5);
 
-    private readonly GroupStores stores = new(cluster, directory, timeout, clock, open);
+    private readonly IKeyValueStore cluster = stores.Main;
     private readonly IdempotentWrites idempotent = new(clock);
     private int forgetting;
 

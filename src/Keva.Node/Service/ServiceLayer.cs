@@ -1,66 +1,72 @@
 using Akka.Actor;
-using Keva.Node.Configuration;
 using Keva.Node.Gateway;
 using Keva.Node.Gateway.Http;
 using Keva.Node.Group.Requests;
-using Keva.Node.Platform.Memory;
 using Keva.Node.Routing;
 using Keva.Node.Routing.Forwarding;
 using Keva.Node.Service.Keys;
+using Keva.Node.Service.Locks;
+using Keva.Node.Service.Operations;
 
 namespace Keva.Node.Service;
 
 /// <summary>
-/// Assembles the one path that all clients' requests take, whether they come over HTTP, from an embedding application, or from the
-/// simulator: first the rules and limits, then the router, then the gateway of a Raft group or the forwarder.
+/// Assembles the one path that all clients' requests take: first the rules and limits, then the router, then the gateway of a Raft group or
+/// the forwarder.
 /// </summary>
-/// <param name="Gateway">The gateway of group 0.</param>
-/// <param name="AnswerTimeout">How long a request waits for an actor, which normally answers within its own timeout.</param>
-internal sealed record ServiceLayer(
-    NodeSettings Settings,
-    IActorRef Gateway,
-    ClusterViewHolder Views,
-    SpaceDirectory Spaces,
-    SpaceReadiness Readiness,
-    WatchBacklog Backlog,
-    TimeSpan AnswerTimeout,
-    TimeProvider Clock)
+internal sealed class ServiceLayer
 {
-    public ClusterUpgrade Upgrade { get; } = new(new KeyValueService(Gateway, Views, AnswerTimeout), Clock);
+    private readonly ServiceSetup setup;
+    private readonly IActorRef gateway;
+    private readonly ClusterUpgrade upgrade;
 
-    /// <inheritdoc cref="KeyRouter.Statistics"/>
-    public GatewayStatistics Statistics { get; init; } = new();
-
-    private RequestRules Rules { get; } = new(Settings.Store.MaxKeyBytes, Settings.Store.MaxValueBytes);
-
-    public RangeStore OpenRanges() =>
-        new(new KeyValueService(Gateway, Views, AnswerTimeout) { Backlog = Backlog }, Rules, () => Spaces.Table);
-
-    /// <summary>The Raft groups one by one, past the rules and the router. Only for the node's own work.</summary>
-    public GroupStores OpenGroups() => new(
-        new KeyValueService(Gateway, Views, AnswerTimeout),
-        Spaces,
-        Settings.Http.LeaderWait,
-        Clock,
-        space => new KeyValueService(space.Gateway, space.Views, AnswerTimeout));
-
-    /// <param name="requests">See <see cref="KeyValueService"/>.</param>
-    public CheckedStore Open(RequestsUnderWay? requests)
+    public ServiceLayer(ServiceSetup setup)
     {
-        var router = new KeyRouter(
-            new KeyValueService(Gateway, Views, AnswerTimeout, requests) { Backlog = Backlog },
-            Spaces,
-            Readiness,
-            Settings.Http.LeaderWait,
-            Clock,
-            space => new KeyValueService(space.Gateway, space.Views, AnswerTimeout, requests)
-            {
-                Backlog = Backlog,
-                MaxUnread = space.Replica is null ? RemoteWatchesActor.MaxUnread : KeyValueService.DefaultMaxUnread,
-            })
+        this.setup = setup;
+        gateway = setup.Actors.Get<HttpGatewayActor>();
+        var groups = OpenGroups(requests: null);
+        upgrade = new ClusterUpgrade(groups.Main, setup.Clock);
+        var keys = OpenKeys(groups);
+        Services = new Services
         {
-            Statistics = Statistics,
+            Keys = keys,
+            Ranges = new RangeStore(OpenMainGroup(requests: null), setup.Rules, () => setup.Spaces.Table),
+            Operations = new OperatorServices(setup, keys, groups, upgrade),
+            Rules = setup.Rules,
+            LockRequests = new LockRequests(setup.Clock),
+            Clock = setup.Clock,
         };
-        return new CheckedStore(router, Rules) { Upgrade = Upgrade };
+    }
+
+    /// <summary>The services with all rights.</summary>
+    public Services Services { get; }
+
+    /// <summary>
+    /// The services for a front that never blocks. While only few requests are under way, such a front goes on in the thread that delivers
+    /// an answer.
+    /// </summary>
+    public Services ForNonBlockingFront(RequestsUnderWay requests) => Services with { Keys = OpenKeys(OpenGroups(requests)) };
+
+    private KeyValueService OpenMainGroup(RequestsUnderWay? requests) =>
+        new(gateway, setup.Views, setup.AnswerTimeout, requests) { Backlog = setup.Backlog };
+
+    private GroupStores OpenGroups(RequestsUnderWay? requests) => new(
+        OpenMainGroup(requests),
+        setup.Spaces,
+        setup.LeaderWait,
+        setup.Clock,
+        route => new KeyValueService(route.Gateway, route.Views, setup.AnswerTimeout, requests)
+        {
+            Backlog = setup.Backlog,
+            MaxUnread = route.Replica is null ? RemoteWatchesActor.MaxUnread : KeyValueService.DefaultMaxUnread,
+        });
+
+    private CheckedStore OpenKeys(GroupStores groups)
+    {
+        var router = new KeyRouter(groups, setup.Spaces, setup.Readiness, setup.LeaderWait, setup.Clock)
+        {
+            Statistics = setup.Statistics.Gateway,
+        };
+        return new CheckedStore(router, setup.Rules) { Upgrade = upgrade };
     }
 }

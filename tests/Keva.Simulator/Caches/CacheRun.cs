@@ -68,7 +68,7 @@ internal sealed class CacheRun(SimulatedCluster cluster, CachePlan plan, Dice di
         if (plan.HasSpace)
         {
             terminal.Change(AnyNode, "create a space", services =>
-                services.Spaces.CreateAsync(Encoding.UTF8.GetBytes(Logins), watches: null, movesKeys: false, Space.DefaultReplicas));
+                services.Spaces.CreateAsync(Encoding.UTF8.GetBytes(Logins), force: true, movesKeys: false, Space.DefaultReplicas));
         }
 
         WaitUntilWhole();

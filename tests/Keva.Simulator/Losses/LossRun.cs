@@ -54,7 +54,7 @@ internal sealed class LossRun
         if (plan.HasSpace)
         {
             terminal.Change(AnyNode, "create a space", services => services.Spaces.CreateAsync(
-                Encoding.UTF8.GetBytes(SpacePrefix), watches: null, movesKeys: false, Space.DefaultReplicas));
+                Encoding.UTF8.GetBytes(SpacePrefix), force: true, movesKeys: false, Space.DefaultReplicas));
         }
 
         cluster.World.Execute(client.Start);
@@ -149,7 +149,8 @@ internal sealed class LossRun
     private void BackUp()
     {
         var onSuccess = judge.BeginBackup();
-        backup = terminal.Ask(AnyNode, "a backup", services => services.BackUpAsync());
+        var node = AnyNode;
+        backup = terminal.Ask(node, "a backup", services => services.BackUpAsync(node.Host.TimeProvider));
         cluster.Note(backup is null ? "the backup fails" : "a backup is taken");
         if (backup is not null)
         {

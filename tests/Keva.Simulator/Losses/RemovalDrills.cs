@@ -1,6 +1,7 @@
 using Keva.Api;
 using Keva.Node.Gateway;
 using Keva.Node.Placement.Removals;
+using Keva.Node.Service.Operations;
 using Keva.Simulator.Situations;
 using Keva.Simulator.World;
 using static Keva.Simulator.Rules.Rule;
@@ -24,7 +25,7 @@ internal sealed class RemovalDrills(SimulatedCluster cluster, OperatorTerminal t
         var spread = new SpreadRequest { Prefix = "a/", Parts = machines.Length };
         Func<OperatorServices, Task<KevaFailure?>> found = dice.Chance(0.5)
             ? async services => (await services.Layouts.SpreadAsync(spread)).Failure
-            : services => services.Spaces.CreateAsync("new/"u8.ToArray(), watches: null, movesKeys: false, replicas: 3);
+            : services => services.Spaces.CreateAsync("new/"u8.ToArray(), force: true, movesKeys: false, replicas: 3);
         cluster.After(Gap(), () => machines[0].Process!.TryOperate(found, failure => cluster.Note($"founding: {failure?.Message}")));
         cluster.After(Gap(), () => Remove(machines[1].Process!, machines[^1]));
         cluster.After(Gap(), () => Remove(machines[2].Process!, machines[^2]));

@@ -179,7 +179,7 @@ public sealed class AnonymousRightsTests : IAsyncLifetime
     {
         var store = new ScriptedKeyValueService { View = Views.Leading("host1") };
         await using var book = new TokenBook(store, new AccessFiles(node.Directory, NullLogger.Instance), TimeProvider.System);
-        var rights = new AnonymousRights(store, book, TimeProvider.System, NullLogger.Instance);
+        var rights = new TokenService(store, book, memory: null!, TimeProvider.System, NullLogger.Instance);
         void Have(params NodeAbilities?[] abilities) =>
             store.View = store.View with
             {
@@ -187,14 +187,14 @@ public sealed class AnonymousRightsTests : IAsyncLifetime
             };
 
         Have(NodeAbilities.Latest, NodeAbilities.None, null);
-        var refusal = rights.WhyNot(["read:*"])!;
+        var refusal = rights.WhyNotAnonymous(["read:*"])!;
         Assert.Equal(KevaError.UpgradeNeeded, refusal.Error);
         Assert.Contains("host2, host3 must run the present release, and answer", refusal.Message, StringComparison.Ordinal);
 
         // Empty rights need no upgrade: older nodes refuse requests without a token anyway.
-        Assert.Null(rights.WhyNot([]));
+        Assert.Null(rights.WhyNotAnonymous([]));
         Have(NodeAbilities.Latest, NodeAbilities.Latest, NodeAbilities.Latest);
-        Assert.Null(rights.WhyNot(["read:*"]));
+        Assert.Null(rights.WhyNotAnonymous(["read:*"]));
     }
 
     [Fact]

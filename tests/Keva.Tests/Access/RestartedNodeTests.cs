@@ -120,7 +120,7 @@ public sealed class RestartedNodeTests : IAsyncLifetime
 
     /// <param name="anonymous">What requests without a token could do when the node stopped.</param>
     /// <param name="isLoading">Whether the node cannot read its data yet.</param>
-    private async Task StartAsync(string[] anonymous, bool isLoading) => gateway = await TestGateway.StartAsync(guard: store =>
+    private async Task StartAsync(string[] anonymous, bool isLoading) => gateway = await TestGateway.StartAsync(guard: (store, all) =>
     {
         Create(store, "ann", ann);
         if (anonymous.Length > 0)
@@ -137,7 +137,7 @@ public sealed class RestartedNodeTests : IAsyncLifetime
         store.Failure = isLoading ? new KevaFailure(KevaError.Joining, "The node is loading its data.") : null;
         book = new TokenBook(store, files, TimeProvider.System);
         var clients = new AnonymousClients(TimeProvider.System);
-        return new AccessGuard(store, book, files, clients, TimeSpan.FromMilliseconds(1), NullLogger.Instance);
+        return new AccessGuard(all, book, files, clients, TimeSpan.FromMilliseconds(1), NullLogger.Instance);
     });
 
     private async Task StartAgainAsync(string[] anonymous, bool isLoading = false)

@@ -94,7 +94,7 @@ public sealed class KevaHttpServerTests
                  })
         {
             var error = Assert.Throws<ArgumentException>(() =>
-                new KevaHttpServer(bad, new ScriptedKeyValueService(), NullLoggerFactory.Instance));
+                new KevaHttpServer(bad, TestGateway.ServicesOver(new ScriptedKeyValueService()), NullLoggerFactory.Instance));
             Assert.Contains(name, error.Message, StringComparison.Ordinal);
         }
     }
@@ -187,7 +187,7 @@ public sealed class KevaHttpServerTests
         Assert.Equal((405, "GET, HEAD"), (post.Status, post.Headers["allow"]));
         Assert.Throws<ArgumentException>(() => new KevaHttpServer(
             TestGateway.OptionsFor("127.0.0.1", 0),
-            new ScriptedKeyValueService(),
+            TestGateway.ServicesOver(new ScriptedKeyValueService()),
             NullLoggerFactory.Instance,
             [new HttpRoute("/v1/cluster", RouteAccess.Clients, ("GET", _ => ValueTask.CompletedTask))]));
     }
@@ -208,5 +208,5 @@ public sealed class KevaHttpServerTests
     });
 
     private static KevaHttpServer Create(string host, int port) =>
-        new(TestGateway.OptionsFor(host, port), new ScriptedKeyValueService(), NullLoggerFactory.Instance);
+        new(TestGateway.OptionsFor(host, port), TestGateway.ServicesOver(new ScriptedKeyValueService()), NullLoggerFactory.Instance);
 }

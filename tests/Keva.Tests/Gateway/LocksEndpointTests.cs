@@ -164,7 +164,7 @@ public sealed class LocksEndpointTests : IAsyncLifetime
         await WaitForQueueAsync(2);
 
         using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(20));
-        await gateway.Server.EndLockWaitsAsync(deadline.Token);
+        await gateway.LockRequests.StopAsync(deadline.Token);
 
         Assert.False(deadline.IsCancellationRequested);
         Assert.Single((await gateway.Service.ListAsync(new KeyRange { Prefix = Queue })).Keys);

@@ -3,6 +3,9 @@ using Keva.Node.Configuration;
 using Keva.Node.Fronts.Http.Server;
 using Keva.Node.Gateway;
 using Keva.Node.Gateway.Http;
+using Keva.Node.Service;
+using Keva.Node.Service.Keys;
+using Keva.Node.Service.Locks;
 using Microsoft.Extensions.Logging;
 
 namespace Keva.Tests.Gateway;
@@ -31,6 +34,8 @@ internal sealed class TestGateway : IAsyncDisposable
 
     public ScriptedKeyValueService Service { get; }
 
+    public required LockRequests LockRequests { get; init; }
+
     public RecordingLogger Log { get; }
 
     public HttpClient Client { get; }
@@ -41,17 +46,30 @@ internal sealed class TestGateway : IAsyncDisposable
         Func<KevaHttpOptions, KevaHttpOptions>? configure = null,
         IEnumerable<HttpRoute>? moreRoutes = null,
         RequestMetrics? metrics = null,
-        Func<ScriptedKeyValueService, AccessGuard>? guard = null)
+        Func<ScriptedKeyValueService, Services, AccessGuard>? guard = null)
     {
         var options = OptionsFor("127.0.0.1", 0);
         var service = new ScriptedKeyValueService();
         var log = new RecordingLogger();
         var factory = LoggerFactory.Create(builder => builder.AddProvider(log));
         options = configure?.Invoke(options) ?? options;
-        var server = new KevaHttpServer(options, service, factory, moreRoutes, metrics, guard: guard?.Invoke(service));
+        var routing = options.Settings.ForwardWrites ? WriteRouting.Forward : WriteRouting.LeaderOnly;
+        var services = ServicesOver(service) with { Routing = routing };
+        var server = new KevaHttpServer(options, services, factory, moreRoutes, metrics, guard: guard?.Invoke(service, services));
         await server.StartAsync();
-        return new TestGateway(server, service, log, factory);
+        return new TestGateway(server, service, log, factory) { LockRequests = services.LockRequests };
     }
+
+    /// <summary>The routes for keys use neither ranges nor the services for operators.</summary>
+    public static Services ServicesOver(IKeyValueStore store) => new()
+    {
+        Keys = store,
+        Ranges = null!,
+        Operations = null!,
+        Rules = new RequestRules(maxKeyBytes: 4096, maxValueBytes: 1 << 20),
+        LockRequests = new LockRequests(TimeProvider.System),
+        Clock = TimeProvider.System,
+    };
 
     public static KevaHttpOptions OptionsFor(string host, int port) => new() { Host = host, Port = port, Settings = Defaults };
 

@@ -12,13 +12,6 @@ public sealed class LayerTests
             .Select(FolderOf),
     ];
 
-    // These files do the jobs of two layers, and have yet to be divided.
-    private static readonly string[] Undivided =
-    [
-        "KeyValueService.cs", "ServerInstruments.cs", "NodeTelemetry.cs", "Forwarder.cs", "ForwarderActor.cs", "RemoteGroup.cs",
-        "ResponderActor.cs", "GroupStores.cs", "AccessControl.cs", "AnonymousRights.cs", "GuardedStore.cs", "ServiceLayer.cs",
-    ];
-
     private static readonly Lazy<IReadOnlySet<FileReference>> References = new(() => FileReferences.Between(Sources()));
 
     [Fact]
@@ -33,6 +26,14 @@ public sealed class LayerTests
 
         Assert.True(upwards.Length == 0, $"These files use a folder that is not below their own: {string.Join("; ", upwards)}");
     }
+
+    // Below the fronts, the order of the layers rules out Keva's own HTTP types. That leaves the libraries.
+    [Fact]
+    public void Only_the_fronts_know_HTTP_or_gRPC() => Assert.Empty(Sources()
+        .Where(file => FolderOf(file.Path) != "Fronts")
+        .Where(file => file.Text.Contains("Microsoft.AspNetCore", StringComparison.Ordinal)
+            || file.Text.Contains("Grpc.", StringComparison.Ordinal))
+        .Select(file => file.Path));
 
     [Fact]
     public void No_circle_of_files_is_so_large_that_none_of_them_can_be_read_alone()
@@ -67,8 +68,7 @@ public sealed class LayerTests
             .Select(path => (Path.GetRelativePath(root, path).Replace('\\', '/'), File.ReadAllText(path)));
     }
 
-    private static bool IsAllowed(FileReference reference) =>
-        LayerOf(FolderOf(reference.From)) <= LayerOf(FolderOf(reference.To)) || Undivided.Contains(Path.GetFileName(reference.From));
+    private static bool IsAllowed(FileReference reference) => LayerOf(FolderOf(reference.From)) <= LayerOf(FolderOf(reference.To));
 
     private static string FolderOf(string path) => path[..Math.Max(0, path.IndexOf('/', StringComparison.Ordinal))];
 

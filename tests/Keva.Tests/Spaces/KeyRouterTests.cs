@@ -19,8 +19,12 @@ public sealed class KeyRouterTests
     private readonly ManualTime clock = new();
     private readonly KeyRouter store;
 
-    public KeyRouterTests() => store = new KeyRouter(
-        cluster, directory, new SpaceReadiness(directory, TimeProvider.System), TimeSpan.FromSeconds(20), clock, route => spaces[route]);
+    public KeyRouterTests()
+    {
+        var timeout = TimeSpan.FromSeconds(20);
+        var groups = new GroupStores(cluster, directory, timeout, clock, route => spaces[route]);
+        store = new KeyRouter(groups, directory, new SpaceReadiness(directory, TimeProvider.System), timeout, clock);
+    }
 
     private static byte[] Bytes(string text) => Encoding.UTF8.GetBytes(text);
 

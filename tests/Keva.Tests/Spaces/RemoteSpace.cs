@@ -3,7 +3,6 @@ using Keva.Node.Base.Dispatch;
 using Keva.Node.Configuration;
 using Keva.Node.Consensus;
 using Keva.Node.Gateway;
-using Keva.Node.Placement.Replicas;
 using Keva.Node.Platform.Remoting;
 using Keva.Node.Remoting;
 using Keva.Node.Routing.Forwarding;

@@ -1,13 +1,5 @@
-using System.IO.Compression;
 using System.Net.Sockets;
-using System.Reflection;
-using System.Reflection.Metadata;
-using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
-using Google.Protobuf;
-using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.Http.Features;
-using Microsoft.AspNetCore.WebUtilities;
 
 namespace Keva.Node.Base.Network;
 
@@ -58,35 +50,6 @@ internal static class OpenFiles
     /// thread needs free descriptors. If the socket uses one, the caller should close the socket and retry later.
     /// </summary>
     public static bool IsAmongLast(Socket socket) => Limit is { } limit && socket.SafeHandle.DangerousGetHandle() >= limit - KeptForThreads;
-
-    /// <summary>
-    /// Loads the assemblies that a node would otherwise load at its first request, its first connection to a peer, or its first error. Each
-    /// loaded assembly keeps its file open. Loading later is risky: if no file descriptor is free then, the assembly fails to load, and
-    /// remains unavailable until the process ends.
-    /// </summary>
-    public static void LoadProgram()
-    {
-        if (!RuntimeFeature.IsDynamicCodeSupported)
-        {
-            // The native program has no assemblies.
-            return;
-        }
-
-        Type[] parts =
-        [
-            typeof(IHttpRequestFeature), typeof(HttpContext), typeof(DefaultHttpContext), typeof(HttpRequestStreamReader),
-            typeof(ByteString), typeof(DriveInfo), typeof(MetadataReader), typeof(DeflateStream),
-        ];
-        foreach (var part in parts)
-        {
-            RuntimeHelpers.RunModuleConstructor(part.Module.ModuleHandle);
-        }
-
-        // These two assemblies are loaded by name, because they have no type that the list above could use. The runtime loads the first
-        // assembly when it formats an exception. The second assembly contains only type forwarders.
-        Assembly.Load("System.Diagnostics.StackTrace");
-        Assembly.Load("System.Runtime.CompilerServices.Unsafe");
-    }
 
     [DllImport("libc", EntryPoint = "getrlimit")]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]

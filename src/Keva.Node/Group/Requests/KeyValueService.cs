@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Akka.Actor;
+using Keva.Node.Base.Contracts;
 using Keva.Node.Base.Dispatch;
 using Keva.Node.Base.Messages;
 using Keva.Node.Gateway;
@@ -175,7 +176,7 @@ internal sealed class KeyValueService(IActorRef gateway, ClusterViewHolder views
     {
         if (failure is not null)
         {
-            span?.SetStatus(ActivityStatusCode.Error, ErrorMap.Of(failure.Error).Code);
+            span?.SetStatus(ActivityStatusCode.Error, ErrorCodes.Of(failure.Error));
         }
     }
 }

@@ -13,7 +13,8 @@ using Keva.Store.Layouts;
 namespace Keva.Node.Placement.Moves;
 
 /// <summary>Plans and stores where an operator wants the keys. The <see cref="Mover"/> then moves the keys.</summary>
-internal sealed class LayoutOperations(GroupStores stores, SpaceDirectory directory, ClusterUpgrade upgrade, Func<Task<ClusterUse>> survey)
+internal sealed class LayoutOperations(
+    GroupStores stores, SpaceDirectory directory, ClusterUpgrade upgrade, Func<Task<ClusterUse>> survey, TimeProvider clock)
 {
     private const string Leases = "akka-lease/";
 
@@ -92,15 +93,15 @@ internal sealed class LayoutOperations(GroupStores stores, SpaceDirectory direct
     public async Task<(SpreadPlanModel? Plan, KevaFailure? Failure)> ApplyAsync(SpaceTable table, WantedLayout request, bool isDryRun)
     {
         var (wanted, replicas, setsParts) = (request.Rules, request.Replicas, request.SetsParts);
-        if (LayoutPlanner.PlanOf(View, table, wanted, replicas, keys: 0) is null)
+        if (wanted.Map.Groups.Any(name => name.Length > 0 && table.Named(name) is null))
         {
-            await stores.WaitForFoundersAsync(replicas);
+            await new Founders(stores.Main, directory, clock).WaitAsync(replicas);
         }
 
         var (view, layout) = (View, table.LayoutOrDefault);
         if (LayoutPlanner.PlanOf(view, table, wanted, replicas, keys: 0) is not { } change)
         {
-            return (null, SpaceOperations.TooFewMembers(replicas));
+            return (null, Founders.TooFew(replicas));
         }
 
         change = change with { ChangesParts = setsParts };

@@ -4,6 +4,7 @@ using Keva.Node.Gateway;
 using Keva.Node.Placement.Replicas;
 using Keva.Node.Remoting;
 using Keva.Node.Routing;
+using Keva.Node.Routing.Forwarding;
 using Keva.Raft.Messages;
 using Keva.Store;
 using Keva.Store.Layouts;

@@ -3,6 +3,7 @@ using Keva.Node.Base.Health;
 using Keva.Node.Gateway;
 using Keva.Node.Placement.Repairs;
 using Keva.Node.Routing;
+using Keva.Node.Routing.Forwarding;
 using Keva.Raft;
 using Keva.Raft.Driver;
 using Keva.Store;

@@ -14,11 +14,6 @@ namespace Keva.Node.Placement.Replicas;
 /// </summary>
 internal sealed record SpacesChanged(SpaceTable Table);
 
-/// <summary>This space's record in the table of spaces has changed.</summary>
-/// <param name="Space">The new record.</param>
-/// <param name="PreferredLeader">The member that should lead the space.</param>
-internal sealed record SpaceChanged(Space Space, NodeId PreferredLeader);
-
 /// <summary>The space was removed from the table of spaces.</summary>
 internal sealed record SpaceDropped
 {
@@ -79,13 +74,6 @@ internal sealed record RetireReplica
 
 /// <param name="Log">The replica's log, which the journal cannot read again while the node runs.</param>
 internal sealed record ReplicaRetired(RecoveredLog Log);
-
-/// <summary>Asks a node, which may be this one, for its replica of a space. The answer is a <see cref="SpaceStatus"/>.</summary>
-internal sealed record FindReplica(uint Group, NodeId Node)
-{
-    /// <summary>Whether this node describes its replica even if group 0 has not confirmed that the space still exists.</summary>
-    public bool AcceptsOldTable { get; init; }
-}
 
 /// <summary>
 /// Asks for the checkpoint of a space that waits for a backup on this node. The answer is the <see cref="ICheckpointStore"/>, as soon as it

@@ -45,20 +45,17 @@ internal sealed class SpaceOperations(IKeyValueStore cluster, IKeyValueStore sto
 
     public required GroupStores Groups { get; init; }
 
+    public required WatchSurvey Watches { get; init; }
+
     /// <summary>Moves existing keys into new spaces.</summary>
     public required LayoutOperations Layouts { get; init; }
-
-    public static KevaFailure TooFewMembers(int replicas) => new(
-        KevaError.NotReady,
-        $"A space needs {replicas} running members; in a smaller cluster, all members must run. "
-        + "Nothing was done: see keva cluster status.");
 
     /// <summary>
     /// Creates the space if it does not exist, and waits until it serves requests. Returns null on success; otherwise the error.
     /// </summary>
-    /// <param name="watches">Finds watches that the space would end; null to end them.</param>
+    /// <param name="force">Whether to create the space even if it ends watches, or takes keys from etcd's clients.</param>
     /// <param name="movesKeys">Whether existing keys move into the space. The move goes on after this method has returned.</param>
-    public async Task<KevaFailure?> CreateAsync(byte[] prefix, WatchSurvey? watches, bool movesKeys, int replicas)
+    public async Task<KevaFailure?> CreateAsync(byte[] prefix, bool force, bool movesKeys, int replicas)
     {
         var (name, layout) = (Encoding.UTF8.GetString(prefix), directory.Table.LayoutOrDefault);
         if (layout.Rules.RuleOf(name)?.Home.Group == name && FindExactly(prefix) is { IsEnding: false })
@@ -71,23 +68,23 @@ internal sealed class SpaceOperations(IKeyValueStore cluster, IKeyValueStore sto
         if (movesKeys || replicas != Space.DefaultReplicas
             || (!isInSpace && !(layout.Homes.IsAll(keys, Home.Main) && layout.Rules.Map.IsAll(keys, Home.Main))))
         {
-            return WhyNot(prefix) ?? (watches is null ? null : await watches.WhyNotCreateAsync(prefix))
+            return WhyNot(prefix) ?? (force ? null : await Watches.WhyNotCreateAsync(prefix))
                 ?? await CreateByMoveAsync(prefix, movesKeys, replicas);
         }
 
-        if ((WhyNot(prefix) ?? (watches is null ? null : await watches.WhyNotCreateAsync(prefix)) ?? await UseCommandsAsync())
+        if ((WhyNot(prefix) ?? (force ? null : await Watches.WhyNotCreateAsync(prefix)) ?? await UseCommandsAsync())
             is { } refusal)
         {
             return refusal;
         }
 
-        await Groups.WaitForFoundersAsync(replicas);
+        await new Founders(cluster, directory, clock).WaitAsync(replicas);
         if (SpacePlacement.Choose(cluster.View, directory.Table) is not { } founders)
         {
             var view = cluster.View;
             return view.Members.FirstOrDefault(member => !SpaceRoom.Fits(view, directory.Table, null, member.Id)) is { } full
                 ? FullStore.On(full.Name, full.Capacity!.Value)
-                : TooFewMembers(Space.DefaultReplicas);
+                : Founders.TooFew(Space.DefaultReplicas);
         }
 
         var outcome = await cluster.TransactAsync(

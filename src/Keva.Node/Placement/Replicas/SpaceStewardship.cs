@@ -5,6 +5,7 @@ using Keva.Node.Consensus;
 using Keva.Node.Gateway;
 using Keva.Node.Remoting;
 using Keva.Node.Routing;
+using Keva.Node.Routing.Forwarding;
 using Keva.Raft;
 using Keva.Raft.Membership;
 using Keva.Raft.Messages;

@@ -4,10 +4,10 @@ using Keva.Journal;
 using Keva.Journal.Checkpoints;
 using Keva.Journal.Directories;
 using Keva.Journal.Storage;
+using Keva.Node.Base;
 using Keva.Node.Base.Contracts;
 using Keva.Node.Base.Security;
 using Keva.Node.Base.Statistics;
-using Keva.Node.Fronts.Http.Routes.Cluster;
 using Keva.Node.Gateway;
 using Keva.Node.Gateway.Http;
 using Keva.Node.Hosting;
@@ -132,8 +132,11 @@ internal sealed class NodeTelemetry : IAsyncDisposable
     /// <summary>The node's warnings for operators.</summary>
     public IReadOnlyList<Warning> Warnings => board.Current;
 
-    /// <summary>The routes for metrics and warnings.</summary>
-    public IEnumerable<HttpRoute> Routes => [new MetricsEndpoint(aggregator, logger).Route, new WarningsEndpoint(name, board).Route];
+    public string NodeName => name;
+
+    public MetricAggregator Metrics => aggregator;
+
+    public WarningBoard WarningBoard => board;
 
     /// <summary>Adds warnings and metrics about the node's memory.</summary>
     /// <param name="largestWriteBytes">The size of the longest key together with the longest value.</param>

@@ -1,7 +1,6 @@
 using Akka.Actor;
 using Keva.Node.Gateway;
 using Keva.Node.Group.Requests;
-using Keva.Node.Placement.Replicas;
 using Keva.Node.Remoting;
 using Keva.Raft;
 using Keva.Raft.Messages;

@@ -2,7 +2,6 @@ using Akka.Actor;
 using Keva.Node.Base.Dispatch;
 using Keva.Node.Consensus;
 using Keva.Node.Group.Requests;
-using Keva.Node.Placement.Replicas;
 using Keva.Node.Remoting;
 using Keva.Node.Watching;
 using Keva.Raft;

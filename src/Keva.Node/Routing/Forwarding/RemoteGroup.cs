@@ -1,4 +1,3 @@
-using Keva.Node.Placement.Replicas;
 using Keva.Raft;
 
 namespace Keva.Node.Routing.Forwarding;

@@ -3,7 +3,6 @@ using Google.Protobuf;
 using Keva.Node.Base.Contracts;
 using Keva.Node.Base.Dispatch;
 using Keva.Node.Gateway;
-using Keva.Node.Placement.Replicas;
 using Keva.Node.Remoting;
 using Keva.Raft;
 using Keva.Raft.Messages;

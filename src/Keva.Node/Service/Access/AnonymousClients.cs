@@ -31,6 +31,7 @@ internal sealed class AnonymousClients(TimeProvider clock)
 
     public void Note(IPAddress address)
     {
+        address = address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address;
         Interlocked.Increment(ref requests);
         (clients.GetValueOrDefault(address) ?? Add(address)).Note(clock.GetUtcNow());
     }

@@ -32,7 +32,7 @@ internal sealed class GuardedRanges(IRangeStore store, AccessToken token) : IRan
     public Task<RangeOutcome> GetWatchProgressAsync() => store.GetWatchProgressAsync();
 
     /// <summary>Returns null if the token has the right for all these records.</summary>
-    public KevaFailure? WhyNot(IEnumerable<KeyValueRecord> records, bool isWrite) =>
+    private KevaFailure? WhyNot(IEnumerable<KeyValueRecord> records, bool isWrite) =>
         records.Select(record => WhyNot(record.Key, isWrite)).FirstOrDefault(failure => failure is not null);
 
     private static bool OnlyAsksForLease(RangeTransaction transaction) => transaction is { If: [], Then: [RangeStep.KeysOfLease] };
@@ -44,16 +44,11 @@ internal sealed class GuardedRanges(IRangeStore store, AccessToken token) : IRan
         RangeStep.Delete delete => WhyNot(delete.Keys, isWrite: true),
 
         // Only the answer shows which keys a lease has.
-        _ => OnlyAsksForLease(transaction) ? null : GuardedStore.WhyNotRead(token, []),
+        _ => OnlyAsksForLease(transaction) ? null : MissingRight.ForPrefix(token, [], isWrite: false),
     };
 
-    private KevaFailure? WhyNot(KeyInterval keys, bool isWrite) => keys.IsOneKey ? WhyNot(keys.Start, isWrite)
-        : !isWrite ? GuardedStore.WhyNotRead(token, keys.CommonPrefix.Span)
-        : token.Rights.MayWriteAllBelow(keys.CommonPrefix.Span) ? null
-        : GuardedStore.Missing(token, GuardedStore.Write, keys.CommonPrefix.Span, "*");
+    private KevaFailure? WhyNot(KeyInterval keys, bool isWrite) =>
+        keys.IsOneKey ? WhyNot(keys.Start, isWrite) : MissingRight.ForPrefix(token, keys.CommonPrefix.Span, isWrite);
 
-    private KevaFailure? WhyNot(ReadOnlyMemory<byte> key, bool isWrite) =>
-        (isWrite ? token.Rights.MayWrite(key.Span) : token.Rights.MayRead(key.Span))
-            ? null
-            : GuardedStore.Missing(token, isWrite ? GuardedStore.Write : GuardedStore.Read, key.Span, "");
+    private KevaFailure? WhyNot(ReadOnlyMemory<byte> key, bool isWrite) => MissingRight.ForKey(token, key.Span, isWrite);
 }

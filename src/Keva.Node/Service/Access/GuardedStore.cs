@@ -1,8 +1,5 @@
-using System.Text;
 using Keva.Node.Base.Contracts;
 using Keva.Node.Base.Security;
-using Keva.Node.Base.Text;
-using Keva.Node.Fronts.Http.Server;
 using Keva.Node.Gateway;
 using Keva.Node.Watching;
 using Keva.Store;
@@ -16,28 +13,18 @@ namespace Keva.Node.Service.Access;
 /// </summary>
 internal sealed class GuardedStore(IKeyValueStore store, AccessToken token) : IKeyValueStore
 {
-    public const string Read = "read";
-    public const string Write = "write";
-    private const int MaxShown = 100;
-
-    private readonly AccessRights rights = token.Rights;
-
     public ClusterView View => store.View;
 
-    /// <summary>Returns null if the token may read all keys that begin with <paramref name="prefix"/>.</summary>
-    public static KevaFailure? WhyNotRead(AccessToken token, ReadOnlySpan<byte> prefix) =>
-        token.Rights.MayReadAllBelow(prefix) ? null : Missing(token, Read, prefix, "*");
-
     public Task<WriteOutcome> SetAsync(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value, WriteRouting routing = WriteRouting.Forward) =>
-        rights.MayWrite(key.Span) ? store.SetAsync(key, value, routing) : Refuse(Missing(Write, key.Span));
+        MissingRight.ForKey(token, key.Span, isWrite: true) is { } refusal ? Refuse(refusal) : store.SetAsync(key, value, routing);
 
     public Task<WriteOutcome> DeleteAsync(ReadOnlyMemory<byte> key, WriteRouting routing = WriteRouting.Forward) =>
-        rights.MayWrite(key.Span) ? store.DeleteAsync(key, routing) : Refuse(Missing(Write, key.Span));
+        MissingRight.ForKey(token, key.Span, isWrite: true) is { } refusal ? Refuse(refusal) : store.DeleteAsync(key, routing);
 
     public Task<ReadOutcome> GetAsync(ReadOnlyMemory<byte> key, ReadConsistency consistency = ReadConsistency.Linearizable) =>
-        rights.MayRead(key.Span)
-            ? store.GetAsync(key, consistency)
-            : Task.FromResult(new ReadOutcome(Missing(Read, key.Span), false, default, 0, 0, consistency, null));
+        MissingRight.ForKey(token, key.Span, isWrite: false) is { } refusal
+            ? Task.FromResult(new ReadOutcome(refusal, false, default, 0, 0, consistency, null))
+            : store.GetAsync(key, consistency);
 
     public Task<ListOutcome> ListAsync(KeyRange range, ReadConsistency consistency = ReadConsistency.Linearizable) =>
         WhyNotBelow(range.Prefix.Span) is { } refusal
@@ -81,7 +68,7 @@ internal sealed class GuardedStore(IKeyValueStore store, AccessToken token) : IK
     private KevaFailure? WhyNot(in TransactionStep step) => step.Form switch
     {
         { Target: StepTarget.Prefix, OnlyReads: true } => WhyNotBelow(step.Key.Span),
-        { Target: StepTarget.Prefix } => rights.MayWriteAllBelow(step.Key.Span) ? null : Missing(Write, step.Key.Span, "*"),
+        { Target: StepTarget.Prefix } => MissingRight.ForPrefix(token, step.Key.Span, isWrite: true),
         var form => WhyNot(step.Key.Span, isWrite: !form.OnlyReads),
     };
 
@@ -95,21 +82,12 @@ internal sealed class GuardedStore(IKeyValueStore store, AccessToken token) : IK
         {
             // Session ids and idempotency keys are secrets. So a client that knows a session id or an idempotency key may access the record
             // stored under it, provided that the client's token may write at least one key.
-            return rights.IsWriter ? null : Missing(Write, []);
+            return token.Rights.IsWriter ? null : MissingRight.Named(token, "write:");
         }
 
-        return (isWrite ? rights.MayWrite(key) : rights.MayRead(key)) ? null : Missing(isWrite ? Write : Read, key);
+        return MissingRight.ForKey(token, key, isWrite);
     }
 
     private KevaFailure? WhyNotBelow(ReadOnlySpan<byte> prefix) =>
-        SystemKeys.IsQueue(prefix, out var name) ? WhyNot(name, isWrite: false)
-        : WhyNotRead(token, prefix);
-
-    private KevaFailure Missing(string kind, ReadOnlySpan<byte> key, string end = "") => Missing(token, kind, key, end);
-
-    public static KevaFailure Missing(AccessToken token, string kind, ReadOnlySpan<byte> key, string end)
-    {
-        var text = Encoding.UTF8.GetString(key);
-        return AccessGuard.LacksRight(token, $"{kind}:{WholeCharacters.First(text, MaxShown)}{end}");
-    }
+        SystemKeys.IsQueue(prefix, out var name) ? WhyNot(name, isWrite: false) : MissingRight.ForPrefix(token, prefix, isWrite: false);
 }

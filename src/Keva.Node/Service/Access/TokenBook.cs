@@ -21,6 +21,10 @@ internal sealed record Tokens(bool AreAsked, FrozenDictionary<string, AccessToke
     public bool AreCertain { get; init; }
 
     public bool HasAdmin => ByHash.Values.Any(token => token.Rights.IsAdmin);
+
+    public AccessToken? WithSecret(string secret) => ByHash.GetValueOrDefault(TokenSecret.HashOf(secret));
+
+    public AccessToken? Named(string name) => ByHash.Values.FirstOrDefault(token => token.Name == name);
 }
 
 /// <summary>

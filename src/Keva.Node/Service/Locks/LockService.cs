@@ -1,5 +1,6 @@
 using System.Text;
 using Keva.Node.Gateway;
+using Keva.Node.Service.Keys;
 using Keva.Node.Watching;
 using Keva.Store;
 using Keva.Store.Commands;
@@ -12,9 +13,10 @@ namespace Keva.Node.Service.Locks;
 /// greater than all earlier ones.
 /// </summary>
 /// <param name="store">Stores the queues.</param>
+/// <param name="routing">Whether a node that is not the leader forwards the writes to the leader.</param>
 /// <param name="requests">The requests for locks on this node.</param>
 /// <param name="clock">Measures the waiting time.</param>
-internal sealed class LockService(IKeyValueStore store, LockRequests requests, TimeProvider clock)
+internal sealed class LockService(IKeyValueStore store, WriteRouting routing, RequestRules rules, LockRequests requests, TimeProvider clock)
 {
     private static readonly LockOutcome Stopping = new()
     {
@@ -32,11 +34,15 @@ internal sealed class LockService(IKeyValueStore store, LockRequests requests, T
     /// Whether the session stays in the queue even if the wait ends without the lock. The client is then expected to ask for the lock
     /// again, or to end the session.
     /// </param>
-    /// <param name="routing">Whether a node that is not the leader forwards the writes to the leader.</param>
     /// <param name="cancellation">Ends the wait.</param>
     public async Task<LockOutcome> AcquireAsync(
-        ReadOnlyMemory<byte> name, UInt128 session, TimeSpan wait, bool keepsPlace, WriteRouting routing, CancellationToken cancellation)
+        ReadOnlyMemory<byte> name, UInt128 session, TimeSpan wait, bool keepsPlace, CancellationToken cancellation)
     {
+        if (rules.CheckSet(name.Span, value: default) is { } invalid)
+        {
+            return new LockOutcome { Error = invalid };
+        }
+
         var queue = SystemKeys.Queue(name.Span);
 
         // Names can contain any bytes. Decoding them as Latin-1 guarantees that different names give different strings.
@@ -62,7 +68,7 @@ internal sealed class LockService(IKeyValueStore store, LockRequests requests, T
                 return new LockOutcome { Fence = place.CreateRevision };
             }
 
-            if (await GiveUpAsync(queue, place, request, keepsPlace, routing) is { } outcome)
+            if (await GiveUpAsync(queue, place, request, keepsPlace) is { } outcome)
             {
                 var isCutShort = outcome.Error is { Error: KevaError.Locked }
                     && left > TimeSpan.Zero
@@ -82,8 +88,13 @@ internal sealed class LockService(IKeyValueStore store, LockRequests requests, T
     /// Releases the lock, or removes a waiting session from the lock's queue. <see cref="WriteOutcome.Existed"/> is false if the session
     /// neither held the lock nor waited for it.
     /// </summary>
-    public async Task<WriteOutcome> ReleaseAsync(ReadOnlyMemory<byte> name, UInt128 session, WriteRouting routing)
+    public async Task<WriteOutcome> ReleaseAsync(ReadOnlyMemory<byte> name, UInt128 session)
     {
+        if (rules.CheckSet(name.Span, value: default) is { } invalid)
+        {
+            return new WriteOutcome(invalid, 0, false, default);
+        }
+
         var left = await store.TransactAsync(Transaction.Of(TransactionStep.Leave(SystemKeys.Queue(name.Span), session)), routing);
         return left.Transaction is { } done ? left with { Existed = !done.Steps[0].IsNone } : left;
     }
@@ -142,7 +153,7 @@ internal sealed class LockService(IKeyValueStore store, LockRequests requests, T
 
     /// <returns>Null if the place was already gone.</returns>
     private async Task<LockOutcome?> GiveUpAsync(
-        ReadOnlyMemory<byte> queue, KeyValueRecord place, LockRequest request, bool keepsPlace, WriteRouting routing)
+        ReadOnlyMemory<byte> queue, KeyValueRecord place, LockRequest request, bool keepsPlace)
     {
         var leaves = request.GiveUp() && !keepsPlace;
 

@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.Security.Cryptography;
 using Keva.Node.Gateway;
 using Keva.Store;
 using Keva.Store.Commands;
@@ -12,7 +11,7 @@ internal readonly record struct SessionOutcome(KevaFailure? Error, UInt128 Sessi
 
 /// <summary>Creates, renews and ends sessions, for any protocol.</summary>
 /// <param name="store">The store, with the rights of the client.</param>
-internal sealed class SessionService(IKeyValueStore store, WriteRouting routing)
+internal sealed class SessionService(IKeyValueStore store, WriteRouting routing, Func<UInt128> drawId)
 {
     public static readonly TimeSpan MaxTimeToLive = TimeSpan.FromDays(1);
     public static readonly TimeSpan MinTimeToLive = TimeSpan.FromSeconds(2);
@@ -39,7 +38,7 @@ internal sealed class SessionService(IKeyValueStore store, WriteRouting routing)
             return new SessionOutcome(OutOfRange);
         }
 
-        var session = BinaryPrimitives.ReadUInt128LittleEndian(RandomNumberGenerator.GetBytes(16));
+        var session = drawId();
         var milliseconds = (long)(timeToLive ?? DefaultTimeToLive).TotalMilliseconds;
         var outcome = await RunAsync(Creation(session, milliseconds));
         return new SessionOutcome(outcome.Error, session, milliseconds);

@@ -1,3 +1,4 @@
+using Keva.Node.Base.Contracts;
 using Microsoft.AspNetCore.Http;
 
 namespace Keva.Node.Gateway;
@@ -32,47 +33,48 @@ public static class ErrorMap
         var rows = new ErrorRow[errors.Length];
         foreach (var error in errors)
         {
-            rows[(int)error] = Row(error);
+            var (status, retryAfterSeconds) = StatusOf(error);
+            rows[(int)error] = new ErrorRow(status, ErrorCodes.Of(error), retryAfterSeconds);
         }
 
         return rows;
     }
 
-    private static ErrorRow Row(KevaError error) => error switch
+    private static (int Status, int? RetryAfterSeconds) StatusOf(KevaError error) => error switch
     {
-        KevaError.BadRequest => new(StatusCodes.Status400BadRequest, "bad_request"),
-        KevaError.Unauthenticated => new(StatusCodes.Status401Unauthorized, "unauthenticated"),
-        KevaError.Forbidden => new(StatusCodes.Status403Forbidden, "forbidden"),
-        KevaError.CrossOrigin => new(StatusCodes.Status403Forbidden, "cross_origin"),
-        KevaError.NotFound => new(StatusCodes.Status404NotFound, "not_found"),
-        KevaError.MethodNotAllowed => new(StatusCodes.Status405MethodNotAllowed, "method_not_allowed"),
-        KevaError.RequestTimeout => new(StatusCodes.Status408RequestTimeout, "request_timeout"),
-        KevaError.QuorumAtRisk => new(StatusCodes.Status409Conflict, "quorum_at_risk"),
-        KevaError.MemberIsUp => new(StatusCodes.Status409Conflict, "member_is_up"),
-        KevaError.ChangeUnderWay => new(StatusCodes.Status409Conflict, "change_under_way", RetryAfterSeconds: 1),
-        KevaError.NoSession => new(StatusCodes.Status409Conflict, "no_session"),
-        KevaError.Locked => new(StatusCodes.Status409Conflict, "locked"),
-        KevaError.NotAnInteger => new(StatusCodes.Status409Conflict, "not_an_integer"),
-        KevaError.Overflow => new(StatusCodes.Status409Conflict, "overflow"),
-        KevaError.Compacted => new(StatusCodes.Status410Gone, "compacted"),
-        KevaError.IdempotencyKeyReused => new(StatusCodes.Status422UnprocessableEntity, "idempotency_key_reused"),
-        KevaError.PreconditionFailed => new(StatusCodes.Status412PreconditionFailed, "precondition_failed"),
-        KevaError.KeyTooLarge => new(StatusCodes.Status413PayloadTooLarge, "key_too_large"),
-        KevaError.ValueTooLarge => new(StatusCodes.Status413PayloadTooLarge, "value_too_large"),
-        KevaError.AnswerTooLarge => new(StatusCodes.Status413PayloadTooLarge, "answer_too_large"),
-        KevaError.UnsupportedMediaType => new(StatusCodes.Status415UnsupportedMediaType, "unsupported_media_type"),
-        KevaError.NotLeader => new(StatusCodes.Status421MisdirectedRequest, "not_leader"),
-        KevaError.Busy => new(StatusCodes.Status429TooManyRequests, "busy", RetryAfterSeconds: 1),
-        KevaError.Internal => new(StatusCodes.Status500InternalServerError, "internal"),
-        KevaError.UpgradeNeeded => new(StatusCodes.Status501NotImplemented, "upgrade_needed", RetryAfterSeconds: 1),
-        KevaError.NoLeader => new(StatusCodes.Status503ServiceUnavailable, "no_leader", RetryAfterSeconds: 1),
-        KevaError.Stopping => new(StatusCodes.Status503ServiceUnavailable, "stopping", RetryAfterSeconds: 5),
-        KevaError.Joining => new(StatusCodes.Status503ServiceUnavailable, "joining", RetryAfterSeconds: 1),
-        KevaError.NotReady => new(StatusCodes.Status503ServiceUnavailable, "not_ready", RetryAfterSeconds: 1),
-        KevaError.GossipUnavailable => new(StatusCodes.Status503ServiceUnavailable, "gossip_unavailable", RetryAfterSeconds: 1),
-        KevaError.OutcomeUnknown => new(StatusCodes.Status504GatewayTimeout, "outcome_unknown"),
-        KevaError.DiskFull => new(StatusCodes.Status507InsufficientStorage, "disk_full"),
-        KevaError.StoreFull => new(StatusCodes.Status507InsufficientStorage, "store_full"),
+        KevaError.BadRequest => (StatusCodes.Status400BadRequest, null),
+        KevaError.Unauthenticated => (StatusCodes.Status401Unauthorized, null),
+        KevaError.Forbidden => (StatusCodes.Status403Forbidden, null),
+        KevaError.CrossOrigin => (StatusCodes.Status403Forbidden, null),
+        KevaError.NotFound => (StatusCodes.Status404NotFound, null),
+        KevaError.MethodNotAllowed => (StatusCodes.Status405MethodNotAllowed, null),
+        KevaError.RequestTimeout => (StatusCodes.Status408RequestTimeout, null),
+        KevaError.QuorumAtRisk => (StatusCodes.Status409Conflict, null),
+        KevaError.MemberIsUp => (StatusCodes.Status409Conflict, null),
+        KevaError.ChangeUnderWay => (StatusCodes.Status409Conflict, 1),
+        KevaError.NoSession => (StatusCodes.Status409Conflict, null),
+        KevaError.Locked => (StatusCodes.Status409Conflict, null),
+        KevaError.NotAnInteger => (StatusCodes.Status409Conflict, null),
+        KevaError.Overflow => (StatusCodes.Status409Conflict, null),
+        KevaError.Compacted => (StatusCodes.Status410Gone, null),
+        KevaError.IdempotencyKeyReused => (StatusCodes.Status422UnprocessableEntity, null),
+        KevaError.PreconditionFailed => (StatusCodes.Status412PreconditionFailed, null),
+        KevaError.KeyTooLarge => (StatusCodes.Status413PayloadTooLarge, null),
+        KevaError.ValueTooLarge => (StatusCodes.Status413PayloadTooLarge, null),
+        KevaError.AnswerTooLarge => (StatusCodes.Status413PayloadTooLarge, null),
+        KevaError.UnsupportedMediaType => (StatusCodes.Status415UnsupportedMediaType, null),
+        KevaError.NotLeader => (StatusCodes.Status421MisdirectedRequest, null),
+        KevaError.Busy => (StatusCodes.Status429TooManyRequests, 1),
+        KevaError.Internal => (StatusCodes.Status500InternalServerError, null),
+        KevaError.UpgradeNeeded => (StatusCodes.Status501NotImplemented, 1),
+        KevaError.NoLeader => (StatusCodes.Status503ServiceUnavailable, 1),
+        KevaError.Stopping => (StatusCodes.Status503ServiceUnavailable, 5),
+        KevaError.Joining => (StatusCodes.Status503ServiceUnavailable, 1),
+        KevaError.NotReady => (StatusCodes.Status503ServiceUnavailable, 1),
+        KevaError.GossipUnavailable => (StatusCodes.Status503ServiceUnavailable, 1),
+        KevaError.OutcomeUnknown => (StatusCodes.Status504GatewayTimeout, null),
+        KevaError.DiskFull => (StatusCodes.Status507InsufficientStorage, null),
+        KevaError.StoreFull => (StatusCodes.Status507InsufficientStorage, null),
         _ => throw new ArgumentOutOfRangeException(nameof(error), error, "an error without a row"),
     };
 }

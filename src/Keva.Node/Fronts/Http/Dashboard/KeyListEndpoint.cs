@@ -24,7 +24,7 @@ internal sealed class KeyListEndpoint(Func<KeyRange, Task<ListOutcome>> list, IK
             return failure;
         }
 
-        if (exchange.Token is { } token && GuardedStore.WhyNotRead(token, request.Prefix.Span) is { } refusal)
+        if (exchange.Token is { } token && MissingRight.ForPrefix(token, request.Prefix.Span, isWrite: false) is { } refusal)
         {
             return refusal;
         }

@@ -2,32 +2,25 @@ using Keva.Node.Access;
 using Keva.Node.Base.Security;
 using Keva.Node.Gateway;
 using Keva.Node.Gateway.Http;
+using Keva.Node.Service;
 using Keva.Node.Service.Access;
 using Microsoft.Extensions.Logging;
 
 namespace Keva.Node.Fronts.Http.Server;
 
 /// <summary>
-/// Admits or refuses each request based on its token and the route's <see cref="RouteAccess"/>. An admitted request accesses keys through a
-/// <see cref="GuardedStore"/>, which enforces the token's rights.
+/// Admits or refuses each request based on its token and the route's <see cref="RouteAccess"/>. An admitted request gets the
+/// <see cref="Services"/> for its token.
 /// </summary>
-/// <param name="store">The store, without any check of rights.</param>
+/// <param name="services">The services, without any check of rights.</param>
 /// <param name="book">The tokens.</param>
 /// <param name="memory">Knows the bootstrap secret, and whether an operator may create another token with the right <c>admin</c>.</param>
 /// <param name="clients">Counts the requests without a token.</param>
 /// <param name="logger">Logs who changes the cluster.</param>
 /// <param name="timeout">How long a request waits for the node to learn which tokens the cluster has.</param>
 internal sealed class AccessGuard(
-    IKeyValueStore store, TokenBook book, IAccessMemory memory, AnonymousClients clients, TimeSpan timeout, ILogger logger)
+    Services services, TokenBook book, IAccessMemory memory, AnonymousClients clients, TimeSpan timeout, ILogger logger)
 {
-    public static readonly KevaFailure AnotherIsAdmin = new(
-        KevaError.Forbidden,
-        "The cluster has a token with the right 'admin' already: create all other tokens with it. "
-        + $"If that token is lost, put an empty file '{AccessFiles.AgainFile}' into the node's working directory and try again.")
-    {
-        Right = "admin",
-    };
-
     /// <summary>
     /// While a request waits for the node to learn the cluster's tokens, the node checks this many times whether it should refuse the
     /// request. A refusal makes the client try another node. One check is not enough: until the node has loaded its data, it may not know
@@ -58,18 +51,7 @@ internal sealed class AccessGuard(
 
     private static readonly AccessToken Nobody = new("nobody", "", new AccessRights([]), default, CreatedBy: null, EndsAt: null);
 
-    private readonly GuardedStore nothing = new(store, Nobody);
-
-    /// <summary>The error for a request whose token lacks a required right.</summary>
-    public static KevaFailure LacksRight(AccessToken token, string right)
-    {
-        var failure = token.IsAnonymous
-            ? new KevaFailure(
-                KevaError.Unauthenticated,
-                $"Requests without a token have no right '{right}'. Send a token that has this right: 'Authorization: Bearer TOKEN'.")
-            : new KevaFailure(KevaError.Forbidden, $"The token '{token.Name}' has no right '{right}'.");
-        return failure with { Right = right };
-    }
+    private readonly Services nothing = services.For(Nobody);
 
     /// <summary>
     /// Whether the node knows enough to decide about the request at once. If not, the caller must first call <see cref="WaitAsync"/>.
@@ -83,7 +65,7 @@ internal sealed class AccessGuard(
     /// </summary>
     public async ValueTask<KevaFailure?> WaitAsync(HttpExchange exchange, RouteAccess access)
     {
-        if (store.View is { ClusterId: null } view)
+        if (services.View is { ClusterId: null } view)
         {
             return new KevaFailure(KevaError.Joining, view.NotReadyReason ?? "this node is not yet part of a cluster");
         }
@@ -91,7 +73,7 @@ internal sealed class AccessGuard(
         var needsCluster = access == RouteAccess.Keys && !IsOfNode(exchange, access);
         for (var look = 0; look < Looks; look++)
         {
-            if (needsCluster && store.View.WhyStarting is { } refusal)
+            if (needsCluster && services.View.WhyStarting is { } refusal)
             {
                 return refusal;
             }
@@ -103,16 +85,16 @@ internal sealed class AccessGuard(
         }
 
         // Without a leader, the node still serves its own status, and still accepts requests to the gossip API.
-        return store.View.LeaderMember is not null ? NotKnown : needsCluster ? NoLeader : null;
+        return services.View.LeaderMember is not null ? NotKnown : needsCluster ? NoLeader : null;
     }
 
-    /// <summary>Returns null if the request may proceed. The exchange then holds a store that enforces the rights of the request.</summary>
+    /// <summary>Returns null if the request may proceed. The exchange then holds the services with the rights of the request.</summary>
     public KevaFailure? Admit(HttpExchange exchange, RouteAccess access)
     {
         var tokens = book.Current;
         if (access == RouteAccess.Anyone || (!tokens.AreAsked && access != RouteAccess.Founders))
         {
-            exchange.Enter(tokens.AreAsked ? null : tokens.Anonymous, tokens.AreAsked ? nothing : store);
+            exchange.Enter(tokens.AreAsked ? null : tokens.Anonymous, tokens.AreAsked ? nothing : services);
             return null;
         }
 
@@ -140,7 +122,7 @@ internal sealed class AccessGuard(
             return Decide(exchange, known, access);
         }
 
-        if (!tokens.ByHash.TryGetValue(TokenSecret.HashOf(secret), out var token))
+        if (tokens.WithSecret(secret) is not { } token)
         {
             if (access != RouteAccess.Founders || !memory.IsBootstrapSecret(secret))
             {
@@ -151,10 +133,10 @@ internal sealed class AccessGuard(
 
             exchange.Enter(token: null, nothing);
 
-            return tokens.HasAdmin && !(exchange.Method == "POST" && memory.IsFounderWanted) ? AnotherIsAdmin : null;
+            return tokens.HasAdmin && !(exchange.Method == "POST" && memory.IsFounderWanted) ? TokenService.AnotherIsAdmin : null;
         }
 
-        exchange.Enter(token, new GuardedStore(store, token), secret);
+        exchange.Enter(token, services.For(token), secret);
         return Decide(exchange, token, access);
     }
 
@@ -162,7 +144,7 @@ internal sealed class AccessGuard(
     {
         // Anybody can send a request without a token, and the rights of such requests may have been reduced while this node was stopped. So
         // do not rely on the rights stored on this node's disk until the cluster has confirmed them.
-        var mayBeLoading = !book.IsLoaded && store.View.ClusterId is not null;
+        var mayBeLoading = !book.IsLoaded && services.View.ClusterId is not null;
         if (!tokens.AreCertain && (mayBeLoading || tokens.Anonymous is not null))
         {
             return NotKnown;
@@ -176,7 +158,7 @@ internal sealed class AccessGuard(
         clients.Note(exchange.ClientAddress);
         if (!ReferenceEquals(exchange.Token, anonymous))
         {
-            exchange.Enter(anonymous, new GuardedStore(store, anonymous));
+            exchange.Enter(anonymous, services.For(anonymous));
         }
 
         return Decide(exchange, anonymous, access);
@@ -188,7 +170,7 @@ internal sealed class AccessGuard(
         access != RouteAccess.Anyone
         && book.Current.AreAsked
         && exchange.RequestHeaders.Authorization.Count == 0
-        && store.View.ClusterId is not null;
+        && services.View.ClusterId is not null;
 
     // Whether the node can serve the request without a leader. That is true for reads of the node's own data and status. While the node
     // belongs to no cluster, it is also true for requests that tell the node which cluster to join.
@@ -199,7 +181,7 @@ internal sealed class AccessGuard(
         {
             RouteAccess.Anyone or RouteAccess.Metrics => true,
             RouteAccess.Keys => isRead && exchange.Target.Query.Contains("consistency=stale", StringComparison.Ordinal),
-            _ => isRead || store.View.ClusterId is null,
+            _ => isRead || services.View.ClusterId is null,
         };
     }
 
@@ -220,10 +202,10 @@ internal sealed class AccessGuard(
         var rights = token.Rights;
         return access switch
         {
-            RouteAccess.Clients or RouteAccess.Keys => rights.IsClient ? null : LacksRight(token, "read:…"),
-            RouteAccess.Metrics => rights.MayReadMetrics ? null : LacksRight(token, "metrics"),
-            RouteAccess.Operators => rights.MayOperate ? null : LacksRight(token, "operate"),
-            _ => rights.IsAdmin ? null : LacksRight(token, "admin"),
+            RouteAccess.Clients or RouteAccess.Keys => MissingRight.OfClient(token),
+            RouteAccess.Metrics => rights.MayReadMetrics ? null : MissingRight.Named(token, "metrics"),
+            RouteAccess.Operators => rights.MayOperate ? null : MissingRight.Named(token, "operate"),
+            _ => rights.IsAdmin ? null : MissingRight.Named(token, "admin"),
         };
     }
 }

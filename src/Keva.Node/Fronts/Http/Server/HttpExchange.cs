@@ -7,6 +7,7 @@ using System.Text.Json.Serialization.Metadata;
 using Keva.Node.Base.Security;
 using Keva.Node.Fronts.Http.Answers;
 using Keva.Node.Fronts.Http.Server;
+using Keva.Node.Service;
 using Keva.Node.Telemetry.Tracing;
 using Keva.Raft;
 using Microsoft.AspNetCore.Connections;
@@ -68,8 +69,10 @@ public sealed class HttpExchange
 
     public RequestTarget Target { get; private set; }
 
-    /// <summary>The store, limited to the keys that the sender of the request may use.</summary>
-    internal IKeyValueStore Store { get; private set; } = null!;
+    /// <summary>The services, with the rights of the request's sender.</summary>
+    internal Services Services { get; private set; } = null!;
+
+    internal IKeyValueStore Store => Services.Keys;
 
     /// <summary>The leader of the Raft group that has the keys of the request; null if this node knows none.</summary>
     internal MemberView? Leader => spaceLeader ?? Store.View.LeaderMember;
@@ -137,10 +140,13 @@ public sealed class HttpExchange
         Target = RequestTarget.Parse(request.RawTarget);
     }
 
-    /// <summary>
-    /// Records who sent the request, together with a view of the store that is limited to the keys that the sender may use.
-    /// </summary>
-    internal void Enter(AccessToken? token, IKeyValueStore store, string? secret = null) => (Token, Store, Secret) = (token, store, secret);
+    /// <summary>Records who sent the request, and the services with that sender's rights.</summary>
+    internal void Enter(AccessToken? token, Services services, string? secret = null)
+    {
+        Token = token;
+        Services = services;
+        Secret = secret;
+    }
 
     internal void End()
     {

@@ -7,13 +7,14 @@ using Keva.Node.Fronts.Http.Routes.Cluster;
 using Keva.Node.Fronts.Http.Routes.Keys;
 using Keva.Node.Gateway;
 using Keva.Node.Gateway.Http;
+using Keva.Node.Service;
 
 namespace Keva.Node.Fronts.Http.Server;
 
 /// <summary>Finds the handler for the raw path of a request. The router tries the route for single keys first.</summary>
 internal sealed class HttpRouter
 {
-    private readonly IKeyValueStore service;
+    private readonly Services services;
     private readonly AccessGuard? guard;
     private readonly StorageEndpoint storage;
     private readonly MemberOrigins members;
@@ -23,15 +24,16 @@ internal sealed class HttpRouter
     private readonly SortedDictionary<string, string> listed = new(StringComparer.Ordinal);
 
     /// <param name="guard">Decides who may send which request; null to allow all requests.</param>
-    public HttpRouter(KevaHttpOptions options, IKeyValueStore service, IEnumerable<HttpRoute> more, AccessGuard? guard = null)
+    public HttpRouter(KevaHttpOptions options, Services services, IEnumerable<HttpRoute> more, AccessGuard? guard = null)
     {
-        (this.service, this.guard) = (service, guard);
+        this.services = services;
+        this.guard = guard;
+        var service = services.Keys;
         storage = new StorageEndpoint(options, new KeyWaiter(service));
         members = new MemberOrigins(service);
         sharing = new MemberSharing(members);
         var page = new DashboardPage(members);
         var health = new HealthEndpoint(service);
-        Locks = new LocksEndpoint(options);
         HttpRoute[] own =
         [
             new(
@@ -41,8 +43,8 @@ internal sealed class HttpRouter
                 ("POST", new CommandEndpoint(options).HandleAsync)),
             new StorageKeysEndpoint(options).Route,
             new WatchEndpoint(options).Route,
-            .. new SessionsEndpoint(options).Routes,
-            Locks.Route,
+            .. new SessionsEndpoint().Routes,
+            new LocksEndpoint(options).Route,
             new(TransactionEndpoint.Path, RouteAccess.Keys, ("POST", new TransactionEndpoint(options).HandleAsync)),
             new("/v1/cluster", RouteAccess.Clients, ("GET", new ClusterEndpoint(service).HandleAsync)),
             new("/health/live", RouteAccess.Anyone, ("GET", HealthEndpoint.HandleLiveAsync)),
@@ -61,8 +63,6 @@ internal sealed class HttpRouter
             .ToFrozenDictionary(StringComparer.Ordinal)
             .GetAlternateLookup<ReadOnlySpan<char>>();
     }
-
-    public LocksEndpoint Locks { get; }
 
     /// <summary>
     /// All paths and their HTTP methods. A variable part of a path appears as a name in braces. The methods are formatted for the
@@ -106,7 +106,7 @@ internal sealed class HttpRouter
         var access = isKey ? RouteAccess.Keys : route is null ? RouteAccess.Anyone : AccessTo(route, exchange);
         if (guard is null)
         {
-            exchange.Enter(token: null, service);
+            exchange.Enter(token: null, services);
             return ServeAsync(exchange, route, isKey);
         }
 

@@ -2,8 +2,9 @@ using System.Net.Sockets;
 using Keva.Node.Base.Network;
 using Keva.Node.Fronts.Http.Answers;
 using Keva.Node.Fronts.Http.Connections;
-using Keva.Node.Fronts.Http.Routes.Keys;
 using Keva.Node.Fronts.Http.Server;
+using Keva.Node.Service;
+using Keva.Node.Service.Locks;
 using Microsoft.AspNetCore.Hosting.Server.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.Logging;
@@ -22,7 +23,7 @@ public sealed class KevaHttpServer : IAsyncDisposable
     private readonly KestrelServer kestrel;
     private readonly UserConnections connections;
     private readonly KevaHttpApplication application;
-    private readonly LocksEndpoint locks;
+    private readonly LockRequests locks;
     private readonly ILogger logger;
 
     // Keeps the server from being stopped while it is starting. If Kestrel is disposed during its start, its timeout thread is left without
@@ -38,7 +39,7 @@ public sealed class KevaHttpServer : IAsyncDisposable
     /// <exception cref="ArgumentException">A setting is out of range, or two routes have the same path.</exception>
     internal KevaHttpServer(
         KevaHttpOptions options,
-        IKeyValueStore service,
+        Services services,
         ILoggerFactory loggerFactory,
         IEnumerable<HttpRoute>? moreRoutes = null,
         RequestMetrics? metrics = null,
@@ -51,17 +52,17 @@ public sealed class KevaHttpServer : IAsyncDisposable
         connections = new UserConnections(options.Settings.MaxConnections, OpenFiles.Limit, loggerFactory, metrics);
         var tls = options.Certificates is { } certificates
             ? new UserTls(
-                certificates, (connection, reason) => connections.Refuse(connection.RemoteEndPoint, reason), () => service.View.SelfName)
+                certificates, (connection, reason) => connections.Refuse(connection.RemoteEndPoint, reason), () => services.View.SelfName)
             : null;
         kestrelOptions = CreateKestrelOptions(options, tls);
         kestrel = new KestrelServer(Options.Create(kestrelOptions), connections, loggerFactory);
-        var router = new HttpRouter(options, service, moreRoutes ?? [], guard);
+        var router = new HttpRouter(options, services, moreRoutes ?? [], guard);
         Served = [.. router.Served];
-        locks = router.Locks;
+        locks = services.LockRequests;
         RequestBytes = new ByteQuota(options.Settings.MaxQueuedBytes);
         application = new KevaHttpApplication(
             router,
-            new NodeHeaders(service, connections),
+            new NodeHeaders(services.Keys, connections),
             RequestBytes,
             new BodySender(options.UnreadAnswerBytes ?? options.Settings.MaxQueuedBytes),
             metrics,
@@ -132,16 +133,10 @@ public sealed class KevaHttpServer : IAsyncDisposable
         }
     }
 
-    /// <summary>
-    /// Ends all waits for locks, and refuses new waits. Call this while the store still takes writes: the waiting sessions must leave the
-    /// lock queues, so that the lock does not go to a client that has disconnected.
-    /// </summary>
-    internal Task EndLockWaitsAsync(CancellationToken patience) => locks.EndWaitsAsync(patience);
-
     /// <summary>Stops at once. If the server is still starting, stops it as soon as it has started.</summary>
     public async ValueTask DisposeAsync()
     {
-        await EndLockWaitsAsync(new CancellationToken(canceled: true));
+        await locks.StopAsync(new CancellationToken(canceled: true));
         await StopAsync(new CancellationToken(canceled: true));
         kestrel.Dispose();
         connections.Dispose();
@@ -179,7 +174,7 @@ public sealed class KevaHttpServer : IAsyncDisposable
 
     private void KeepFiles()
     {
-        OpenFiles.LoadProgram();
+        LateAssemblies.Load();
         if (OpenFiles.Limit is { } limit && connections.KeepFiles(OpenFiles.NextNumber) is { } room)
         {
             HttpLog.FewFiles(logger, room, options.Settings.MaxConnections, limit);

@@ -1,5 +1,6 @@
 using System.Diagnostics.Metrics;
 using Keva.Api;
+using Keva.Node.Base.Contracts;
 using Keva.Node.Base.Health;
 using Keva.Node.Clustering;
 using Keva.Node.Gateway;
@@ -89,7 +90,7 @@ internal static class ServerInstruments
             description: "Index of the last entry that this node has applied.");
         meter.CreateObservableCounter(
             "keva_server_proposals_failed_total",
-            () => WriteErrors.Select(error => Measure.Of(gateway.FailedWrites(error), "reason", ErrorMap.Of(error).Code)),
+            () => WriteErrors.Select(error => Measure.Of(gateway.FailedWrites(error), "reason", ErrorCodes.Of(error))),
             description: "Writes that this node answered with an error.");
         meter.CreateObservableCounter(
             "keva_server_proposals_refused_total",
@@ -129,7 +130,7 @@ internal static class ServerInstruments
             description: "Reads of this node's clients that wait for their answer.");
         meter.CreateObservableCounter(
             "keva_server_reads_failed_total",
-            () => ReadErrors.Select(error => Measure.Of(gateway.FailedReads(error), "reason", ErrorMap.Of(error).Code)),
+            () => ReadErrors.Select(error => Measure.Of(gateway.FailedReads(error), "reason", ErrorCodes.Of(error))),
             description: "Reads that this node answered with an error.");
         var waits = meter.Seconds(
             "keva_server_read_index_duration_seconds",

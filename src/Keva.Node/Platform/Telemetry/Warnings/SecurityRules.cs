@@ -1,6 +1,5 @@
 using System.Globalization;
 using Keva.Node.Base.Security;
-using Keva.Node.Service.Access;
 using Keva.Node.Telemetry.Warnings;
 
 namespace Keva.Node.Platform.Telemetry.Warnings;

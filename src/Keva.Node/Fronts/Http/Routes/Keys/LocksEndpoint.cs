@@ -3,7 +3,6 @@ using Keva.Node.Base.Security;
 using Keva.Node.Fronts.Http.Requests;
 using Keva.Node.Gateway;
 using Keva.Node.Gateway.Http;
-using Keva.Node.Service.Locks;
 using Microsoft.AspNetCore.Http;
 
 namespace Keva.Node.Fronts.Http.Routes.Keys;
@@ -14,22 +13,14 @@ internal sealed class LocksEndpoint
     private static readonly JsonForm Form = new(64 * 1024) { MayBeEmpty = true };
 
     private readonly KevaHttpOptions options;
-    private readonly WriteRouting routing;
-    private readonly LockRequests requests = new(TimeProvider.System);
 
     public LocksEndpoint(KevaHttpOptions options)
     {
         this.options = options;
-        routing = options.Settings.ForwardWrites ? WriteRouting.Forward : WriteRouting.LeaderOnly;
         Route = new HttpRoute("/v1/locks/{name}", RouteAccess.Keys, ("POST", AcquireAsync), ("DELETE", ReleaseAsync));
     }
 
     public HttpRoute Route { get; }
-
-    /// <summary>
-    /// Ends all waits for locks. Returns when the sessions have left the lock queues, or when <paramref name="patience"/> is cancelled.
-    /// </summary>
-    public Task EndWaitsAsync(CancellationToken patience) => requests.StopAsync(patience);
 
     private async ValueTask<KevaFailure?> AcquireAsync(HttpExchange exchange)
     {
@@ -48,7 +39,7 @@ internal sealed class LocksEndpoint
         }
 
         exchange.BeginWait();
-        var outcome = await LocksOf(exchange).AcquireAsync(name, session, wait ?? TimeSpan.Zero, keepsPlace, routing, exchange.Aborted);
+        var outcome = await exchange.Services.Locks.AcquireAsync(name, session, wait ?? TimeSpan.Zero, keepsPlace, exchange.Aborted);
         exchange.EndWait();
         if (outcome.Error is { } error)
         {
@@ -73,7 +64,7 @@ internal sealed class LocksEndpoint
             return failure;
         }
 
-        var outcome = await LocksOf(exchange).ReleaseAsync(name, session, routing);
+        var outcome = await exchange.Services.Locks.ReleaseAsync(name, session);
         if (outcome.Error is { } error)
         {
             return error;
@@ -82,8 +73,6 @@ internal sealed class LocksEndpoint
         await exchange.SendStatusAsync(StatusCodes.Status204NoContent);
         return null;
     }
-
-    private LockService LocksOf(HttpExchange exchange) => new(exchange.Store, requests, TimeProvider.System);
 
     // Anybody who knows a session's id can end the session, and with it all of its keys and locks. If the cluster uses tokens, only
     // operators are shown the id of the session that holds the lock. Other clients get a hash of the id.

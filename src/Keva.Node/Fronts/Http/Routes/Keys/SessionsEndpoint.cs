@@ -1,12 +1,8 @@
-using System.Buffers.Binary;
-using System.Security.Cryptography;
 using Keva.Node.Access;
 using Keva.Node.Fronts.Http.Requests;
 using Keva.Node.Gateway;
 using Keva.Node.Gateway.Http;
 using Keva.Node.Service.Sessions;
-using Keva.Store;
-using Keva.Store.Commands;
 using Microsoft.AspNetCore.Http;
 
 namespace Keva.Node.Fronts.Http.Routes.Keys;
@@ -15,11 +11,10 @@ namespace Keva.Node.Fronts.Http.Routes.Keys;
 /// <c>/v1/sessions</c>: creates, renews and ends sessions. If a client fails to renew its session, the session ends, and the store deletes
 /// the session's keys and releases the session's locks.
 /// </summary>
-internal sealed class SessionsEndpoint(KevaHttpOptions options)
+internal sealed class SessionsEndpoint
 {
     private static readonly JsonForm Form = new(64 * 1024) { MayBeEmpty = true };
 
-    private readonly WriteRouting routing = options.Settings.ForwardWrites ? WriteRouting.Forward : WriteRouting.LeaderOnly;
     private HttpRoute? one;
 
     public IEnumerable<HttpRoute> Routes =>
@@ -28,22 +23,22 @@ internal sealed class SessionsEndpoint(KevaHttpOptions options)
         one ??= new HttpRoute("/v1/sessions/{id}", RouteAccess.Keys, ("PUT", RenewAsync), ("DELETE", EndAsync)),
     ];
 
-    private async ValueTask<KevaFailure?> CreateAsync(HttpExchange exchange)
+    private static async ValueTask<KevaFailure?> CreateAsync(HttpExchange exchange)
     {
         var request = await JsonRequest.ReadAsync(exchange, Form);
         var text = request.Text("ttl");
         TimeSpan? timeToLive = null;
         return request.Failure
             ?? (text is null ? null : TimeText.Read("ttl", text, SessionService.MaxTimeToLive, out timeToLive))
-            ?? await SendAsync(exchange, await SessionsOf(exchange).CreateAsync(timeToLive));
+            ?? await SendAsync(exchange, await exchange.Services.Sessions.CreateAsync(timeToLive));
     }
 
     private async ValueTask<KevaFailure?> RenewAsync(HttpExchange exchange) =>
-        ReadSession(exchange, out var session) ?? await SendAsync(exchange, await SessionsOf(exchange).RenewAsync(session));
+        ReadSession(exchange, out var session) ?? await SendAsync(exchange, await exchange.Services.Sessions.RenewAsync(session));
 
     private async ValueTask<KevaFailure?> EndAsync(HttpExchange exchange)
     {
-        if ((ReadSession(exchange, out var session) ?? await SessionsOf(exchange).EndAsync(session)) is { } failure)
+        if ((ReadSession(exchange, out var session) ?? await exchange.Services.Sessions.EndAsync(session)) is { } failure)
         {
             return failure;
         }
@@ -51,8 +46,6 @@ internal sealed class SessionsEndpoint(KevaHttpOptions options)
         await exchange.SendStatusAsync(StatusCodes.Status204NoContent);
         return null;
     }
-
-    private SessionService SessionsOf(HttpExchange exchange) => new(exchange.Store, routing);
 
     private KevaFailure? ReadSession(HttpExchange exchange, out UInt128 session)
     {

@@ -5,13 +5,11 @@ using Keva.Journal;
 using Keva.Node.Access;
 using Keva.Node.Copies;
 using Keva.Node.Fronts.Http.Requests;
-using Keva.Node.Fronts.Http.Server;
 using Keva.Node.Gateway;
 using Keva.Node.Gateway.Http;
 using Keva.Node.Placement.Backups;
 using Keva.Node.Placement.Repairs;
 using Keva.Node.Placement.Replicas;
-using Keva.Store.Layouts;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http;
 
@@ -106,11 +104,7 @@ internal sealed class RestoreEndpoint(SpaceRecovery recovery, SpreadRestore spre
             return false;
         }
 
-        // A part has keys with any prefix.
-        var keys = Home.IsPartName(prefix) ? [] : prefix;
-        failure = WhyNotFlags(Parameters, given.Last) ?? (exchange.Token is { } token && !token.Rights.MayWriteAllBelow(keys)
-            ? AccessGuard.LacksRight(token, $"write:{Encoding.UTF8.GetString(keys)}*")
-            : null);
+        failure = WhyNotFlags(Parameters, given.Last) ?? GroupRights.WhyNotChange(exchange, prefix);
         request = new Request(prefix, given.Last("dry-run") == "true", given.Last("force") == "true", given.Last("missing") == "true");
         return failure is null;
     }

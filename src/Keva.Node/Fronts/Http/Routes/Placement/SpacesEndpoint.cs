@@ -1,17 +1,14 @@
-using System.Text;
 using Akka.Actor;
 using Keva.Api;
 using Keva.Node.Access;
 using Keva.Node.Base.Security;
 using Keva.Node.Fronts.Http.Requests;
-using Keva.Node.Fronts.Http.Server;
 using Keva.Node.Gateway;
 using Keva.Node.Gateway.Http;
 using Keva.Node.Placement.Repairs;
 using Keva.Node.Placement.Replicas;
 using Keva.Node.Routing;
 using Keva.Store;
-using Keva.Store.Layouts;
 using Microsoft.AspNetCore.Http;
 
 namespace Keva.Node.Fronts.Http.Routes.Placement;
@@ -20,8 +17,7 @@ namespace Keva.Node.Fronts.Http.Routes.Placement;
 /// Serves <c>/v1/spaces</c>. GET lists the spaces. On a path such as <c>/v1/spaces/cache/</c>, PUT creates the space with that prefix,
 /// DELETE deletes the space and its keys, and POST moves one of its replicas, cancels a move, or rebuilds the space.
 /// </summary>
-internal sealed class SpacesEndpoint(
-    SpaceDirectory directory, ClusterViewHolder views, SpaceOperations operations, SpaceRecovery recovery, WatchSurvey watches)
+internal sealed class SpacesEndpoint(SpaceDirectory directory, ClusterViewHolder views, SpaceOperations operations, SpaceRecovery recovery)
 {
     private const string Path = "/v1/spaces";
 
@@ -69,23 +65,28 @@ internal sealed class SpacesEndpoint(
     private static bool MaySeeSize(AccessToken? token, Space space) =>
         token is null || token.Rights.MayOperate || token.Rights.MayReadAllBelow(space.Prefix.Span);
 
-    private ValueTask<KevaFailure?> CreateAsync(HttpExchange exchange)
+    private async ValueTask<KevaFailure?> CreateAsync(HttpExchange exchange)
     {
         BodyReader.LeaveUnread(exchange);
         if (!UrlParameters.TryParse(exchange.Target.Query, CreateParameters, out var given, out var refusal))
         {
-            return ValueTask.FromResult<KevaFailure?>(refusal);
+            return refusal;
         }
 
         var (force, moveKeys, replicas) = (given.Last("force"), given.Last("move-keys"), given.Last("replicas"));
-        refusal = (force, moveKeys, replicas) is not (null or "true" or "false", null or "true" or "false", null or "3" or "5")
-            ? new KevaFailure(KevaError.BadRequest, "'force' and 'move-keys' are true or false, and 'replicas' is 3 or 5.")
-            : moveKeys == "true" ? SpreadEndpoint.WhyNotAdmin(exchange) : null;
+        if ((force, moveKeys, replicas) is not (null or "true" or "false", null or "true" or "false", null or "3" or "5"))
+        {
+            return new KevaFailure(KevaError.BadRequest, "'force' and 'move-keys' are true or false, and 'replicas' is 3 or 5.");
+        }
+
+        if (moveKeys == "true" && GroupRights.WhyNotMoveKeys(exchange) is { } forbidden)
+        {
+            return forbidden;
+        }
+
         var count = replicas == "5" ? Space.ManyReplicas : Space.DefaultReplicas;
-        return refusal is not null ? ValueTask.FromResult<KevaFailure?>(refusal) : AnswerAsync(
-            exchange,
-            prefix => operations.CreateAsync(prefix, force == "true" ? null : watches, moveKeys == "true", count),
-            takesParameters: true);
+        return await AnswerAsync(
+            exchange, prefix => operations.CreateAsync(prefix, force == "true", moveKeys == "true", count), takesParameters: true);
     }
 
     private async ValueTask<KevaFailure?> ChangeAsync(HttpExchange exchange)
@@ -123,12 +124,13 @@ internal sealed class SpacesEndpoint(
     {
         var refusal = takesParameters ? null : ReadParameters.RefuseAny(exchange.Target.Query);
         prefix = null;
-        return refusal is null
-            && KeyDecoder.TryDecode(one!.NameIn(exchange.Target.Path), SpaceOperations.MostPrefixBytes, out prefix, out refusal)
-            && (Home.IsPartName(prefix) ? [] : prefix) is var keys
-            && exchange.Token is { } token && !token.Rights.MayWriteAllBelow(keys)
-                ? AccessGuard.LacksRight(token, $"write:{Encoding.UTF8.GetString(keys)}*")
-                : refusal;
+        if (refusal is not null
+            || !KeyDecoder.TryDecode(one!.NameIn(exchange.Target.Path), SpaceOperations.MostPrefixBytes, out prefix, out refusal))
+        {
+            return refusal;
+        }
+
+        return GroupRights.WhyNotChange(exchange, prefix);
     }
 
     private async ValueTask<KevaFailure?> AnswerAsync(

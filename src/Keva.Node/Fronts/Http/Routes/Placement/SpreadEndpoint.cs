@@ -3,7 +3,6 @@ using System.Text.Json.Serialization.Metadata;
 using Keva.Api;
 using Keva.Node.Access;
 using Keva.Node.Fronts.Http.Requests;
-using Keva.Node.Fronts.Http.Server;
 using Keva.Node.Gateway;
 using Keva.Node.Gateway.Http;
 using Keva.Node.Placement.Moves;
@@ -25,10 +24,6 @@ internal sealed class SpreadEndpoint(SpaceDirectory directory, ClusterViewHolder
     };
 
     public HttpRoute Route => new("/v1/spread", RouteAccess.Clients, ("GET", ShowAsync), ("PUT", SpreadAsync), ("DELETE", UnspreadAsync));
-
-    /// <summary>Returns null if the request may move keys.</summary>
-    public static KevaFailure? WhyNotAdmin(HttpExchange exchange) =>
-        exchange.Token is { Rights.IsAdmin: false } token ? AccessGuard.LacksRight(token, "admin") : null;
 
     private static bool Fits(string text, int maxBytes) => Encoding.UTF8.GetByteCount(text) <= maxBytes;
 
@@ -67,7 +62,7 @@ internal sealed class SpreadEndpoint(SpaceDirectory directory, ClusterViewHolder
             request.Keep.Count <= LayoutRules.MaxCount
                 && request.Keep.Append(request.Prefix).All(one => Fits(one, LayoutRules.MaxPrefixBytes)),
             $"There are at most {LayoutRules.MaxCount} prefixes, of at most {LayoutRules.MaxPrefixBytes} bytes.");
-        var refusal = WhyNotAdmin(exchange) ?? body.Failure;
+        var refusal = GroupRights.WhyNotMoveKeys(exchange) ?? body.Failure;
         var (plan, failure) = refusal is null ? await operations.SpreadAsync(request) : (null, refusal);
         return await SendAsync(exchange, plan, ApiJson.Default.SpreadPlanModel, failure);
     }
@@ -77,13 +72,13 @@ internal sealed class SpreadEndpoint(SpaceDirectory directory, ClusterViewHolder
         BodyReader.LeaveUnread(exchange);
         if (!UrlParameters.TryParse(exchange.Target.Query, Parameters, out var given, out var refusal))
         {
-            return WhyNotAdmin(exchange) ?? refusal;
+            return GroupRights.WhyNotMoveKeys(exchange) ?? refusal;
         }
 
         var prefix = given.Last("prefix") ?? "";
         var (dryRun, force) = (given.Last("dry-run"), given.Last("force"));
         var isValid = Fits(prefix, LayoutRules.MaxPrefixBytes) && (dryRun, force) is (null or "true" or "false", null or "true" or "false");
-        refusal = WhyNotAdmin(exchange) ?? (isValid ? null : new KevaFailure(
+        refusal = GroupRights.WhyNotMoveKeys(exchange) ?? (isValid ? null : new KevaFailure(
             KevaError.BadRequest, $"'prefix' has at most {LayoutRules.MaxPrefixBytes} bytes. 'dry-run' and 'force' are true or false."));
         var (plan, failure) = refusal is null ? await operations.UnspreadAsync(prefix, dryRun == "true", force == "true") : (null, refusal);
         return await SendAsync(exchange, plan, ApiJson.Default.SpreadPlanModel, failure);

@@ -1,0 +1,54 @@
+using Keva.Node.Fronts.Http.Dashboard;
+using Keva.Node.Fronts.Http.Routes.Cluster;
+using Keva.Node.Fronts.Http.Routes.Placement;
+using Keva.Node.Fronts.Http.Server;
+using Keva.Node.Gateway;
+using Keva.Node.Gateway.Http;
+using Keva.Node.Gossip.Http;
+using Keva.Node.Platform.Telemetry;
+using Keva.Node.Service;
+using Keva.Node.Service.Access;
+using Microsoft.Extensions.Logging;
+
+namespace Keva.Node.Fronts.Http;
+
+/// <summary>Creates a node's web server with all its routes. <see cref="HttpRouter"/> adds the routes for keys and for health.</summary>
+internal static class HttpFront
+{
+    public static KevaHttpServer Create(
+        KevaHttpOptions options, ServiceLayer layer, AccessControl access, NodeTelemetry telemetry, ILoggerFactory loggers)
+    {
+        var requests = new RequestsUnderWay();
+        var routing = options.Settings.ForwardWrites ? WriteRouting.Forward : WriteRouting.LeaderOnly;
+        var services = layer.ForNonBlockingFront(requests) with { Routing = routing };
+        var guard = new AccessGuard(services, access.Book, access.Memory, access.Anonymous, options.Settings.LeaderWait, access.Logger);
+        var routes = RoutesOf(services, access, telemetry, loggers.CreateLogger("Keva"));
+        return new KevaHttpServer(options, services, loggers, routes, telemetry.Requests, requests, guard);
+    }
+
+    private static HttpRoute[] RoutesOf(Services services, AccessControl access, NodeTelemetry telemetry, ILogger logger)
+    {
+        var operations = services.Operations;
+        var views = operations.Views;
+        var clock = services.Clock;
+        var dashboard = new DashboardFeed(() => new NodeDashboardSource(views, telemetry, clock, () => services.View), clock);
+        return
+        [
+            .. new TokensEndpoint(access.Service).Routes,
+            .. new MembershipEndpoints(operations.Members).Routes,
+            .. new SpacesEndpoint(operations.Directory, views, operations.Spaces, operations.Recovery).Routes,
+            new SpreadEndpoint(operations.Directory, views, operations.Layouts).Route,
+            new ReplicasEndpoint(operations.Replicas).Route,
+            new UpgradeEndpoint(operations.Upgrade, views).Route,
+            new ActorsEndpoint(operations.NodeActor).Route,
+            .. new RestoreEndpoint(operations.Recovery, operations.Restore, operations.MissingKeys).Routes,
+            new ClusterEventsEndpoint(operations.Events).Route,
+            new BackupEndpoint(operations.Backups.OpenAsync, services.Keys, clock, logger).Route,
+            .. GossipRoutes.Of(operations.Gossip),
+            new MetricsEndpoint(telemetry.Metrics, logger).Route,
+            new WarningsEndpoint(telemetry.NodeName, telemetry.WarningBoard).Route,
+            .. DashboardRoutes.Of(
+                dashboard, operations.Events, range => services.Keys.ListAsync(range, ReadConsistency.Stale), services.Keys),
+        ];
+    }
+}

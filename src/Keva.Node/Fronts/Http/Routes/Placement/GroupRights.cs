@@ -1,0 +1,18 @@
+using Keva.Node.Gateway;
+using Keva.Node.Gateway.Http;
+using Keva.Node.Service.Access;
+using Keva.Store.Layouts;
+
+namespace Keva.Node.Fronts.Http.Routes.Placement;
+
+/// <summary>The rights that a request needs beside those of its route.</summary>
+internal static class GroupRights
+{
+    /// <summary>Returns null if the request may change the space or part with this name. A part has keys with any prefix.</summary>
+    public static KevaFailure? WhyNotChange(HttpExchange exchange, byte[] name) =>
+        exchange.Token is { } token ? MissingRight.ForPrefix(token, Home.IsPartName(name) ? [] : name, isWrite: true) : null;
+
+    /// <summary>Returns null if the request may move keys.</summary>
+    public static KevaFailure? WhyNotMoveKeys(HttpExchange exchange) =>
+        exchange.Token is { Rights.IsAdmin: false } token ? MissingRight.Named(token, "admin") : null;
+}

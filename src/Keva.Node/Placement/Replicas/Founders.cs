@@ -1,0 +1,21 @@
+using Keva.Node.Base;
+using Keva.Node.Gateway;
+using Keva.Node.Routing;
+
+namespace Keva.Node.Placement.Replicas;
+
+/// <summary>Finds out whether enough members serve to found a Raft group.</summary>
+/// <param name="cluster">Group 0.</param>
+internal sealed class Founders(IKeyValueStore cluster, SpaceDirectory directory, TimeProvider clock)
+{
+    private static readonly TimeSpan LongestLagOfView = TimeSpan.FromSeconds(5);
+
+    public static KevaFailure TooFew(int replicas) => new(
+        KevaError.NotReady,
+        $"A space needs {replicas} running members; in a smaller cluster, all members must run. "
+        + "Nothing was done: see keva cluster status.");
+
+    /// <summary>Waits a moment if too few members serve. A member is ready for clients before the other nodes have heard of it.</summary>
+    public Task WaitAsync(int replicas) => Polling.UntilAsync(
+        () => SpacePlacement.ChooseForMove(cluster.View, directory.Table, replicas, isPart: false) is not null, LongestLagOfView, clock);
+}

@@ -1,0 +1,203 @@
+using System.Text;
+using Keva.Api;
+using Keva.Node.Base.Security;
+using Keva.Node.Gateway;
+using Keva.Node.Remoting;
+using Keva.Store;
+using Keva.Store.Commands;
+using Microsoft.Extensions.Logging;
+
+namespace Keva.Node.Service.Access;
+
+/// <summary>
+/// Creates and revokes tokens, and sets what requests without a token may do. Only administrators and the creator of the first token may
+/// call this class.
+/// </summary>
+/// <remarks>
+/// The rights of requests without a token are in the record that exists once the cluster requires tokens. Older releases ignore these
+/// rights: if the record exists, they refuse all requests without a token.
+/// </remarks>
+/// <param name="store">The store, without any check of rights.</param>
+/// <param name="memory">Knows whether an operator may create another token with the right <c>admin</c>.</param>
+internal sealed class TokenService(IKeyValueStore store, TokenBook book, IAccessMemory memory, TimeProvider clock, ILogger logger)
+{
+    public const int MaxNameBytes = 128;
+
+    public static readonly KevaFailure AnotherIsAdmin = new(
+        KevaError.Forbidden,
+        "The cluster has a token with the right 'admin' already: create all other tokens with it. "
+        + $"If that token is lost, put an empty file '{AccessFiles.AgainFile}' into the node's working directory and try again.")
+    {
+        Right = "admin",
+    };
+
+    /// <summary>The maximum number of tokens. Each node holds all of them in memory.</summary>
+    private const int MaxCount = 10_000;
+
+    private static readonly KevaFailure NoTokenYet = new(
+        KevaError.Forbidden, "Requests without a token have all rights until the cluster has a token: create the first token.")
+    {
+        Right = "admin",
+    };
+
+    /// <param name="timeToLive">Null if the token never expires.</param>
+    /// <param name="creator">Null for somebody who has shown the bootstrap secret.</param>
+    public async Task<(string? Secret, KevaFailure? Failure)> CreateAsync(TokenRequest wanted, TimeSpan? timeToLive, AccessToken? creator)
+    {
+        if ((WhyInvalid(wanted) ?? WhyNotBy(creator, wanted)) is { } refusal)
+        {
+            return (null, refusal);
+        }
+
+        var secret = TokenSecret.Create();
+        var token = new AccessToken(
+            wanted.Name, TokenSecret.HashOf(secret), new AccessRights(wanted.Allow), clock.GetUtcNow(), creator?.Name, EndsAt: null);
+        var key = SystemKeys.Token(Encoding.UTF8.GetBytes(token.Name));
+        var step = TransactionStep.Set(key, token.Write()) with { TimeToLive = (long)(timeToLive?.TotalMilliseconds ?? 0) };
+        var creation = new Transaction([Condition.RevisionIs(key, 0)], [step], []);
+        if (creator is null)
+        {
+            // If two clients create the first token at the same time, this condition lets only one client succeed.
+            var isFirst = Condition.RevisionIs(SystemKeys.Tokens, book.Current.MarkRevision);
+            creation = new Transaction([.. creation.If, isFirst], [step, AnonymousStepFor(wanted.Anonymous)], []);
+        }
+
+        var outcome = await store.TransactAsync(creation);
+        if (outcome.Error is not null || !outcome.Transaction!.Succeeded)
+        {
+            return (null, outcome.Error ?? new KevaFailure(
+                KevaError.PreconditionFailed,
+                $"There is a token '{token.Name}' already, or somebody created the first token at the same moment. "
+                + "Revoke the old token, or choose another name."));
+        }
+
+        await book.RefreshAsync();
+        AccessLog.Created(
+            logger, token.Name, string.Join(", ", token.Rights.Texts), token.CreatedBy ?? "somebody who can read this node's data");
+        return (secret, null);
+    }
+
+    /// <summary>Reads the tokens again, because a read converts their expiry times to this node's clock, which may have been set.</summary>
+    public async Task<Tokens> ListAsync()
+    {
+        await book.RefreshAsync();
+        return book.Current;
+    }
+
+    public async Task<KevaFailure?> RevokeAsync(string name, AccessToken revoker)
+    {
+        if (book.Current.ByHash.Values.Where(token => token.Rights.IsAdmin).ToArray() is [var last] && last.Name == name)
+        {
+            return new KevaFailure(
+                KevaError.PreconditionFailed, $"'{name}' is the last token with the right 'admin'; create another one first.");
+        }
+
+        var outcome = await store.TransactAsync(Transaction.Of(TransactionStep.Delete(SystemKeys.Token(Encoding.UTF8.GetBytes(name)))));
+        if (outcome.Error is not null || outcome.Transaction!.Steps[0].IsNone)
+        {
+            return outcome.Error ?? new KevaFailure(KevaError.NotFound, "There is no such token.");
+        }
+
+        await book.RefreshAsync();
+        AccessLog.Revoked(logger, name, revoker.Name);
+        return null;
+    }
+
+    /// <param name="setter">Null for somebody who has shown the bootstrap secret.</param>
+    public async Task<KevaFailure?> SetAnonymousRightsAsync(string[] rights, AccessToken? setter)
+    {
+        if (setter is null)
+        {
+            return NoTokenYet;
+        }
+
+        if ((WhyNotAnonymous(rights) ?? (await store.TransactAsync(Transaction.Of(AnonymousStepFor(rights, setter.Name)))).Error)
+            is { } failure)
+        {
+            return failure;
+        }
+
+        await book.RefreshAsync();
+        AccessLog.AnonymousRightsSet(logger, rights is [] ? "none" : string.Join(", ", rights), setter.Name);
+        return null;
+    }
+
+    /// <summary>Why requests without a token cannot have these rights; null if they can.</summary>
+    public KevaFailure? WhyNotAnonymous(string[] rights)
+    {
+        if (rights.Length > AccessRights.MaxCount)
+        {
+            return Invalid($"Requests without a token have at most {AccessRights.MaxCount} rights.");
+        }
+
+        if (rights.Select(right => AccessRights.WhyNotAnonymous(right ?? "")).FirstOrDefault(problem => problem is not null) is { } problem)
+        {
+            return Invalid($"'anonymous' cannot be read: {problem}.");
+        }
+
+        // A member of an older release would refuse the requests that other nodes serve.
+        var unable = store.View.Members
+            .Where(member => member.Status != MemberStatus.Joining && member.Abilities?.HasFlag(NodeAbilities.AnonymousRights) != true)
+            .Select(member => member.Name)
+            .ToArray();
+        return rights is [] || unable is [] ? null : new KevaFailure(
+            KevaError.UpgradeNeeded,
+            $"Nodes of older releases refuse all requests without a token: {string.Join(", ", unable)} must run the present release, and "
+            + "answer. Nothing was done.");
+    }
+
+    private static KevaFailure Invalid(string message) => new(KevaError.BadRequest, message);
+
+    private KevaFailure? WhyInvalid(TokenRequest wanted)
+    {
+        if (wanted.Allow.Count is 0 or > AccessRights.MaxCount)
+        {
+            return Invalid($"A token has from 1 to {AccessRights.MaxCount} rights in 'allow'.");
+        }
+
+        if (wanted.Allow.Select(AccessRights.WhyNot).FirstOrDefault(problem => problem is not null) is { } problem)
+        {
+            return Invalid($"'allow' cannot be read: {problem}.");
+        }
+
+        if (Encoding.UTF8.GetByteCount(wanted.Name) > MaxNameBytes || wanted.Name.Any(char.IsControl))
+        {
+            return Invalid($"A token's name is a line of text with 1 to {MaxNameBytes} bytes.");
+        }
+
+        return book.Current.ByHash.Count >= MaxCount
+            ? new KevaFailure(KevaError.Busy, $"There are {MaxCount} tokens already; revoke those that nobody needs.")
+            : null;
+    }
+
+    private KevaFailure? WhyNotBy(AccessToken? creator, TokenRequest wanted)
+    {
+        if (creator is not null)
+        {
+            return wanted.Anonymous is null ? null : Invalid(
+                "'anonymous' is allowed only with the first token. "
+                + "To change the rights of requests without a token later, use PATCH /v1/tokens.");
+        }
+
+        if (!wanted.Allow.Contains("admin", StringComparer.Ordinal))
+        {
+            return Invalid("The first token needs the right 'admin': without it, nobody could create another token.");
+        }
+
+        if (wanted.Anonymous is { } rights && WhyNotAnonymous(rights) is { } refusal)
+        {
+            return refusal;
+        }
+
+        // Check this last, because the check uses up the operator's permission to create one more admin token.
+        return book.Current.HasAdmin && !memory.TryTakeFounderWish() ? AnotherIsAdmin : null;
+    }
+
+    /// <param name="rights">The new rights; empty for none, null to keep the present ones.</param>
+    /// <param name="setter">The name of the token that sets the rights; null if the rights are set with the first token.</param>
+    private TransactionStep AnonymousStepFor(string[]? rights, string? setter = null)
+    {
+        var token = rights is null ? book.Current.Anonymous : AccessToken.Anonymous(new AccessRights(rights), clock.GetUtcNow(), setter);
+        return TransactionStep.Set(SystemKeys.Tokens, token is null or { Rights.Texts: [] } ? default : token.Write());
+    }
+}

@@ -1,0 +1,88 @@
+using Akka.Actor;
+using Keva.Node.Gateway;
+using Keva.Node.Group.Events;
+using Keva.Node.Hosting;
+using Keva.Node.Placement.Backups;
+using Keva.Node.Placement.Moves;
+using Keva.Node.Placement.Repairs;
+using Keva.Node.Placement.Replicas;
+using Keva.Node.Platform.Gossip;
+using Keva.Node.Routing;
+using Keva.Node.State;
+
+namespace Keva.Node.Service.Operations;
+
+/// <summary>What operators can ask of a node.</summary>
+internal sealed class OperatorServices
+{
+    // Consensus gives up on a change of members after ten election timeouts. This timeout is usually longer, so the caller gets an answer.
+    private static readonly TimeSpan MembershipTimeout = TimeSpan.FromMinutes(1);
+
+    private readonly ServiceSetup setup;
+    private readonly GroupStores groups;
+    private readonly SpaceSnapshots snapshots;
+
+    /// <param name="keys">The whole store.</param>
+    /// <param name="groups">The Raft groups one by one, past the rules and the router.</param>
+    public OperatorServices(ServiceSetup setup, IKeyValueStore keys, GroupStores groups, ClusterUpgrade upgrade)
+    {
+        this.setup = setup;
+        this.groups = groups;
+        var actors = setup.Actors;
+        var clock = setup.Clock;
+        var uses = new UseSurvey(actors, Views, setup.ServesEtcd);
+        var replicas = new ReplicaSurvey(Views, Directory, actors, clock);
+        snapshots = new SpaceSnapshots(Directory, setup.RequestTimeout + ServiceSetup.AnswerGrace, clock);
+        Upgrade = upgrade;
+        Members = new ClusterService(setup.NodeActor, actors, Views, MembershipTimeout, setup.OnLeft);
+        Gossip = new GossipService(actors, setup.RequestTimeout);
+        Events = new ClusterEventService(actors.Get<HttpGatewayActor>(), setup.RequestTimeout);
+        Layouts = new LayoutOperations(groups, Directory, upgrade, setup.FindUses ?? uses.RunAsync, clock);
+        Spaces = new SpaceOperations(groups.Main, keys, Directory, clock)
+        {
+            Groups = groups,
+            Layouts = Layouts,
+            Watches = new WatchSurvey(actors, Views, setup.ServesEtcd),
+        };
+        Replicas = new OwnReplicas(groups.Main, Views, Directory, replicas, setup.Statistics.Store, NewestWriteAt);
+        Recovery = new SpaceRecovery(groups.Main, Spaces, Directory, actors, clock) { Replicas = replicas };
+        Backups = new BackupSource(groups.Main, GroupsOfBackup, () => Directory.Table.Layout, new MoveHold(groups.Main).SetAsync);
+        Restore = new SpreadRestore(keys, groups, Layouts, Directory, clock);
+        MissingKeys = new MissingKeys(keys, Directory, clock);
+    }
+
+    public ClusterViewHolder Views => setup.Views;
+
+    public SpaceDirectory Directory => setup.Spaces;
+
+    /// <summary>The parent of the node's actors.</summary>
+    public IActorRef NodeActor => setup.NodeActor;
+
+    public ClusterUpgrade Upgrade { get; }
+
+    public ClusterService Members { get; }
+
+    public GossipService Gossip { get; }
+
+    public ClusterEventService Events { get; }
+
+    public LayoutOperations Layouts { get; }
+
+    public SpaceOperations Spaces { get; }
+
+    public OwnReplicas Replicas { get; }
+
+    public SpaceRecovery Recovery { get; }
+
+    public BackupSource Backups { get; }
+
+    public SpreadRestore Restore { get; }
+
+    public MissingKeys MissingKeys { get; }
+
+    private DateTimeOffset? NewestWriteAt() => Views.LastContact(setup.Clock) ?? setup.LastWriteBeforeStart;
+
+    private IReadOnlyList<BackupGroup> GroupsOfBackup() => setup.Actors.TryGet<StoreActor>(out var state)
+        ? [new(default, new GroupReplica(groups.Main, state, setup.Checkpoints).OpenAsync), .. snapshots.GroupsOf(Views.Current)]
+        : [];
+}

@@ -1,0 +1,61 @@
+using Akka.Actor;
+using Akka.Hosting;
+using Keva.Journal.Checkpoints;
+using Keva.Node.Gateway;
+using Keva.Node.Hosting;
+using Keva.Node.Placement.Moves;
+using Keva.Node.Platform.Memory;
+using Keva.Node.Routing;
+using Keva.Node.Service.Keys;
+
+namespace Keva.Node.Service;
+
+/// <summary>What the <see cref="ServiceLayer"/> needs from a running node.</summary>
+internal sealed record ServiceSetup
+{
+    /// <summary>The actors answer each request within its timeout. Callers wait this much longer for that answer to arrive.</summary>
+    public static readonly TimeSpan AnswerGrace = TimeSpan.FromSeconds(1);
+
+    /// <summary>The parent of the node's actors.</summary>
+    public required IActorRef NodeActor { get; init; }
+
+    /// <summary>Must already contain the gateway of group 0.</summary>
+    public required IReadOnlyActorRegistry Actors { get; init; }
+
+    public required ClusterViewHolder Views { get; init; }
+
+    public required SpaceDirectory Spaces { get; init; }
+
+    public required SpaceReadiness Readiness { get; init; }
+
+    /// <summary>The checkpoint of group 0.</summary>
+    public required ICheckpointStore Checkpoints { get; init; }
+
+    public required NodeStatistics Statistics { get; init; }
+
+    public required WatchBacklog Backlog { get; init; }
+
+    public required RequestRules Rules { get; init; }
+
+    public required TimeSpan RequestTimeout { get; init; }
+
+    /// <summary>How long a request waits for a leader, or for the route to its group.</summary>
+    public required TimeSpan LeaderWait { get; init; }
+
+    /// <summary>How long a request waits for a gateway. This timeout runs on the real clock.</summary>
+    public required TimeSpan AnswerTimeout { get; init; }
+
+    public required TimeProvider Clock { get; init; }
+
+    /// <summary>Whether this node has an etcd port.</summary>
+    public bool ServesEtcd { get; init; }
+
+    /// <summary>When the journal was last written before this process started; null if that is not known.</summary>
+    public DateTimeOffset? LastWriteBeforeStart { get; init; }
+
+    /// <summary>Finds the uses of keys that spreading would break; null to ask the members.</summary>
+    public Func<Task<ClusterUse>>? FindUses { get; init; }
+
+    /// <summary>Called when this node has left its cluster.</summary>
+    public Action OnLeft { get; init; } = static () => { };
+}

@@ -1,0 +1,55 @@
+using System.Buffers.Binary;
+using System.Security.Cryptography;
+using Keva.Node.Base.Contracts;
+using Keva.Node.Base.Security;
+using Keva.Node.Gateway;
+using Keva.Node.Service.Access;
+using Keva.Node.Service.Keys;
+using Keva.Node.Service.Locks;
+using Keva.Node.Service.Operations;
+using Keva.Node.Service.Sessions;
+
+namespace Keva.Node.Service;
+
+/// <summary>
+/// All that a client can ask of a node. HTTP, etcd's port, an embedding application and the simulator get this object, so each right, limit
+/// and error exists once. <see cref="ServiceLayer"/> creates the object with all rights, and <see cref="For"/> narrows it to a token.
+/// </summary>
+internal sealed record Services
+{
+    /// <summary>Single keys, transactions, lists and watches.</summary>
+    public required IKeyValueStore Keys { get; init; }
+
+    /// <summary>Transactions and watches as etcd's protocol defines them.</summary>
+    public required IRangeStore Ranges { get; init; }
+
+    /// <summary>These services check no rights. The front admits only operators to them.</summary>
+    public required OperatorServices Operations { get; init; }
+
+    public required RequestRules Rules { get; init; }
+
+    /// <summary>The waits for locks on this node, of all clients.</summary>
+    public required LockRequests LockRequests { get; init; }
+
+    public required TimeProvider Clock { get; init; }
+
+    /// <summary>Draws the id of a session or a lease. Whoever knows an id can end its session, so ids must be hard to guess.</summary>
+    public Func<UInt128> DrawId { get; init; } = static () => BinaryPrimitives.ReadUInt128LittleEndian(RandomNumberGenerator.GetBytes(16));
+
+    /// <summary>Whether a node that does not lead forwards the writes of sessions and locks.</summary>
+    public WriteRouting Routing { get; init; }
+
+    public ClusterView View => Keys.View;
+
+    public SessionService Sessions => new(Keys, Routing, DrawId);
+
+    public LeaseService Leases => new(Keys, Ranges, Token, Clock, DrawId);
+
+    public LockService Locks => new(Keys, Routing, Rules, LockRequests, Clock);
+
+    private AccessToken? Token { get; init; }
+
+    /// <summary>The same services, with only the rights of this token.</summary>
+    public Services For(AccessToken token) =>
+        this with { Token = token, Keys = new GuardedStore(Keys, token), Ranges = new GuardedRanges(Ranges, token) };
+}

@@ -1,0 +1,114 @@
+using System.Buffers.Binary;
+using Keva.Node.Base.Contracts;
+using Keva.Node.Base.Security;
+using Keva.Node.Gateway;
+using Keva.Node.Service.Access;
+using Keva.Store;
+using Keva.Store.Commands;
+using Keva.Store.Ranges;
+
+namespace Keva.Node.Service.Sessions;
+
+/// <param name="Revision">The revision of the store when the request was served.</param>
+/// <param name="Seconds">The time to live with which the lease was granted; 0 if there is no such lease.</param>
+internal readonly record struct LeaseOutcome(KevaFailure? Error, long Revision = 0, long Id = 0, long Seconds = 0)
+{
+    /// <summary>Only <see cref="LeaseService.DescribeAsync"/> sets this; -1 if there is no such lease.</summary>
+    public long SecondsLeft { get; init; }
+}
+
+/// <summary>A lease is a session as etcd's protocol defines it: it has an id of 64 bits, which its client may choose.</summary>
+/// <param name="store">The store, with the rights of the client.</param>
+/// <param name="ranges">The ranges, with the rights of the client.</param>
+/// <param name="token">The client's token; null for all rights.</param>
+internal sealed class LeaseService(IKeyValueStore store, IRangeStore ranges, AccessToken? token, TimeProvider clock, Func<UInt128> drawId)
+{
+    public const long MaxSeconds = Lifetime.Longest / TimeSpan.MillisecondsPerSecond;
+
+    public static readonly KevaFailure Exists = new(KevaError.PreconditionFailed, "There is a lease with this id already.");
+
+    private const int MaxAttempts = 5;
+
+    private static readonly KevaFailure NoSuchLease = new(KevaError.NoSession, "There is no such lease, or it has ended.");
+
+    private static readonly KevaFailure KeepsChanging = new(
+        KevaError.NotReady, "The keys of the lease keep changing; nothing was done, try again.");
+
+    /// <param name="id">0 to draw an id.</param>
+    /// <param name="seconds">At most <see cref="MaxSeconds"/>. A shorter time than sessions allow is raised.</param>
+    public async Task<LeaseOutcome> GrantAsync(long id, long seconds)
+    {
+        id = id != 0 ? id : Math.Max(1, (long)((ulong)drawId() >> 1));
+        seconds = Math.Max(seconds, (long)SessionService.MinTimeToLive.TotalSeconds);
+        var creation = SessionService.Creation(Leases.SessionOf(id), seconds * TimeSpan.MillisecondsPerSecond);
+        var outcome = await store.TransactAsync(new Transaction([Condition.RevisionIs(creation.Key, 0)], [creation], []));
+        return outcome.Transaction is { Succeeded: true }
+            ? new LeaseOutcome(null, outcome.Revision, id, seconds)
+            : new LeaseOutcome(outcome.Error ?? Exists);
+    }
+
+    /// <summary>It is no error if the lease has ended.</summary>
+    public async Task<LeaseOutcome> RenewAsync(long id)
+    {
+        var outcome = await store.TransactAsync(Transaction.Of(TransactionStep.Touch(Leases.KeyOf(id), timeToLive: 0)));
+        var seconds = outcome is { Error: null, Transaction.Steps: [{ IsNone: false } lease] } ? SecondsIn(lease.Value) : 0;
+        return new LeaseOutcome(outcome.Error, outcome.Revision, id, seconds);
+    }
+
+    /// <summary>Ends the lease, and deletes its keys.</summary>
+    public async Task<LeaseOutcome> RevokeAsync(long id)
+    {
+        for (var attempt = 0; attempt < MaxAttempts; attempt++)
+        {
+            var (keysAreUnchanged, refusal) = await CheckRightToWriteAsync(id);
+            if (refusal is not null)
+            {
+                return new LeaseOutcome(refusal);
+            }
+
+            var outcome = await store.TransactAsync(new Transaction([.. keysAreUnchanged], [TransactionStep.Delete(Leases.KeyOf(id))], []));
+            if (outcome.Error is not null)
+            {
+                return new LeaseOutcome(outcome.Error);
+            }
+
+            if (outcome.Transaction!.Succeeded)
+            {
+                return new LeaseOutcome(outcome.Transaction.Deleted == 0 ? NoSuchLease : null, outcome.Revision, id);
+            }
+        }
+
+        return new LeaseOutcome(KeepsChanging);
+    }
+
+    public async Task<LeaseOutcome> DescribeAsync(long id)
+    {
+        var lease = await store.GetAsync(Leases.KeyOf(id));
+        if (lease is not { Error: null, EndsAt: { } end })
+        {
+            return new LeaseOutcome(lease.Error, lease.StoreRevision, id) { SecondsLeft = -1 };
+        }
+
+        var granted = SecondsIn(lease.Value);
+        var left = Math.Clamp((long)(end - clock.GetUtcNow()).TotalSeconds, 0, granted);
+        return new LeaseOutcome(null, lease.StoreRevision, id, granted) { SecondsLeft = left };
+    }
+
+    private static long SecondsIn(ReadOnlyMemory<byte> value) =>
+        BinaryPrimitives.ReadInt64LittleEndian(value.Span) / TimeSpan.MillisecondsPerSecond;
+
+    /// <summary>Checks that the client may write the lease's keys. The condition holds until another key joins the lease.</summary>
+    private async Task<(Condition[] KeysAreUnchanged, KevaFailure? Refusal)> CheckRightToWriteAsync(long id)
+    {
+        if (token is null || token.Rights.MayWriteAllBelow([]))
+        {
+            return ([], null);
+        }
+
+        var (error, keys, revision) = await ranges.RunAsync(RangeTransaction.Of(new RangeStep.KeysOfLease(id)));
+        var refusal = error ?? keys!.Steps[0].Records
+            .Select(record => MissingRight.ForKey(token, record.KeySpan, isWrite: true))
+            .FirstOrDefault(missing => missing is not null);
+        return ([Condition.Compare(Leases.KeyOf(id), CompareTarget.LatestKeyOfSession, CompareOperator.Less, revision + 1)], refusal);
+    }
+}

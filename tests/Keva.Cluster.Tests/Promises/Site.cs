@@ -43,6 +43,8 @@ internal sealed class Site(ITestOutputHelper output, Layout layout) : IAsyncDisp
 
     public IKeyValueStore EmbeddedStore => application!.Services.GetRequiredService<IKeyValueStore>();
 
+    public ISessionService EmbeddedSessions => application!.Services.GetRequiredService<ISessionService>();
+
     public string Place => cluster!.Place;
 
     public async Task StartAsync()

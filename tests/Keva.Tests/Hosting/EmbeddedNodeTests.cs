@@ -48,6 +48,45 @@ public sealed class EmbeddedNodeTests : IDisposable
     }
 
     [Fact]
+    public async Task An_application_takes_locks_in_turn_and_its_waits_end_when_the_node_stops()
+    {
+        var builder = Host.CreateApplicationBuilder();
+        builder.Services.AddKeva(new StartOptions
+        {
+            WorkingDirectory = directory.FullName,
+            KevaAddress = $"127.0.0.1:{FreePorts.Next()}",
+            UserAddress = $"127.0.0.1:{FreePorts.Next()}",
+        });
+        using var host = builder.Build();
+        await host.StartAsync();
+        await SetWhenServingAsync(host.Services.GetRequiredService<IKeyValueService>(), "any"u8.ToArray(), []);
+        var sessions = host.Services.GetRequiredService<ISessionService>();
+        var locks = host.Services.GetRequiredService<ILockService>();
+        var name = "report"u8.ToArray();
+        var wait = TimeSpan.FromMinutes(10);
+        var first = (await sessions.CreateAsync(wait)).Session;
+        var second = (await sessions.CreateAsync(wait)).Session;
+
+        var held = await locks.AcquireAsync(name, first, TimeSpan.Zero);
+        Assert.Null(held.Error);
+        Assert.Equal(KevaError.Locked, (await locks.AcquireAsync(name, second, TimeSpan.Zero)).Error?.Error);
+        Assert.Equal(KevaError.Locked, (await locks.AcquireAsync(name, second, wait, new CancellationToken(canceled: true))).Error?.Error);
+        Assert.Equal(KevaError.BadRequest, (await locks.AcquireAsync(name, second, Timeout.InfiniteTimeSpan)).Error?.Error);
+        Assert.Equal(KevaError.BadRequest, (await locks.AcquireAsync(default, second, wait)).Error?.Error);
+        Assert.Equal(KevaError.BadRequest, (await locks.AcquireAsync(name, UInt128.Zero, wait)).Error?.Error);
+        Assert.Equal(wait, (await sessions.RenewAsync(first)).TimeToLive);
+
+        var waiting = locks.AcquireAsync(name, second, wait);
+        Assert.Null(await sessions.EndAsync(first));
+        Assert.InRange((await waiting).Fence, held.Fence + 1, long.MaxValue);
+        Assert.Equal(KevaError.NotFound, (await sessions.RenewAsync(first)).Error?.Error);
+
+        waiting = locks.AcquireAsync(name, (await sessions.CreateAsync(wait)).Session, wait);
+        await host.StopAsync();
+        Assert.Equal(KevaError.Stopping, (await waiting).Error?.Error);
+    }
+
+    [Fact]
     public async Task An_answer_that_is_being_sent_arrives_whole_although_the_node_is_told_to_stop()
     {
         const int Length = 12 << 20; // more than the system keeps for a client that does not read

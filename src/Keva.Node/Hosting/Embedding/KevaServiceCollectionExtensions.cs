@@ -16,10 +16,9 @@ namespace Microsoft.Extensions.DependencyInjection;
 public static class KevaServiceCollectionExtensions
 {
     /// <summary>
-    /// Adds a node with these options. The host starts and stops the node. If the node fails, the host stops. Code in the host uses the
-    /// store through <see cref="IKeyValueStore"/> or <see cref="IKeyValueService"/>, manages the members through
-    /// <see cref="IClusterService"/>, and uses gossip through <see cref="Keva.Node.Gossip.IGossipService"/>. Other programs use the node
-    /// over HTTP.
+    /// Adds a node with these options. The host starts and stops the node. If the node fails, the host stops. Code in the host can ask
+    /// for <see cref="IKeyValueStore"/>, <see cref="IKeyValueService"/>, <see cref="ISessionService"/>, <see cref="ILockService"/>,
+    /// <see cref="IClusterService"/> and <see cref="Keva.Node.Gossip.IGossipService"/>. Other programs use the node over HTTP.
     /// </summary>
     /// <exception cref="KevaConfigurationException">The options are invalid. Thrown when the host starts.</exception>
     public static IServiceCollection AddKeva(this IServiceCollection services, StartOptions options)
@@ -47,6 +46,8 @@ public static class KevaServiceCollectionExtensions
         services.TryAddSingleton<IKeyValueService>(provider => provider.GetRequiredService<KevaNode>().Store);
         services.TryAddSingleton(provider => provider.GetRequiredService<KevaNode>().Gossip);
         services.TryAddSingleton(provider => provider.GetRequiredService<KevaNode>().Cluster);
+        services.TryAddSingleton(provider => provider.GetRequiredService<KevaNode>().Sessions);
+        services.TryAddSingleton(provider => provider.GetRequiredService<KevaNode>().Locks);
         services.AddHostedService<KevaHostedService>();
         return services;
     }

@@ -17,11 +17,21 @@ namespace Keva.Node.Service.Locks;
 /// <param name="requests">The requests for locks on this node.</param>
 /// <param name="clock">Measures the waiting time.</param>
 internal sealed class LockService(IKeyValueStore store, WriteRouting routing, RequestRules rules, LockRequests requests, TimeProvider clock)
+    : ILockService
 {
+    private static readonly TimeSpan MaxWait = TimeSpan.FromDays(1);
+
+    private static readonly KevaFailure Taken = new(KevaError.Locked, "Another session holds the lock.");
+
     private static readonly LockOutcome Stopping = new()
     {
         Error = new KevaFailure(KevaError.Stopping, "This node is stopping, so it no longer waits for the lock; ask another node."),
     };
+
+    public Task<LockOutcome> AcquireAsync(ReadOnlyMemory<byte> name, UInt128 session, TimeSpan wait, CancellationToken cancellation) =>
+        wait < TimeSpan.Zero || wait > MaxWait
+            ? Task.FromResult(new LockOutcome { Error = new KevaFailure(KevaError.BadRequest, "A wait for a lock is from zero to a day.") })
+            : AcquireAsync(name, session, wait, keepsPlace: false, cancellation);
 
     /// <summary>
     /// Waits for the lock. If the wait times out or <paramref name="cancellation"/> is cancelled, the session leaves the queue, unless
@@ -78,16 +88,15 @@ internal sealed class LockService(IKeyValueStore store, WriteRouting routing, Re
 
             // The session's place in the queue is gone. Another request of the session may have removed it through another node, so join
             // the queue again. If the place is gone because the session has ended, joining fails.
-            cancellation.ThrowIfCancellationRequested();
+            if (cancellation.IsCancellationRequested)
+            {
+                return new LockOutcome { Error = Taken };
+            }
         }
 
         return Stopping;
     }
 
-    /// <summary>
-    /// Releases the lock, or removes a waiting session from the lock's queue. <see cref="WriteOutcome.Existed"/> is false if the session
-    /// neither held the lock nor waited for it.
-    /// </summary>
     public async Task<WriteOutcome> ReleaseAsync(ReadOnlyMemory<byte> name, UInt128 session)
     {
         if (rules.CheckSet(name.Span, value: default) is { } invalid)
@@ -182,22 +191,9 @@ internal sealed class LockService(IKeyValueStore store, WriteRouting routing, Re
             { Transaction.Steps: [var own, _] } when own.IsNone => null,
             _ => new LockOutcome
             {
-                Error = new KevaFailure(KevaError.Locked, "Another session holds the lock."),
+                Error = Taken,
                 Holder = left.Transaction!.Steps[1].Lifetime.Session,
             },
         };
     }
-}
-
-/// <summary>The result of a wait for a lock.</summary>
-internal readonly record struct LockOutcome
-{
-    /// <summary>The error; null if the session holds the lock.</summary>
-    public KevaFailure? Error { get; init; }
-
-    /// <summary>Greater than the fences of all earlier holders.</summary>
-    public long Fence { get; init; }
-
-    /// <summary>For <see cref="KevaError.Locked"/>: the session that holds the lock.</summary>
-    public UInt128 Holder { get; init; }
 }

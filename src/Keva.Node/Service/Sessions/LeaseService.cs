@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using Keva.Node.Base.Contracts;
 using Keva.Node.Base.Security;
 using Keva.Node.Gateway;
@@ -94,8 +93,7 @@ internal sealed class LeaseService(IKeyValueStore store, IRangeStore ranges, Acc
         return new LeaseOutcome(null, lease.StoreRevision, id, granted) { SecondsLeft = left };
     }
 
-    private static long SecondsIn(ReadOnlyMemory<byte> value) =>
-        BinaryPrimitives.ReadInt64LittleEndian(value.Span) / TimeSpan.MillisecondsPerSecond;
+    private static long SecondsIn(ReadOnlyMemory<byte> value) => (long)SessionService.TimeToLiveIn(value).TotalSeconds;
 
     /// <summary>Checks that the client may write the lease's keys. The condition holds until another key joins the lease.</summary>
     private async Task<(Condition[] KeysAreUnchanged, KevaFailure? Refusal)> CheckRightToWriteAsync(long id)

@@ -5,13 +5,9 @@ using Keva.Store.Commands;
 
 namespace Keva.Node.Service.Sessions;
 
-/// <param name="Error">The error; null if the session exists.</param>
-/// <param name="TimeToLive">In milliseconds.</param>
-internal readonly record struct SessionOutcome(KevaFailure? Error, UInt128 Session = default, long TimeToLive = 0);
-
 /// <summary>Creates, renews and ends sessions, for any protocol.</summary>
 /// <param name="store">The store, with the rights of the client.</param>
-internal sealed class SessionService(IKeyValueStore store, WriteRouting routing, Func<UInt128> drawId)
+internal sealed class SessionService(IKeyValueStore store, WriteRouting routing, Func<UInt128> drawId) : ISessionService
 {
     public static readonly TimeSpan MaxTimeToLive = TimeSpan.FromDays(1);
     public static readonly TimeSpan MinTimeToLive = TimeSpan.FromSeconds(2);
@@ -31,28 +27,31 @@ internal sealed class SessionService(IKeyValueStore store, WriteRouting routing,
         return TransactionStep.Set(SystemKeys.Session(session), value) with { TimeToLive = milliseconds };
     }
 
+    /// <summary>Reads the value of a session's record.</summary>
+    public static TimeSpan TimeToLiveIn(ReadOnlyMemory<byte> value) =>
+        TimeSpan.FromMilliseconds(BinaryPrimitives.ReadInt64LittleEndian(value.Span));
+
     public async Task<SessionOutcome> CreateAsync(TimeSpan? timeToLive)
     {
         if (timeToLive < MinTimeToLive || timeToLive > MaxTimeToLive)
         {
-            return new SessionOutcome(OutOfRange);
+            return new SessionOutcome { Error = OutOfRange };
         }
 
         var session = drawId();
         var milliseconds = (long)(timeToLive ?? DefaultTimeToLive).TotalMilliseconds;
         var outcome = await RunAsync(Creation(session, milliseconds));
-        return new SessionOutcome(outcome.Error, session, milliseconds);
+        return new SessionOutcome { Error = outcome.Error, Session = session, TimeToLive = TimeSpan.FromMilliseconds(milliseconds) };
     }
 
     public async Task<SessionOutcome> RenewAsync(UInt128 session)
     {
         var outcome = await RunAsync(TransactionStep.Touch(SystemKeys.Session(session), timeToLive: 0));
         return outcome is { Error: null, Transaction.Steps: [{ IsNone: false } record] }
-            ? new SessionOutcome(null, session, BinaryPrimitives.ReadInt64LittleEndian(record.Value.Span))
-            : new SessionOutcome(outcome.Error ?? NoSuchSession);
+            ? new SessionOutcome { Session = session, TimeToLive = TimeToLiveIn(record.Value) }
+            : new SessionOutcome { Error = outcome.Error ?? NoSuchSession };
     }
 
-    /// <summary>It is no error if the session has ended already.</summary>
     public async Task<KevaFailure?> EndAsync(UInt128 session) =>
         (await RunAsync(TransactionStep.Delete(SystemKeys.Session(session)))).Error;
 

@@ -9,7 +9,7 @@ using Keva.Store.Commands;
 namespace Keva.Cluster.Tests.Promises.Fronts;
 
 /// <summary>The store of a node inside an application.</summary>
-internal sealed class EmbeddedFront(NodeUnderTest node, IKeyValueStore store) : Front(node)
+internal sealed class EmbeddedFront(NodeUnderTest node, IKeyValueStore store, ISessionService sessions) : Front(node)
 {
     public override async Task SetAsync(string key, string value, TimeSpan? timeToLive = null)
     {
@@ -83,6 +83,15 @@ internal sealed class EmbeddedFront(NodeUnderTest node, IKeyValueStore store) : 
                 yield return $"{(change.Kind == KeyChangeKind.Set ? "set" : "delete")} {Text(change.Record.Key)}";
             }
         }
+    }
+
+    public override async Task SetInSessionAsync(string key, Func<Task> meanwhile)
+    {
+        var created = await sessions.CreateAsync(TimeSpan.FromMinutes(10));
+        Check(created.Error);
+        await RunAsync(Transaction.Of(Set(key, "") with { Session = created.Session }));
+        await meanwhile();
+        Check(await sessions.EndAsync(created.Session));
     }
 
     private static byte[] Bytes(string text) => Encoding.UTF8.GetBytes(text);

@@ -16,7 +16,7 @@ internal abstract class Front(NodeUnderTest node) : IAsyncDisposable
         new("HTTP", site => new HttpFront(site.Entry, token: null)),
         new("client", site => new ClientFront(site.Entry, token: null)),
         new("cache", site => new CacheFront(site.Entry, token: null)),
-        new("embedded", site => new EmbeddedFront(site.EmbeddedNode, site.EmbeddedStore)),
+        new("embedded", site => new EmbeddedFront(site.EmbeddedNode, site.EmbeddedStore, site.EmbeddedSessions)),
         new("command line", site => new CommandLineFront(site.Entry, token: null)),
         new("etcd", site => new EtcdFront(site.Entry, token: null)),
     ];

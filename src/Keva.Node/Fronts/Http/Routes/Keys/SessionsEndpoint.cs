@@ -61,7 +61,7 @@ internal sealed class SessionsEndpoint
             var json = exchange.StartJson();
             json.WriteStartObject();
             json.WriteString("id"u8, SessionText.Of(outcome.Session));
-            json.WriteNumber("ttl"u8, outcome.TimeToLive / 1000m);
+            json.WriteNumber("ttl"u8, (long)outcome.TimeToLive.TotalMilliseconds / 1000m);
             json.WriteEndObject();
             await exchange.SendJsonAsync();
         }

@@ -1,5 +1,6 @@
 using System.Text;
 using Keva.Api;
+using Keva.Simulator.Faults;
 using Keva.Simulator.Losses;
 using Keva.Simulator.Plans;
 using Keva.Simulator.World;
@@ -27,7 +28,7 @@ internal sealed class CacheRun(SimulatedCluster cluster, CachePlan plan, Dice di
     private readonly OperatorTerminal terminal = new(cluster);
     private readonly RetryingClient client = new(cluster, dice.Fork());
 
-    private SimulatedProcess AnyNode => dice.Pick(cluster.Running.Where(process => process.IsReady && !process.Host.IsPaused).ToArray());
+    private SingleNodeFaults Faults => new(cluster, terminal, dice);
 
     private double HighestUse =>
         cluster.Running.Max(process => (double)process.Memory.Capacity.UsedBytes / process.Memory.Capacity.MaxBytes);
@@ -56,18 +57,12 @@ internal sealed class CacheRun(SimulatedCluster cluster, CachePlan plan, Dice di
 
     private void Prepare()
     {
-        cluster.Network.Calm();
-        foreach (var machine in cluster.Machines)
-        {
-            machine.MendDisk();
-            cluster.World.Execute(() => cluster.Start(machine));
-        }
-
+        Faults.StartAll();
         WaitUntilWhole();
         Require(Spread(Cache), "procedures end", $"the cache cannot be spread");
         if (plan.HasSpace)
         {
-            terminal.Change(AnyNode, "create a space", services =>
+            terminal.Change(Faults.AnyNode, "create a space", services =>
                 services.Spaces.CreateAsync(Encoding.UTF8.GetBytes(Logins), force: true, movesKeys: false, Space.DefaultReplicas));
         }
 
@@ -93,7 +88,7 @@ internal sealed class CacheRun(SimulatedCluster cluster, CachePlan plan, Dice di
             Require(round < 100, "procedures end", $"the cache has taken only {done} of {Keys} keys");
             if (plan.HasFaults)
             {
-                DisturbOneNode();
+                Faults.DisturbOneNode();
             }
 
             MoveCounters(isSpread: round % 2 == 0);
@@ -113,17 +108,6 @@ internal sealed class CacheRun(SimulatedCluster cluster, CachePlan plan, Dice di
         }
     }
 
-    private void DisturbOneNode()
-    {
-        var process = AnyNode;
-        var disturb = dice.Pick<Action>([() => cluster.Crash(process.Machine), () => cluster.Stop(process.Machine), process.Host.Pause]);
-        cluster.World.Execute(disturb);
-        cluster.World.AdvanceBy(dice.Between(TimeSpan.FromSeconds(0.5), Settling));
-        terminal.Await($"{process} has stopped", () => process.IsEnded || !process.IsStopping);
-        cluster.World.Execute(process.IsEnded ? () => cluster.Start(process.Machine) : process.Resume);
-        terminal.Await("all nodes are ready", AreAllReady);
-    }
-
     private void MoveCounters(bool isSpread)
     {
         if (isSpread)
@@ -133,16 +117,14 @@ internal sealed class CacheRun(SimulatedCluster cluster, CachePlan plan, Dice di
         }
 
         // The plan's estimate does not know that the cache makes room.
-        terminal.Change(AnyNode, "unspread the counters", async services =>
+        terminal.Change(Faults.AnyNode, "unspread the counters", async services =>
             (await services.Layouts.UnspreadAsync(CounterClients.Prefix, isDryRun: false, ignoresRoom: true)).Failure);
     }
 
-    private bool Spread(string prefix) => terminal.Change(AnyNode, $"spread {prefix}", async services =>
+    private bool Spread(string prefix) => terminal.Change(Faults.AnyNode, $"spread {prefix}", async services =>
         (await services.Layouts.SpreadAsync(new SpreadRequest { Prefix = prefix, Parts = plan.Parts })).Failure);
 
-    private bool AreAllReady() => cluster.Machines.All(machine => machine.Process is { IsReady: true });
-
-    private void WaitUntilWhole() => terminal.Await("all nodes are ready, and nothing moves", () => AreAllReady()
+    private void WaitUntilWhole() => terminal.Await("all nodes are ready, and nothing moves", () => Faults.AreAllReady()
         && cluster.Running.Select(process => process.Spaces.Table)
             .All(table => table.Layout is null or { IsSettled: true } && table.All.All(space => space.IsSettled)));
 

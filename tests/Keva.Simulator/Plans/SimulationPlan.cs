@@ -49,6 +49,9 @@ internal sealed record SimulationPlan
     /// <summary>Null if the run does not test a cache on several groups.</summary>
     public CachePlan? Cache { get; private init; }
 
+    /// <summary>Null if the run does not use etcd's transactions and leases.</summary>
+    public RangePlan? Ranges { get; private init; }
+
     public CapacityPlan Capacity { get; private init; } = new(MemoryBudgets.Unlimited, 0);
 
     /// <summary>How much longer the first node waits for a leader than the others.</summary>
@@ -128,6 +131,8 @@ internal sealed record SimulationPlan
     };
 
     public SimulationPlan With(LossPlan loss) => WithHealthy(loss.Nodes, loss.MaxAppendBytes) with { Loss = loss };
+
+    public SimulationPlan With(RangePlan ranges) => WithHealthy(ranges.Nodes, int.MaxValue) with { Ranges = ranges };
 
     public SimulationPlan With(CachePlan cache) => WithHealthy(cache.Nodes, int.MaxValue) with
     {

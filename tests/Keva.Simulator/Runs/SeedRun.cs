@@ -3,6 +3,7 @@ using Keva.Simulator.Caches;
 using Keva.Simulator.Faults;
 using Keva.Simulator.Losses;
 using Keva.Simulator.Plans;
+using Keva.Simulator.Ranges;
 using Keva.Simulator.Rules;
 using Keva.Simulator.Workload;
 using Keva.Simulator.World;
@@ -62,6 +63,10 @@ internal static class SeedRun
         else if (cluster.Plan.Cache is { } cache)
         {
             new CacheRun(cluster, cache, dice).Run();
+        }
+        else if (cluster.Plan.Ranges is { } ranges)
+        {
+            new RangeRun(cluster, ranges, dice).Run();
         }
         else
         {

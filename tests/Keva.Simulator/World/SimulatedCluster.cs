@@ -54,6 +54,7 @@ internal sealed class SimulatedCluster
         Plan = MovePlan.IsOf(seed) ? Plan.With(MovePlan.Draw(new Dice(seed ^ 0x30fe))) : Plan;
         Plan = LossPlan.IsOf(seed) ? Plan.With(LossPlan.Draw(new Dice(seed ^ 0x1055))) : Plan;
         Plan = CachePlan.IsOf(seed) ? Plan.With(CachePlan.Draw(new Dice(seed ^ 0xcac4e))) : Plan;
+        Plan = RangePlan.IsOf(seed) ? Plan.With(RangePlan.Draw(new Dice(seed ^ 0xe7cd))) : Plan;
         Trace = new TraceRing(trace);
         Logger = new TraceLogger(line => Trace.Add(World.Now, line));
         TransportLimits = TransportLimits.Of(Plan.Settings.Transport);
@@ -86,7 +87,7 @@ internal sealed class SimulatedCluster
             new StickinessRule(Plan.Settings.Raft.ElectionTimeout),
             new StoreRules(watches, locks, applier)
             {
-                HasNumberedValues = Plan.Cache is null,
+                HasNumberedValues = Plan is { Cache: null, Ranges: null },
                 OnEnded = key => History.NoteOpen(OperationKind.Delete, key, null, World.Now.Ticks),
                 OnOther = () => History.NoteOpen(OperationKind.Set, "others", History.NextValue(), World.Now.Ticks),
             },

@@ -1,0 +1,41 @@
+using Keva.Node.Base.Messages;
+using Keva.Node.Gateway;
+using Keva.Node.Service;
+using Keva.Node.Service.Sessions;
+using Keva.Simulator.World;
+using Keva.Store.Ranges;
+
+namespace Keva.Simulator.Ranges;
+
+/// <summary>Calls the services of a random node, as etcd's port does for a client.</summary>
+internal sealed class ServiceCaller(SimulatedCluster cluster, Dice dice)
+{
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
+    private static readonly KevaFailure NoAnswer = new(KevaError.OutcomeUnknown, "no answer");
+
+    /// <summary>Whether the clients should begin no further work.</summary>
+    public bool IsOver { get; set; }
+
+    /// <summary>Returns <paramref name="noAnswer"/> if the node is down, or does not answer in time.</summary>
+    public Task<T> CallAsync<T>(Func<Services, Task<T>> call, T noAnswer)
+    {
+        var answer = new TaskCompletionSource<T>();
+        var isSent = dice.Pick(cluster.Machines).Process is { Host.IsPaused: false } process
+            && process.TryUse(call, outcome => cluster.After(TimeSpan.Zero, () => answer.TrySetResult(outcome)));
+        cluster.After(isSent ? Timeout : TimeSpan.FromMilliseconds(10), () => answer.TrySetResult(noAnswer));
+        return answer.Task;
+    }
+
+    public Task<RangeOutcome> RunAsync(RangeTransaction transaction) =>
+        CallAsync(services => services.Ranges.RunAsync(transaction), new RangeOutcome(NoAnswer));
+
+    public Task<LeaseOutcome> UseLeasesAsync(Func<LeaseService, Task<LeaseOutcome>> call) =>
+        CallAsync(services => call(services.Leases), new LeaseOutcome(NoAnswer));
+
+    public Task PauseAsync(TimeSpan longest)
+    {
+        var over = new TaskCompletionSource();
+        cluster.After(dice.Between(TimeSpan.Zero, longest), over.SetResult);
+        return over.Task;
+    }
+}

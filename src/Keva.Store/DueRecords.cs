@@ -15,7 +15,7 @@ internal static class DueRecords
     public static bool End(RecordTable table, long time, long term, long revision)
     {
         var hasRemoved = false;
-        foreach (var key in table.Derived.Lifetimes.DueAt(time, MaxAtOnce, table.Derived.Spaces.Layout))
+        foreach (var key in table.Derived.Lifetimes.DueAt(time, MaxAtOnce, table.Derived.Spaces.StoredLayout))
         {
             // The record may already have been removed, together with its session.
             if (table.Records.TryGet(key.Span, out var record) && !KeptAnswers.TryProlong(table, record, time, term))

@@ -97,7 +97,7 @@ public static class KeptAnswers
         }
 
         var isRefusal = result.Refusal != TransactionRefusal.None;
-        var key = table.Derived.Spaces.Layout is not null || isRefusal ? transaction.FirstKey : default;
+        var key = table.Derived.Spaces.StoredLayout is not null || isRefusal ? transaction.FirstKey : default;
         if (!key.IsEmpty)
         {
             var length = new byte[sizeof(int)];

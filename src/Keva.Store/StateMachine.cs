@@ -295,7 +295,7 @@ public sealed class StateMachine
         RecordOverlay.Before(table.Records, keys, changes);
 
     /// <summary>How many records an <see cref="EndDueCommand"/> with this time would find, but at most <paramref name="most"/>.</summary>
-    internal int CountDueAt(long time, int most) => table.Derived.Lifetimes.DueAt(time, most, Spaces.Layout).Count;
+    internal int CountDueAt(long time, int most) => table.Derived.Lifetimes.DueAt(time, most, Spaces.StoredLayout).Count;
 
     /// <inheritdoc cref="DirtyRecords.EstimateRuns"/>
     internal long EstimateDirtyRuns() => table.Dirty.EstimateRuns(table.Records);

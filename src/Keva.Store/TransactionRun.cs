@@ -80,7 +80,7 @@ internal readonly struct TransactionRun(RecordTable table, Transaction transacti
     private bool IsElsewhere()
     {
         var spaces = table.Derived.Spaces;
-        return spaces is not { IsEmpty: true, Layout: null }
+        return spaces is not { IsEmpty: true, StoredLayout: null }
             && (transaction.If.Any(condition => !spaces.Serves(condition.Key.Span))
                 || transaction.Then.Concat(transaction.Else).Any(IsStepElsewhere));
 
@@ -93,7 +93,7 @@ internal readonly struct TransactionRun(RecordTable table, Transaction transacti
     }
 
     /// <summary>A new space must lie where group 0 has the keys and keeps them. A part must not end while it has keys.</summary>
-    private bool FitsLayout(in TransactionStep step) => table.Derived.Spaces.Layout is not { } layout || step.Kind switch
+    private bool FitsLayout(in TransactionStep step) => table.Derived.Spaces.StoredLayout is not { } layout || step.Kind switch
     {
         StepKind.CreateSpace => !layout.IsInDoubt && KeyInterval.OfPrefix(step.Key) is var keys
             && layout.Homes.IsAll(keys, Home.Main) && layout.Rules.Map.IsAll(keys, Home.Main),
@@ -106,7 +106,7 @@ internal readonly struct TransactionRun(RecordTable table, Transaction transacti
     {
         var name = Encoding.UTF8.GetString(step.Key.Span);
         result = table.Remove(SystemKeys.Space(step.Key.Span), KeyChangeKind.Deleted, revision);
-        if (!result.IsNone && table.Derived.Spaces.Layout is { } layout && layout.Groups.Contains(name, StringComparer.Ordinal))
+        if (!result.IsNone && table.Derived.Spaces.StoredLayout is { } layout && layout.Groups.Contains(name, StringComparer.Ordinal))
         {
             // Reopen first. Otherwise group 0 would keep the copies of a slice that was on its way from the space.
             Layouts.Adopt("", layout.Reopened());
@@ -208,7 +208,7 @@ internal readonly struct TransactionRun(RecordTable table, Transaction transacti
         var group = NextGroup(table, revision);
         var space = new Space(step.Key, group, new SpaceStart(index, term, revision), step.Value, step.Value);
         table.Set(SystemKeys.Space(step.Key.Span), space.Encode(), default, revision, out result);
-        if (table.Derived.Spaces.Layout is { } layout)
+        if (table.Derived.Spaces.StoredLayout is { } layout)
         {
             Layouts.Adopt("", layout.WithSpace(space.Name));
         }

@@ -3,15 +3,29 @@ namespace Keva.Node.Base;
 /// <summary>Waits for a state that no message announces.</summary>
 internal static class Polling
 {
-    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan LongestPause = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>Returns when the condition holds, or when the timeout has passed. The caller then looks at the state itself.</summary>
-    public static async Task UntilAsync(Func<bool> condition, TimeSpan timeout, TimeProvider clock)
+    /// <summary>Returns whether the condition holds before the timeout.</summary>
+    public static Task<bool> UntilAsync(Func<bool> condition, TimeSpan timeout, TimeProvider clock) =>
+        UntilAsync(() => Task.FromResult(condition()), holds => holds, timeout, clock);
+
+    /// <summary>Looks again and again. Returns the first result that is final, or the last result once the timeout has passed.</summary>
+    public static async Task<T> UntilAsync<T>(
+        Func<Task<T>> look, Func<T, bool> isFinal, TimeSpan timeout, TimeProvider clock, CancellationToken cancellation = default)
     {
         var began = clock.GetTimestamp();
-        while (!condition() && clock.GetElapsedTime(began) < timeout)
+        while (true)
         {
-            await Task.Delay(Interval, clock);
+            var result = await look();
+            var waited = clock.GetElapsedTime(began);
+            if (isFinal(result) || waited >= timeout)
+            {
+                return result;
+            }
+
+            // A pause of a tenth of the wait keeps short waits short, and long waits cheap.
+            await Task.Delay(TimeSpan.FromTicks(Math.Clamp(waited.Ticks / 10, FirstPause.Ticks, LongestPause.Ticks)), clock, cancellation);
         }
     }
 }

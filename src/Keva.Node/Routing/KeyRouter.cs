@@ -1,4 +1,3 @@
-using System.Text;
 using Keva.Node.Base.Contracts;
 using Keva.Node.Gateway;
 using Keva.Node.Group.Requests;
@@ -76,11 +75,21 @@ internal sealed class KeyRouter(
 
     private static WriteOutcome Refused(KevaFailure failure) => new(failure, 0, false, default);
 
-    private Task<WriteOutcome> TransactInGroupAsync(Transaction transaction, WriteRouting routing) =>
-        IdempotentWrites.OnlyForgets(transaction) ? ForgetAsync(transaction)
-        : transaction is { IsBatch: true, If: [], Then: [{ Kind: StepKind.DeletePrefix } step], IdempotencyKey.IsEmpty: true }
-            && directory.Table.Layout is not null ? DeleteEachAsync(new PrefixDeletion(stores, step.Key))
-        : RepeatWriteAsync(transaction.FirstKey, () => AttemptAsync(transaction, routing), transaction.OnlyReads);
+    private Task<WriteOutcome> TransactInGroupAsync(Transaction transaction, WriteRouting routing)
+    {
+        if (IdempotentWrites.OnlyForgets(transaction))
+        {
+            return ForgetAsync(transaction);
+        }
+
+        if (transaction is { IsBatch: true, If: [], Then: [{ Kind: StepKind.DeletePrefix } step], IdempotencyKey.IsEmpty: true }
+            && GroupsWithoutLayout.CanDeleteRanges(directory.Table))
+        {
+            return DeleteEachAsync(new PrefixDeletion(stores, step.Key));
+        }
+
+        return RepeatWriteAsync(transaction.FirstKey, () => AttemptAsync(transaction, routing), transaction.OnlyReads);
+    }
 
     private async Task<WriteOutcome> DeleteEachAsync(PrefixDeletion deletion) =>
         deletion.Conclude(await RepeatAsync(() => deletion.AttemptAsync(directory.Table), outcome => outcome.Error));
@@ -111,12 +120,12 @@ internal sealed class KeyRouter(
     }
 
     /// <summary>
-    /// With a layout, only the group of the first key may refuse a transaction with an idempotency key. That group has the answer if the
-    /// transaction was done. Otherwise it keeps the refusal, so that a late copy of the request cannot take effect.
+    /// Only the group of the first key may refuse a transaction with an idempotency key. That group has the answer if the transaction was
+    /// done. Otherwise it keeps the refusal, so that a late copy of the request cannot take effect.
     /// </summary>
     private async Task<WriteOutcome> RefuseAsync(KeyGroups groups, Transaction transaction, KevaFailure refusal)
     {
-        if (groups.Layout is null || transaction.IdempotencyKey.IsEmpty || refusal.IsElsewhere)
+        if (!GroupsWithoutLayout.CanKeepRefusals(groups.Table) || transaction.IdempotencyKey.IsEmpty || refusal.IsElsewhere)
         {
             return Refused(refusal);
         }
@@ -243,11 +252,7 @@ internal sealed class KeyRouter(
                 return outcome;
             }
 
-            var wait = table.Layout is null ? timeout : BetweenAttempts;
-            if (!await directory.WaitUntilAsync(() => !ReferenceEquals(table, directory.Table), wait, clock) && table.Layout is null)
-            {
-                return outcome;
-            }
+            await directory.WaitUntilAsync(() => !ReferenceEquals(table, directory.Table), BetweenAttempts, clock);
         }
     }
 
@@ -281,7 +286,7 @@ internal sealed class KeyRouter(
 
     private async Task<ListOutcome> ListAndCountAsync(KeyRange range, ReadConsistency consistency)
     {
-        var listed = await ListEachAsync(range, consistency);
+        var listed = await RepeatAsync(() => ListOnceAsync(range, consistency), page => page.Error);
         if (listed.Error is { } failure && (failure.IsElsewhere || Groups.Overlapping(range.Prefix).Any()))
         {
             Statistics.ReadFailed(failure.Error);
@@ -290,51 +295,12 @@ internal sealed class KeyRouter(
         return listed;
     }
 
-    private Task<ListOutcome> ListEachAsync(KeyRange range, ReadConsistency consistency) => RepeatAsync(
-        async () =>
-        {
-            var table = directory.Table;
-            if (table.Layout is not null)
-            {
-                return await new LayoutLists(stores, table, consistency).ListAsync(range);
-            }
-
-            var listed = new KeyGroups(table).IsInOneGroup(range.Prefix, out var only)
-                ? await stores.ListAsync(only, range, consistency)
-                : await ListSeveralAsync(table, range, consistency);
-            return listed.Error is not null || ReferenceEquals(table, directory.Table)
-                ? listed
-                : listed with { Error = TransactionRefusals.Elsewhere };
-        },
-        listed => listed.Error);
-
-    private async Task<ListOutcome> ListSeveralAsync(SpaceTable table, KeyRange range, ReadConsistency consistency)
+    private async Task<ListOutcome> ListOnceAsync(KeyRange range, ReadConsistency consistency)
     {
-        if (range.Revision > 0)
-        {
-            return new ListOutcome { Error = SpacePages.NoCommonRevision, Served = consistency };
-        }
-
-        var page = await cluster.ListAsync(range, consistency);
-        var stopped = range.SkipsUnavailable ? cluster.View.JudgeSpaces().Where(space => space.HasMajority == false).ToArray() : [];
-        foreach (var space in table.Overlapping(range.Prefix).Where(space => range.WithCount || SpacePages.MayHaveKeys(space, range)))
-        {
-            if (page.Error is not null || (!range.WithCount && page.Next is { } end && end.Span.SequenceCompareTo(space.Prefix.Span) < 0))
-            {
-                break;
-            }
-
-            var name = Encoding.UTF8.GetString(space.Prefix.Span);
-            var more = stopped.Any(one => one.Group == space.Group) ? null : await stores.ListAsync(space, range, consistency);
-            page = more switch
-            {
-                { Error: null } => SpacePages.Merge(page, more, Math.Clamp(range.Limit, 1, KeyRange.MaxLimit)),
-                { Error.IsElsewhere: true } => more,
-                { Error: { } error } when !range.SkipsUnavailable => more with { Error = SpacePages.Needing(name, error) },
-                _ => page with { Skipped = [.. page.Skipped, name] },
-            };
-        }
-
-        return page;
+        var table = directory.Table;
+        var listed = await new GroupLists(stores, table, consistency).ListAsync(range);
+        return listed.Error is null && GroupsWithoutLayout.MayHaveMissedSpace(table, directory.Table)
+            ? listed with { Error = TransactionRefusals.Elsewhere }
+            : listed;
     }
 }

@@ -13,7 +13,7 @@ internal sealed class PrefixDeletion(GroupStores stores, ReadOnlyMemory<byte> pr
     public async Task<WriteOutcome> AttemptAsync(SpaceTable table)
     {
         KevaFailure? failure = null;
-        foreach (var range in table.Layout!.Homes.In(KeyInterval.OfPrefix(prefix)))
+        foreach (var range in table.Layout.Homes.In(KeyInterval.OfPrefix(prefix)))
         {
             var deletion = new LayoutChange.Delete(range).ToTransaction();
             foreach (var outcome in await Task.WhenAll(range.Home.Groups.Select(name => stores.TransactAsync(table.Named(name), deletion))))

@@ -8,6 +8,5 @@ namespace Keva.Node.Routing;
 internal sealed record ReplicaContent(long Keys, Layout Layout)
 {
     /// <param name="own">The table in the replica's own state.</param>
-    public static ReplicaContent Of(Space space, long keys, SpaceTable own) =>
-        new(keys, own.Layout ?? Layout.Of(space.IsFilledByMove ? [] : [space.Name]));
+    public static ReplicaContent Of(Space space, long keys, SpaceTable own) => new(keys, own.OwnLayout(space));
 }

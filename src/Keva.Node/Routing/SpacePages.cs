@@ -1,6 +1,5 @@
 using Keva.Node.Base.Text;
 using Keva.Node.Gateway;
-using Keva.Store;
 
 namespace Keva.Node.Routing;
 
@@ -15,10 +14,6 @@ internal static class SpacePages
         Message = $"The list needs {NameList.OfSpaces([space])}: {failure.Message.TrimEnd('.')}. "
             + "To list the other keys, add --skip-unavailable (in HTTP: skip-unavailable=true).",
     };
-
-    /// <summary>Whether the space can have keys that sort after the start of the page.</summary>
-    public static bool MayHaveKeys(Space space, KeyRange range) =>
-        range.After.Span.StartsWith(space.Prefix.Span) || range.After.Span.SequenceCompareTo(space.Prefix.Span) <= 0;
 
     /// <summary>
     /// Returns the first keys and folded prefixes of both pages, in order. A folded prefix stands for all keys below it, like a directory.
@@ -54,7 +49,10 @@ internal static class SpacePages
             Prefixes = [.. page.Where(entry => entry.Key is null).Select(entry => entry.Name)],
             Next = names.Count > limit ? page[^1].Name : end,
             Count = one.Count + other.Count,
-            StoreRevision = Math.Max(one.StoreRevision, other.StoreRevision),
+            Skipped = [.. one.Skipped.Union(other.Skipped, StringComparer.Ordinal)],
+
+            // If the keys later come together, a watch from the lowest revision gets 410 instead of missing a change.
+            StoreRevision = Math.Min(one.StoreRevision, other.StoreRevision),
         };
     }
 }

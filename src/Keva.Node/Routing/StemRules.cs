@@ -29,21 +29,44 @@ internal static class StemRules
         }
 
         var first = transaction.FirstKey;
-        var isSpread = HasSpread(layout, stray.Key, stray.IsPrefix) || HasSpread(layout, first, isPrefix: false);
-        return !isSpread && Stray(Wanted(layout), transaction) is null
-            ? TransactionRefusals.Elsewhere
-            : Refusal(layout, HasSpread(layout, first, isPrefix: false) ? first : stray.Key, stray.IsPrefix
-                ? $"The keys under '{KeyGroups.Show(stray.Key)}' are not together, so only --no-atomic (in HTTP: atomic=false) can "
-                    + "delete them"
-                : $"'{KeyGroups.Show(first)}' and '{KeyGroups.Show(stray.Key)}' are not together, so one transaction cannot change both");
+        var isFirstSpread = HasSpread(layout, first, isPrefix: false);
+        var isSpread = isFirstSpread || HasSpread(layout, stray.Key, stray.IsPrefix);
+        if (!isSpread && Stray(Wanted(layout), transaction) is null)
+        {
+            return TransactionRefusals.Elsewhere;
+        }
+
+        var shown = KeyGroups.Show(stray.Key);
+        if (!stray.IsPrefix)
+        {
+            // Advise to move the keys that are outside of group 0.
+            var outside = isFirstSpread || HomeOf(layout, stray.Key.Span) == Home.Main ? first : stray.Key;
+            return Refusal(
+                layout, outside, $"{NameOf(first)} and {NameOf(stray.Key)} are not together, so one transaction cannot change both");
+        }
+
+        return isSpread
+            ? Refusal(
+                layout,
+                isFirstSpread ? first : stray.Key,
+                $"The keys under '{shown}' are not together, so only --no-atomic (in HTTP: atomic=false) can delete them")
+            : new KevaFailure(KevaError.BadRequest, $"The keys under '{shown}' are in several Raft groups: delete them space by space.");
     }
 
     /// <summary>For a prefix that is not in one group: why no watch can follow it; null if a watch of several groups can.</summary>
-    public static KevaFailure? WhyNotWatch(Layout layout, ReadOnlyMemory<byte> prefix) =>
-        HasSpread(layout, prefix, isPrefix: true)
-            ? Refusal(layout, prefix, $"Keys under '{KeyGroups.Show(prefix)}' are spread, so a watch can cover only one stem")
-            : layout.Pending.Any(pending => !pending.Keys.Intersect(KeyInterval.OfPrefix(prefix)).IsEmpty) ? TransactionRefusals.Elsewhere
-            : null;
+    public static KevaFailure? WhyNotWatch(Layout layout, ReadOnlyMemory<byte> prefix)
+    {
+        if (HasSpread(layout, prefix, isPrefix: true))
+        {
+            return Refusal(layout, prefix, $"Keys under '{KeyGroups.Show(prefix)}' are spread, so a watch can cover only one stem");
+        }
+
+        var isMoving = layout.Pending.Any(pending => !pending.Keys.Intersect(KeyInterval.OfPrefix(prefix)).IsEmpty);
+        return isMoving ? TransactionRefusals.Elsewhere : null;
+    }
+
+    private static string NameOf(ReadOnlyMemory<byte> key) =>
+        SystemKeys.Contains(key.Span) ? "the session or lock" : $"'{KeyGroups.Show(key)}'";
 
     private static Layout Wanted(Layout layout) => layout with { Homes = layout.Rules.Map };
 

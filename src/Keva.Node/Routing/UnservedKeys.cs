@@ -17,7 +17,7 @@ internal static class UnservedKeys
             return failure;
         }
 
-        if (failure.IsElsewhere && table.Layout is { IsInDoubt: true })
+        if (failure.IsElsewhere && table.Layout.IsInDoubt)
         {
             return failure with { Message = InDoubt };
         }

@@ -26,7 +26,7 @@ internal sealed class WatchRouter(SpaceDirectory directory, Func<Space?, ValueTa
         directory.Use.Note(prefix.Span, KeepReason.Watches);
         if (!groups.IsInOneGroup(prefix, out var space))
         {
-            return KeyWatch.Refused(WhyNotInLayout(groups, prefix) ?? SeveralGroups(groups, prefix));
+            return KeyWatch.Refused(StemRules.WhyNotWatch(groups.Table.Layout, prefix) ?? SeveralGroups(groups, prefix));
         }
 
         var watch = await BeginAsync(groups, space, prefix, since, cancellation);
@@ -44,7 +44,7 @@ internal sealed class WatchRouter(SpaceDirectory directory, Func<Space?, ValueTa
         directory.Use.Note(prefix.Span, KeepReason.Watches);
         var isInOne = groups.IsInOneGroup(prefix, out var only);
         var spaces = isInOne ? [] : groups.Overlapping(prefix).ToArray();
-        if (!isInOne && (WhyNotInLayout(groups, prefix) ?? await WhyNotMergeAsync(groups, prefix, since)) is { } refusal)
+        if (!isInOne && await WhyNotMergeAsync(groups, prefix, since) is { } refusal)
         {
             return MergedWatch.Refused(refusal);
         }
@@ -67,9 +67,6 @@ internal sealed class WatchRouter(SpaceDirectory directory, Func<Space?, ValueTa
         merged.Dispose();
         return MergedWatch.Refused(error);
     }
-
-    private static KevaFailure? WhyNotInLayout(KeyGroups groups, ReadOnlyMemory<byte> prefix) =>
-        groups.Layout is { } layout ? StemRules.WhyNotWatch(layout, prefix) : null;
 
     private static KevaFailure SeveralGroups(KeyGroups groups, ReadOnlyMemory<byte> prefix) => new(
         KevaError.BadRequest,
@@ -101,6 +98,11 @@ internal sealed class WatchRouter(SpaceDirectory directory, Func<Space?, ValueTa
 
     private async Task<KevaFailure?> WhyNotMergeAsync(KeyGroups groups, ReadOnlyMemory<byte> prefix, WatchCursor? since)
     {
+        if (StemRules.WhyNotWatch(groups.Table.Layout, prefix) is { } refusal)
+        {
+            return refusal;
+        }
+
         var lacksSpace = since is not null
             && groups.Overlapping(prefix).Any(space => !since.Spaces.ContainsKey(space.Group) && space.Start.Revision < since.Revision);
 
@@ -108,8 +110,17 @@ internal sealed class WatchRouter(SpaceDirectory directory, Func<Space?, ValueTa
         // also shows whether the cursor lacks a space only because this node has not heard of its deletion.
         var cluster = await storeOf(null);
         var read = await cluster!.GetAsync(SystemKeys.Spaces, lacksSpace ? ReadConsistency.Linearizable : ReadConsistency.Stale);
-        var refusal = !lacksSpace ? null : groups.Layout is null ? SeveralGroups(groups, prefix) : KeysHaveMoved;
-        return read.Error ?? (IsOutdated(groups, prefix) ? TransactionRefusals.Elsewhere : refusal);
+        if (read.Error is not null || IsOutdated(groups, prefix))
+        {
+            return read.Error ?? TransactionRefusals.Elsewhere;
+        }
+
+        if (!lacksSpace)
+        {
+            return null;
+        }
+
+        return GroupsWithoutLayout.MayHaveMovedKeys(groups.Table) ? KeysHaveMoved : SeveralGroups(groups, prefix);
     }
 
     private async Task<WatchPart> BeginPartAsync(KeyGroups groups, Space space, WatchCursor? cursor)

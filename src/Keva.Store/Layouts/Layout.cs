@@ -64,6 +64,9 @@ internal sealed record Layout(long Number, HomeMap Homes, LayoutRules Rules)
             ? home.OwnerOf(prefix.Span)
             : null;
 
+    /// <summary>Whether the keys are in group 0, and are wanted there.</summary>
+    public bool StaysInMain(KeyInterval keys) => Homes.IsAll(keys, Home.Main) && Rules.Map.IsAll(keys, Home.Main);
+
     /// <summary>The ranges in which the group has keys by this layout, and whose home the other layout changes.</summary>
     public IEnumerable<KeyInterval> RangesChangedBy(Layout other, string group) => Homes.Ranges
         .Where(range => range.Home.Groups.Contains(group, StringComparer.Ordinal))

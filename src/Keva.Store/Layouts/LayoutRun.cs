@@ -19,7 +19,7 @@ internal readonly struct LayoutRun(RecordTable table, SpaceStart start)
     {
         LayoutChange.Plan plan => Plan(plan),
         LayoutChange.Replace replace => Replace(replace),
-        LayoutChange.Reopen => Done(hasChanged: Spaces.Layout is { IsInDoubt: false } layout && Adopt("", layout.Reopened())),
+        LayoutChange.Reopen => Done(hasChanged: Spaces.StoredLayout is { IsInDoubt: false } layout && Adopt("", layout.Reopened())),
         LayoutChange.Delete { Range: var range } => Spaces.Serves(range) ? Delete(range.Keys) : Refused(TransactionRefusal.Elsewhere),
         LayoutChange.Adopt late when !MayAdopt(late) => TooLate,
         LayoutChange.Survey survey => Survey(survey),
@@ -32,7 +32,7 @@ internal readonly struct LayoutRun(RecordTable table, SpaceStart start)
     /// <summary>Stores the layout if its number is higher than the group's. Returns whether it is.</summary>
     public bool Adopt(string group, Layout layout)
     {
-        var former = Spaces.Layout;
+        var former = Spaces.StoredLayout;
         if (layout.Number <= former?.Number)
         {
             return false;
@@ -80,12 +80,12 @@ internal readonly struct LayoutRun(RecordTable table, SpaceStart start)
 
     // Group 0 makes the layouts, so it adopts none. A group that has ended must take no keys.
     private bool MayAdopt(LayoutChange.Adopt change) => change.Group.Length == 0
-        ? change.Layout.Number == Spaces.Layout?.Number
-        : !(change.Layout.Number < Spaces.Layout?.Number) && !change.Layout.IsInDoubt && Spaces.IsEmpty;
+        ? change.Layout.Number == Spaces.StoredLayout?.Number
+        : !(change.Layout.Number < Spaces.StoredLayout?.Number) && !change.Layout.IsInDoubt && Spaces.IsEmpty;
 
     private TransactionResult Plan(LayoutChange.Plan plan)
     {
-        var (spaces, layout) = (Spaces, Spaces.LayoutOrDefault);
+        var (spaces, layout) = (Spaces, Spaces.Layout);
         bool IsReady(string name) => name.Length == 0 || plan.Groups.Any(group => group.Name == name)
             || (spaces.Named(name) is { } space && (!space.IsEnding || layout.Groups.Contains(name, StringComparer.Ordinal)));
         if (!layout.Rules.IsSameAs(plan.Expected) || layout.IsInDoubt || layout.Slice is { IsRestore: true }
@@ -119,7 +119,7 @@ internal readonly struct LayoutRun(RecordTable table, SpaceStart start)
 
     private TransactionResult Replace(LayoutChange.Replace replace)
     {
-        if (replace.Expected != Spaces.Layout?.Number || replace.Next.Number <= replace.Expected)
+        if (replace.Expected != Spaces.StoredLayout?.Number || replace.Next.Number <= replace.Expected)
         {
             return TooLate;
         }

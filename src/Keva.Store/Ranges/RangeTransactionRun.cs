@@ -25,7 +25,7 @@ internal sealed class RangeTransactionRun(RecordTable table, RangeTransaction tr
     public RangeResult Evaluate()
     {
         var spaces = table.Derived.Spaces;
-        refusal = spaces is not { IsEmpty: true, Layout: null } && Touches(spaces) ? RangeRefusal.InSpace : RangeRefusal.None;
+        refusal = spaces is not { IsEmpty: true, StoredLayout: null } && Touches(spaces) ? RangeRefusal.InSpace : RangeRefusal.None;
         var result = Run(transaction, isLast: true);
         return Refusal == RangeRefusal.None ? result : new RangeResult(false, []) { Refusal = Refusal };
     }

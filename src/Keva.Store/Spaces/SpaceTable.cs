@@ -15,6 +15,7 @@ public sealed class SpaceTable
     private ImmutableArray<Space> prefixed = [];
     private Dictionary<string, Space> byName = new(StringComparer.Ordinal);
     private ImmutableArray<SpaceSeed> seeds = [];
+    private Layout? ofPrefixes;
     private int holds;
 
     private SpaceTable()
@@ -32,15 +33,16 @@ public sealed class SpaceTable
     /// <summary>The records behind <see cref="Leaving"/>.</summary>
     internal ImmutableArray<LeavingMark> Marks { get; private set; } = [];
 
-    /// <summary>Null until keys are first moved. From then on, only the layout says where a key is.</summary>
-    internal Layout? Layout { get; private set; }
+    /// <summary>The layout in the group's state. Null until keys are first moved: before that, each space has its prefix.</summary>
+    internal Layout? StoredLayout { get; private set; }
 
-    internal Layout LayoutOrDefault => Layout ?? Layout.Of(prefixed.Select(space => space.Name));
+    /// <summary>In group 0's table: says which group has each key.</summary>
+    internal Layout Layout => StoredLayout ?? (ofPrefixes ??= Layout.Of(prefixed.Select(space => space.Name)));
 
     /// <summary>The revision of the layout's record, for conditional changes.</summary>
     internal long LayoutRevision { get; private set; }
 
-    /// <summary>The name of the group whose state this is. Valid only with a <see cref="Layout"/>.</summary>
+    /// <summary>The name of the group whose state this is. Valid only with a <see cref="StoredLayout"/>.</summary>
     internal string Self { get; private set; } = "";
 
     /// <summary>Whether a backup keeps the next slice from beginning (<see cref="SystemKeys.MoveHold"/>).</summary>
@@ -71,26 +73,55 @@ public sealed class SpaceTable
     internal Space? Named(string name) => byName.GetValueOrDefault(name);
 
     /// <summary>In group 0's table: the space or part that has the key; null if group 0 has it.</summary>
-    internal Space? OwnerOf(ReadOnlySpan<byte> key) => Layout is null ? Find(key) : Named(Layout.OwnerOf(key));
+    internal Space? OwnerOf(ReadOnlySpan<byte> key) => StoredLayout is null ? Find(key) : Named(StoredLayout.OwnerOf(key));
 
     /// <summary>Whether the group whose state this is may read and write the key.</summary>
-    internal bool Serves(ReadOnlySpan<byte> key) => Layout is null
+    internal bool Serves(ReadOnlySpan<byte> key) => StoredLayout is null
         ? Find(key) is null
-        : SystemKeys.Contains(key) || (!HasEnded && !Layout.IsClosed(key) && Layout.OwnerOf(key) == Self);
+        : SystemKeys.Contains(key) || (!HasEnded && !StoredLayout.IsClosed(key) && StoredLayout.OwnerOf(key) == Self);
 
     /// <summary>Whether this group has all possible keys with the prefix, and may read and write them.</summary>
-    internal bool ServesAll(ReadOnlyMemory<byte> prefix) => Layout is null
+    internal bool ServesAll(ReadOnlyMemory<byte> prefix) => StoredLayout is null
         ? !Overlapping(prefix).Any()
         : SystemKeys.Contains(prefix.Span)
-            || (!HasEnded && !Layout.IsAnyClosed(KeyInterval.OfPrefix(prefix)) && Layout.OwnerOfAll(prefix) == Self);
+            || (!HasEnded && !StoredLayout.IsAnyClosed(KeyInterval.OfPrefix(prefix)) && StoredLayout.OwnerOfAll(prefix) == Self);
 
     /// <summary>Whether the keys have this home, and this group may read and write its share of them.</summary>
-    internal bool Serves(HomeRange range) => Layout is null
+    internal bool Serves(HomeRange range) => StoredLayout is null
         ? IsEmpty && !range.Home.IsSpread
-        : !HasEnded && !Layout.IsAnyClosed(range.Keys) && Layout.Homes.IsAll(range.Keys, range.Home);
+        : !HasEnded && !StoredLayout.IsAnyClosed(range.Keys) && StoredLayout.Homes.IsAll(range.Keys, range.Home);
+
+    /// <summary>Whether the group may answer with a page of the keys with the prefix.</summary>
+    /// <param name="within">The keys up to the end of the page, and the home that the asking node expects.</param>
+    /// <param name="isOfSpace">Whether this is the table of a space or a part.</param>
+    internal bool ServesPage(ReadOnlySpan<byte> prefix, HomeRange within, bool isOfSpace) =>
+        StoredLayout is null ? IsEmpty || (!isOfSpace && Find(prefix) is null) : Serves(within);
+
+    /// <summary>Whether the group can report all changes that a watch of the prefix, or of the one key, needs.</summary>
+    internal bool ServesWatch(ReadOnlyMemory<byte> prefix, bool isOfKey)
+    {
+        if (StoredLayout is null)
+        {
+            return true;
+        }
+
+        if (isOfKey)
+        {
+            return Serves(prefix.Span);
+        }
+
+        // A watch of several groups has the whole prefix in group 0. Its router reads the same table, and checks the rest.
+        return Self.Length == 0 ? !StoredLayout.IsAnyClosed(KeyInterval.OfPrefix(prefix)) : ServesAll(prefix);
+    }
+
+    /// <summary>Whether a group that gets its keys by a move has yet to hear of that move.</summary>
+    internal bool AwaitsMove(bool isFilledByMove) => isFilledByMove && StoredLayout is null;
+
+    /// <summary>In the table of a space or a part: says which keys this group has.</summary>
+    internal Layout OwnLayout(Space self) => StoredLayout ?? Layout.Of(self.IsFilledByMove ? [] : [self.Name]);
 
     /// <summary>In group 0's table: whether a key of the interval could belong to another group, or is on its way there.</summary>
-    internal bool Overlaps(KeyInterval keys) => !keys.IsEmpty && (Layout is not null
+    internal bool Overlaps(KeyInterval keys) => !keys.IsEmpty && (StoredLayout is not null
         ? !Serves(new HomeRange(keys, Home.Main))
         : Find(keys.Start.Span) is not null
             || (CountUpTo(prefixed, keys.Start.Span) is var next && next < prefixed.Length && keys.EndsAfter(prefixed[next].Prefix.Span)));
@@ -112,7 +143,7 @@ public sealed class SpaceTable
     internal SpaceTable Without(SpaceSeed seed) => Copy(copy => copy.seeds = seeds.RemoveAll(other => other.Group == seed.Group));
 
     internal SpaceTable With(string self, Layout? layout, long revision) =>
-        Copy(copy => (copy.Self, copy.Layout, copy.LayoutRevision) = (self, layout, revision));
+        Copy(copy => (copy.Self, copy.StoredLayout, copy.LayoutRevision) = (self, layout, revision));
 
     internal SpaceTable WithHolds(int change) => Copy(copy => copy.holds += change);
 
@@ -142,6 +173,7 @@ public sealed class SpaceTable
     private SpaceTable WithSpaces(ImmutableArray<Space> all) => Copy(copy =>
     {
         (copy.All, copy.prefixed) = (all, all.RemoveAll(space => space.IsPart));
+        copy.ofPrefixes = null;
         copy.byName = new(StringComparer.Ordinal);
         foreach (var space in all)
         {

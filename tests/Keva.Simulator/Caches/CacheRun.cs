@@ -126,7 +126,7 @@ internal sealed class CacheRun(SimulatedCluster cluster, CachePlan plan, Dice di
 
     private void WaitUntilWhole() => terminal.Await("all nodes are ready, and nothing moves", () => Faults.AreAllReady()
         && cluster.Running.Select(process => process.Spaces.Table)
-            .All(table => table.Layout is null or { IsSettled: true } && table.All.All(space => space.IsSettled)));
+            .All(table => table.StoredLayout is null or { IsSettled: true } && table.All.All(space => space.IsSettled)));
 
     private void CheckUse(string when)
     {

@@ -48,7 +48,7 @@ internal sealed class MoveDrills(SimulatedCluster cluster, MoveOperator admin, D
     // No later slice brings the groups a newer layout, so they must open the keys by themselves.
     private void CrashMoverAtLastSwitch(MoveStep step)
     {
-        if (step.Moment == MoveMoment.SliceIsSwitched && cluster.Rules.Spaces.Table.Layout?.Pending.Any() == false
+        if (step.Moment == MoveMoment.SliceIsSwitched && cluster.Rules.Spaces.Table.StoredLayout?.Pending.Any() == false
             && cluster.Running.FirstOrDefault(process => process.IsLeader) is { } mover)
         {
             strikes++;
@@ -60,7 +60,7 @@ internal sealed class MoveDrills(SimulatedCluster cluster, MoveOperator admin, D
     // The install goes to the paused leader, and fails when the group has elected another one.
     private void PauseNewLeaderBeforeInstall(MoveStep step)
     {
-        if (step.Moment == MoveMoment.SliceIsRead && cluster.Rules.Spaces.Table.Layout?.Slice is { } slice)
+        if (step.Moment == MoveMoment.SliceIsRead && cluster.Rules.Spaces.Table.StoredLayout?.Slice is { } slice)
         {
             PauseLeaderIn(slice.To);
         }

@@ -46,7 +46,7 @@ internal sealed class MoveOperator(SimulatedCluster cluster, MovePlan plan, Dice
         }
 
         var (what, request) = Draw();
-        var isInMidMove = cluster.Rules.Spaces.Table.Layout is { IsSettled: false };
+        var isInMidMove = cluster.Rules.Spaces.Table.StoredLayout is { IsSettled: false };
         cluster.Note($"{process} is asked to {what}");
         process.TryChangeLayout(request, failure =>
         {

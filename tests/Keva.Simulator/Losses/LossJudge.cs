@@ -31,7 +31,7 @@ internal sealed class LossJudge(IReadOnlyList<KeyLedger> keys)
     {
         // A survivor's log may switch a slice that was not known to be switched. The keys then belong to the new group.
         table = replicas.Where(replica => replica.Group.Length == 0).Select(replica => replica.State.Spaces).Prepend(committed)
-            .MaxBy(known => known.Layout?.Number ?? 0)!;
+            .MaxBy(known => known.StoredLayout?.Number ?? 0)!;
         foreach (var key in keys)
         {
             atLoss[key] = key.Acknowledged;

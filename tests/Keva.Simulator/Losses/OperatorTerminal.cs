@@ -67,6 +67,6 @@ internal sealed class OperatorTerminal(SimulatedCluster cluster)
 
     private string Describe() => string.Join("; ", cluster.Running.Select(process =>
         $"{process}: {process.Views.Current.NotReadyReason ?? "ready"}, leader {process.Views.Current.LeaderMember?.Name}, "
-        + $"layout {process.Spaces.Table.Layout}, "
+        + $"layout {process.Spaces.Table.StoredLayout}, "
         + string.Join(", ", process.Views.Current.JudgeSpaces().Select(space => $"{space.Prefix} {space.Replicas}"))));
 }

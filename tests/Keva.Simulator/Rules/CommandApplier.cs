@@ -18,9 +18,9 @@ internal sealed class CommandApplier(MoveRules? moves, Action<MoveStep> onStep)
             return state.Apply(entry.Index.Value, entry.Term.Value, entry.Payload, changes);
         }
 
-        var before = state.Spaces.Layout;
+        var before = state.Spaces.StoredLayout;
         var result = moves.Apply(group, state, entry, changes);
-        if (result.Transaction is { Refusal: TransactionRefusal.None } && state.Spaces.Layout is { } after
+        if (result.Transaction is { Refusal: TransactionRefusal.None } && state.Spaces.StoredLayout is { } after
             && CommandCodec.TryReadCommand(entry.Payload, out var command)
             && command is Transaction { Then: [{ Kind: StepKind.ChangeLayout } step] }
             && LayoutCodec.Decode(step.Value) is { } change && MomentOf(change, before, after) is { } moment)

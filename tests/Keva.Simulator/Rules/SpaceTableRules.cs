@@ -27,8 +27,8 @@ internal sealed class SpaceTableRules(Action<SpaceMoment> onMoment, CommandAppli
     public IEnumerable<StateMachine> States => table.All.Select(space => groups[new GroupId(space.Group)].State);
 
     /// <summary>Whether all keys are where they are wanted, no group has closed keys, and the groups without keys have ended.</summary>
-    public bool IsMoveOver => table.Layout is not { } layout
-        || (layout.IsSettled && States.All(state => state.Spaces.Layout?.Slice is null)
+    public bool IsMoveOver => table.StoredLayout is not { } layout
+        || (layout.IsSettled && States.All(state => state.Spaces.StoredLayout?.Slice is null)
             && table.All.All(space => layout.Groups.Contains(space.Name, StringComparer.Ordinal)));
 
     /// <summary>Call this when group 0 commits a configuration.</summary>

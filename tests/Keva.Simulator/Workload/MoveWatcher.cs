@@ -20,7 +20,7 @@ internal sealed class MoveWatcher(SimulatedCluster cluster, MoveRules rules, Dic
     private string? lastOwner;
     private int connection;
 
-    private string? Owner => cluster.Rules.Spaces.Table.Layout?.OwnerOf(MovingKeys.Bytes(keys[0]));
+    private string? Owner => cluster.Rules.Spaces.Table.StoredLayout?.OwnerOf(MovingKeys.Bytes(keys[0]));
 
     public void Start()
     {

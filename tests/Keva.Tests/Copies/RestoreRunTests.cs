@@ -34,7 +34,7 @@ public sealed class RestoreRunTests
         }
     }
 
-    private Layout Layout => groups[""].Spaces.Layout!;
+    private Layout Layout => groups[""].Spaces.StoredLayout!;
 
     [Fact]
     public async Task Each_key_reaches_its_owner_with_its_revisions_and_every_group_continues_above_them()

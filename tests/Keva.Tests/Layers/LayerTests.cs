@@ -1,3 +1,5 @@
+using Keva.Store;
+
 namespace Keva.Tests.Layers;
 
 /// <summary>The top folders of Keva.Node are the layers in the first picture of ARCHITECTURE.md. Each uses only those below it.</summary>
@@ -34,6 +36,11 @@ public sealed class LayerTests
         .Where(file => file.Text.Contains("Microsoft.AspNetCore", StringComparison.Ordinal)
             || file.Text.Contains("Grpc.", StringComparison.Ordinal))
         .Select(file => file.Path));
+
+    [Fact]
+    public void Only_the_code_for_older_groups_asks_whether_a_layout_is_stored() => Assert.Equal(
+        ["Routing/GroupsWithoutLayout.cs"],
+        Sources().Where(file => file.Text.Contains(nameof(SpaceTable.StoredLayout), StringComparison.Ordinal)).Select(file => file.Path));
 
     [Fact]
     public void No_circle_of_files_is_so_large_that_none_of_them_can_be_read_alone()

@@ -3,6 +3,7 @@ using Keva.Node.Gateway;
 using Keva.Node.Placement.Repairs;
 using Keva.Node.Routing;
 using Keva.Raft;
+using Keva.Store.Layouts;
 
 namespace Keva.Tests.Spaces;
 
@@ -45,7 +46,7 @@ public sealed class LostSpaceTests
             new(view.Members[1], leaderless with { LastEntry = new EntryId(new LogIndex(90), new Term(2)) }),
         ];
 
-        Assert.Equal(mayReplace, new LostSpace(space, view, reports).WhyNotReplace() is null);
+        Assert.Equal(mayReplace, new LostSpace(space, view, reports, Layout.Of([space.Name])).WhyNotReplace() is null);
     }
 
     [Fact]
@@ -66,7 +67,8 @@ public sealed class LostSpaceTests
     private LostSpace Survey(params (int Node, long Term, long Index)[] replicas)
     {
         var space = cluster.Table.All[0];
-        return new LostSpace(space, cluster.View, [.. cluster.View.Members.Select(node => new ReplicaReport(node, StatusOf(node)))]);
+        ReplicaReport[] reports = [.. cluster.View.Members.Select(node => new ReplicaReport(node, StatusOf(node)))];
+        return new LostSpace(space, cluster.View, reports, Layout.Of([space.Name]));
 
         SpaceStatus StatusOf(MemberView node) => replicas.FirstOrDefault(replica => JudgedCluster.Id(replica.Node) == node.Id) switch
         {

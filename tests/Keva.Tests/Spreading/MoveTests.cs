@@ -43,7 +43,7 @@ public sealed class MoveTests
 
                 var record = before[random.Next(before.Length)];
                 var serving = cluster.Groups.Select(group => group.Machine)
-                    .Where(state => state.Spaces.Layout is not null && state.Spaces.Serves(record.KeySpan)).ToArray();
+                    .Where(state => state.Spaces.StoredLayout is not null && state.Spaces.Serves(record.KeySpan)).ToArray();
                 Assert.InRange(serving.Length, 0, 1);
                 Assert.All(serving, state => Assert.True(state.TryGet(record.KeySpan, out var found) && found == record));
             }

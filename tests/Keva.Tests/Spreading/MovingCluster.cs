@@ -29,7 +29,7 @@ internal sealed class MovingCluster
 
     public SpaceTable Table => this[""].Machine.Spaces;
 
-    public Layout Layout => Table.LayoutOrDefault;
+    public Layout Layout => Table.Layout;
 
     public IEnumerable<StoreReplica> Groups => groups.Values;
 
@@ -112,7 +112,7 @@ internal sealed class MovingCluster
     public void Settle()
     {
         RunUntil(() => Layout.IsSettled && UnderWay.Count == 0);
-        foreach (var name in groups.Keys.Where(name => this[name].Machine.Spaces.Layout?.Slice is not null))
+        foreach (var name in groups.Keys.Where(name => this[name].Machine.Spaces.StoredLayout?.Slice is not null))
         {
             Apply(name, new LayoutChange.Adopt(name, Layout).ToTransaction());
         }

@@ -10,7 +10,7 @@ namespace Keva.Node.Group.Requests;
 /// </summary>
 internal readonly struct ServedKeys(SpaceTable table, GatewayOptions options)
 {
-    private bool HasNoKeysYet => options.NeedsLayout && table.Layout is null;
+    private bool HasNoKeysYet => table.AwaitsMove(options.NeedsLayout);
 
     public bool Contain(ReadOnlySpan<byte> key) => table.Serves(key) && (!HasNoKeysYet || SystemKeys.Contains(key));
 
@@ -21,17 +21,15 @@ internal readonly struct ServedKeys(SpaceTable table, GatewayOptions options)
             return true;
         }
 
-        if (table.Layout is null)
+        // A request without a range comes from a node that knows no other group.
+        var within = range.Within ?? new HomeRange(KeyInterval.OfPrefix(range.Prefix), Home.In(table.Self));
+        if (!range.WithCount && page.Next is { } last)
         {
-            return !HasNoKeysYet && (table.IsEmpty || (!options.IsOfSpace && table.Find(range.Prefix.Span) is null));
+            var end = range.Delimiter.IsEmpty ? KeyInterval.OfKey(last).End : KeyInterval.OfPrefix(last).End;
+            within = within with { Keys = within.Keys.Intersect(KeyInterval.UserKeys with { End = end }) };
         }
 
-        // A request without a range comes from a node that knows no layout or no other group.
-        var within = range.Within ?? new HomeRange(KeyInterval.OfPrefix(range.Prefix), Home.In(table.Self));
-        var last = range.WithCount ? null : page.Next;
-        var end = last is not { } name ? within.Keys.End
-            : range.Delimiter.IsEmpty ? KeyInterval.OfKey(name).End
-            : KeyInterval.OfPrefix(name).End;
-        return table.Serves(within with { Keys = within.Keys.Intersect(KeyInterval.UserKeys with { End = end }) });
+        within = within with { Keys = within.Keys.Intersect(KeyInterval.UserKeys) };
+        return !HasNoKeysYet && table.ServesPage(range.Prefix.Span, within, options.IsOfSpace);
     }
 }

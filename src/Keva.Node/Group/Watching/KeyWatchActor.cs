@@ -137,7 +137,7 @@ public sealed class KeyWatchActor : UntypedActor, IWithTimers
             return;
         }
 
-        if (!MovedKeys.AreHere(spaces, message.Prefix, message.IsOfKey))
+        if (!spaces.ServesWatch(message.Prefix, message.IsOfKey))
         {
             Sender.Tell(new KeysWatched(null, KevaFailure.Elsewhere));
             return;

@@ -20,14 +20,6 @@ internal static class MovedKeys
     public static bool ArriveAfter(in KeyChange change, ReadOnlyMemory<byte> prefix, long since) =>
         SliceEvent.Of(change) is { } arrival && since < arrival.ClosedAt && arrival.Concerns(prefix);
 
-    /// <summary>Whether the group with this table can report all changes that the watch needs.</summary>
-    public static bool AreHere(SpaceTable spaces, ReadOnlyMemory<byte> prefix, bool isOfKey) => spaces.Layout is not { } layout
-        || (isOfKey ? spaces.Serves(prefix.Span)
-
-            // A watch of several groups has the whole prefix in group 0. Its router reads the same table, and checks the rest.
-            : spaces.Self.Length == 0 ? !layout.IsAnyClosed(KeyInterval.OfPrefix(prefix))
-            : spaces.ServesAll(prefix));
-
     /// <summary>Whether one prefix begins with the other, so that a key can match both.</summary>
     public static bool Overlap(ReadOnlySpan<byte> one, ReadOnlySpan<byte> other) => one.StartsWith(other) || other.StartsWith(one);
 

@@ -26,7 +26,6 @@ internal sealed class RestoreRun(Func<string, Transaction, Task<WriteOutcome>> t
     private const int RecordOverhead = 64;
 
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
-    private static readonly TimeSpan BetweenAttempts = TimeSpan.FromMilliseconds(100);
 
     private static readonly KevaFailure Disturbed = new(
         KevaError.ChangeUnderWay, "The layout of the cluster changed during the restore, or cannot be read. Restore the backup again.");
@@ -147,20 +146,8 @@ internal sealed class RestoreRun(Func<string, Transaction, Task<WriteOutcome>> t
     private Task<WriteOutcome> SendAsync(string group, LayoutChange change) => SendAsync(group, change.ToTransaction());
 
     /// <summary>Retries through elections. Every transaction of a restore may be repeated.</summary>
-    private async Task<WriteOutcome> SendAsync(string group, Transaction transaction)
-    {
-        var began = clock.GetTimestamp();
-        while (true)
-        {
-            var outcome = await transact(group, transaction);
-            if (!IsTransient(outcome.Error) || clock.GetElapsedTime(began) > Patience)
-            {
-                return outcome;
-            }
-
-            await Task.Delay(BetweenAttempts, clock);
-        }
-    }
+    private Task<WriteOutcome> SendAsync(string group, Transaction transaction) =>
+        Polling.UntilAsync(() => transact(group, transaction), outcome => !IsTransient(outcome.Error), Patience, clock);
 
     /// <summary>Collects a page of records for each group, while the group's previous page is under way.</summary>
     private sealed class Pages(RestoreRun run, Layout closed, long closedAt)

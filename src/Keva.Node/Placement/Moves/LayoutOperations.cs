@@ -38,7 +38,7 @@ internal sealed class LayoutOperations(
             return (null, HasEtcdClients);
         }
 
-        var rules = table.LayoutOrDefault.Rules;
+        var rules = table.Layout.Rules;
         var parts = request.Parts ?? Math.Clamp(Math.Max(View.Health.Members.Count, rules.Parts), 1, Home.MaxParts);
         var together = request.Together ?? rules.All.FirstOrDefault(rule => rule.Prefix == request.Prefix)?.Home.Together ?? "";
         var kept = KeptOf(request, rules, LayoutPlanner.Spread(rules, request.Prefix, together, parts, keep: []), use);
@@ -69,7 +69,7 @@ internal sealed class LayoutOperations(
         }
 
         var table = directory.Table;
-        var wanted = LayoutPlanner.Unspread(table.LayoutOrDefault.Rules, prefix);
+        var wanted = LayoutPlanner.Unspread(table.Layout.Rules, prefix);
         return await ApplyAsync(table, new WantedLayout(wanted, ReplicasOfParts(table)) { IgnoresRoom = ignoresRoom }, isDryRun);
     }
 
@@ -82,7 +82,7 @@ internal sealed class LayoutOperations(
         }
 
         var table = directory.Table;
-        var wanted = LayoutPlanner.MoveIntoSpace(table.LayoutOrDefault.Rules, prefix);
+        var wanted = LayoutPlanner.MoveIntoSpace(table.Layout.Rules, prefix);
         return table.Overlapping(Encoding.UTF8.GetBytes(prefix)).Any(space => space.Name != prefix)
             ? TransactionRefusals.SpaceOverlaps
             : (await ApplyAsync(table, new WantedLayout(wanted, replicas) { SetsParts = false }, isDryRun: false)).Failure;
@@ -98,7 +98,7 @@ internal sealed class LayoutOperations(
             await new Founders(stores.Main, directory, clock).WaitAsync(replicas);
         }
 
-        var (view, layout) = (View, table.LayoutOrDefault);
+        var (view, layout) = (View, table.Layout);
         if (LayoutPlanner.PlanOf(view, table, wanted, replicas, keys: 0) is not { } change)
         {
             return (null, Founders.TooFew(replicas));
@@ -196,7 +196,7 @@ internal sealed class LayoutOperations(
     private async Task<KevaFailure?> ConfirmTableAsync() => (await stores.Main.GetAsync(SystemKeys.Layout)).Error;
 
     private KevaFailure? WhyNotAt(string prefix) =>
-        directory.Table.LayoutOrDefault.Rules.RuleOf(prefix) is { Home.Group.Length: > 0 } space && space.Prefix != prefix
+        directory.Table.Layout.Rules.RuleOf(prefix) is { Home.Group.Length: > 0 } space && space.Prefix != prefix
             ? new KevaFailure(KevaError.BadRequest, $"'{prefix}' is inside the space '{space.Prefix}', whose keys move only all together.")
             : null;
 

@@ -37,7 +37,7 @@ internal sealed class MoveEstimate(GroupStores stores, SpaceTable table, Cluster
     /// <summary>Adds up the keys that the plan moves, and the replicas that it adds or removes.</summary>
     public async Task AddAsync(LayoutChange.Plan plan)
     {
-        foreach (var pending in (table.LayoutOrDefault with { Rules = plan.Wanted }).Pending)
+        foreach (var pending in (table.Layout with { Rules = plan.Wanted }).Pending)
         {
             var sample = await SampleAsync(new HomeRange(pending.Keys, pending.From));
             foreach (var route in sample.GroupBy(key => (From: key.Group, To: pending.To.OwnerOf(key.Key.Span))))
@@ -60,7 +60,7 @@ internal sealed class MoveEstimate(GroupStores stores, SpaceTable table, Cluster
 
     public async Task<(long Keys, long Bytes)> MeasureAsync(KeyInterval keys)
     {
-        var sample = (await Task.WhenAll(table.LayoutOrDefault.Homes.In(keys).Select(SampleAsync))).SelectMany(some => some).ToArray();
+        var sample = (await Task.WhenAll(table.Layout.Homes.In(keys).Select(SampleAsync))).SelectMany(some => some).ToArray();
         return ((long)Math.Round(sample.Sum(key => key.Keys)), (long)Math.Round(sample.Sum(key => key.Bytes)));
     }
 
@@ -100,7 +100,7 @@ internal sealed class MoveEstimate(GroupStores stores, SpaceTable table, Cluster
     private async Task<SampledKey[]> SampleAsync(HomeRange range)
     {
         var request = new KeyRange { Within = range, WithCount = true, SkipsUnavailable = true, IsEstimate = true };
-        var lists = new LayoutLists(stores, table, ReadConsistency.Stale);
+        var lists = new GroupLists(stores, table, ReadConsistency.Stale);
         var pages = await Task.WhenAll(range.Home.Groups.Select(name => lists.ListGroupAsync(name, request)));
         return
         [

@@ -56,7 +56,8 @@ internal sealed class Mover(MoverRequests requests, int pageBytes, Func<Space, b
     public void Look(SpaceTable table, bool leads, TimeSpan time)
     {
         now = time;
-        if (!leads || table.Layout is not { } layout)
+        var layout = table.Layout;
+        if (!leads || !GroupsWithoutLayout.MayHaveMovedKeys(table))
         {
             requests.GiveUp();
             (closedAt, unhealthySince, answering, obstacle) = (null, null, null, null);

@@ -3,6 +3,7 @@ using Akka.Hosting;
 using Keva.Node.Base.Dispatch;
 using Keva.Node.Gateway;
 using Keva.Node.Placement.Replicas;
+using Keva.Node.Remoting;
 using Keva.Node.Routing;
 using Keva.Node.Routing.Forwarding;
 using Keva.Node.State;
@@ -16,14 +17,39 @@ namespace Keva.Node.Placement.Moves;
 /// <param name="ServesEtcd">Whether a node serves etcd's clients, which can use only the keys of group 0.</param>
 internal sealed record ClusterUse(IReadOnlyList<KeptPrefix> Uses, long Seconds, IReadOnlyList<string> Uncounted, bool ServesEtcd);
 
-/// <summary>Asks all nodes for their <see cref="KeyUse"/>, and group 0 for the keys that belong to sessions now.</summary>
+/// <summary>Asks the nodes which programs would be hurt if keys left group 0, for a space or to be spread.</summary>
 /// <param name="servesEtcd">Whether this node has an etcd port.</param>
 internal sealed class UseSurvey(IReadOnlyActorRegistry actors, ClusterViewHolder views, bool servesEtcd)
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
     private static readonly KeyUseReport NoAnswer = new(null, []);
 
-    /// <summary>Call this only on a node that serves.</summary>
+    private bool ServesEtcd => servesEtcd || views.Current.Members.Any(member => member.EtcdUrl.Length > 0);
+
+    /// <summary>Leaves out silent nodes and older releases.</summary>
+    public async Task<KevaFailure?> WhyNotCreateSpaceAsync(byte[] prefix)
+    {
+        if (ServesEtcd)
+        {
+            return new KevaFailure(
+                KevaError.PreconditionFailed,
+                "The cluster serves etcd's clients, and they would lose these keys and every range that overlaps them. Nothing was done. "
+                + "To create the space anyway, add --force (in HTTP: ?force=true).");
+        }
+
+        var members = views.Current.Members.Where(member => member.Abilities?.HasFlag(NodeAbilities.WatchCount) == true).ToArray();
+        var counts = await Task.WhenAll(members.Select(member => AskAsync(member, new CountWatches(prefix), new WatchCount(0))));
+        var watched = members.Zip(counts).Where(one => one.Second.Count > 0).Select(one => $"{one.Second.Count} on {one.First.Name}");
+        return string.Join(", ", watched) is { Length: > 0 } places
+            ? new KevaFailure(
+                KevaError.PreconditionFailed,
+                $"The space would end watches of a shorter prefix, whose programs cannot follow several Raft groups: {places}. Nothing was "
+                + "done. Upgrade their Keva packages, or let them watch with groups=all. To end the watches, add --force (in HTTP: "
+                + "?force=true).")
+            : null;
+    }
+
+    /// <summary>Collects each node's <see cref="KeyUse"/>, and the keys that belong to sessions now. This node must serve.</summary>
     public async Task<ClusterUse> RunAsync()
     {
         var view = views.Current;
@@ -31,7 +57,7 @@ internal sealed class UseSurvey(IReadOnlyActorRegistry actors, ClusterViewHolder
         var unable = view.HeldBackBy(CommandVersions.Layouts);
         var reports = await Task.WhenAll(members.Select(member => unable.Contains(member.Name, StringComparer.Ordinal)
             ? Task.FromResult(NoAnswer)
-            : actors.Get<SpacesActor>().AskLightly(new AskMember(member.Id, AskKeyUse.Instance), Timeout, inTurn: false, _ => NoAnswer)));
+            : AskAsync(member, AskKeyUse.Instance, NoAnswer)));
 
         // If the store does not answer, the mover still stops at such a key.
         var bound = new KeyUse();
@@ -45,6 +71,10 @@ internal sealed class UseSurvey(IReadOnlyActorRegistry actors, ClusterViewHolder
             [.. reports.SelectMany(report => report.Uses), .. bound.All],
             reports.Min(report => report.Seconds) ?? 0,
             [.. members.Where((_, place) => reports[place].Seconds is null).Select(member => member.Name)],
-            servesEtcd || members.Any(member => member.EtcdUrl.Length > 0));
+            ServesEtcd);
     }
+
+    private Task<T> AskAsync<T>(MemberView member, object question, T noAnswer) => actors.TryGet<SpacesActor>(out var spaces)
+        ? spaces.AskLightly(new AskMember(member.Id, question), Timeout, inTurn: false, _ => noAnswer)
+        : Task.FromResult(noAnswer);
 }

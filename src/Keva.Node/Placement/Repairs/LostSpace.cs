@@ -23,13 +23,13 @@ internal sealed class LostSpace
     private readonly ClusterView view;
     private readonly IReadOnlyList<ReplicaReport> reports;
     private readonly ClusterHealth members;
-    private readonly Layout? layout;
+    private readonly Layout layout;
 
     /// <param name="space">The space's record.</param>
     /// <param name="view">The main Raft group.</param>
     /// <param name="reports">The answer of each member of the cluster.</param>
-    /// <param name="layout">The latest layout; null if the cluster has none.</param>
-    public LostSpace(Space space, ClusterView view, IReadOnlyList<ReplicaReport> reports, Layout? layout = null)
+    /// <param name="layout">The latest layout.</param>
+    public LostSpace(Space space, ClusterView view, IReadOnlyList<ReplicaReport> reports, Layout layout)
     {
         (Space, this.view, this.reports, this.layout) = (space, view, reports, layout);
         Survivors =
@@ -55,7 +55,7 @@ internal sealed class LostSpace
     public IEnumerable<MemberHealth> Removed => members.Members.Where(member => member.IsVoter && !view.IsMember(member.Id));
 
     /// <summary>The prefixes under which the group has keys. The empty prefix stands for any key.</summary>
-    public IEnumerable<string> Prefixes => layout?.PrefixesOf(Space.Name) ?? [Space.Name];
+    public IEnumerable<string> Prefixes => layout.PrefixesOf(Space.Name);
 
     /// <summary>What the operator must know before the space is rebuilt from a replica that <see cref="LacksMovedKeys"/>.</summary>
     public static IEnumerable<string> RisksOfGaps =>
@@ -86,7 +86,7 @@ internal sealed class LostSpace
 
     /// <summary>Whether the replica was cut off before some of the group's keys arrived, so that it has no version of them.</summary>
     public bool LacksMovedKeys(ReplicaReport replica) =>
-        replica.Status.Content is { } content && layout?.HasBroughtKeys(Space.Name, content.Layout) == true;
+        replica.Status.Content is { } content && layout.HasBroughtKeys(Space.Name, content.Layout);
 
     /// <summary>Why the space's Raft group must not be replaced; null if it may.</summary>
     public KevaFailure? WhyNotReplace()

@@ -113,6 +113,6 @@ internal sealed class OwnReplicas(
             isApplied ? store.Keys : null,
             store.Revision,
             newestAt(),
-            Encode(table.Layout));
+            Encode(GroupsWithoutLayout.LayoutToCopy(table)));
     }
 }

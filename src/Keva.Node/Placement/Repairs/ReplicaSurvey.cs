@@ -1,4 +1,5 @@
 using Akka.Hosting;
+using Keva.Node.Base;
 using Keva.Node.Base.Dispatch;
 using Keva.Node.Gateway;
 using Keva.Node.Placement.Replicas;
@@ -16,7 +17,6 @@ internal sealed class ReplicaSurvey(ClusterViewHolder views, SpaceDirectory dire
 {
     private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan LoadTimeout = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan BetweenAttempts = TimeSpan.FromMilliseconds(50);
 
     private static readonly SpaceStatus NoAnswer = SpaceStatus.Unknown(new KevaFailure(KevaError.NotReady, "The node does not answer."));
 
@@ -28,35 +28,22 @@ internal sealed class ReplicaSurvey(ClusterViewHolder views, SpaceDirectory dire
     }
 
     /// <summary>The table's layout. If that is in doubt, the highest layout of any replica.</summary>
-    public async Task<Layout?> FindLatestLayoutAsync()
+    public async Task<Layout> FindLatestLayoutAsync()
     {
         var table = directory.Table;
         var latest = table.Layout;
-        foreach (var space in latest is { IsInDoubt: true } ? table.All : [])
+        foreach (var space in latest.IsInDoubt ? table.All : [])
         {
             var reports = await AskAllAsync(space, views.Current);
-            latest = reports.Select(report => report.Status.Content?.Layout).Prepend(latest).MaxBy(layout => layout?.Number);
+            latest = reports.Select(report => report.Status.Content?.Layout).OfType<Layout>().Prepend(latest).MaxBy(one => one.Number)!;
         }
 
         return latest;
     }
 
     /// <summary>Waits while this node loads group 0, because it looks like a node without data then. Returns false on a timeout.</summary>
-    public async Task<bool> AwaitOwnDataAsync()
-    {
-        var began = clock.GetTimestamp();
-        while (views.Current.ClusterId is not null && views.Statistics is null)
-        {
-            if (clock.GetElapsedTime(began) > LoadTimeout)
-            {
-                return false;
-            }
-
-            await Task.Delay(BetweenAttempts, clock);
-        }
-
-        return true;
-    }
+    public Task<bool> AwaitOwnDataAsync() =>
+        Polling.UntilAsync(() => views.Current.ClusterId is null || views.Statistics is not null, LoadTimeout, clock);
 
     /// <summary>Describes this node's replica, even while group 0 has no leader.</summary>
     public Task<SpaceStatus> AskSelfAsync(Space space) =>
@@ -69,19 +56,9 @@ internal sealed class ReplicaSurvey(ClusterViewHolder views, SpaceDirectory dire
             return new ReplicaReport(node, canAnswer ? await AskUntilLoadedAsync(new FindReplica(space.Group, node.Id)) : NoAnswer);
         }));
 
-    private async Task<SpaceStatus> AskUntilLoadedAsync(FindReplica request)
-    {
-        var began = clock.GetTimestamp();
-        while (true)
-        {
-            var status = await actors.Get<SpacesActor>().AskWithinAsync<SpaceStatus>(request, AnswerTimeout, clock);
-            var isGone = directory.Table.All.All(space => space.Group != request.Group);
-            if (status?.Error is null || isGone || clock.GetElapsedTime(began) > LoadTimeout)
-            {
-                return status ?? NoAnswer;
-            }
-
-            await Task.Delay(BetweenAttempts, clock);
-        }
-    }
+    private async Task<SpaceStatus> AskUntilLoadedAsync(FindReplica request) => await Polling.UntilAsync(
+        () => actors.Get<SpacesActor>().AskWithinAsync<SpaceStatus>(request, AnswerTimeout, clock),
+        status => status?.Error is null || directory.Table.All.All(space => space.Group != request.Group),
+        LoadTimeout,
+        clock) ?? NoAnswer;
 }

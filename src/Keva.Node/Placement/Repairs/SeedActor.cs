@@ -136,12 +136,13 @@ internal sealed class SeedActor : ReceiveActor, IWithTimers
         state = StoredGroup.Of(log!, stored.Checkpoint, stored.First).State;
 
         // The replica may have missed the end of a move. With its old layout, it would serve keys that another group has by now.
-        var layout = setup.Directory.Table.Layout;
+        var layout = GroupsWithoutLayout.LayoutToCopy(setup.Directory.Table);
+        var own = GroupsWithoutLayout.LayoutToCopy(state.Spaces);
         if (layout is { IsInDoubt: true })
         {
-            state.Doubt(space.Name, state.Spaces.Layout ?? layout);
+            state.Doubt(space.Name, own ?? layout);
         }
-        else if (layout is not null && !(state.Spaces.Layout?.Number > layout.Number))
+        else if (layout is not null && !(own?.Number > layout.Number))
         {
             state.Reset(space.Name, layout);
         }

@@ -66,7 +66,7 @@ internal sealed class SpaceRecovery(
 
     public required ReplicaSurvey Replicas { get; init; }
 
-    private Layout? Layout => directory.Table.Layout;
+    private Layout Layout => directory.Table.Layout;
 
     /// <summary>Finds the surviving replicas. Unless this is a dry run, then begins to rebuild the space from the best one.</summary>
     /// <param name="prefix">The space or part.</param>
@@ -116,13 +116,16 @@ internal sealed class SpaceRecovery(
 
         if (Find(prefix) is not { } space)
         {
-            var keys = KeyInterval.OfPrefix(prefix);
-            return Home.IsPartName(prefix) ? SpaceOperations.NoSuchSpace
-                : Layout is { } layout && !(layout.Homes.IsAll(keys, Home.Main) && layout.Rules.Map.IsAll(keys, Home.Main)) ? NotInMain
-                : null;
+            if (Home.IsPartName(prefix))
+            {
+                return SpaceOperations.NoSuchSpace;
+            }
+
+            // Group 0 refuses a space inside another one.
+            return directory.Table.Overlapping(prefix).Any() || Layout.StaysInMain(KeyInterval.OfPrefix(prefix)) ? null : NotInMain;
         }
 
-        if (Layout is { IsInDoubt: true } && directory.Table.All.Any(other => other.Group != space.Group && IsBeingRebuilt(other)))
+        if (Layout.IsInDoubt && directory.Table.All.Any(other => other.Group != space.Group && IsBeingRebuilt(other)))
         {
             return LayoutHidden;
         }
@@ -173,7 +176,7 @@ internal sealed class SpaceRecovery(
 
     private KevaFailure? WhyNoSurvivor(LostSpace lost, bool mayBeEmpty) => lost.Best switch
     {
-        null when Layout is null => NoSurvivor,
+        null when !GroupsWithoutLayout.CanBeRebuiltEmpty(directory.Table) => NoSurvivor,
         _ when mayBeEmpty => null,
         null => NoSurvivorWithLayout,
         var best when lost.LacksMovedKeys(best) => new KevaFailure(
@@ -211,10 +214,12 @@ internal sealed class SpaceRecovery(
         using var checkpoint = await NewCheckpoint.BeginAsync(checkpoints).WaitAsync(cancellation);
 
         // No key moves into or out of a group that does not answer, so this layout stays right about the group's keys.
-        var (view, added, layout) = (cluster.View, 0L, Layout);
+        var table = directory.Table;
+        var view = cluster.View;
+        var added = 0L;
         while (backup is not null && await backup.ReadAsync(cancellation) is { } records)
         {
-            var kept = LiveRecordsOf(records, space, layout, latest);
+            var kept = LiveRecordsOf(records, space, table.Layout, latest);
             added += kept.Sum(record => RecordCharge.Of(record));
             if (view.FindMember(view.Self)?.Capacity is { } capacity && added > capacity.Room)
             {
@@ -225,7 +230,7 @@ internal sealed class SpaceRecovery(
         }
 
         revision = Math.Max(revision, space.Start.Revision);
-        if (layout is not null)
+        if (GroupsWithoutLayout.LayoutToCopy(table) is { } layout)
         {
             var record = LayoutRecord.Of(space.Name, layout.IsInDoubt ? layout.InDoubt() : layout, revision);
             await checkpoint.AddAsync([record]).WaitAsync(cancellation);
@@ -266,10 +271,8 @@ internal sealed class SpaceRecovery(
     {
         // A move raises a group's revisions to those of the group from which the keys come, and that may have been any group.
         var table = directory.Table;
-        var known = table.Layout is null
-            ? old.Start.Revision
-            : table.All.Select(space => space.Start.Revision).Append(table.LayoutRevision).Max();
-        return SpaceChanges.Reseed(old, counter, Alone(first), RevisionAfter(known), isOrigin, hasLayout: table.Layout is not null);
+        var known = table.All.Select(space => space.Start.Revision).Append(old.Start.Revision).Append(table.LayoutRevision).Max();
+        return SpaceChanges.Reseed(old, counter, Alone(first), RevisionAfter(known), isOrigin, GroupsWithoutLayout.StepsToReopen(table));
     }
 
     private bool IsBeingRebuilt(Space space) =>
@@ -277,7 +280,7 @@ internal sealed class SpaceRecovery(
 
     private Space? Find(byte[] name) => operations.FindExactly(name);
 
-    private List<KeyValueRecord> LiveRecordsOf(BackupRecords records, Space space, Layout? layout, Layout? latest)
+    private List<KeyValueRecord> LiveRecordsOf(BackupRecords records, Space space, Layout layout, Layout latest)
     {
         var (now, name) = (clock.GetUtcNow().ToUnixTimeMilliseconds(), space.Name);
         var kept = new List<KeyValueRecord>();
@@ -292,10 +295,8 @@ internal sealed class SpaceRecovery(
         return kept;
 
         // If the layout is in doubt, keys may have arrived already. The group deletes the others when it adopts the next layout.
-        bool IsOwn(ReadOnlySpan<byte> key) => layout is null
-            ? key.StartsWith(space.Prefix.Span)
-            : layout.OwnerOf(key) == name
-                || (layout.IsInDoubt && (layout.Rules.Map.At(key).OwnerOf(key) == name || latest!.OwnerOf(key) == name));
+        bool IsOwn(ReadOnlySpan<byte> key) => layout.OwnerOf(key) == name
+            || (layout.IsInDoubt && (layout.Rules.Map.At(key).OwnerOf(key) == name || latest.OwnerOf(key) == name));
     }
 
     private long RevisionAfter(long revision) => RestoredRevision.After(revision, clock.GetUtcNow());

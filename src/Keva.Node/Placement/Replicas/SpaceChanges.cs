@@ -62,9 +62,9 @@ internal static class SpaceChanges
     /// <param name="first">The configuration of the new group.</param>
     /// <param name="revision">The new group's revisions are higher than this.</param>
     /// <param name="isOrigin">Whether the data comes from the member's replica of the old group, and not from a backup.</param>
-    /// <param name="hasLayout">If so, a slice under way is given up, because the new group may lack its copies.</param>
+    /// <param name="reopen">Gives up a slice under way, because the new group may lack its copies.</param>
     public static Transaction Reseed(
-        Space old, GroupCounter counter, ClusterConfiguration first, long revision, bool isOrigin, bool hasLayout = false)
+        Space old, GroupCounter counter, ClusterConfiguration first, long revision, bool isOrigin, params TransactionStep[] reopen)
     {
         var members = ClusterConfigurationCodec.Encode(first);
         var space = new Space(old.Prefix, counter.Next, new SpaceStart(0, 0, revision), members, members)
@@ -73,7 +73,6 @@ internal static class SpaceChanges
             IsFilledByMove = old.IsFilledByMove,
             HasManyReplicas = old.HasManyReplicas,
         };
-        TransactionStep[] reopen = hasLayout ? [new LayoutChange.Reopen().ToStep()] : [];
         return new Transaction(
             [IfUnchanged(old), counter.IfUnchanged],
             [

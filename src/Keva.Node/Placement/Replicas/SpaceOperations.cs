@@ -37,15 +37,15 @@ internal sealed class SpaceOperations(IKeyValueStore cluster, IKeyValueStore sto
     // The first read may time out while the members start their replicas, so this leaves time for more reads.
     private static readonly TimeSpan FirstElection = TimeSpan.FromSeconds(15);
 
-    private static readonly TimeSpan BetweenLooks = TimeSpan.FromMilliseconds(20);
-
     // No space may contain the keys of Akka.Cluster's leases. These keys belong to sessions, and only keys in group 0 can belong to a
     // session.
     private static readonly byte[] Leases = Encoding.UTF8.GetBytes("akka-lease/");
 
     public required GroupStores Groups { get; init; }
 
-    public required WatchSurvey Watches { get; init; }
+    public required UseSurvey Uses { get; init; }
+
+    public required ClusterUpgrade Upgrade { get; init; }
 
     /// <summary>Moves existing keys into new spaces.</summary>
     public required LayoutOperations Layouts { get; init; }
@@ -57,28 +57,31 @@ internal sealed class SpaceOperations(IKeyValueStore cluster, IKeyValueStore sto
     /// <param name="movesKeys">Whether existing keys move into the space. The move goes on after this method has returned.</param>
     public async Task<KevaFailure?> CreateAsync(byte[] prefix, bool force, bool movesKeys, int replicas)
     {
-        var (name, layout) = (Encoding.UTF8.GetString(prefix), directory.Table.LayoutOrDefault);
+        var (name, layout) = (Encoding.UTF8.GetString(prefix), directory.Table.Layout);
         if (layout.Rules.RuleOf(name)?.Home.Group == name && FindExactly(prefix) is { IsEnding: false })
         {
             return null;
         }
 
-        var keys = KeyInterval.OfPrefix(prefix);
-        var isInSpace = directory.Table.Overlapping(prefix).Any(space => space.Name != name || space.IsEnding);
-        if (movesKeys || replicas != Space.DefaultReplicas
-            || (!isInSpace && !(layout.Homes.IsAll(keys, Home.Main) && layout.Rules.Map.IsAll(keys, Home.Main))))
-        {
-            return WhyNot(prefix) ?? (force ? null : await Watches.WhyNotCreateAsync(prefix))
-                ?? await CreateByMoveAsync(prefix, movesKeys, replicas);
-        }
-
-        if ((WhyNot(prefix) ?? (force ? null : await Watches.WhyNotCreateAsync(prefix)) ?? await UseCommandsAsync())
-            is { } refusal)
+        if ((WhyNot(prefix) ?? (force ? null : await Uses.WhyNotCreateSpaceAsync(prefix))) is { } refusal)
         {
             return refusal;
         }
 
-        await new Founders(cluster, directory, clock).WaitAsync(replicas);
+        // A move needs a higher command version, so use one only if keys may have to move. Group 0 refuses a space inside another one.
+        var isInSpace = directory.Table.Overlapping(prefix).Any(space => space.Name != name || space.IsEnding);
+        var needsMove = movesKeys || replicas != Space.DefaultReplicas || (!isInSpace && !layout.StaysInMain(KeyInterval.OfPrefix(prefix)));
+        return await (needsMove ? CreateByMoveAsync(prefix, movesKeys, replicas) : CreateEmptyAsync(prefix));
+    }
+
+    private async Task<KevaFailure?> CreateEmptyAsync(byte[] prefix)
+    {
+        if (await AllowSpacesAsync() is { } refusal)
+        {
+            return refusal;
+        }
+
+        await new Founders(cluster, directory, clock).WaitAsync(Space.DefaultReplicas);
         if (SpacePlacement.Choose(cluster.View, directory.Table) is not { } founders)
         {
             var view = cluster.View;
@@ -94,7 +97,7 @@ internal sealed class SpaceOperations(IKeyValueStore cluster, IKeyValueStore sto
 
     /// <summary>Returns null as soon as the space answers a read; otherwise the error of the last read.</summary>
     public Task<KevaFailure?> WaitUntilServingAsync(byte[] prefix) =>
-        WaitAsync(async () => (await store.GetAsync(prefix)).Error, FirstElection);
+        Polling.UntilAsync(async () => (await store.GetAsync(prefix)).Error, failure => failure is null, FirstElection, clock);
 
     /// <summary>Whether the space is certain to have no keys. Returns null if the space does not answer.</summary>
     public async Task<bool?> IsEmptyAsync(byte[] prefix) =>
@@ -151,13 +154,16 @@ internal sealed class SpaceOperations(IKeyValueStore cluster, IKeyValueStore sto
         }
 
         var outcome = space.IsEnding ? default : await cluster.TransactAsync(SpaceChanges.BeginEnd(space));
-        return outcome.Error ?? WhyUnchanged(outcome) ?? await WaitAsync(() => Task.FromResult(
-            directory.Table.All.Any(other => other.Group == space.Group)
-                ? new KevaFailure(
-                    KevaError.OutcomeUnknown,
-                    "The space is being deleted, which takes longer than usual: a majority of its members must answer. "
-                    + "If these nodes are lost for good, add --force (in HTTP: ?force=true).")
-                : null));
+        if ((outcome.Error ?? WhyUnchanged(outcome)) is { } failure)
+        {
+            return failure;
+        }
+
+        var isGone = await directory.WaitUntilAsync(() => directory.Table.All.All(other => other.Group != space.Group), Timeout, clock);
+        return isGone ? null : new KevaFailure(
+            KevaError.OutcomeUnknown,
+            "The space is being deleted, which takes longer than usual: a majority of its members must answer. "
+            + "If these nodes are lost for good, add --force (in HTTP: ?force=true).");
     }
 
     private async Task<KevaFailure?> DropLostAsync(Space space)
@@ -168,7 +174,7 @@ internal sealed class SpaceOperations(IKeyValueStore cluster, IKeyValueStore sto
         }
 
         if (await Groups.OfAsync(space) is { } group
-            && (await group.GetAsync(directory.Table.Layout is null ? space.Prefix : SystemKeys.Layout)).Error is null)
+            && (await group.GetAsync(GroupsWithoutLayout.ProbeKeyOf(directory.Table, space))).Error is null)
         {
             return new KevaFailure(KevaError.BadRequest, "The space still serves, so it needs no force. Nothing was done.");
         }
@@ -179,24 +185,45 @@ internal sealed class SpaceOperations(IKeyValueStore cluster, IKeyValueStore sto
     private async Task<KevaFailure?> CreateByMoveAsync(byte[] prefix, bool movesKeys, int replicas)
     {
         var name = Encoding.UTF8.GetString(prefix);
-        var page = movesKeys ? null : await store.ListAsync(new KeyRange { Prefix = prefix, Limit = 1 });
-        return page?.Error ?? (page?.Keys.Count > 0 ? TransactionRefusals.SpaceHasKeys : null)
-            ?? await Layouts.MoveIntoSpaceAsync(name, replicas)
-            ?? (movesKeys ? null : await WaitAsync(
-                () => Task.FromResult(directory.Table.Layout?.OwnerOfAll(prefix) == name ? null : new KevaFailure(
-                    KevaError.OutcomeUnknown, "The space exists, and takes over its prefix soon. See keva spread --status.")),
-                FirstElection));
+        if (movesKeys)
+        {
+            return await Layouts.MoveIntoSpaceAsync(name, replicas);
+        }
+
+        var page = await store.ListAsync(new KeyRange { Prefix = prefix, Limit = 1 });
+        if (page.Error is not null || page.Keys.Count > 0)
+        {
+            return page.Error ?? TransactionRefusals.SpaceHasKeys;
+        }
+
+        if (await Layouts.MoveIntoSpaceAsync(name, replicas) is { } failure)
+        {
+            return failure;
+        }
+
+        var hasPrefix = await directory.WaitUntilAsync(() => directory.Table.Layout.OwnerOfAll(prefix) == name, FirstElection, clock);
+        return hasPrefix
+            ? null
+            : new KevaFailure(KevaError.OutcomeUnknown, "The space exists, and takes over its prefix soon. See keva spread --status.");
     }
 
     /// <summary>Deleting a group that has only some keys of a prefix would leave the others behind.</summary>
-    private KevaFailure? WhyNotDelete(Space space, bool isLost) =>
-        directory.Table.Layout is not { } layout || !layout.Groups.Contains(space.Name, StringComparer.Ordinal) ? null
-        : space.IsPart ? new KevaFailure(
-            KevaError.BadRequest,
-            "A part with keys cannot be deleted. Use keva unspread, or keva space rebuild if the part is lost. Nothing was done.")
-        : !isLost && layout.Pending.Any(pending => pending.Groups.Contains(space.Name, StringComparer.Ordinal)) ? new KevaFailure(
-            KevaError.ChangeUnderWay, "Keys are moving into or out of the space; see keva spread --status. Nothing was done.")
-        : null;
+    private KevaFailure? WhyNotDelete(Space space, bool isLost)
+    {
+        var layout = directory.Table.Layout;
+        if (space.IsPart && layout.Groups.Contains(space.Name, StringComparer.Ordinal))
+        {
+            return new KevaFailure(
+                KevaError.BadRequest,
+                "A part with keys cannot be deleted. Use keva unspread, or keva space rebuild if the part is lost. Nothing was done.");
+        }
+
+        var isMoving = layout.Pending.Any(pending => pending.Groups.Contains(space.Name, StringComparer.Ordinal));
+        return isMoving && !isLost
+            ? new KevaFailure(
+                KevaError.ChangeUnderWay, "Keys are moving into or out of the space; see keva spread --status. Nothing was done.")
+            : null;
+    }
 
     private async Task<KevaFailure?> DropAsync(Space space)
     {
@@ -212,25 +239,29 @@ internal sealed class SpaceOperations(IKeyValueStore cluster, IKeyValueStore sto
         var (view, wanted) = (cluster.View, SpaceMembers.Wanted(space));
         var source = wanted.Members.FirstOrDefault(member => member.Name == from);
         var target = view.Members.FirstOrDefault(member => member.Name == to);
-        var refusal = space.IsEnding ? "The space is being deleted."
-            : directory.Table.SeedOf(space) is not null ? "The space waits for its keys."
-            : !space.IsSettled ? "Another replica of the space is moving. Wait until it has arrived, or cancel that move."
-            : source is null ? $"'{from}' has no replica of the space."
-            : target is null ? $"The cluster has no member called '{to}'."
-            : wanted.Find(target.Id) is not null ? $"'{to}' has a replica of the space already."
-            : !SpacePlacement.CanTake(view, directory.Table, target.Id)
-                ? $"'{to}' does not serve now, or is about to leave, so it cannot take a replica."
-            : !SpaceRoom.Fits(view, directory.Table, space, target.Id) ? $"'{to}' has no room for the space within its store.max-bytes."
-            : null;
-        if (refusal is not null)
+        if (WhyNotMove() is { } refusal)
         {
-            return new KevaFailure(
-                space is { IsEnding: false, IsSettled: false } ? KevaError.ChangeUnderWay : KevaError.BadRequest,
-                $"{refusal} Nothing was done.");
+            var error = space is { IsEnding: false, IsSettled: false } ? KevaError.ChangeUnderWay : KevaError.BadRequest;
+            return new KevaFailure(error, $"{refusal} Nothing was done.");
         }
 
         var outcome = await cluster.TransactAsync(SpaceChanges.Move(space, SpacePlacement.Move(view, space, source!.Id, target!.Id)));
         return outcome.Error ?? WhyUnchanged(outcome);
+
+        string? WhyNotMove() => target switch
+        {
+            _ when space.IsEnding => "The space is being deleted.",
+            _ when directory.Table.SeedOf(space) is not null => "The space waits for its keys.",
+            _ when !space.IsSettled => "Another replica of the space is moving. Wait until it has arrived, or cancel that move.",
+            _ when source is null => $"'{from}' has no replica of the space.",
+            null => $"The cluster has no member called '{to}'.",
+            _ when wanted.Find(target.Id) is not null => $"'{to}' has a replica of the space already.",
+            _ when !SpacePlacement.CanTake(view, directory.Table, target.Id) =>
+                $"'{to}' does not serve now, or is about to leave, so it cannot take a replica.",
+            _ when !SpaceRoom.Fits(view, directory.Table, space, target.Id) =>
+                $"'{to}' has no room for the space within its store.max-bytes.",
+            _ => null,
+        };
     }
 
     private async Task<KevaFailure?> CancelMoveAsync(Space space)
@@ -242,7 +273,7 @@ internal sealed class SpaceOperations(IKeyValueStore cluster, IKeyValueStore sto
     /// <summary>
     /// Checks the prefix of a new space, and prepares the cluster for spaces. Returns null on success; otherwise the error.
     /// </summary>
-    public async Task<KevaFailure?> PrepareAsync(byte[] prefix) => WhyNot(prefix) ?? await UseCommandsAsync();
+    public async Task<KevaFailure?> PrepareAsync(byte[] prefix) => WhyNot(prefix) ?? await AllowSpacesAsync();
 
     public static KevaFailure? WhyUnchanged(WriteOutcome outcome) => outcome.Transaction is { Succeeded: false } ? JustChanged : null;
 
@@ -267,51 +298,9 @@ internal sealed class SpaceOperations(IKeyValueStore cluster, IKeyValueStore sto
             ? new KevaFailure(KevaError.BadRequest, $"The cluster has {MaxSpaces} spaces already, and can have no more.")
         : null;
 
-    /// <summary>
-    /// Raises the cluster's command version, so that the Raft log may contain the entry types that spaces need. From then on, the nodes
-    /// cannot go back to a release without spaces.
-    /// </summary>
-    private async Task<KevaFailure?> UseCommandsAsync()
+    private async Task<KevaFailure?> AllowSpacesAsync()
     {
         var needed = CommandVersions.Of(CommandKind.SpaceTransaction);
-        if (cluster.View.CommandVersion >= needed)
-        {
-            return null;
-        }
-
-        if (WhyHeldBack() is { } refusal)
-        {
-            return refusal;
-        }
-
-        // The wish expires unless a space is created. Otherwise a refused request would end the way back when the last node is upgraded.
-        var counter = TransactionStep.Set(SystemKeys.Spaces, new byte[sizeof(uint)]) with { TimeToLive = (long)Timeout.TotalMilliseconds };
-        var wish = new Transaction([Condition.RevisionIs(SystemKeys.Spaces, 0)], [counter], []);
-        var tooSlow = new KevaFailure(KevaError.NoLeader, "No leader was found in time; nothing was done.");
-        return (await cluster.TransactAsync(wish)).Error
-            ?? await WaitAsync(() => Task.FromResult(cluster.View.CommandVersion >= needed ? null : WhyHeldBack() ?? tooSlow));
-
-        KevaFailure? WhyHeldBack() => cluster.View.HeldBackBy(needed) is { Count: > 0 } old
-            ? new KevaFailure(
-                KevaError.UpgradeNeeded,
-                $"Not all nodes of the cluster know spaces: {string.Join(", ", old)} must be started with the release of this node.")
-            : null;
-    }
-
-    /// <summary>Calls <paramref name="look"/> repeatedly until it returns no failure. On timeout, returns the last failure.</summary>
-    private async Task<KevaFailure?> WaitAsync(Func<Task<KevaFailure?>> look, TimeSpan? timeout = null)
-    {
-        var began = clock.GetTimestamp();
-        while (await look() is { } failure)
-        {
-            if (clock.GetElapsedTime(began) > (timeout ?? Timeout))
-            {
-                return failure;
-            }
-
-            await Task.Delay(BetweenLooks, clock);
-        }
-
-        return null;
+        return cluster.View.CommandVersion >= needed ? null : await Upgrade.RaiseAsync(needed);
     }
 }

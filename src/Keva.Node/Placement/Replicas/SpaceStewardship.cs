@@ -182,8 +182,8 @@ internal sealed class SpaceStewardship(
     /// </summary>
     private void OpenSlice(SpaceTable own)
     {
-        if (own is { IsEmpty: true, Layout: { } old } && setup.Directory.Table.Layout is { IsInDoubt: false } latest
-            && latest.Number > old.Number
+        var latest = setup.Directory.Table.Layout;
+        if (own.IsEmpty && GroupsWithoutLayout.LayoutToCopy(own) is { } old && !latest.IsInDoubt && latest.Number > old.Number
             && (old.Slice is not null || old.IsInDoubt
                 || old.RangesChangedBy(latest, Name).Concat(latest.RangesChangedBy(old, Name)).Any()))
         {
@@ -191,10 +191,9 @@ internal sealed class SpaceStewardship(
         }
     }
 
-    // Group 0 never deletes its layout. So if it has none although this group has one, it was recovered from before the first move.
     private void CheckLayout(SpaceTable own)
     {
-        if (!isWaiting && own is { IsEmpty: true, Layout: not null } && setup.Directory.Table.Layout is null)
+        if (!isWaiting && own.IsEmpty && GroupsWithoutLayout.HasForgottenLayoutOf(setup.Directory.Table, own))
         {
             Read(setup.Cluster, SystemKeys.Layout, outcome => new LayoutRead(own.LayoutRevision, outcome));
         }

@@ -150,10 +150,11 @@ internal sealed class SpacesActor : ReceiveActor, IWithTimers
 
     private void OnSpaces(SpacesChanged message)
     {
-        var isOnlyLayout = message.Table.Layout is not null && message.Table.HasSameGroups(table);
+        var hasMoves = GroupsWithoutLayout.MayHaveMovedKeys(message.Table);
+        var isOnlyLayout = hasMoves && message.Table.HasSameGroups(table);
         ReportReplacements(message.Table);
         table = message.Table;
-        mover ??= table.Layout is null ? null : Context.ActorOf(ActorProps.Of(() => new MoverActor(setup, judge)), "mover");
+        mover ??= hasMoves ? Context.ActorOf(ActorProps.Of(() => new MoverActor(setup, judge)), "mover") : null;
         if (isOnlyLayout)
         {
             return;

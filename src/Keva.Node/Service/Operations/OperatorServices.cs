@@ -42,11 +42,13 @@ internal sealed class OperatorServices
         {
             Groups = groups,
             Layouts = Layouts,
-            Watches = new WatchSurvey(actors, Views, setup.ServesEtcd),
+            Uses = uses,
+            Upgrade = upgrade,
         };
         Replicas = new OwnReplicas(groups.Main, Views, Directory, replicas, setup.Statistics.Store, NewestWriteAt);
         Recovery = new SpaceRecovery(groups.Main, Spaces, Directory, actors, clock) { Replicas = replicas };
-        Backups = new BackupSource(groups.Main, GroupsOfBackup, () => Directory.Table.Layout, new MoveHold(groups.Main).SetAsync);
+        Backups = new BackupSource(
+            groups.Main, GroupsOfBackup, () => GroupsWithoutLayout.LayoutToCopy(Directory.Table), new MoveHold(groups.Main).SetAsync);
         Restore = new SpreadRestore(keys, groups, Layouts, Directory, clock);
         MissingKeys = new MissingKeys(keys, Directory, clock);
     }

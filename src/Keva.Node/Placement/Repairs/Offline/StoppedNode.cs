@@ -55,7 +55,7 @@ public sealed class StoppedNode : IDisposable
     public Survivor Survivor { get; }
 
     /// <summary>Whether a backup was being restored into the cluster, so that the node has only some of the keys.</summary>
-    internal bool IsRestoring => recovery.State.Spaces.Layout is { Slice.IsRestore: true };
+    internal bool IsRestoring => recovery.State.Spaces.Layout.Slice is { IsRestore: true };
 
     /// <summary>The state of each Raft group that has a replica on this node, by the group's name.</summary>
     internal IEnumerable<(string Name, StateMachine State)> States => spaces
@@ -121,7 +121,9 @@ public sealed class StoppedNode : IDisposable
         var replicas = States.ToArray();
 
         // The replicas may lag behind by different amounts, so the latest layout decides whose copy of a key counts.
-        var layout = replicas.Select(replica => replica.State.Spaces.Layout).OfType<Layout>().MaxBy(known => known.Number);
+        var layout = replicas.Select(replica => GroupsWithoutLayout.LayoutToCopy(replica.State.Spaces))
+            .OfType<Layout>()
+            .MaxBy(known => known.Number);
         using var whole = new MergedSnapshot([.. replicas.Select(replica => (replica.Name, Snapshot(replica.State)))], layout);
         using var writer = new BackupWriter();
         var identity = directory.Identity;
@@ -191,7 +193,8 @@ public sealed class StoppedNode : IDisposable
     internal ReplicasModel DescribeReplicas()
     {
         var (state, cluster) = (recovery.State, Survivor.Configuration);
-        var main = ModelOf(Survivor.LastEntry, cluster, state.Count, state.Spaces.Layout) with { Revision = state.Revision };
+        var mainLayout = GroupsWithoutLayout.LayoutToCopy(state.Spaces);
+        var main = ModelOf(Survivor.LastEntry, cluster, state.Count, mainLayout) with { Revision = state.Revision };
         List<StoredGroupModel> groups = [new("", 0, Seed: null, main)];
         foreach (var (space, stored) in spaces.Where(one => !one.Space.IsEnding))
         {

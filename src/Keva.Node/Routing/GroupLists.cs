@@ -5,17 +5,17 @@ using Keva.Store.Layouts;
 namespace Keva.Node.Routing;
 
 /// <summary>
-/// Lists keys in a cluster with a layout, one range after the other. Each request names the range and its home, and the group refuses it
+/// Lists keys over several Raft groups, one range after the other. Each request names the range and its home, and the group refuses it
 /// unless its own layout agrees. So a page is right even if this node's layout is old, and a move elsewhere does not disturb it.
 /// </summary>
-internal sealed class LayoutLists(GroupStores stores, SpaceTable table, ReadConsistency consistency)
+internal sealed class GroupLists(GroupStores stores, SpaceTable table, ReadConsistency consistency)
 {
     private const int FewestPerPart = 16;
     private const int MaxPageBytes = 4 << 20;
 
     public async Task<ListOutcome> ListAsync(KeyRange range)
     {
-        var (layout, keys) = (table.Layout!, KeyInterval.OfPrefix(range.Prefix));
+        var (layout, keys) = (table.Layout, KeyInterval.OfPrefix(range.Prefix));
         if (layout.OwnerOfAll(range.Prefix) is { } owner)
         {
             var whole = new HomeRange(keys, layout.Homes.At(range.Prefix.Span));
@@ -30,23 +30,23 @@ internal sealed class LayoutLists(GroupStores stores, SpaceTable table, ReadCons
         // A count needs the keys before the page, too. A page behind all keys still needs a revision.
         var rest = keys.Intersect(KeyInterval.UserKeys with { Start = range.After });
         ListOutcome? page = null;
-        foreach (var within in layout.Homes.In(range.WithCount || rest.IsEmpty ? keys : rest))
+        foreach (var within in GroupsWithoutLayout.RangesToList(table, range.WithCount || rest.IsEmpty ? keys : rest))
         {
+            if (!range.WithCount && IsBefore(page?.Next, within))
+            {
+                break;
+            }
+
             var more = await ListRangeAsync(range with { Within = within });
             if (more.Error is { } error)
             {
                 // Waiting for closed keys could starve a list that follows the move. A short page gets the client further.
-                return error.IsElsewhere && !range.WithCount && page is not null && LastOf(page) is { } end
-                    ? page with { Next = end }
-                    : more;
+                var last = page is null ? null : LastOf(page);
+                return error.IsElsewhere && !range.WithCount && IsBefore(last, within) ? page! with { Next = last } : more;
             }
 
             page = Merge(page, more, range);
             page = page.Keys.Sum(key => (long)key.Key.Length + key.Value.Length) < MaxPageBytes ? page : page with { Next = LastOf(page) };
-            if (page.Next is not null && !range.WithCount)
-            {
-                break;
-            }
         }
 
         return page!;
@@ -62,6 +62,9 @@ internal sealed class LayoutLists(GroupStores stores, SpaceTable table, ReadCons
         return pages.FirstOrDefault(page => page.Error is not null) ?? pages.Aggregate((page, more) => Merge(page, more, range));
     }
 
+    private static bool IsBefore(ReadOnlyMemory<byte>? name, HomeRange range) =>
+        name is { } known && known.Span.SequenceCompareTo(range.Keys.Start.Span) < 0;
+
     private static ReadOnlyMemory<byte>? LastOf(ListOutcome page) => (page.Keys, page.Prefixes) switch
     {
         ([.., var key], [.., var prefix]) => key.Key.Span.SequenceCompareTo(prefix.Span) > 0 ? key.Key : prefix,
@@ -70,14 +73,8 @@ internal sealed class LayoutLists(GroupStores stores, SpaceTable table, ReadCons
         _ => default(ReadOnlyMemory<byte>?),
     };
 
-    // The lowest revision: if the keys later come together, a watch from that revision gets 410 instead of missing a change.
-    private static ListOutcome Merge(ListOutcome? page, ListOutcome more, KeyRange range) => page is null
-        ? more
-        : SpacePages.Merge(page, more, Math.Clamp(range.Limit, 1, KeyRange.MaxLimit)) with
-        {
-            StoreRevision = Math.Min(page.StoreRevision, more.StoreRevision),
-            Skipped = [.. page.Skipped.Union(more.Skipped, StringComparer.Ordinal)],
-        };
+    private static ListOutcome Merge(ListOutcome? page, ListOutcome more, KeyRange range) =>
+        page is null ? more : SpacePages.Merge(page, more, Math.Clamp(range.Limit, 1, KeyRange.MaxLimit));
 
     /// <summary>Asks one group of a range.</summary>
     public async Task<ListOutcome> ListGroupAsync(string name, KeyRange range)

@@ -1,9 +1,9 @@
-using System.Diagnostics;
 using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
 using Keva.Journal.Directories;
+using Keva.Node.Base;
 
 namespace Keva.Cli.Hosting;
 
@@ -18,7 +18,6 @@ internal sealed class DevPlace(string directory)
     /// If a 'keva dev' process was killed, its nodes stop by themselves. This is how long the next 'keva dev' waits for them to stop.
     /// </summary>
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
 
     public string Directory => directory;
 
@@ -46,16 +45,13 @@ internal sealed class DevPlace(string directory)
                 return ExitCode.Usage;
             }
 
-            var began = Stopwatch.GetTimestamp();
-            while (FindObstacle(nodes) is { } obstacle)
+            var wait = before is null ? TimeSpan.Zero : Timeout;
+            var obstacle = await Polling.UntilAsync(
+                () => Task.FromResult(FindObstacle(nodes)), found => found is null, wait, TimeProvider.System, cancellation);
+            if (obstacle is not null)
             {
-                if (before is null || Stopwatch.GetElapsedTime(began) > Timeout)
-                {
-                    Terminal.Error(obstacle);
-                    return ExitCode.Failure;
-                }
-
-                await Task.Delay(PollInterval, cancellation);
+                Terminal.Error(obstacle);
+                return ExitCode.Failure;
             }
 
             System.IO.Directory.CreateDirectory(directory);

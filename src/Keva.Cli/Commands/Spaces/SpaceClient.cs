@@ -6,14 +6,13 @@ using Keva.Client;
 using Keva.Client.Json;
 using Keva.Client.Operations;
 using Keva.Client.Requests;
+using Keva.Node.Base;
 
 namespace Keva.Cli.Commands.Spaces;
 
 /// <summary>The requests about spaces that only operators send.</summary>
 internal sealed class SpaceClient(NodeConnection node)
 {
-    private static readonly TimeSpan BetweenLooks = TimeSpan.FromMilliseconds(250);
-
     // If the cluster has ordered no move for this long, it has no node for a missing replica.
     private static readonly TimeSpan BetweenMoves = TimeSpan.FromSeconds(5);
 
@@ -47,19 +46,15 @@ internal sealed class SpaceClient(NodeConnection node)
     /// <summary>The prefixes of the spaces that take no writes. Spaces that are not lost get time to finish an election first.</summary>
     public async Task<string[]> FindStoppedAsync(CancellationToken cancellation)
     {
-        var waited = Stopwatch.StartNew();
-        while (true)
-        {
-            var stopped = (await node.Keys.Operations.GetSpacesAsync(cancellation))
-                .Where(space => !space.IsEnding && (space.IsLost || space.Health.HasQuorum != true))
-                .ToArray();
-            if (stopped.All(space => space.IsLost) || waited.Elapsed >= Election)
-            {
-                return [.. stopped.Select(space => space.Prefix)];
-            }
+        var spaces = await Polling.UntilAsync(
+            () => node.Keys.Operations.GetSpacesAsync(cancellation),
+            all => all.Where(IsStopped).All(space => space.IsLost),
+            Election,
+            TimeProvider.System,
+            cancellation);
+        return [.. spaces.Where(IsStopped).Select(space => space.Prefix)];
 
-            await Task.Delay(BetweenLooks, cancellation);
-        }
+        static bool IsStopped(KevaSpace space) => !space.IsEnding && (space.IsLost || space.Health.HasQuorum != true);
     }
 
     /// <summary>Finds the surviving replicas of a space. If the removed nodes are stopped, also begins to rebuild the space.</summary>
@@ -100,18 +95,19 @@ internal sealed class SpaceClient(NodeConnection node)
     public async Task<KevaSpace?> AwaitAsync(string prefix, Func<KevaSpace, bool> isDone, string activity, CancellationToken cancellation)
     {
         using var progress = new ProgressLine();
-        while (await node.Keys.Operations.GetSpaceAsync(prefix, cancellation) is { } space)
+        return await Polling.UntilAsync(
+            () => node.Keys.Operations.GetSpaceAsync(prefix, cancellation), IsFinal, TimeSpan.MaxValue, TimeProvider.System, cancellation);
+
+        bool IsFinal(KevaSpace? space)
         {
-            if (isDone(space))
+            if (space is null || isDone(space))
             {
-                return space;
+                return true;
             }
 
             progress.Show(() => $"{activity} {Terminal.OneLine(prefix)}: {space.Health.Sentence}");
-            await Task.Delay(BetweenLooks, cancellation);
+            return false;
         }
-
-        return null;
     }
 
     private static string PathOf(string prefix) => $"/v1/spaces/{KevaText.Escape(prefix)}";

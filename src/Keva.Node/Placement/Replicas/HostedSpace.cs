@@ -10,7 +10,7 @@ using Keva.Store;
 
 namespace Keva.Node.Placement.Replicas;
 
-/// <summary>This node's actors and state for one space. Only the <see cref="SpacesActor"/> uses it.</summary>
+/// <summary>This node's actors and state for one space. Only <see cref="HostedSpaces"/> uses it.</summary>
 internal sealed class HostedSpace(SpaceChanged change, IActorRef remote, ClusterViewHolder remoteViews)
 {
     private readonly SpaceRoute toOthers = new(remote, remoteViews, Replica: null);

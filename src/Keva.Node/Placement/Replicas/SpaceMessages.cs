@@ -41,6 +41,9 @@ internal sealed record LayoutRead(long OwnRevision, ReadOutcome Outcome);
 /// <param name="OwnTable">Returns the table in the replica's own state.</param>
 internal sealed record ReplicaLoaded(SpaceRoute Route, bool IsComplete, Func<SpaceTable> OwnTable);
 
+/// <summary>Another member has reported the status of a space.</summary>
+internal sealed record StatusReported(uint Group, SpaceStatus Status);
+
 /// <summary>Asks a replica to start an <see cref="InspectionActor"/>.</summary>
 internal sealed record InspectReplica
 {

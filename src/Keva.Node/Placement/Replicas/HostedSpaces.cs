@@ -1,0 +1,327 @@
+using System.Globalization;
+using Akka.Actor;
+using Keva.Journal.Checkpoints;
+using Keva.Node.Base.Dispatch;
+using Keva.Node.Gateway;
+using Keva.Node.Placement.Repairs;
+using Keva.Node.Routing;
+using Keva.Node.Routing.Forwarding;
+using Keva.Raft;
+using Keva.Store;
+
+namespace Keva.Node.Placement.Replicas;
+
+/// <summary>Starts and stops this node's replicas, so that they match the table of spaces. It publishes the route to each space.</summary>
+/// <param name="context">The context of the <see cref="SpacesActor"/>, which becomes the parent of the replicas.</param>
+internal sealed class HostedSpaces(IActorContext context, SpaceReplicaSetup setup, SpaceJudge judge, ForwardingActors forwarding)
+{
+    /// <summary>At every this many looks, the node asks the members of the other spaces for their status.</summary>
+    private const int LooksBetweenSurveys = 4;
+
+    private static readonly SpaceStatus NotLoaded =
+        SpaceStatus.Unknown(new KevaFailure(KevaError.NotReady, "it is still loading its data"));
+
+    private readonly SortedDictionary<uint, HostedSpace> hosted = [];
+
+    // The open checkpoint stores, by Raft group. A new replica of the same space reuses the open store, because only one store can have a
+    // checkpoint file open.
+    private readonly Dictionary<uint, ICheckpointStore> checkpoints = [];
+
+    // The actors that are still running although their space is no longer in the table, each with the number of its Raft group.
+    private readonly Dictionary<IActorRef, uint> ending = [];
+    private SpaceTable table = SpaceTable.Empty;
+    private uint replicasStarted;
+    private int looks;
+
+    /// <summary>Whether the table is known to be at least as new as this process.</summary>
+    public bool IsConfirmed { get; private set; }
+
+    public IActorRef[] Replicas => [.. hosted.Values.Select(host => host.Replica).OfType<IActorRef>()];
+
+    /// <summary>A space whose first checkpoint is complete on this node, although the table does not say so yet.</summary>
+    public Space? Planted => hosted.Values.FirstOrDefault(host => host.IsPlanted && table.SeedOf(host.Space) is not null)?.Space;
+
+    private NodeId ThisNode => setup.Identity.Self;
+
+    public void Follow(SpaceTable next)
+    {
+        table = next;
+        foreach (var (group, host) in hosted.Where(entry => table.All.All(space => space.Group != entry.Key)).ToArray())
+        {
+            Drop(group, host);
+        }
+
+        var leaders = SpacePlacement.PreferredLeaders(table);
+        foreach (var space in table.All)
+        {
+            var change = new SpaceChanged(space, leaders[space.Group]);
+            var host = hosted.GetValueOrDefault(space.Group) ?? Add(change);
+            host.Change = change;
+            forwarding.Forwarder.Tell(change);
+            host.Replica?.Tell(change);
+            Host(host);
+        }
+    }
+
+    public void Confirm()
+    {
+        IsConfirmed = true;
+        foreach (var host in hosted.Values)
+        {
+            host.Replica?.Tell(TableConfirmed.Instance);
+            Host(host);
+        }
+    }
+
+    public void Look()
+    {
+        var isSurveyDue = looks++ % LooksBetweenSurveys == 0;
+        foreach (var host in hosted.Values)
+        {
+            Host(host);
+            host.Replica?.Tell(LookAtSpace.Instance);
+            if (host is { IsAsking: false, LacksStatus: true } && (isSurveyDue || !judge.HasReportOf(host.Space)))
+            {
+                AskForStatus(host);
+            }
+        }
+    }
+
+    public void OnStatus(StatusReported message)
+    {
+        if (hosted.TryGetValue(message.Group, out var host))
+        {
+            host.IsAsking = false;
+            judge.Note(host.Space, message.Status);
+        }
+    }
+
+    public void OnFindReplica(FindReplica message, IActorRef sender)
+    {
+        if (message.Node != ThisNode && hosted.TryGetValue(message.Group, out var host))
+        {
+            host.Remote.Forward(new AskMember(message.Node, DescribeReplica.Instance));
+        }
+        else
+        {
+            sender.Tell(Describe(message));
+        }
+    }
+
+    public void OnInspected(ReplicaInspected message)
+    {
+        if (hosted.TryGetValue(message.Group, out var host))
+        {
+            (host.Inspected, host.IsInspecting) = (message, false);
+        }
+    }
+
+    public void OnOpenSeed(OpenSeed message) => hosted.GetValueOrDefault(message.Group)?.Seeder?.Forward(message);
+
+    public void OnSeedPlanted(SeedPlanted message)
+    {
+        if (hosted.TryGetValue(message.Group, out var host) && host.Seeder is { } seeder)
+        {
+            context.Stop(seeder);
+            (host.Seeder, host.IsPlanted) = (null, true);
+            if (table.SeedOf(host.Space)?.Origin is { } origin)
+            {
+                DeleteCheckpoints(origin.Group);
+            }
+        }
+    }
+
+    public void OnReplicaLoaded(ReplicaLoaded message, IActorRef sender)
+    {
+        if (hosted.Values.FirstOrDefault(host => sender.Equals(host.Replica)) is { } host)
+        {
+            host.Loaded = message with { Route = message.Route with { Others = host.Remote } };
+            Host(host);
+        }
+    }
+
+    // The table may want a replica here again while this one closes. Clients must not return to this one, because it would never answer.
+    public void OnReplicaCloses(ReplicaCloses message, IActorRef sender)
+    {
+        if (hosted.Values.FirstOrDefault(host => sender.Equals(host.Replica)) is { } host)
+        {
+            host.IsClosing = true;
+            host.ShowRoute(setup.Directory, ThisNode, IsConfirmed);
+        }
+
+        forwarding.Responder.Forward(message);
+    }
+
+    public void OnReplicaGone(IActorRef sender)
+    {
+        if (hosted.Values.FirstOrDefault(host => sender.Equals(host.Replica)) is { } host)
+        {
+            // If the space needs a replica here again, the next check starts a new one.
+            (host.Replica, host.Loaded, host.HasLeft) = (null, null, true);
+            (host.Inspected, host.IsInspecting, host.IsClosing) = (null, false, false);
+            host.ShowRoute(setup.Directory, ThisNode, IsConfirmed);
+        }
+        else
+        {
+            OnEnded(sender);
+        }
+    }
+
+    public void OnReplicaRetired(ReplicaRetired message, IActorRef sender)
+    {
+        if (SuccessorOf(ending[sender]) is { } successor)
+        {
+            ending.Remove(sender);
+            hosted[successor.Group].OriginLog = message.Log;
+            Host(hosted[successor.Group]);
+        }
+        else
+        {
+            OnEnded(sender);
+        }
+    }
+
+    public void OnEnded(IActorRef actor)
+    {
+        if (ending.Remove(actor, out var group) && SuccessorOf(group) is null)
+        {
+            DeleteCheckpoints(group);
+        }
+        else if (hosted.Values.FirstOrDefault(host => actor.Equals(host.Seeder)) is { } host)
+        {
+            host.Seeder = null;
+        }
+    }
+
+    private static string NameOf(string kind, Space space) => string.Create(CultureInfo.InvariantCulture, $"{kind}-{space.Group}");
+
+    private SpaceStatus Describe(FindReplica request)
+    {
+        var host = IsConfirmed || request.AcceptsOldTable ? hosted.GetValueOrDefault(request.Group) : null;
+        var status = host?.Describe(setup);
+        if (status is not { LastEntry: not null, Content: null })
+        {
+            return status ?? NotLoaded;
+        }
+
+        // An inspection takes as much memory as the replica, so only one runs at a time.
+        if (!hosted.Values.Any(one => one.IsInspecting))
+        {
+            host!.IsInspecting = true;
+            host.Replica!.Tell(InspectReplica.Instance);
+        }
+
+        return NotLoaded;
+    }
+
+    private HostedSpace Add(SpaceChanged change)
+    {
+        var remote = ForwarderActor.GatewayOf(forwarding.Forwarder, new GroupId(change.Space.Group));
+        var host = new HostedSpace(change, remote, new ClusterViewHolder(setup.InitialView))
+        {
+            HadReplica = setup.HasCheckpoint(new GroupId(change.Space.Group)),
+        };
+        hosted.Add(change.Space.Group, host);
+        return host;
+    }
+
+    private void Drop(uint group, HostedSpace host)
+    {
+        hosted.Remove(group);
+        judge.Forget(group);
+        setup.Directory.Remove(group);
+        forwarding.Forwarder.Tell(new GroupDropped(new GroupId(group)));
+        var isOrigin = SuccessorOf(group) is not null;
+        if (host.Replica is { } replica)
+        {
+            replica.Tell(isOrigin ? RetireReplica.Instance : SpaceDropped.Instance);
+            ending.Add(replica, group);
+        }
+        else if (host.Seeder is { } seeder)
+        {
+            ending.Add(context.Watch(seeder), group);
+            context.Stop(seeder);
+        }
+        else if (!isOrigin)
+        {
+            DeleteCheckpoints(group);
+        }
+    }
+
+    /// <summary>The space that this node must rebuild from its replica of the given group; null if there is none.</summary>
+    private Space? SuccessorOf(uint group) =>
+        table.All.FirstOrDefault(space => table.SeedOf(space) is { Origin: { } origin } seed
+            && origin.Group == group && seed.Node == ThisNode.Value);
+
+    /// <summary>Starts the replica if there should be one, and chooses how clients' requests reach the space.</summary>
+    private void Host(HostedSpace host)
+    {
+        if (table.SeedOf(host.Space) is { } seed)
+        {
+            Seed(host, seed);
+        }
+        else if (host.Seeder is { } seeder)
+        {
+            // The table was old, and the seed was planted before this process started.
+            context.Watch(seeder);
+            context.Stop(seeder);
+        }
+        else if (host.Replica is null && host.NeedsReplica(ThisNode))
+        {
+            StartReplica(host);
+        }
+
+        host.ShowRoute(setup.Directory, ThisNode, IsConfirmed);
+    }
+
+    private void StartReplica(HostedSpace host)
+    {
+        // Each replica numbers its writes from 1, and the space's log may still contain the writes of an earlier replica on this node. A
+        // session of its own keeps the new replica from answering a client with the result of such an old write.
+        replicasStarted++;
+        var session = setup.Gateway.Session + replicasStarted;
+
+        // Random is not thread-safe, so each actor gets its own instance.
+        var own = setup with { Gateway = setup.Gateway with { Session = session }, Random = new Random(setup.Random.Next()) };
+        var (change, responder, checkpoint) = (host.Change, forwarding.Responder, CheckpointsOf(host.Space.Group));
+        host.Replica = context.ActorOf(
+            ActorProps.Of(() => new SpaceReplicaActor(own, change, checkpoint, responder)),
+            NameOf($"replica{replicasStarted}", host.Space));
+        if (IsConfirmed)
+        {
+            host.Replica.Tell(TableConfirmed.Instance);
+        }
+    }
+
+    private void Seed(HostedSpace host, SpaceSeed seed)
+    {
+        var isOriginRunning = seed.Origin is { } running && ending.ContainsValue(running.Group);
+        if (seed.Node == ThisNode.Value && host is { Seeder: null, IsPlanted: false } && IsConfirmed && !isOriginRunning)
+        {
+            var (space, target) = (host.Space, CheckpointsOf(host.Space.Group));
+            var origin = seed.Origin is { } former ? new SeedOrigin(former, CheckpointsOf(former.Group), host.OriginLog) : null;
+            host.OriginLog = null;
+            host.Seeder = context.ActorOf(ActorProps.Of(() => new SeedActor(setup, space, target, origin)), NameOf("seed", space));
+        }
+    }
+
+    private ICheckpointStore CheckpointsOf(uint group) =>
+        checkpoints.TryGetValue(group, out var open) ? open : checkpoints[group] = setup.OpenCheckpoints(new GroupId(group));
+
+    private void DeleteCheckpoints(uint group)
+    {
+        if (checkpoints.Remove(group))
+        {
+            setup.DeleteCheckpoints(new GroupId(group));
+        }
+    }
+
+    private void AskForStatus(HostedSpace host)
+    {
+        var (self, group) = ((IInternalActorRef)context.Self, host.Space.Group);
+        host.IsAsking = true;
+        host.Remote.Tell(
+            AskSpaceStatus.Instance,
+            new ReplyRef(self.Provider, status => self.Tell(new StatusReported(group, (SpaceStatus)status), ActorRefs.NoSender)));
+    }
+}

@@ -101,9 +101,12 @@ internal sealed record NodeAddress(Uri Url, string Source)
         // https URL.
         var standard = trusted is null ? Default : SecuredDefault;
         var variable = Environment.GetEnvironmentVariable(Variable);
-        var (text, source) = given is not null ? (given, OptionName)
-            : !string.IsNullOrEmpty(variable) ? (variable, Variable)
-            : (standard, standard);
+        var (text, source) = (given, variable) switch
+        {
+            ({ } option, _) => (option, OptionName),
+            (_, { Length: > 0 } set) => (set, Variable),
+            _ => (standard, standard),
+        };
 
         try
         {

@@ -44,8 +44,9 @@ internal sealed class OutputFormatOption
 
     public void AddTo(Command command) => command.Options.Add(option);
 
-    public CommandOutput Read(ParseResult parsed) => new(
-        parsed.GetValue(option) is { } name ? Formats.First(format => format.Name == name).Format
-        : Console.IsOutputRedirected ? OutputFormat.Text
-        : OutputFormat.Table);
+    public CommandOutput Read(ParseResult parsed)
+    {
+        var usual = Console.IsOutputRedirected ? OutputFormat.Text : OutputFormat.Table;
+        return new(parsed.GetValue(option) is { } name ? Formats.First(format => format.Name == name).Format : usual);
+    }
 }

@@ -113,7 +113,7 @@ public sealed class KevaLock : IKevaLock
         while (true)
         {
             var left = (wait ?? TimeSpan.MaxValue) - requester.Clock.GetElapsedTime(began);
-            var next = left > MaxWait ? MaxWait : left > TimeSpan.Zero ? left : TimeSpan.Zero;
+            var next = TimeSpan.FromTicks(Math.Clamp(left.Ticks, 0, MaxWait.Ticks));
             var message = new LockMessage(session.Id) { Wait = next > TimeSpan.Zero ? KevaText.Of(next) : null };
             var request = new NodeRequest("lock", HttpMethod.Post, path)
             {

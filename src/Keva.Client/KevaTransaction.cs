@@ -26,7 +26,18 @@ public sealed record KevaTransaction
     internal bool OnlyReads => If.Count == 0 && Then.All(static command => command.Message.Cmd == KevaCommand.GetName);
 
     /// <summary>A transaction that writes has all its keys in one group, so the first key says which group.</summary>
-    internal string? FirstKey => If is [var condition, ..] ? condition.Message.Key : Then is [var command, ..] ? command.Message.Key : null;
+    internal string? FirstKey
+    {
+        get
+        {
+            if (If is [var condition, ..])
+            {
+                return condition.Message.Key;
+            }
+
+            return Then is [var command, ..] ? command.Message.Key : null;
+        }
+    }
 
     internal KevaTransactionResult ResultIn(TransactedMessage message)
     {

@@ -16,11 +16,12 @@ internal sealed class SuspendAwareClock : TimeProvider
 
     // In a 32-bit process, clock_gettime fills a different structure, so such a process uses the system's clock. On Windows, the system's
     // clock is used, too, because it already counts the suspended time.
-    private static readonly TimeProvider Instance =
-        !Environment.Is64BitProcess ? System
-        : OperatingSystem.IsLinux() ? new SuspendAwareClock(LinuxBootTime)
-        : OperatingSystem.IsMacOS() ? new SuspendAwareClock(MacMonotonic)
-        : System;
+    private static readonly TimeProvider Instance = Environment.Is64BitProcess switch
+    {
+        true when OperatingSystem.IsLinux() => new SuspendAwareClock(LinuxBootTime),
+        true when OperatingSystem.IsMacOS() => new SuspendAwareClock(MacMonotonic),
+        _ => System,
+    };
 
     private readonly int id;
 

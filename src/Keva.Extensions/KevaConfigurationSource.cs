@@ -68,7 +68,7 @@ public sealed class KevaConfigurationSource(string prefix) : IConfigurationSourc
         var listed = string.Join(',', earlier[3..].Where(address => !string.IsNullOrEmpty(address)));
         var nodes = new KevaClientOptions
         {
-            Addresses = Addresses ?? (earlier[0] is { Length: > 0 } connection ? connection : listed.Length > 0 ? listed : null),
+            Addresses = Addresses ?? new[] { earlier[0], listed }.FirstOrDefault(addresses => addresses is { Length: > 0 }),
             Token = Token ?? earlier[1],
             AuthorityFile = AuthorityFile ?? earlier[2],
         };

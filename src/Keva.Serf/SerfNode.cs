@@ -280,10 +280,15 @@ public sealed class SerfNode
         string.Equals(member, Name, StringComparison.Ordinal) ? layer.Coordinates.EstimateToSelf() : layer.Coordinates.Estimate(member);
 
     /// <summary>Estimates how long a message takes from one member to another and back. This node may be one of them.</summary>
-    public TimeSpan? EstimateRoundTrip(string from, string to) =>
-        string.Equals(from, Name, StringComparison.Ordinal) ? EstimateRoundTrip(to)
-        : string.Equals(to, Name, StringComparison.Ordinal) ? EstimateRoundTrip(from)
-        : layer.Coordinates.Estimate(from, to);
+    public TimeSpan? EstimateRoundTrip(string from, string to)
+    {
+        if (string.Equals(from, Name, StringComparison.Ordinal))
+        {
+            return EstimateRoundTrip(to);
+        }
+
+        return string.Equals(to, Name, StringComparison.Ordinal) ? EstimateRoundTrip(from) : layer.Coordinates.Estimate(from, to);
+    }
 
     /// <summary>
     /// Makes this member the next target of a probe. Call this if there is a reason to think that the member has failed. The member gets

@@ -121,9 +121,12 @@ internal readonly record struct Growth(long Data, long Bookkeeping)
         var (data, bookkeeping, answer) = (0L, 0L, (long)BytesOfKeptStep);
         foreach (var step in steps)
         {
-            var record = step.Kind == StepKind.DeletePrefix ? state.FirstOf(step.Key.Span)
-                : state.TryGet(step.Key.Span, out var found) ? found
-                : default;
+            var record = step.Kind switch
+            {
+                StepKind.DeletePrefix => state.FirstOf(step.Key.Span),
+                _ when state.TryGet(step.Key.Span, out var found) => found,
+                _ => default,
+            };
             var growth = OfStep(step, record, state);
             data += growth.Data;
             bookkeeping += growth.Bookkeeping;

@@ -29,9 +29,12 @@ public readonly record struct KeyChange(KeyChangeKind Kind, long Revision, KeyVa
     internal KeyValueRecord Previous
     {
         get => previous is null ? default : KeyValueRecord.At(previous, 0);
-        init => previous = value.IsNone ? null
-            : value.Size == value.Memory.Length ? value.Memory
-            : value.CopyTo(new byte[value.Size], 0).Memory;
+        init => previous = value switch
+        {
+            { IsNone: true } => null,
+            _ when value.Size == value.Memory.Length => value.Memory,
+            _ => value.CopyTo(new byte[value.Size], 0).Memory,
+        };
     }
 
     /// <summary>Whether the change came from a node of a release that sends 1 as the version of every record.</summary>

@@ -12,9 +12,17 @@ internal static class RecordCharge
     // For the session in the record, and its place in the index of sessions. That index also has a copy of the key.
     private const int PerSession = 112;
 
-    public static long Of(KeyValueRecord record) => record.IsNone ? 0
-        : !record.IsLimited ? PerKey + record.ContentSize
-        : Of(record.Key.Length, record.Value.Length, record.Lifetime.EndsAt != 0, record.Lifetime.Session != UInt128.Zero);
+    public static long Of(KeyValueRecord record)
+    {
+        if (record.IsNone)
+        {
+            return 0;
+        }
+
+        return !record.IsLimited
+            ? PerKey + record.ContentSize
+            : Of(record.Key.Length, record.Value.Length, record.Lifetime.EndsAt != 0, record.Lifetime.Session != UInt128.Zero);
+    }
 
     public static long Of(int keyLength, long valueLength, bool expires, bool hasSession) =>
         PerKey + keyLength + valueLength + (expires ? PerDeadline : 0) + (hasSession ? PerSession + keyLength : 0);

@@ -125,9 +125,12 @@ internal readonly struct TransactionRun(RecordTable table, Transaction transacti
 
         if (step.Kind == StepKind.CreateSpace)
         {
-            return table.Derived.Spaces.Overlapping(step.Key).Any() ? TransactionRefusal.SpaceOverlaps
-                : table.FirstOf(step.Key.Span).IsNone ? TransactionRefusal.None
-                : TransactionRefusal.SpaceHasKeys;
+            if (table.Derived.Spaces.Overlapping(step.Key).Any())
+            {
+                return TransactionRefusal.SpaceOverlaps;
+            }
+
+            return table.FirstOf(step.Key.Span).IsNone ? TransactionRefusal.None : TransactionRefusal.SpaceHasKeys;
         }
 
         if (step.Kind == StepKind.Set && SystemKeys.IsSession(step.Key.Span, out _))
@@ -137,9 +140,18 @@ internal readonly struct TransactionRun(RecordTable table, Transaction transacti
                 : TransactionRefusal.None;
         }
 
-        return step.Session == UInt128.Zero || step.Kind == StepKind.Leave ? TransactionRefusal.None
-            : !table.Records.TryGet(SystemKeys.Session(step.Session), out _) ? TransactionRefusal.NoSession
-            : table.Derived.Lifetimes.CountOf(step.Session) + steps > StoreLimits.MostOfSession ? TransactionRefusal.TooManyOfSession
+        if (step.Session == UInt128.Zero || step.Kind == StepKind.Leave)
+        {
+            return TransactionRefusal.None;
+        }
+
+        if (!table.Records.TryGet(SystemKeys.Session(step.Session), out _))
+        {
+            return TransactionRefusal.NoSession;
+        }
+
+        return table.Derived.Lifetimes.CountOf(step.Session) + steps > StoreLimits.MostOfSession
+            ? TransactionRefusal.TooManyOfSession
             : TransactionRefusal.None;
     }
 

@@ -59,7 +59,7 @@ public sealed class KevaLease : Lease
         var prefix = settings.LeaseConfig.GetString("key-prefix", DefaultKeyPrefix);
         key = prefix + SafeName.Of(settings.LeaseName, MaxKeyBytes - Encoding.UTF8.GetByteCount(prefix));
         var timeout = settings.TimeoutSettings.HeartbeatTimeout;
-        timeToLive = timeout < ShortestTimeToLive ? ShortestTimeToLive : timeout > MaxTimeToLive ? MaxTimeToLive : timeout;
+        timeToLive = TimeSpan.FromTicks(Math.Clamp(timeout.Ticks, ShortestTimeToLive.Ticks, MaxTimeToLive.Ticks));
     }
 
     /// <summary>The configuration that <c>WithKevaLease</c> adds.</summary>

@@ -204,10 +204,17 @@ internal static class TokenCommand
         return table;
     }
 
-    private static string EndOf(TokenModel token, string before) =>
-        token.Ttl is not { } seconds ? ""
-        : seconds >= 2 * 86_400 ? string.Create(CultureInfo.InvariantCulture, $"{before}{seconds / 86_400} days")
-        : string.Create(CultureInfo.InvariantCulture, $"{before}{TimeSpan.FromSeconds(seconds):c}");
+    private static string EndOf(TokenModel token, string before)
+    {
+        if (token.Ttl is not { } seconds)
+        {
+            return "";
+        }
+
+        return seconds >= 2 * 86_400
+            ? string.Create(CultureInfo.InvariantCulture, $"{before}{seconds / 86_400} days")
+            : string.Create(CultureInfo.InvariantCulture, $"{before}{TimeSpan.FromSeconds(seconds):c}");
+    }
 
     private static Command CreateRevoke()
     {

@@ -42,9 +42,12 @@ internal sealed record TrustedAuthorities(string File, X509Certificate2Collectio
     {
         trusted = null;
         problem = null;
-        var (file, source) = given is not null ? (given, OptionName)
-            : Environment.GetEnvironmentVariable(Variable) is { Length: > 0 } named ? (named, Variable)
-            : (FileOfNode(), NodeVariable);
+        var (file, source) = (given, Environment.GetEnvironmentVariable(Variable)) switch
+        {
+            ({ } option, _) => (option, OptionName),
+            (_, { Length: > 0 } named) => (named, Variable),
+            _ => (FileOfNode(), NodeVariable),
+        };
         if (string.IsNullOrEmpty(file))
         {
             problem = given is null ? null : $"{OptionName} needs a file";

@@ -180,7 +180,11 @@ internal sealed class GatheredReads
             var (isText, isBytes, isRevision) =
                 (json.ValueTextEquals("val"u8), json.ValueTextEquals("val64"u8), json.ValueTextEquals("revision"u8));
             json.Read();
-            value = isText ? TextBytesConverter.ReadText(ref json) : isBytes ? json.GetBytesFromBase64() : value;
+            if (isText || isBytes)
+            {
+                value = isText ? TextBytesConverter.ReadText(ref json) : json.GetBytesFromBase64();
+            }
+
             revision = isRevision ? json.GetInt64() : revision;
         }
 

@@ -252,7 +252,12 @@ internal sealed class Requester(
     {
         var patience = firstTimeout * (1 << Math.Min(attempt, MaxDoublings));
         patience = request.Wait + (patience < MaxTimeout ? patience : MaxTimeout);
-        return left < TimeSpan.Zero ? TimeSpan.Zero : left < patience ? left : patience;
+        if (left < TimeSpan.Zero)
+        {
+            return TimeSpan.Zero;
+        }
+
+        return left < patience ? left : patience;
     }
 
     private void NoteAnswer(Uri node, bool isLeader, int attempt)

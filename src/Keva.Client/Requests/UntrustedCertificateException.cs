@@ -26,9 +26,13 @@ internal sealed class UntrustedCertificateException(string message) : Authentica
             return true;
         }
 
-        throw new UntrustedCertificateException(
-            certificate is not X509Certificate2 shown || chain is null ? "there is none"
-            : errors.HasFlag(SslPolicyErrors.RemoteCertificateChainErrors) ? CertificateText.ProblemOf(chain, authorities)
+        if (certificate is not X509Certificate2 shown || chain is null)
+        {
+            throw new UntrustedCertificateException("there is none");
+        }
+
+        throw new UntrustedCertificateException(errors.HasFlag(SslPolicyErrors.RemoteCertificateChainErrors)
+            ? CertificateText.ProblemOf(chain, authorities)
             : $"it is for {string.Join(", ", CertificateText.NamesOf(shown))}, and not for {((SslStream)connection).TargetHostName}; "
                 + "use one of those names, or give the node a certificate with this one");
     }

@@ -74,7 +74,7 @@ internal sealed class LeaderSearch(NodeRing nodes, MemberSearch members, NodeCon
         }
         finally
         {
-            pause = isNews ? FirstPause : pause * 2 < MaxPause ? pause * 2 : MaxPause;
+            pause = isNews ? FirstPause : TimeSpan.FromTicks(Math.Min(2 * pause.Ticks, MaxPause.Ticks));
             Volatile.Write(ref notBefore, clock.GetTimestamp() + (long)(pause.TotalSeconds * clock.TimestampFrequency));
         }
     }
@@ -97,7 +97,8 @@ internal sealed class LeaderSearch(NodeRing nodes, MemberSearch members, NodeCon
 
         // Keep the groups if only their leaders have changed, because batches are gathered by group.
         var (before, read) = (layout, new KeyLayout(message));
-        var now = read.IsPlain ? null : before is not null && before.PlacesKeysLike(read) ? before : read;
+        var latest = before is not null && before.PlacesKeysLike(read) ? before : read;
+        var now = read.IsPlain ? null : latest;
         var isNews = AssignLeaders(now?.Groups ?? [], message.Groups ?? []);
         layout = now;
         return isNews || now != before;

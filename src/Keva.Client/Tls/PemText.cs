@@ -89,10 +89,13 @@ internal static class PemText
     private static string WhyNoCertificate(byte[] content)
     {
         var labels = ReadBlocks(content).ConvertAll(block => block.Label);
-        return labels.Contains("PKCS7")
-            ? "it has its certificates in a PKCS#7 block; openssl pkcs7 -in FILE -print_certs -out NEW writes each as a CERTIFICATE"
-            : labels.Exists(label => label.EndsWith("CERTIFICATE REQUEST", StringComparison.Ordinal))
-                ? "it has a request for a certificate; the authority answers it with the certificate"
+        if (labels.Contains("PKCS7"))
+        {
+            return "it has its certificates in a PKCS#7 block; openssl pkcs7 -in FILE -print_certs -out NEW writes each as a CERTIFICATE";
+        }
+
+        return labels.Exists(label => label.EndsWith("CERTIFICATE REQUEST", StringComparison.Ordinal))
+            ? "it has a request for a certificate; the authority answers it with the certificate"
             : DescribeBinary(content) ?? "it has no certificate in PEM, which begins with -----BEGIN CERTIFICATE-----";
     }
 

@@ -130,11 +130,20 @@ internal sealed class WatchStream : IDisposable
         followers.Add(EndOnErrorAsync(() => FollowAsync(watch)));
     }
 
-    private string? WhyInvalid(WatchCreation request) =>
-        request.WatchId != 0 && watches.ContainsKey(request.WatchId) ? "mvcc: duplicate watch ID provided on the WatchStream"
-        : request.WatchId < 0 || request.StartRevision < 0 ? "keva: watch_id and start_revision cannot be negative."
-        : request.Filters.All(Enum.IsDefined) ? null
-        : "keva: There is no such filter.";
+    private string? WhyInvalid(WatchCreation request)
+    {
+        if (request.WatchId != 0 && watches.ContainsKey(request.WatchId))
+        {
+            return "mvcc: duplicate watch ID provided on the WatchStream";
+        }
+
+        if (request.WatchId < 0 || request.StartRevision < 0)
+        {
+            return "keva: watch_id and start_revision cannot be negative.";
+        }
+
+        return request.Filters.All(Enum.IsDefined) ? null : "keva: There is no such filter.";
+    }
 
     private long IdFor(WatchCreation request)
     {

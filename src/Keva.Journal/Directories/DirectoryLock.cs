@@ -106,9 +106,8 @@ internal sealed class DirectoryLock : IDisposable
         const int windowsSharingViolation = unchecked((int)0x80070020);
         const int linuxWouldBlock = 11;
         const int macWouldBlock = 35;
-        return e.HResult == (OperatingSystem.IsWindows() ? windowsSharingViolation
-            : OperatingSystem.IsMacOS() ? macWouldBlock
-            : linuxWouldBlock);
+        var wouldBlock = OperatingSystem.IsMacOS() ? macWouldBlock : linuxWouldBlock;
+        return e.HResult == (OperatingSystem.IsWindows() ? windowsSharingViolation : wouldBlock);
     }
 
     private static string Owner(string ownerPath)

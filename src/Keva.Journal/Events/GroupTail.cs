@@ -213,7 +213,8 @@ internal sealed class GroupTail(GroupId group)
 
     private string? CheckTrim(EntryId through)
     {
-        var firstIndex = Start is { } start ? start.Index.Value + 1 : contributing.Count > 0 ? contributing[0].FirstIndex : 0;
+        var firstStored = contributing.Count > 0 ? contributing[0].FirstIndex : 0;
+        var firstIndex = Start is { } start ? start.Index.Value + 1 : firstStored;
         return through.Index.Value < firstIndex - 1
             ? $"it trims the log through {through}, and the log starts at {firstIndex}; entries are missing"
             : null;

@@ -178,7 +178,12 @@ public sealed class SimulatedCheckpointStore : ICheckpointStore
     private StorageProblem? Problem()
     {
         broken |= disk.IsFailing;
-        return broken ? Failed : disk.IsFull ? Full : null;
+        if (broken)
+        {
+            return Failed;
+        }
+
+        return disk.IsFull ? Full : null;
     }
 
     private void Apply(ReadOnlyMemory<CheckpointChange> changes, CheckpointMetadata metadata)

@@ -106,10 +106,17 @@ internal sealed class KeyUse
     private static ReadOnlySpan<byte> FolderOf(ReadOnlySpan<byte> key) => key[..(key.LastIndexOfAny("/:"u8) + 1)];
 
     // The first folder stays as long as possible, because a shorter prefix would keep unrelated keys.
-    private string Shorten(string prefix) => uses.Any(use => FirstFolderOf(use.Prefix).Length < use.Prefix.Length)
-        ? FirstFolderOf(prefix)
-        : prefix.Length < uses.Max(use => use.Prefix.Length) ? prefix
-        : prefix[..Math.Max(0, prefix.Length - (prefix is [.., var last] && char.IsLowSurrogate(last) ? 2 : 1))];
+    private string Shorten(string prefix)
+    {
+        if (uses.Any(use => FirstFolderOf(use.Prefix).Length < use.Prefix.Length))
+        {
+            return FirstFolderOf(prefix);
+        }
+
+        return prefix.Length < uses.Max(use => use.Prefix.Length)
+            ? prefix
+            : prefix[..Math.Max(0, prefix.Length - (prefix is [.., var last] && char.IsLowSurrogate(last) ? 2 : 1))];
+    }
 
     private static string FirstFolderOf(string prefix) =>
         prefix.AsSpan().IndexOfAny('/', ':') is >= 0 and var at ? prefix[..(at + 1)] : prefix;

@@ -34,7 +34,8 @@ public static class ClusterConfigurationCodec
         using var stream = new MemoryStream();
         using var writer = new BinaryWriter(stream, StrictUtf8);
         var hasCommands = configuration.CommandVersion > ClusterConfiguration.FirstCommandVersion;
-        writer.Write(hasCommands ? WithCommands : configuration.Actors.IsNone ? WithoutActors : WithActors);
+        var formWithoutCommands = configuration.Actors.IsNone ? WithoutActors : WithActors;
+        writer.Write(hasCommands ? WithCommands : formWithoutCommands);
         writer.Write(checked((ushort)configuration.Members.Length));
         foreach (var member in configuration.Members)
         {

@@ -73,10 +73,15 @@ internal sealed class PeerProgress(LogIndex nextIndex, RaftOptions options)
     /// most <see cref="MatchIndex"/>. If the follower lags and is not receiving entries, the index is zero: the follower may have just
     /// restarted, and would conclude from <see cref="MatchIndex"/> that it has caught up.
     /// </summary>
-    public LogIndex CommitToAnnounce(LogIndex leaderCommit) =>
-        leaderCommit <= MatchIndex ? leaderCommit
-        : State == ReplicationState.Replicate ? MatchIndex
-        : LogIndex.Zero;
+    public LogIndex CommitToAnnounce(LogIndex leaderCommit)
+    {
+        if (leaderCommit <= MatchIndex)
+        {
+            return leaderCommit;
+        }
+
+        return State == ReplicationState.Replicate ? MatchIndex : LogIndex.Zero;
+    }
 
     public void OnHeard() => ticksSinceHeard = 0;
 

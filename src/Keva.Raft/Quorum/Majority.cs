@@ -81,6 +81,11 @@ public static class Majority
         }
 
         var needed = voters.Length / 2 + 1;
-        return granted >= needed ? VoteResult.Won : voters.Length - refused < needed ? VoteResult.Lost : VoteResult.Pending;
+        if (granted >= needed)
+        {
+            return VoteResult.Won;
+        }
+
+        return voters.Length - refused < needed ? VoteResult.Lost : VoteResult.Pending;
     }
 }

@@ -530,10 +530,15 @@ internal sealed class LeaderRole : Role
         Changes.BecomeFollower(State.Term, NodeId.None);
     }
 
-    private long MatchIndexOf(NodeId id) =>
-        id == State.Self ? State.Log.DurableIndex.Value
-        : followers.ByNode.TryGetValue(id, out var progress) ? progress.MatchIndex.Value
-        : 0;
+    private long MatchIndexOf(NodeId id)
+    {
+        if (id == State.Self)
+        {
+            return State.Log.DurableIndex.Value;
+        }
+
+        return followers.ByNode.TryGetValue(id, out var progress) ? progress.MatchIndex.Value : 0;
+    }
 
     /// <summary>
     /// Returns the index from which to resend entries. <paramref name="hint"/> is the last entry that the follower's log may share with the

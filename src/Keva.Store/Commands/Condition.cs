@@ -31,11 +31,23 @@ public readonly record struct Condition(ConditionKind Kind, ReadOnlyMemory<byte>
     internal CompareOperator Operator { get; init; }
 
     /// <summary>The oldest kind of transaction that can contain this condition.</summary>
-    internal CommandKind Needs =>
-        Kind == ConditionKind.Compare ? CommandVersions.TransactionOf(CommandVersions.Comparisons)
-        : SystemKeys.IsToken(Key.Span) ? CommandKind.TokenTransaction
-        : Kind > ConditionKind.ValueIs ? CommandKind.TimedTransaction
-        : CommandKind.Transaction;
+    internal CommandKind Needs
+    {
+        get
+        {
+            if (Kind == ConditionKind.Compare)
+            {
+                return CommandVersions.TransactionOf(CommandVersions.Comparisons);
+            }
+
+            if (SystemKeys.IsToken(Key.Span))
+            {
+                return CommandKind.TokenTransaction;
+            }
+
+            return Kind > ConditionKind.ValueIs ? CommandKind.TimedTransaction : CommandKind.Transaction;
+        }
+    }
 
     public static Condition RevisionIs(ReadOnlyMemory<byte> key, long revision) => new(ConditionKind.RevisionIs, key, revision, default);
 

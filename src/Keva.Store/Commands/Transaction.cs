@@ -20,9 +20,8 @@ public sealed record Transaction(ImmutableArray<Condition> If, ImmutableArray<Tr
     {
         get
         {
-            var kind = IdempotencyKey.IsEmpty ? CommandKind.Transaction
-                : IsKeptInBrief ? CommandKind.RepeatableTransaction
-                : CommandKind.TimedTransaction;
+            var repeatable = IsKeptInBrief ? CommandKind.RepeatableTransaction : CommandKind.TimedTransaction;
+            var kind = IdempotencyKey.IsEmpty ? CommandKind.Transaction : repeatable;
             foreach (var condition in If)
             {
                 kind = CommandKinds.Later(kind, condition.Needs);
@@ -66,7 +65,23 @@ public sealed record Transaction(ImmutableArray<Condition> If, ImmutableArray<Tr
     internal bool IsBatch { get; init; }
 
     /// <summary>The key whose Raft group keeps the answer; empty if the transaction has no key.</summary>
-    internal ReadOnlyMemory<byte> FirstKey => !If.IsEmpty ? If[0].Key : !Then.IsEmpty ? Then[0].Key : !Else.IsEmpty ? Else[0].Key : default;
+    internal ReadOnlyMemory<byte> FirstKey
+    {
+        get
+        {
+            if (!If.IsEmpty)
+            {
+                return If[0].Key;
+            }
+
+            if (!Then.IsEmpty)
+            {
+                return Then[0].Key;
+            }
+
+            return !Else.IsEmpty ? Else[0].Key : default;
+        }
+    }
 
     // Computed on each call: a stored sum would be wrong in a copy that "with" gives other steps.
     public long ContentBytes

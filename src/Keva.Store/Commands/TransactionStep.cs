@@ -18,11 +18,15 @@ public readonly record struct TransactionStep(StepKind Kind, ReadOnlyMemory<byte
     public StepForm Form => StepForm.Of(Kind);
 
     /// <summary>The oldest kind of transaction that can contain this step.</summary>
-    internal CommandKind Needs => CommandKinds.Later(
-        CommandVersions.TransactionOf(Form.Version),
-        SystemKeys.IsToken(Key.Span) ? CommandKind.TokenTransaction
-        : TimeToLive != 0 || Session != UInt128.Zero ? CommandKind.TimedTransaction
-        : CommandKind.Transaction);
+    internal CommandKind Needs
+    {
+        get
+        {
+            var forLifetime = TimeToLive != 0 || Session != UInt128.Zero ? CommandKind.TimedTransaction : CommandKind.Transaction;
+            var forRecord = SystemKeys.IsToken(Key.Span) ? CommandKind.TokenTransaction : forLifetime;
+            return CommandKinds.Later(CommandVersions.TransactionOf(Form.Version), forRecord);
+        }
+    }
 
     public static TransactionStep Set(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value) => new(StepKind.Set, key, value);
 

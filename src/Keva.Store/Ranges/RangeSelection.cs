@@ -13,9 +13,18 @@ internal sealed class RangeSelection(long maxAnswerBytes, long maxExamined)
 
     public long AnswerBytes { get; private set; }
 
-    public RangeRefusal Refusal => AnswerBytes > maxAnswerBytes ? RangeRefusal.AnswerTooLarge
-        : examined > maxExamined ? RangeRefusal.TooMuchWork
-        : RangeRefusal.None;
+    public RangeRefusal Refusal
+    {
+        get
+        {
+            if (AnswerBytes > maxAnswerBytes)
+            {
+                return RangeRefusal.AnswerTooLarge;
+            }
+
+            return examined > maxExamined ? RangeRefusal.TooMuchWork : RangeRefusal.None;
+        }
+    }
 
     /// <summary>Counts other work as if it had examined this many records.</summary>
     public void CountWork(int records) => examined += records;

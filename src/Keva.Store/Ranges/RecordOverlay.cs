@@ -43,9 +43,15 @@ internal sealed class RecordOverlay(KeyValueMap below)
     }
 
     /// <summary>Returns none if there is no such key.</summary>
-    public KeyValueRecord Find(ReadOnlyMemory<byte> key) => replaced is not null && replaced.TryGet(key.Span, out var record)
-        ? record.IsKeyOnly ? default : record
-        : FindBelow(key.Span);
+    public KeyValueRecord Find(ReadOnlyMemory<byte> key)
+    {
+        if (replaced is not null && replaced.TryGet(key.Span, out var record))
+        {
+            return record.IsKeyOnly ? default : record;
+        }
+
+        return FindBelow(key.Span);
+    }
 
     public long CountOf(KeyInterval keys) => PartsBelow(keys).Sum(part => (long)below.CountOf(part))
         + (replaced?.In(keys).Sum(record => (record.IsKeyOnly ? 0 : 1) - (FindBelow(record.KeySpan).IsNone ? 0 : 1)) ?? 0);
@@ -64,7 +70,12 @@ internal sealed class RecordOverlay(KeyValueMap below)
         var (hasLower, hasUpper) = (lower.MoveNext(), upper.MoveNext());
         while (hasLower || hasUpper)
         {
-            var order = !hasUpper ? -1 : !hasLower ? 1 : lower.Current.KeySpan.SequenceCompareTo(upper.Current.KeySpan);
+            var order = (hasLower, hasUpper) switch
+            {
+                (_, false) => -1,
+                (false, _) => 1,
+                _ => lower.Current.KeySpan.SequenceCompareTo(upper.Current.KeySpan),
+            };
             yield return order < 0 ? lower.Current : upper.Current;
             hasLower = order <= 0 ? lower.MoveNext() : hasLower;
             hasUpper = order >= 0 ? upper.MoveNext() : hasUpper;

@@ -49,7 +49,12 @@ internal abstract class TreeNode
             }
 
             var beginning = key[..commonLength].SequenceCompareTo(records[0].KeySpan[..commonLength]);
-            return beginning == 0 ? position : beginning < 0 ? 0 : Count;
+            if (beginning == 0)
+            {
+                return position;
+            }
+
+            return beginning < 0 ? 0 : Count;
         }
 
         return key.SequenceCompareTo(records[0].KeySpan[..commonLength]) < 0 ? 0 : Count;

@@ -60,12 +60,13 @@ internal sealed class ClusterStatusText(ClusterStatusReport report)
                     $"NONE in term {report.Term}, as far as {seen.Node ?? "the node"} and those that answer know"),
                 TerminalTable.Bad);
         yield return ("committed", string.Create(CultureInfo.InvariantCulture, $"entry {report.CommitIndex}"), Style.Plain);
-        yield return (
-            "quorum",
-            report.QuorumSentence,
-            !report.HasQuorum || report.Overall.Spare < 0 ? TerminalTable.Bad
-                : report.Overall.Spare == 0 ? TerminalTable.Doubtful
-                : TerminalTable.Good);
+        var quorumStyle = report switch
+        {
+            { HasQuorum: false } or { Overall.Spare: < 0 } => TerminalTable.Bad,
+            { Overall.Spare: 0 } => TerminalTable.Doubtful,
+            _ => TerminalTable.Good,
+        };
+        yield return ("quorum", report.QuorumSentence, quorumStyle);
         yield return ("state", report.State.Sentence, report.State.HasDiverged ? TerminalTable.Bad : Style.Plain);
         if (report.DataSentence is { } data)
         {
@@ -77,9 +78,8 @@ internal sealed class ClusterStatusText(ClusterStatusReport report)
             yield return ("moving", SpreadText.SentenceOf(move), move.Obstacle is null ? Style.Plain : TerminalTable.Doubtful);
         }
 
-        var label = report.Spread is not { Parts: > 0 } ? "spaces"
-            : report.Spaces.Spaces.All(space => SpreadModel.IsPart(space.Prefix)) ? "parts"
-            : "groups";
+        var withParts = report.Spaces.Spaces.All(space => SpreadModel.IsPart(space.Prefix)) ? "parts" : "groups";
+        var label = report.Spread is { Parts: > 0 } ? withParts : "spaces";
         foreach (var sentence in report.SpaceSentences)
         {
             yield return (label, sentence, report.AreSpacesWhole ? Style.Plain : TerminalTable.Doubtful);

@@ -19,7 +19,8 @@ internal sealed class ClusterTailPrinter(CommandOutput output)
     public void Following(ClusterModel picture, NodeAddress address, string before)
     {
         var node = picture.Node ?? address.Url.ToString();
-        var beginning = before.Length == 0 ? "following" : before == node ? $"{node} is back; following" : $"{before} is gone; following";
+        var news = before == node ? $"{node} is back" : $"{before} is gone";
+        var beginning = before.Length == 0 ? "following" : $"{news}; following";
         Terminal.Error(string.Create(
             CultureInfo.InvariantCulture,
             $"{beginning} {node} at {address.Url}: "

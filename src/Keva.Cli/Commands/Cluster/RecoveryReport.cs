@@ -193,7 +193,12 @@ internal sealed class RecoveryReport(string directory, Survivor survivor, Cluste
     private string RoleOf(NodeId id)
     {
         var configuration = survivor.Configuration;
-        return configuration.Find(id) is null ? "no member" : configuration.IsVoter(id) ? "voter" : "learner";
+        if (configuration.Find(id) is null)
+        {
+            return "no member";
+        }
+
+        return configuration.IsVoter(id) ? "voter" : "learner";
     }
 
     // Quotes the path, so that a shell reads it as one word.

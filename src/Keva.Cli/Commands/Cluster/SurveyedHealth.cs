@@ -29,9 +29,8 @@ internal static class SurveyedHealth
         var members = basis.Members.Select((member, i) =>
         {
             var answer = answers.FirstOrDefault(answer => answer.Name == member.Name);
-            var told = !hasLeader ? MemberStanding.Unknown
-                : judged is null ? OfOlderRelease(member)
-                : StandingOf(judged.Find(member.Name)?.Standing);
+            var reported = judged is null ? OfOlderRelease(member) : StandingOf(judged.Find(member.Name)?.Standing);
+            var told = hasLeader ? reported : MemberStanding.Unknown;
             var part = member.IsVoter ? VotingPart.Voter : VotingPart.None;
             return new MemberHealth(new NodeId((ulong)i + 1), member.Name, member.KevaAddress, part, Combine(told, answer, hasLeader))
             {

@@ -43,8 +43,13 @@ internal sealed record BackupFacts(BackupDescription Description, long Keys, lon
         }
     }
 
-    private static string Count(int listed, int missing, string noun) =>
-        missing > 0 ? FormattableString.Invariant($", ONLY {listed - missing} of {listed} {noun}s")
-        : listed > 0 ? FormattableString.Invariant($", {listed} {noun}{(listed == 1 ? "" : "s")}")
-        : "";
+    private static string Count(int listed, int missing, string noun)
+    {
+        if (missing > 0)
+        {
+            return FormattableString.Invariant($", ONLY {listed - missing} of {listed} {noun}s");
+        }
+
+        return listed > 0 ? FormattableString.Invariant($", {listed} {noun}{(listed == 1 ? "" : "s")}") : "";
+    }
 }

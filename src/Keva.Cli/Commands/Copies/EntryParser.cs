@@ -155,11 +155,17 @@ internal ref struct EntryParser
         return isText ? Checked(entry) : entry with { Problem = "a key is text in UTF-8" };
     }
 
-    private static ImportedEntry Checked(ImportedEntry entry) =>
-        entry.Key.Length == 0 ? entry with { Problem = "a key is not empty" }
-        : entry.TimeToLive is { } time && TimeText.Read("ttl", time, TimeText.MaxTimeToLive, out _) is { } failure
+    private static ImportedEntry Checked(ImportedEntry entry)
+    {
+        if (entry.Key.Length == 0)
+        {
+            return entry with { Problem = "a key is not empty" };
+        }
+
+        return entry.TimeToLive is { } time && TimeText.Read("ttl", time, TimeText.MaxTimeToLive, out _) is { } failure
             ? entry with { Problem = failure.Message }
-        : entry;
+            : entry;
+    }
 
     private static bool IsSet(Utf8JsonReader reader) => reader.TokenType switch
     {

@@ -58,7 +58,15 @@ internal sealed class CommandSignals : IDisposable
         stop.Dispose();
     }
 
-    private static int[] UserSignals() => OperatingSystem.IsWindows() ? [] : OperatingSystem.IsLinux() ? [10, 12] : [30, 31];
+    private static int[] UserSignals()
+    {
+        if (OperatingSystem.IsWindows())
+        {
+            return [];
+        }
+
+        return OperatingSystem.IsLinux() ? [10, 12] : [30, 31];
+    }
 
     private void OnSignal(PosixSignalContext context, int number)
     {

@@ -24,7 +24,18 @@ internal sealed class ProcessFamily(Process command, int stranger)
     public bool HasEnded => OperatingSystem.IsLinux() ? FindLiving().Count == 0 : command.HasExited;
 
     /// <summary>The ids of the processes that still run.</summary>
-    public IReadOnlyList<int> Living => OperatingSystem.IsLinux() ? FindLiving() : command.HasExited ? [] : [command.Id];
+    public IReadOnlyList<int> Living
+    {
+        get
+        {
+            if (OperatingSystem.IsLinux())
+            {
+                return FindLiving();
+            }
+
+            return command.HasExited ? [] : [command.Id];
+        }
+    }
 
     /// <summary>
     /// Makes this program the new parent of each descendant whose parent ends. Otherwise, such a descendant could no longer be found.

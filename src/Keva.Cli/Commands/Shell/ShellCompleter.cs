@@ -41,9 +41,8 @@ internal static class ShellCompleter
             ? node.Options.FirstOrDefault(option => option.TakesValue && option.Names.Contains(before[^1], StringComparer.Ordinal))
             : null;
         var names = node.Commands.Select(command => command.Name).Concat(node.Values).Concat(before.Count == 0 ? more : []).ToList();
-        var words = option is not null ? option.Values
-            : current.StartsWith('-') || names.Count == 0 ? node.Options.Select(known => known.Name)
-            : names;
+        var offered = current.StartsWith('-') || names.Count == 0 ? node.Options.Select(one => one.Name) : names;
+        var words = option is not null ? option.Values : offered;
         return new Completions(parsed.LastBegin, current, [.. words.Where(word => word.StartsWith(current, StringComparison.Ordinal))]);
     }
 }

@@ -102,9 +102,12 @@ internal sealed class NodeRoster(int clients, TimeProvider clock)
             }
 
             // A healthy node returns errors for a space without a leader. These errors do not show that the node has failed.
-            changed = failure is null ? OnAnswer(node, began, now)
-                : group.Space is null || failure.Code == KevaException.NoAnswer ? OnFailure(node, began, now, failure)
-                : null;
+            changed = failure switch
+            {
+                null => OnAnswer(node, began, now),
+                _ when group.Space is null || failure.Code == KevaException.NoAnswer => OnFailure(node, began, now, failure),
+                _ => null,
+            };
         }
 
         if (changed is not null)

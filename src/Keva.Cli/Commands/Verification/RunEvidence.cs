@@ -57,7 +57,18 @@ internal sealed record RunEvidence(IReadOnlyList<GroupCounts> Groups)
     /// <summary>The number of keys whose answers violate a guarantee.</summary>
     public long BrokenKeys { get; init; }
 
-    public RunVerdict Verdict => BrokenKeys > 0 ? RunVerdict.Broken : Doubts.Any() ? RunVerdict.Undecided : RunVerdict.Held;
+    public RunVerdict Verdict
+    {
+        get
+        {
+            if (BrokenKeys > 0)
+            {
+                return RunVerdict.Broken;
+            }
+
+            return Doubts.Any() ? RunVerdict.Undecided : RunVerdict.Held;
+        }
+    }
 
     public IEnumerable<Doubt> Doubts => DoubtsAboutRequests().Concat(DoubtsAboutChecks());
 
@@ -127,6 +138,13 @@ internal sealed record RunEvidence(IReadOnlyList<GroupCounts> Groups)
         }
     }
 
-    private string PlaceOf(GroupCounts group) =>
-        group.Space is { } space ? $" in {space}" : Groups.Count > 1 ? " outside the spaces" : "";
+    private string PlaceOf(GroupCounts group)
+    {
+        if (group.Space is { } space)
+        {
+            return $" in {space}";
+        }
+
+        return Groups.Count > 1 ? " outside the spaces" : "";
+    }
 }

@@ -83,8 +83,13 @@ internal sealed class VerifiedNode(string name, string url, Func<KevaClient> con
         }
     }
 
-    private static long? ValueOf(KevaEntry? entry) =>
-        entry is null ? null
-        : long.TryParse(entry.Text, NumberStyles.None, CultureInfo.InvariantCulture, out var value) ? value
-        : ForeignValue;
+    private static long? ValueOf(KevaEntry? entry)
+    {
+        if (entry is null)
+        {
+            return null;
+        }
+
+        return long.TryParse(entry.Text, NumberStyles.None, CultureInfo.InvariantCulture, out var value) ? value : ForeignValue;
+    }
 }

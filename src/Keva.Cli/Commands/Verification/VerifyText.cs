@@ -69,18 +69,39 @@ internal sealed class VerifyText(VerifyReport report)
     }
 
     // Nobody can check a write that is overwritten before a read. So even the best result is that no loss was found.
-    private string Writes() =>
-        tally.KeysWithLostWrites > 0 ? Say($"LOST: acknowledged writes of {tally.KeysWithLostWrites} keys are gone")
-        : tally.Writes == 0 ? "not checked: no write was acknowledged"
-        : report.Verdict == RunVerdict.Held ? Say($"no loss found among {tally.Writes} acknowledged writes")
-        : Say($"not certain: {tally.Writes} writes were acknowledged");
+    private string Writes()
+    {
+        if (tally.KeysWithLostWrites > 0)
+        {
+            return Say($"LOST: acknowledged writes of {tally.KeysWithLostWrites} keys are gone");
+        }
 
-    private string Reads() =>
-        evidence.BrokenKeys > 0
-            ? Say($"NOT LINEARIZABLE: the answers about {evidence.BrokenKeys} of {tally.Keys} keys contradict each other")
-        : tally.Reads == 0 ? "not checked: no read was answered"
-        : report.Verdict == RunVerdict.Held ? Say($"linearizable: {tally.Reads} reads returned the latest value")
-        : Say($"not certain: {tally.Reads} reads were answered");
+        if (tally.Writes == 0)
+        {
+            return "not checked: no write was acknowledged";
+        }
+
+        return report.Verdict == RunVerdict.Held
+            ? Say($"no loss found among {tally.Writes} acknowledged writes")
+            : Say($"not certain: {tally.Writes} writes were acknowledged");
+    }
+
+    private string Reads()
+    {
+        if (evidence.BrokenKeys > 0)
+        {
+            return Say($"NOT LINEARIZABLE: the answers about {evidence.BrokenKeys} of {tally.Keys} keys contradict each other");
+        }
+
+        if (tally.Reads == 0)
+        {
+            return "not checked: no read was answered";
+        }
+
+        return report.Verdict == RunVerdict.Held
+            ? Say($"linearizable: {tally.Reads} reads returned the latest value")
+            : Say($"not certain: {tally.Reads} reads were answered");
+    }
 
     private IEnumerable<string> Spaces()
     {
@@ -89,11 +110,21 @@ internal sealed class VerifyText(VerifyReport report)
         return used.Length > 0 ? skipped.Prepend($"test keys in {RunEvidence.Some(used)}") : skipped;
     }
 
-    private string Pauses() =>
-        tally.Writes == 0 ? "not measured: no write was acknowledged"
-        : report.Failures.IsLongestUnfinished ? $"no acknowledged write in the last {RunTime.TextOf(report.LongestPause)} of the run"
-            + (evidence.Groups.Count > 1 ? ", in at least one Raft group" : "")
-        : $"at most {RunTime.TextOf(report.LongestPause)} without an acknowledged write";
+    private string Pauses()
+    {
+        if (tally.Writes == 0)
+        {
+            return "not measured: no write was acknowledged";
+        }
+
+        if (report.Failures.IsLongestUnfinished)
+        {
+            return $"no acknowledged write in the last {RunTime.TextOf(report.LongestPause)} of the run"
+                + (evidence.Groups.Count > 1 ? ", in at least one Raft group" : "");
+        }
+
+        return $"at most {RunTime.TextOf(report.LongestPause)} without an acknowledged write";
+    }
 
     private IEnumerable<(string Text, Style Style)> Parts()
     {

@@ -52,14 +52,22 @@ internal sealed class BlockingConnection(TimedConnection connection, Stream stre
             response.Headers.TryAddWithoutValidation(header.Name, header.Value);
         }
 
-        var length = ValueOf("Content-Length") is not { } text ? (long?)null
-            : long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number
-            : throw new IOException("the length of the answer is not a number");
+        long? length = ValueOf("Content-Length") switch
+        {
+            null => null,
+            var text when long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) => number,
+            _ => throw new IOException("the length of the answer is not a number"),
+        };
         var isChunked = response.Headers.TransferEncodingChunked == true;
         var hasBody = request.Method != HttpMethod.Head
             && response.StatusCode is not (HttpStatusCode.NoContent or HttpStatusCode.NotModified);
-        response.Content = new ByteArrayContent(
-            !hasBody ? [] : isChunked ? reader.ReadChunks() : length is { } known ? reader.ReadBody(known) : reader.ReadToEnd());
+        response.Content = new ByteArrayContent(length switch
+        {
+            _ when !hasBody => [],
+            _ when isChunked => reader.ReadChunks(),
+            { } known => reader.ReadBody(known),
+            _ => reader.ReadToEnd(),
+        });
         IsKeptAlive = isHttp11 && response.Headers.ConnectionClose != true && (!hasBody || isChunked || length is not null);
         return response;
 

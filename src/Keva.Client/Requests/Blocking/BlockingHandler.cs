@@ -85,8 +85,13 @@ internal sealed class BlockingHandler(ClientSettings settings) : HttpMessageHand
         {
             connection.Dispose();
             cancellation.ThrowIfCancellationRequested();
-            return TimedConnection.IsTimeout(exception) ? throw new TaskCanceledException(exception.Message, exception)
-                : mayFail && !connection.HasAnswered ? null
+            if (TimedConnection.IsTimeout(exception))
+            {
+                throw new TaskCanceledException(exception.Message, exception);
+            }
+
+            return mayFail && !connection.HasAnswered
+                ? null
                 : throw new HttpRequestException(HttpRequestError.ResponseEnded, exception.Message, exception);
         }
     }

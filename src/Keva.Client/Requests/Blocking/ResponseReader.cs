@@ -49,9 +49,12 @@ internal sealed class ResponseReader(Stream stream)
     {
         var line = ReadLine();
         var colon = line.IndexOf(':', StringComparison.Ordinal);
-        return line.Length == 0 ? null
-            : colon > 0 ? (line[..colon], line[(colon + 1)..].Trim())
-            : throw new IOException("the answer has a malformed header");
+        if (line.Length == 0)
+        {
+            return null;
+        }
+
+        return colon > 0 ? (line[..colon], line[(colon + 1)..].Trim()) : throw new IOException("the answer has a malformed header");
     }
 
     public byte[] ReadBody(long length)

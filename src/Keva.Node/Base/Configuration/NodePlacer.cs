@@ -103,9 +103,10 @@ internal sealed class NodePlacer
 
     private NodePlacement? PlaceWithFile(KevaTomlFile file)
     {
+        var only = file.Nodes.Count == 1 ? file.Nodes[0] : null;
         var listed = options.NodeIdentity is { } wanted
             ? file.Nodes.FirstOrDefault(node => string.Equals(node.Member.Name, wanted, StringComparison.Ordinal))
-            : file.Nodes.Count == 1 ? file.Nodes[0] : null;
+            : only;
         if (listed is not null)
         {
             return PlaceListed(file, listed);

@@ -43,7 +43,18 @@ internal sealed class ClusterHealth(IReadOnlyList<MemberHealth> members, IReadOn
     public int Needed => (Voters / 2) + 1;
 
     /// <summary>Whether a majority of the voters is healthy, so that the cluster accepts writes. Null if this is not known.</summary>
-    public bool? HasMajority => least >= 0 ? true : most < 0 && Voters > 0 ? false : null;
+    public bool? HasMajority
+    {
+        get
+        {
+            if (least >= 0)
+            {
+                return true;
+            }
+
+            return most < 0 && Voters > 0 ? false : null;
+        }
+    }
 
     /// <summary>
     /// The number of further failures that the cluster survives, no matter which voters fail. A negative value, -N, means that the cluster
@@ -74,7 +85,8 @@ internal sealed class ClusterHealth(IReadOnlyList<MemberHealth> members, IReadOn
 
     public override string ToString()
     {
-        var verb = HasUnknown ? Serving == 1 ? "is known to serve" : "are known to serve" : "serve";
+        var knownToServe = Serving == 1 ? "is known to serve" : "are known to serve";
+        var verb = HasUnknown ? knownToServe : "serve";
         return string.Create(
             CultureInfo.InvariantCulture, $"{Serving} of {Voters} voters {verb}, {Needed} {(Needed == 1 ? "is" : "are")} needed");
     }

@@ -43,10 +43,18 @@ internal sealed class HealthAdvice(OverallHealth overall)
     /// Advice for the operator, the most urgent first. If there is a leader, the last item says which nodes, or how many, can safely be
     /// stopped.
     /// </summary>
-    public IEnumerable<string> ToDo =>
-        health.Voters == 0 ? []
-        : health.HasLeader ? [.. Remedies(), WhatMayStop()]
-        : [.. DiskRemedies(), .. WaysToALeader()];
+    public IEnumerable<string> ToDo
+    {
+        get
+        {
+            if (health.Voters == 0)
+            {
+                return [];
+            }
+
+            return health.HasLeader ? [.. Remedies(), WhatMayStop()] : [.. DiskRemedies(), .. WaysToALeader()];
+        }
+    }
 
     // A node without a leader knows nothing about the other nodes. So this text gives the number of running voters only if the caller has
     // asked each node directly, as 'keva cluster status' does.

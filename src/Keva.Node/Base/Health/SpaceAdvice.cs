@@ -50,9 +50,18 @@ internal static class SpaceAdvice
                 .Select(member => member.Problem),
         ];
         var noun = SpreadModel.IsPart(space.Prefix) ? "part" : "space";
-        return space.IsWhole ? []
-            : space.IsRestoring ? [$"the {noun} waits for its keys"]
-            : problems.Length > 0 ? problems
+        if (space.IsWhole)
+        {
+            return [];
+        }
+
+        if (space.IsRestoring)
+        {
+            return [$"the {noun} waits for its keys"];
+        }
+
+        return problems.Length > 0
+            ? problems
             : [space.Replicas.BrokenLinks.Count > 0 ? "some replicas do not reach each other" : $"the {noun} lacks a replica"];
     }
 

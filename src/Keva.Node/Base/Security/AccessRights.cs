@@ -77,11 +77,21 @@ internal sealed class AccessRights
     public bool IsClient => MayOperate || readable.Count > 0;
 
     /// <summary>Why a new token cannot have this right; null if it can.</summary>
-    public static string? WhyNot(string right) =>
-        Encoding.UTF8.GetByteCount(right) > MostBytes ? $"a right has {MostBytes} bytes at most"
-        : right is Metrics or Operate or Admin || PatternOf(right, Read) is not null || PatternOf(right, Write) is not null ? null
-        : "a right is 'read:KEY', 'write:KEY', 'metrics', 'operate' or 'admin'; "
+    public static string? WhyNot(string right)
+    {
+        if (Encoding.UTF8.GetByteCount(right) > MostBytes)
+        {
+            return $"a right has {MostBytes} bytes at most";
+        }
+
+        if (right is Metrics or Operate or Admin || PatternOf(right, Read) is not null || PatternOf(right, Write) is not null)
+        {
+            return null;
+        }
+
+        return "a right is 'read:KEY', 'write:KEY', 'metrics', 'operate' or 'admin'; "
             + "with a star at the end, KEY stands for all keys with this beginning, as in 'read:app/*'";
+    }
 
     /// <summary>Why requests without a token cannot have this right; null if they can.</summary>
     public static string? WhyNotAnonymous(string right) => right == Admin

@@ -14,10 +14,15 @@ internal static class PrintableText
     private const int MaxSentenceCharacters = 1000;
 
     /// <summary>What is wrong with a peer's text; null if it is valid.</summary>
-    public static string? ProblemWith(string text, string name, int maxBytes) =>
-        Encoding.UTF8.GetByteCount(text) > maxBytes ? $"the {name} is longer than {maxBytes} bytes"
-        : text.Any(IsUnprintable) ? $"the {name} has characters that cannot be printed"
-        : null;
+    public static string? ProblemWith(string text, string name, int maxBytes)
+    {
+        if (Encoding.UTF8.GetByteCount(text) > maxBytes)
+        {
+            return $"the {name} is longer than {maxBytes} bytes";
+        }
+
+        return text.Any(IsUnprintable) ? $"the {name} has characters that cannot be printed" : null;
+    }
 
     /// <summary>Returns a peer's text in a form that is safe to log.</summary>
     public static string Sentence(string text)

@@ -154,10 +154,20 @@ internal sealed class CapacityWatch(NodeId self, NodeMemory.Account memory)
     public NodeCapacity? CapacityOf(NodeId member) => Find(member)?.Capacity;
 
     // A silent member keeps its last known limit, because it must hold the data when it returns.
-    private MemberCapacity? Find(NodeId member) =>
-        member == self ? new MemberCapacity(self, memory.Node.Capacity)
-        : reports.TryGetValue(member, out var last) ? last.Report.Capacity is { } capacity ? new MemberCapacity(member, capacity) : null
-        : Members.Where(known => known.Member == member).Cast<MemberCapacity?>().FirstOrDefault();
+    private MemberCapacity? Find(NodeId member)
+    {
+        if (member == self)
+        {
+            return new MemberCapacity(self, memory.Node.Capacity);
+        }
+
+        if (reports.TryGetValue(member, out var last))
+        {
+            return last.Report.Capacity is { } capacity ? new MemberCapacity(member, capacity) : null;
+        }
+
+        return Members.Where(known => known.Member == member).Cast<MemberCapacity?>().FirstOrDefault();
+    }
 
     /// <summary>Returns null if the voter is not nearly full.</summary>
     private long? ShareOf(NodeCapacity voter, long floor, long shortfall) => voter.BytesAbove(EvictionFloor.BeginsAt) > 0

@@ -41,7 +41,8 @@ internal sealed class EvictionPace
     /// <summary>Call this after the deletions have entered the log.</summary>
     public void OnFlushed(LogIndex last, bool leads)
     {
-        lastProposed = !leads ? LogIndex.Zero : isProposed ? last : lastProposed;
+        lastProposed = isProposed ? last : lastProposed;
+        lastProposed = leads ? lastProposed : LogIndex.Zero;
         isProposed = false;
     }
 }

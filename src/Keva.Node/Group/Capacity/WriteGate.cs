@@ -272,9 +272,17 @@ internal sealed class WriteGate(IGatedLog log, NodeMemory.Account memory)
 
         // If checkpoints fail for lack of space, only deletions can help.
         var setsKeys = Growth.SetsKeys(proposal.Payload);
-        return memory.IsCheckpointFailing ? setsKeys ? Verdict.DiskFull : null
-            : setsKeys || excess >= memory.Node.MaxLogBytes / 2 ? mayWait ? Verdict.Wait : Verdict.Busy
-            : null;
+        if (memory.IsCheckpointFailing)
+        {
+            return setsKeys ? Verdict.DiskFull : null;
+        }
+
+        if (setsKeys || excess >= memory.Node.MaxLogBytes / 2)
+        {
+            return mayWait ? Verdict.Wait : Verdict.Busy;
+        }
+
+        return null;
     }
 
     private Verdict JudgeByData(Growth growth, bool mayWait)

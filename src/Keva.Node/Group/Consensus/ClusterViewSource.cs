@@ -192,8 +192,13 @@ internal sealed class ClusterViewSource(ClusterIdentity identity, RaftCore core,
             return "the node is catching up: its log lags seconds behind the leader's; other nodes serve";
         }
 
-        return hasCaughtUp ? null
-            : committedAtFirst is { } committed ? $"the node is catching up: it has applied {driver.AppliedIndex} of {committed} entries"
+        if (hasCaughtUp)
+        {
+            return null;
+        }
+
+        return committedAtFirst is { } committed
+            ? $"the node is catching up: it has applied {driver.AppliedIndex} of {committed} entries"
             : $"the node is catching up: it has applied {driver.AppliedIndex} entries, and waits for more from the leader";
     }
 
@@ -242,9 +247,8 @@ internal sealed class ClusterViewSource(ClusterIdentity identity, RaftCore core,
         var addresses = isSelf
             ? identity.SelfAddresses
             : Addresses.GetValueOrDefault(member.Id) ?? new MemberAddresses(member.PeerAddress, member.HttpAddress);
-        var role = member.Id == core.Leader ? MemberRole.Leader
-            : core.Configuration.IsVoter(member.Id) ? MemberRole.Voter
-            : MemberRole.Learner;
+        var asFollower = core.Configuration.IsVoter(member.Id) ? MemberRole.Voter : MemberRole.Learner;
+        var role = member.Id == core.Leader ? MemberRole.Leader : asFollower;
         var standing = health.Members.FirstOrDefault(known => known.Id == member.Id)?.Standing ?? MemberStanding.Unknown;
         var status = isSelf || standing != MemberStanding.Silent ? MemberStatus.Up : MemberStatus.Failed;
         var mark = isSelf ? driver.LatestMark : follower?.StateHash ?? StateHashMark.None;

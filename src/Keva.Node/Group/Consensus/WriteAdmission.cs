@@ -59,9 +59,18 @@ internal sealed class WriteAdmission : IGatedLog
     // Full disks may not take the commands that end the records, and reads and deletions must go on.
     public bool IsExpiring => driver.IsLeader && (ledTerm != Core.Term || !overdue.AreGone) && Disks == DiskRoom.Enough;
 
-    public DiskRoom Disks => driver.CanPersist
-        ? haveMostVotersSpace ? DiskRoom.Enough : DiskRoom.OnlyReserve
-        : journal.LacksOnlySpace && Core.Log.PendingBytes < MaxPendingOnFullDisk ? DiskRoom.OnlyReserve : DiskRoom.None;
+    public DiskRoom Disks
+    {
+        get
+        {
+            if (driver.CanPersist)
+            {
+                return haveMostVotersSpace ? DiskRoom.Enough : DiskRoom.OnlyReserve;
+            }
+
+            return journal.LacksOnlySpace && Core.Log.PendingBytes < MaxPendingOnFullDisk ? DiskRoom.OnlyReserve : DiskRoom.None;
+        }
+    }
 
     public MemberCapacity Fullest => Capacity.Fullest;
 

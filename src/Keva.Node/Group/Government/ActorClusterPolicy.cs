@@ -82,11 +82,16 @@ internal sealed class ActorClusterPolicy(TimeSpan downAfter)
         // How long a node must be silent before it is declared down. The wait is short if the node is no longer in the Raft configuration,
         // or has announced that it is leaving: such a node will not return. Any other node is declared down after downAfter, but only if
         // Keva is embedded in an application. Without an application, there are no actors to move to another node.
-        TimeSpan PatienceWith(NodeRun run) =>
-            picture.Configuration.Find(run.Node) is null || view.Members.Contains(new ActorClusterMember(run, ActorSystemStatus.Leaving))
-                ? GossipDelay
-            : view.HasApplication ? downAfter
-            : TimeSpan.MaxValue;
+        TimeSpan PatienceWith(NodeRun run)
+        {
+            var isLeaving = view.Members.Contains(new ActorClusterMember(run, ActorSystemStatus.Leaving));
+            if (isLeaving || picture.Configuration.Find(run.Node) is null)
+            {
+                return GossipDelay;
+            }
+
+            return view.HasApplication ? downAfter : TimeSpan.MaxValue;
+        }
     }
 
     private void NoteSilence(MembershipPicture picture, ActorClusterView view)

@@ -109,12 +109,12 @@ internal sealed class HealthWatch(NodeId self)
     /// Judges the members without a report from the leader. Without that report, this node can tell whether another member is reachable,
     /// but not whether that member is healthy.
     /// </summary>
-    private HealthReport Guess(HealthSigns signs) => Report(
-        signs,
-        id => id == self ? StandingOf(signs.Journal)
-            : signs.IsConnected(id) && !signs.HasFailed(id) ? MemberStanding.Unknown
-            : MemberStanding.Silent,
-        []);
+    private HealthReport Guess(HealthSigns signs)
+    {
+        return Report(signs, id => id == self ? StandingOf(signs.Journal) : OfOther(id), []);
+
+        MemberStanding OfOther(NodeId id) => signs.IsConnected(id) && !signs.HasFailed(id) ? MemberStanding.Unknown : MemberStanding.Silent;
+    }
 
     private static HealthReport Report(HealthSigns signs, Func<NodeId, MemberStanding> standingOf, ImmutableArray<BrokenLink> links)
     {

@@ -256,9 +256,12 @@ public sealed class HttpGatewayActor : UntypedActor, IWithTimers
             return new KevaFailure(KevaError.Stopping, "this node is stopping");
         }
 
-        return consensus is null
-            ? new KevaFailure(KevaError.Joining, views.Current.NotReadyReason ?? "this node is not yet part of a cluster")
-            : isLoading ? Loading : null;
+        if (consensus is null)
+        {
+            return new KevaFailure(KevaError.Joining, views.Current.NotReadyReason ?? "this node is not yet part of a cluster");
+        }
+
+        return isLoading ? Loading : null;
     }
 
     private void ScheduleFlush()

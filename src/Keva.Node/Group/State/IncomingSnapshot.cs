@@ -53,7 +53,12 @@ internal sealed class IncomingSnapshot(SnapshotDescription description)
     public string? Complete()
     {
         var result = loader?.Complete();
-        return result is null ? "it has no header" : result.Problem == LoadProblem.None ? null : result.Detail;
+        if (result is null)
+        {
+            return "it has no header";
+        }
+
+        return result.Problem == LoadProblem.None ? null : result.Detail;
     }
 
     private bool TakeHeader(ReadOnlyMemory<byte> data)

@@ -432,9 +432,12 @@ public sealed class StoreActor : UntypedActor, IWithTimers
         ShowLog();
 
         // Members that run older releases cannot load a state that contains records of past changes.
-        var past = configuration.CommandVersion < CommandVersions.Of(CommandKind.TimedTransaction) ? HistoryDelta.None
-            : isPostponed ? history.TakeNone()
-            : history.Take();
+        var past = HistoryDelta.None;
+        if (configuration.CommandVersion >= CommandVersions.Of(CommandKind.TimedTransaction))
+        {
+            past = isPostponed ? history.TakeNone() : history.Take();
+        }
+
         var self = Self;
         setup.Checkpoints.Write(
             () => CheckpointRecords.ChangesOf(taken, past),

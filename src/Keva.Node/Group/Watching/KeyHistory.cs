@@ -138,9 +138,8 @@ internal sealed class KeyHistory(long maxBytes, bool remembersKeys = true)
             if (forgotten is not null)
             {
                 var returned = MovedKeys.ReturningWith(changes[dropped]);
-                var beginning = SliceEvent.Of(changes[dropped]) is { ClosedAt: not null } arrival ? arrival.Keys.CommonPrefix
-                    : returned.IsEmpty ? changes[dropped].Record.Key
-                    : returned;
+                var changed = returned.IsEmpty ? changes[dropped].Record.Key : returned;
+                var beginning = SliceEvent.Of(changes[dropped]) is { ClosedAt: not null } arrival ? arrival.Keys.CommonPrefix : changed;
                 forgotten.Add(beginning.Span, From);
             }
 

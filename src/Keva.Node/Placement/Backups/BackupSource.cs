@@ -117,8 +117,15 @@ internal sealed class BackupSource(
         }
     }
 
-    private static KevaFailure? WhyNot(Layout? present) =>
-        present is { Slice.IsRestore: true } ? Restoring : present is { IsInDoubt: true } ? InDoubt : null;
+    private static KevaFailure? WhyNot(Layout? present)
+    {
+        if (present is { Slice.IsRestore: true })
+        {
+            return Restoring;
+        }
+
+        return present is { IsInDoubt: true } ? InDoubt : null;
+    }
 
     /// <summary>
     /// Returns null if the layout has changed meanwhile. Otherwise each owner had all its keys when its snapshot was opened, even those of
@@ -166,9 +173,12 @@ internal sealed class BackupSource(
                 }
             }
 
-            var whole = opened.Count == 0 ? null
-                : opened.Count == 1 && present is null ? opened[0].Snapshot
-                : new MergedSnapshot([.. opened], present);
+            var whole = opened.Count switch
+            {
+                0 => null,
+                1 when present is null => opened[0].Snapshot,
+                _ => new MergedSnapshot([.. opened], present),
+            };
             opened.Clear();
             return new BackupOpening(whole, whole is null ? NoData : null) { Groups = listed.Count > 0 ? listed : null, Layout = present };
         }

@@ -170,18 +170,29 @@ internal sealed class LayoutOperations(
         return [.. kept];
     }
 
-    private static KevaFailure? WhyNot(SpaceTable table, LayoutChange.Plan change, SpreadPlanModel plan) =>
-        table.Layout is { IsInDoubt: true } or { Slice.IsRestore: true }
-            ? new KevaFailure(
-                KevaError.ChangeUnderWay, "The cluster is being restored or recovered; see keva spread --status. Nothing was done.")
-        : change.Wanted.Map.Groups.FirstOrDefault(name => table.Named(name) is { IsEnding: true }) is { } ending && plan.Changes
-            ? new KevaFailure(KevaError.ChangeUnderWay, $"'{ending}' is being deleted; nothing was done, try again in a moment.")
-        : change.Wanted.All.Length > LayoutRules.MaxCount || table.All.Length + change.Groups.Length > SpaceOperations.MaxSpaces
-            ? new KevaFailure(
+    private static KevaFailure? WhyNot(SpaceTable table, LayoutChange.Plan change, SpreadPlanModel plan)
+    {
+        if (table.Layout is { IsInDoubt: true } or { Slice.IsRestore: true })
+        {
+            return new KevaFailure(
+                KevaError.ChangeUnderWay, "The cluster is being restored or recovered; see keva spread --status. Nothing was done.");
+        }
+
+        if (change.Wanted.Map.Groups.FirstOrDefault(name => table.Named(name) is { IsEnding: true }) is { } ending && plan.Changes)
+        {
+            return new KevaFailure(KevaError.ChangeUnderWay, $"'{ending}' is being deleted; nothing was done, try again in a moment.");
+        }
+
+        if (change.Wanted.All.Length > LayoutRules.MaxCount || table.All.Length + change.Groups.Length > SpaceOperations.MaxSpaces)
+        {
+            return new KevaFailure(
                 KevaError.BadRequest,
                 $"A cluster has at most {SpaceOperations.MaxSpaces} spaces and parts, and {LayoutRules.MaxCount} prefixes that are spread, "
-                + "kept or spaces. Nothing was done.")
-        : null;
+                + "kept or spaces. Nothing was done.");
+        }
+
+        return null;
+    }
 
     private static KevaFailure? WhyNoRoom(SpreadPlanModel plan) =>
         plan.Nodes.FirstOrDefault(node => node.BytesAfter > node.MaxBytes && node.BytesAfter > node.BytesBefore) is { } full

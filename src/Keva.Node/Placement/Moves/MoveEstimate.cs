@@ -120,11 +120,21 @@ internal sealed class MoveEstimate(GroupStores stores, SpaceTable table, Cluster
         }
     }
 
-    private IEnumerable<NodeId> HoldersOf(string name, LayoutChange.Plan plan) =>
-        table.Named(name) is { } space ? SpaceMembers.Wanted(space).Voters
-        : plan.Groups.FirstOrDefault(group => group.Name == name) is { } founded
-            && ClusterConfigurationCodec.TryDecode(founded.Configuration.Span, out var members) ? members.Voters
-        : view.Members.Select(member => member.Id);
+    private IEnumerable<NodeId> HoldersOf(string name, LayoutChange.Plan plan)
+    {
+        if (table.Named(name) is { } space)
+        {
+            return SpaceMembers.Wanted(space).Voters;
+        }
+
+        if (plan.Groups.FirstOrDefault(group => group.Name == name) is { } founded
+            && ClusterConfigurationCodec.TryDecode(founded.Configuration.Span, out var members))
+        {
+            return members.Voters;
+        }
+
+        return view.Members.Select(member => member.Id);
+    }
 
     /// <summary>A key of a sample, with the number and the size of the keys for which it stands.</summary>
     private sealed record SampledKey(string Group, ReadOnlyMemory<byte> Key, double Keys, double Bytes);

@@ -45,8 +45,23 @@ internal sealed class Mover(MoverRequests requests, int pageBytes, Func<Space, b
     private string? obstacle;
 
     /// <summary>When to call <see cref="Look"/> again; null if only an answer or a change in the cluster can give work.</summary>
-    public TimeSpan? NextLook =>
-        requests.IsWaiting ? requests.PausesUntil ?? Deadline : retryAt > now ? retryAt : restUntil > now ? restUntil : null;
+    public TimeSpan? NextLook
+    {
+        get
+        {
+            if (requests.IsWaiting)
+            {
+                return requests.PausesUntil ?? Deadline;
+            }
+
+            if (retryAt > now)
+            {
+                return retryAt;
+            }
+
+            return restUntil > now ? restUntil : null;
+        }
+    }
 
     // No slice divides a stem or the answers of a key, so a slice can be too large for any timeout. After a failure, the mover therefore
     // goes on as long as the groups answer.
@@ -214,7 +229,7 @@ internal sealed class Mover(MoverRequests requests, int pageBytes, Func<Space, b
         };
         obstacle = text is null ? null : WholeCharacters.First(text, MaxObstacleCharacters).ToString();
         restUntil = now + (timeout < MaxRest ? timeout : MaxRest);
-        timeout = closedAt is null ? timeout : 2 * timeout < MaxTimeout ? 2 * timeout : MaxTimeout;
+        timeout = closedAt is null ? timeout : TimeSpan.FromTicks(Math.Min(2 * timeout.Ticks, MaxTimeout.Ticks));
         (closedAt, answering) = (null, null);
     }
 }

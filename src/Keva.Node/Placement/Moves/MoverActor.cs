@@ -45,9 +45,8 @@ internal sealed class MoverActor : ReceiveActor, IWithTimers
     private void Send(long round, string group, object request)
     {
         var self = (IInternalActorRef)Self;
-        var gateway = group.Length == 0 ? setup.Cluster
-            : setup.Directory.Table.Named(group) is { } space ? setup.Directory.Find(space)?.Gateway
-            : null;
+        var route = setup.Directory.Table.Named(group) is { } space ? setup.Directory.Find(space) : null;
+        var gateway = group.Length == 0 ? setup.Cluster : route?.Gateway;
         void Answer(object outcome) => self.Tell(new MoverAnswer(round, group, outcome), ActorRefs.NoSender);
         if (gateway is null)
         {

@@ -80,9 +80,12 @@ internal sealed class Removal(RemoveMember request, TimeSpan began)
         }
 
         var mayWait = now - waitsSince < MaxWait;
-        return member.Status == MemberStatus.Joining || table is { IsEmpty: true } ? new RemovalStep.Remove(member.Id, [])
-            : table is null ? WaitOr(mayWait, NotCaughtUp(view))
-            : NextWithSpaces(view, table, member, mayWait);
+        if (member.Status == MemberStatus.Joining || table is { IsEmpty: true })
+        {
+            return new RemovalStep.Remove(member.Id, []);
+        }
+
+        return table is null ? WaitOr(mayWait, NotCaughtUp(view)) : NextWithSpaces(view, table, member, mayWait);
     }
 
     /// <summary>

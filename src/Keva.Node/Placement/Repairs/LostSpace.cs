@@ -103,12 +103,20 @@ internal sealed class LostSpace
 
         var holders = SpaceMembers.Possible(Space).Concat(members.Members.Select(member => member.Id)).ToHashSet();
         var unheard = reports.Where(report => report.Status.Error is not null && holders.Contains(report.Node.Id)).ToArray();
-        return unheard.Length > 0 ? WhyUnheard(unheard.Select(report => report.Node).ToArray())
-            : Best is not null && members.CanHaveMajorityWithout([.. Removed.Select(member => member.Id), .. Abstaining]) ? new KevaFailure(
+        if (unheard.Length > 0)
+        {
+            return WhyUnheard(unheard.Select(report => report.Node).ToArray());
+        }
+
+        if (Best is not null && members.CanHaveMajorityWithout([.. Removed.Select(member => member.Id), .. Abstaining]))
+        {
+            return new KevaFailure(
                 KevaError.PreconditionFailed,
                 "A majority of the space's nodes is still in the cluster, so the space can elect a leader. Nothing was done. "
-                + "If it elects none, check the disks of these nodes, and the network between them.")
-            : null;
+                + "If it elects none, check the disks of these nodes, and the network between them.");
+        }
+
+        return null;
     }
 
     /// <summary>Whether a backup of the space contains everything that any survivor has.</summary>
@@ -119,13 +127,21 @@ internal sealed class LostSpace
     {
         var silent = nodes.Where(node => node.Standing == MemberStanding.Silent).Select(node => node.Name).ToArray();
         var old = nodes.Where(node => node.Abilities?.HasFlag(NodeAbilities.SpaceRebuild) == false).Select(node => node.Name).ToArray();
-        return silent.Length > 0 ? new KevaFailure(
+        if (silent.Length > 0)
+        {
+            return new KevaFailure(
                 KevaError.PreconditionFailed,
                 $"The cluster still has {NameList.Of(silent)}, where the space may have a better replica. Nothing was done. "
-                + "Start the nodes with their directories. If their data is lost for good: keva cluster down-unreachable --force.")
-            : old.Length > 0 ? new KevaFailure(
-                KevaError.UpgradeNeeded, $"{NameList.Of(old)} must first be started with the release of this node. Nothing was done.")
-            : new KevaFailure(
-                KevaError.NotReady, $"The replica on {NameList.Of(nodes.Select(node => node.Name))} cannot be read yet; try again.");
+                + "Start the nodes with their directories. If their data is lost for good: keva cluster down-unreachable --force.");
+        }
+
+        if (old.Length > 0)
+        {
+            return new KevaFailure(
+                KevaError.UpgradeNeeded, $"{NameList.Of(old)} must first be started with the release of this node. Nothing was done.");
+        }
+
+        return new KevaFailure(
+            KevaError.NotReady, $"The replica on {NameList.Of(nodes.Select(node => node.Name))} cannot be read yet; try again.");
     }
 }

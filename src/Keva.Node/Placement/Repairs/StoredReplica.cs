@@ -24,10 +24,12 @@ internal sealed record StoredReplica(CheckpointLoaded Checkpoint, ClusterConfigu
         var isComplete = isFounder || isSeeded || !(isNew || log.IsForgotten || log.StartConfiguration!.Members.IsEmpty);
 
         // Before the first checkpoint, a founder starts from the initial state of the space.
-        var loaded = !isComplete ? new CheckpointLoaded(new StateMachine(), Configuration: null)
-            : checkpoint.Configuration is null or { Members.IsEmpty: true }
-                ? new CheckpointLoaded(new StateMachine(space.Start), Configuration: null)
-            : checkpoint;
+        var loaded = checkpoint.Configuration switch
+        {
+            _ when !isComplete => new CheckpointLoaded(new StateMachine(), Configuration: null),
+            null or { Members.IsEmpty: true } => new CheckpointLoaded(new StateMachine(space.Start), Configuration: null),
+            _ => checkpoint,
+        };
         return new StoredReplica(loaded, isFounder ? SpaceMembers.Known(space) : ClusterConfiguration.Empty, isFounder, isComplete);
     }
 }

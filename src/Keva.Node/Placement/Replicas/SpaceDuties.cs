@@ -84,13 +84,20 @@ internal static class SpaceDuties
 
         if (current.Members.Length == wanted.Voters.Length && wanted.Voters.All(current.IsVoter))
         {
-            return !picture.IsRecorded ? new SpaceDuty.Settle()
-                : picture.PreferredLeader != picture.Self
-                    && current.IsVoter(picture.PreferredLeader)
-                    && picture.Serves(picture.PreferredLeader)
-                    && !picture.IsClockOff(picture.PreferredLeader)
-                    ? new SpaceDuty.HandOver(picture.PreferredLeader)
-                : null;
+            if (!picture.IsRecorded)
+            {
+                return new SpaceDuty.Settle();
+            }
+
+            if (picture.PreferredLeader != picture.Self
+                && current.IsVoter(picture.PreferredLeader)
+                && picture.Serves(picture.PreferredLeader)
+                && !picture.IsClockOff(picture.PreferredLeader))
+            {
+                return new SpaceDuty.HandOver(picture.PreferredLeader);
+            }
+
+            return null;
         }
 
         var missing = wanted.Members.Where(member => current.Find(member.Id) is null).ToImmutableArray();

@@ -284,19 +284,27 @@ internal sealed class SpaceOperations(IKeyValueStore cluster, IKeyValueStore sto
 
     public Space? FindExactly(byte[] prefix) => directory.Table.Named(Encoding.UTF8.GetString(prefix));
 
-    private KevaFailure? WhyNot(byte[] prefix) =>
-        prefix is not [.., (byte)'/'] || prefix.Length > MostPrefixBytes
-            ? new KevaFailure(
+    private KevaFailure? WhyNot(byte[] prefix)
+    {
+        if (prefix is not [.., (byte)'/'] || prefix.Length > MostPrefixBytes)
+        {
+            return new KevaFailure(
                 KevaError.BadRequest,
                 "The name of a space is the beginning of its keys. "
-                + $"It ends with a slash, such as cache/, and has at most {MostPrefixBytes} bytes.")
-        : Leases.AsSpan().StartsWith(prefix) || prefix.AsSpan().StartsWith(Leases)
-            ? new KevaFailure(
+                + $"It ends with a slash, such as cache/, and has at most {MostPrefixBytes} bytes.");
+        }
+
+        if (Leases.AsSpan().StartsWith(prefix) || prefix.AsSpan().StartsWith(Leases))
+        {
+            return new KevaFailure(
                 KevaError.BadRequest,
-                "The keys under 'akka-lease/' are deleted when their session ends. Keys in a space cannot belong to a session.")
-        : directory.Table.All.Length >= MaxSpaces
+                "The keys under 'akka-lease/' are deleted when their session ends. Keys in a space cannot belong to a session.");
+        }
+
+        return directory.Table.All.Length >= MaxSpaces
             ? new KevaFailure(KevaError.BadRequest, $"The cluster has {MaxSpaces} spaces already, and can have no more.")
-        : null;
+            : null;
+    }
 
     private async Task<KevaFailure?> AllowSpacesAsync()
     {

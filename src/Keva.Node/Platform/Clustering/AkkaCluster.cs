@@ -73,8 +73,12 @@ internal sealed class AkkaCluster : IActorCluster
     /// </summary>
     private sealed class Watcher : ReceiveActor
     {
-        private static readonly Comparer<Member> OldestFirst =
-            Comparer<Member>.Create((left, right) => left.Equals(right) ? 0 : left.IsOlderThan(right) ? -1 : 1);
+        private static readonly Comparer<Member> OldestFirst = Comparer<Member>.Create((left, right) => left switch
+        {
+            _ when left.Equals(right) => 0,
+            _ when left.IsOlderThan(right) => -1,
+            _ => 1,
+        });
 
         private readonly Cluster cluster;
 

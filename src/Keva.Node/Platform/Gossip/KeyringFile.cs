@@ -36,7 +36,12 @@ public sealed class KeyringFile : IGossipKeys
     public static KeyringFile Open(string directory, ReadOnlyMemory<byte> key)
     {
         var file = Path.Combine(directory, FileName);
-        var ring = File.Exists(file) ? Read(file) : key.IsEmpty ? Keyring.Empty : Keyring.Of(key.ToArray());
+        var ring = File.Exists(file) switch
+        {
+            true => Read(file),
+            _ when key.IsEmpty => Keyring.Empty,
+            _ => Keyring.Of(key.ToArray()),
+        };
         return new KeyringFile(file, ring);
     }
 

@@ -16,10 +16,15 @@ public sealed class PeerTraffic
     public IEnumerable<KeyValuePair<string, PeerCounters>> All => peers;
 
     /// <summary>The counters of the peer of this name.</summary>
-    public PeerCounters Of(string name) =>
-        peers.TryGetValue(name, out var counters) ? counters
-        : peers.Count < MaxPeers ? peers.GetOrAdd(name, static _ => new PeerCounters())
-        : others;
+    public PeerCounters Of(string name)
+    {
+        if (peers.TryGetValue(name, out var counters))
+        {
+            return counters;
+        }
+
+        return peers.Count < MaxPeers ? peers.GetOrAdd(name, static _ => new PeerCounters()) : others;
+    }
 }
 
 /// <summary>The counters of one peer, over all of its connections. Thread-safe.</summary>

@@ -49,9 +49,17 @@ internal static class AnswerCodec
             ? new SeveralOutcome(ToFailure(wire), [.. wire.Records.Select(ToRecord)], wire.Revision)
             : null;
 
-    public static SpaceStatus? ToStatus(Wire.Answer wire) => ToFailure(wire) is { } failure ? SpaceStatus.Unknown(failure)
-        : wire.Status is { BrokenLinks.Count: var ends, LastIndex: >= 0, LastTerm: >= 0 } status && ends % 2 == 0 ? ToStatus(status)
-        : null;
+    public static SpaceStatus? ToStatus(Wire.Answer wire)
+    {
+        if (ToFailure(wire) is { } failure)
+        {
+            return SpaceStatus.Unknown(failure);
+        }
+
+        return wire.Status is { BrokenLinks.Count: var ends, LastIndex: >= 0, LastTerm: >= 0 } status && ends % 2 == 0
+            ? ToStatus(status)
+            : null;
+    }
 
     private static TimeSpan? AgeIn(Wire.Answer wire) => wire.HasAge ? TimeSpan.FromMicroseconds(wire.Age) : null;
 

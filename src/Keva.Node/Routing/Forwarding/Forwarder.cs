@@ -140,7 +140,8 @@ internal sealed class Forwarder(ForwardingSetup setup, PeerLinks peers)
             {
                 // The member may hang. Its connection then stays open, so the timeout is the only sign of trouble.
                 request.Group.AskLast(request.SentTo);
-                Fail(request, request.SentTo.IsNone ? ObstacleOf(request) : request.IsWrite ? LateWrite : LateRead);
+                var late = request.IsWrite ? LateWrite : LateRead;
+                Fail(request, request.SentTo.IsNone ? ObstacleOf(request) : late);
             }
             else if (request.SentTo.IsNone || request.Guess is not null || !NextMember(request, now).IsNone)
             {
@@ -262,8 +263,13 @@ internal sealed class Forwarder(ForwardingSetup setup, PeerLinks peers)
         }
     }
 
-    private KevaFailure ObstacleOf(ForwardedRequest request) => request.Obstacle
-        ?? (!request.Only.IsNone ? LostMember : request.IsWrite && request.Group.Members.Any(peers.IsConnected) ? NoLeader : NobodyAnswers);
+    private KevaFailure ObstacleOf(ForwardedRequest request) => request switch
+    {
+        { Obstacle: { } known } => known,
+        { Only.IsNone: false } => LostMember,
+        { IsWrite: true } when request.Group.Members.Any(peers.IsConnected) => NoLeader,
+        _ => NobodyAnswers,
+    };
 
     private List<ForwardedRequest> InOrder(Func<ForwardedRequest, bool> isWanted) =>
         [.. pending.Values.Where(isWanted).OrderBy(request => request.Number)];

@@ -52,9 +52,12 @@ internal static class SnapshotAnswers
         }
 
         var state = new SpaceSnapshotState(null, new NodeId(snapshot.Member), snapshot.Number, null);
-        return header.IsEmpty ? state
-            : SnapshotChunkCodec.TryReadHeader(header.Span, out var content) ? state with { Content = content }
-            : null;
+        if (header.IsEmpty)
+        {
+            return state;
+        }
+
+        return SnapshotChunkCodec.TryReadHeader(header.Span, out var content) ? state with { Content = content } : null;
     }
 
     public static SpaceSnapshotChunk? DecodeChunk(Wire.Answer wire, KevaFailure? failure, long number)

@@ -17,10 +17,15 @@ internal sealed class RangeStore(KeyValueService cluster, RequestRules rules, Fu
 {
     private static readonly RangeResult OfPlainPut = new(true, [new RangeStepResult([])]);
 
-    public Task<RangeOutcome> RunAsync(RangeTransaction transaction, ReadConsistency consistency = ReadConsistency.Linearizable) =>
-        rules.CheckRanges(transaction) is { } failure ? Task.FromResult(new RangeOutcome(failure))
-        : transaction.OnlyReads ? cluster.ReadAsync(transaction, consistency)
-        : WriteAsync(transaction);
+    public Task<RangeOutcome> RunAsync(RangeTransaction transaction, ReadConsistency consistency = ReadConsistency.Linearizable)
+    {
+        if (rules.CheckRanges(transaction) is { } failure)
+        {
+            return Task.FromResult(new RangeOutcome(failure));
+        }
+
+        return transaction.OnlyReads ? cluster.ReadAsync(transaction, consistency) : WriteAsync(transaction);
+    }
 
     public async Task<KeyWatch> WatchAsync(KeyInterval keys, long? since, CancellationToken cancellation)
     {

@@ -30,7 +30,8 @@ internal sealed class RequestRules(int maxKeyBytes, int maxValueBytes)
 
     public KevaFailure? CheckSet(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) =>
         KeyRules.CheckLength(key.Length, maxKeyBytes)
-        ?? (!Utf8.IsValid(key) ? NoText : value.Length > maxValueBytes ? KeyRules.ValueTooLarge(maxValueBytes) : null);
+        ?? (Utf8.IsValid(key) ? null : NoText)
+        ?? (value.Length > maxValueBytes ? KeyRules.ValueTooLarge(maxValueBytes) : null);
 
     public KevaFailure? CheckDelete(ReadOnlySpan<byte> key) => SystemKeys.Contains(key) ? NoText : CheckExistingKey(key);
 
@@ -91,9 +92,17 @@ internal sealed class RequestRules(int maxKeyBytes, int maxValueBytes)
     }
 
     // The page after the longest key begins one byte further.
-    public KevaFailure? CheckInterval(KeyInterval keys) => keys.IsOneKey || keys.Start.IsEmpty ? CheckUserKey(keys.Start.Span)
-        : !keys.HasOnlyUserKeys ? NoText
-        : KeyRules.CheckLength(Math.Max(1, Math.Max(keys.Start.Length, keys.End.Length) - 1), maxKeyBytes);
+    public KevaFailure? CheckInterval(KeyInterval keys)
+    {
+        if (keys.IsOneKey || keys.Start.IsEmpty)
+        {
+            return CheckUserKey(keys.Start.Span);
+        }
+
+        return !keys.HasOnlyUserKeys
+            ? NoText
+            : KeyRules.CheckLength(Math.Max(1, Math.Max(keys.Start.Length, keys.End.Length) - 1), maxKeyBytes);
+    }
 
     private static KevaFailure Invalid(string message) => new(KevaError.BadRequest, message);
 

@@ -69,9 +69,12 @@ internal sealed class SettingsSection(SettingsBinder binder, string name)
     public ImmutableArray<string> Prefixes(string key)
     {
         var value = binder.TakeText($"{name}.{key}");
-        var prefixes = value.NotSimple is not null ? value.Items
-            : value.Text.Length == 0 ? []
-            : value.Text.Split(',', StringSplitOptions.TrimEntries);
+        var prefixes = value switch
+        {
+            { NotSimple: not null } => value.Items,
+            { Text.Length: 0 } => [],
+            _ => value.Text.Split(',', StringSplitOptions.TrimEntries),
+        };
 
         // A shell or an environment variable passes an array on as text. Its brackets and quotes would match no key.
         if (prefixes is null || value is { NotSimple: null, Text: ['[' or '"' or '\'', ..] })

@@ -85,7 +85,12 @@ internal sealed class AccessGuard(
         }
 
         // Without a leader, the node still serves its own status, and still accepts requests to the gossip API.
-        return services.View.LeaderMember is not null ? NotKnown : needsCluster ? NoLeader : null;
+        if (services.View.LeaderMember is not null)
+        {
+            return NotKnown;
+        }
+
+        return needsCluster ? NoLeader : null;
     }
 
     /// <summary>Returns null if the request may proceed. The exchange then holds the services with the rights of the request.</summary>
@@ -128,7 +133,12 @@ internal sealed class AccessGuard(
             {
                 // A client that is told that its token is wrong may discard the token. So report a wrong token only if the cluster has
                 // confirmed this node's list of tokens.
-                return !tokens.AreCertain ? NotKnown : tokens.AreAsked ? WrongToken : NoFounder;
+                if (!tokens.AreCertain)
+                {
+                    return NotKnown;
+                }
+
+                return tokens.AreAsked ? WrongToken : NoFounder;
             }
 
             exchange.Enter(token: null, nothing);

@@ -103,7 +103,7 @@ internal sealed class HttpRouter
             return exchange.SendErrorAsync(failure);
         }
 
-        var access = isKey ? RouteAccess.Keys : route is null ? RouteAccess.Anyone : AccessTo(route, exchange);
+        var access = isKey ? RouteAccess.Keys : AccessTo(route, exchange);
         if (guard is null)
         {
             exchange.Enter(token: null, services);
@@ -119,10 +119,20 @@ internal sealed class HttpRouter
         routes.Select(route => (route.Path, route.Allow)).Prepend((StorageEndpoint.Route, StorageEndpoint.Allow));
 
     // The dashboard's page contains no cluster data, and people need the page to sign in. So everybody may load it.
-    private static RouteAccess AccessTo(HttpRoute route, HttpExchange exchange) =>
-        route.Path != "/" || exchange.Method == "POST" ? route.Access
-        : DashboardPage.IsWanted(exchange.RequestHeaders) ? RouteAccess.Anyone
-        : RouteAccess.Clients;
+    private static RouteAccess AccessTo(HttpRoute? route, HttpExchange exchange)
+    {
+        if (route is null)
+        {
+            return RouteAccess.Anyone;
+        }
+
+        if (route.Path != "/" || exchange.Method == "POST")
+        {
+            return route.Access;
+        }
+
+        return DashboardPage.IsWanted(exchange.RequestHeaders) ? RouteAccess.Anyone : RouteAccess.Clients;
+    }
 
     private async ValueTask WaitAndDecideAsync(AccessGuard guard, HttpExchange exchange, RouteAccess access, HttpRoute? route, bool isKey)
     {

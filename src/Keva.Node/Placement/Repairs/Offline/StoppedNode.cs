@@ -252,8 +252,13 @@ public sealed class StoppedNode : IDisposable
 
         // If the node crashed while the replica was being created or deleted, the log may be missing. A running node would then fetch the
         // data from other members. Here, the checkpoint may be the only copy that is left, so use it even without a log.
-        return stored.IsComplete ? StoredGroup.Of(log, stored.Checkpoint, stored.First)
-            : checkpoint.Configuration is { Members.IsEmpty: false } ? StoredGroup.Of(NoLog, checkpoint, ClusterConfiguration.Empty)
+        if (stored.IsComplete)
+        {
+            return StoredGroup.Of(log, stored.Checkpoint, stored.First);
+        }
+
+        return checkpoint.Configuration is { Members.IsEmpty: false }
+            ? StoredGroup.Of(NoLog, checkpoint, ClusterConfiguration.Empty)
             : null;
     }
 

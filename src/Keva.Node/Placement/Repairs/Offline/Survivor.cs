@@ -41,10 +41,18 @@ public sealed record Survivor(
     /// <summary>The spaces of the cluster, in the order of their prefixes.</summary>
     public IReadOnlyList<SurvivingSpace> Spaces { get; init; } = [];
 
-    public SurvivorRole Role =>
-        Configuration.IsVoter(Node) ? SurvivorRole.Voter
-        : Configuration.Find(Node) is not null ? SurvivorRole.Learner
-        : SurvivorRole.None;
+    public SurvivorRole Role
+    {
+        get
+        {
+            if (Configuration.IsVoter(Node))
+            {
+                return SurvivorRole.Voter;
+            }
+
+            return Configuration.Find(Node) is not null ? SurvivorRole.Learner : SurvivorRole.None;
+        }
+    }
 
     /// <summary>Whether the node can serve without other nodes, so that there is nothing to recover.</summary>
     public bool IsOnlyVoter => Configuration is { IsJoint: false, Voters: [var only] } && only == Node;

@@ -39,8 +39,15 @@ internal sealed class PeerMessageSerializer(ExtendedActorSystem system) : Serial
     /// <summary>This number is part of the protocol and must never change. Akka reserves the numbers up to 40.</summary>
     public override int Identifier => 3700;
 
-    public override string Manifest(object o) =>
-        o is not OutgoingBundle bundle ? First : bundle.Close() is [var only] ? Manifests[only.Message.Type.Number] : Bundle;
+    public override string Manifest(object o)
+    {
+        if (o is not OutgoingBundle bundle)
+        {
+            return First;
+        }
+
+        return bundle.Close() is [var only] ? Manifests[only.Message.Type.Number] : Bundle;
+    }
 
     public static byte[] Write(NodeId from, GroupId group, EncodedMessage message)
     {

@@ -31,8 +31,15 @@ internal sealed class PeerChannel(Socket socket, Stream? secured = null) : IDisp
     /// Checks that the other side's certificate belongs to the node with the given name. Returns null if it does, or if there is no TLS.
     /// Otherwise returns the reason.
     /// </summary>
-    public string? WhyNot(string node) =>
-        IsSecured ? Certificate is null ? "it shows no certificate" : PeerTrust.WhyNot(Certificate, node) : null;
+    public string? WhyNot(string node)
+    {
+        if (IsSecured)
+        {
+            return Certificate is null ? "it shows no certificate" : PeerTrust.WhyNot(Certificate, node);
+        }
+
+        return null;
+    }
 
     /// <summary>Sends the whole batch. The batch must not change until this has finished.</summary>
     public ValueTask SendAsync(FrameBatch batch, CancellationToken cancellation = default) =>

@@ -25,11 +25,10 @@ internal sealed class InstrumentSeries
     {
         this.currentCollection = currentCollection;
         var kind = instrument.GetType().GetGenericTypeDefinition();
-        Type = kind == typeof(Histogram<>) ? MetricType.Histogram
-            : (kind == typeof(Counter<>) || kind == typeof(ObservableCounter<>))
-                && !LevelsCalledCounters.Contains(instrument.Name, StringComparer.Ordinal)
-                ? MetricType.Counter
-            : MetricType.Gauge;
+        var isCounter = (kind == typeof(Counter<>) || kind == typeof(ObservableCounter<>))
+            && !LevelsCalledCounters.Contains(instrument.Name, StringComparer.Ordinal);
+        var single = isCounter ? MetricType.Counter : MetricType.Gauge;
+        Type = kind == typeof(Histogram<>) ? MetricType.Histogram : single;
         isSet = instrument.IsObservable || kind == typeof(Gauge<>);
         IsObservable = instrument.IsObservable;
         Name = MetricName.Of(instrument, Type);

@@ -59,9 +59,18 @@ internal sealed class InfoEndpoint(IGossipService gossip)
         var other => other.ToString().ToLowerInvariant(),
     };
 
-    private static string OperatingSystemName() =>
-        OperatingSystem.IsLinux() ? "linux"
-        : OperatingSystem.IsMacOS() ? "darwin"
-        : OperatingSystem.IsWindows() ? "windows"
-        : RuntimeInformation.OSDescription;
+    private static string OperatingSystemName()
+    {
+        if (OperatingSystem.IsLinux())
+        {
+            return "linux";
+        }
+
+        if (OperatingSystem.IsMacOS())
+        {
+            return "darwin";
+        }
+
+        return OperatingSystem.IsWindows() ? "windows" : RuntimeInformation.OSDescription;
+    }
 }

@@ -46,9 +46,8 @@ public ref struct JsonCommandParser
         [NotNullWhen(false)] out KevaFailure? failure)
     {
         command = null;
-        failure = json.IsEmpty ? Refuse("""The body is empty; send a command such as {"cmd":"get","key":"hello"}.""")
-            : !Utf8.IsValid(json) ? Refuse("The body is not UTF-8.")
-            : null;
+        failure = json.IsEmpty ? Refuse("""The body is empty; send a command such as {"cmd":"get","key":"hello"}.""") : null;
+        failure ??= Utf8.IsValid(json) ? null : Refuse("The body is not UTF-8.");
         if (failure is not null)
         {
             return false;
@@ -173,7 +172,8 @@ public ref struct JsonCommandParser
         value = null;
         if (form.Verb == CommandVerb.Increment)
         {
-            var amount = bytes is [_, ..] ? null : text is null or [] ? 1 : Counters.Parse(text);
+            var inText = text is null or [] ? 1 : Counters.Parse(text);
+            var amount = bytes is [_, ..] ? null : inText;
             value = amount is { } valid ? TransactionStep.Increment(key, valid).Value.ToArray() : null;
             return value is null ? Refuse("""The 'val' of an incr is the amount: a 64-bit integer such as "5" or "-1".""") : null;
         }
@@ -184,10 +184,17 @@ public ref struct JsonCommandParser
         }
 
         value = text is [_, ..] ? text : bytes ?? text;
-        return value is null ? Refuse($"A {form.Name} needs 'val', or 'val64' with base64.")
-            : text is [_, ..] && bytes is [_, ..] ? Refuse($"A {form.Name} takes 'val' or 'val64', not both.")
-            : value.Length > maxValueBytes ? KeyRules.ValueTooLarge(maxValueBytes)
-            : null;
+        if (value is null)
+        {
+            return Refuse($"A {form.Name} needs 'val', or 'val64' with base64.");
+        }
+
+        if (text is [_, ..] && bytes is [_, ..])
+        {
+            return Refuse($"A {form.Name} takes 'val' or 'val64', not both.");
+        }
+
+        return value.Length > maxValueBytes ? KeyRules.ValueTooLarge(maxValueBytes) : null;
     }
 
     private readonly KevaFailure? CheckTimeToLive(CommandForm form, out TimeSpan timeToLive)

@@ -39,7 +39,12 @@ internal sealed class KeyPreconditions
 
         var (match, noneMatch) = (TagList.Read(ifMatch, takesWeak: false), TagList.Read(ifNoneMatch, takesWeak: true));
         preconditions = new KeyPreconditions(match, noneMatch);
-        return ifMatch.Count > 0 && match is null ? BadMatch : ifNoneMatch.Count > 0 && noneMatch is null ? BadNoneMatch : null;
+        if (ifMatch.Count > 0 && match is null)
+        {
+            return BadMatch;
+        }
+
+        return ifNoneMatch.Count > 0 && noneMatch is null ? BadNoneMatch : null;
     }
 
     /// <summary>Whether the key fulfils the conditions.</summary>

@@ -76,10 +76,15 @@ internal sealed class LocksEndpoint
 
     // Anybody who knows a session's id can end the session, and with it all of its keys and locks. If the cluster uses tokens, only
     // operators are shown the id of the session that holds the lock. Other clients get a hash of the id.
-    private static string? TextOf(UInt128 holder, AccessToken? asker) =>
-        holder == UInt128.Zero ? null
-        : asker is null or { Rights.MayOperate: true } ? SessionText.Of(holder)
-        : SessionText.HashOf(holder);
+    private static string? TextOf(UInt128 holder, AccessToken? asker)
+    {
+        if (holder == UInt128.Zero)
+        {
+            return null;
+        }
+
+        return asker is null or { Rights.MayOperate: true } ? SessionText.Of(holder) : SessionText.HashOf(holder);
+    }
 
     private static KevaFailure? ReadPlace(HttpExchange exchange, out bool keepsPlace)
     {
@@ -97,11 +102,14 @@ internal sealed class LocksEndpoint
         KevaFailure? failure = null;
         while (failure is null && ReadParameters.TryTake(ref query, out var name, out var value))
         {
-            failure = name is not "session" ? new KevaFailure(
-                KevaError.BadRequest,
-                $"There is no query parameter '{ReadParameters.Shorten(name)}'; the release of a lock takes 'session'.")
-                : session != UInt128.Zero ? ReadParameters.GivenTwice("session")
-                : SessionText.Read(value, out session);
+            if (name is not "session")
+            {
+                return new KevaFailure(
+                    KevaError.BadRequest,
+                    $"There is no query parameter '{ReadParameters.Shorten(name)}'; the release of a lock takes 'session'.");
+            }
+
+            failure = session != UInt128.Zero ? ReadParameters.GivenTwice("session") : SessionText.Read(value, out session);
         }
 
         return failure

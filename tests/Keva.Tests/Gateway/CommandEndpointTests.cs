@@ -24,6 +24,25 @@ public sealed class CommandEndpointTests
     }
 
     [Theory]
+    [InlineData("""{"cmd":"get","key":"k"}""")]
+    [InlineData("""{"cmd":"delete","key":"k"}""")]
+    [InlineData("""{"cmd":"touch","key":"k","ttl":"5s"}""")]
+    public async Task A_missing_key_is_told_from_an_empty_value_with_and_without_an_idempotency_key(string command)
+    {
+        const string Json = "Content-Type: application/json\r\n";
+        foreach (var isRepeatable in (bool[])[false, true])
+        {
+            await using var gateway = await TestGateway.StartAsync();
+
+            var missing = await gateway.SendAsync("POST", "/", Json + (isRepeatable ? "Idempotency-Key: first\r\n" : ""), command);
+            await gateway.SendAsync("PUT", "/v1/storage/key/k");
+            var empty = await gateway.SendAsync("POST", "/", Json + (isRepeatable ? "Idempotency-Key: second\r\n" : ""), command);
+
+            Assert.Equal((404, 200, """{"val":""}"""), (missing.Status, empty.Status, empty.Text));
+        }
+    }
+
+    [Theory]
     [InlineData("null")]
     [InlineData("\"\"")]
     public async Task A_client_with_one_record_for_all_commands_may_leave_the_unused_properties_empty(string empty)

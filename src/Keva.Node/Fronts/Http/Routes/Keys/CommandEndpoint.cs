@@ -90,10 +90,14 @@ internal sealed class CommandEndpoint(KevaHttpOptions options)
             return;
         }
 
-        var value = command.Verb == CommandVerb.Set ? command.Value
-            : outcome.Transaction is { } done ? done.Steps[^1].IsNone ? null : done.Steps[^1].Value
-            : outcome.Existed ? outcome.Previous : (ReadOnlyMemory<byte>?)null;
-        await (value is { } there ? SendValueAsync(exchange, there) : SendNoSuchKeyAsync(exchange));
+        var sending = (command.Verb, outcome) switch
+        {
+            (CommandVerb.Set, _) => SendValueAsync(exchange, command.Value),
+            (_, { Transaction.Steps: [.., { IsNone: false } last] }) => SendValueAsync(exchange, last.Value),
+            (_, { Transaction: null, Existed: true }) => SendValueAsync(exchange, outcome.Previous),
+            _ => SendNoSuchKeyAsync(exchange),
+        };
+        await sending;
     }
 
     // Clients drop their access token when they follow a redirect to another address, so the leader would refuse the request. So forward a

@@ -32,7 +32,8 @@ public static class KevaResourceExtensions
             // The container disposes of the reservation when the app host ends, provided that somebody has resolved it.
             var place = new ClusterPlace(directory, port, nodes);
             builder.Services.AddKeyedSingleton(name, (_, _) => place);
-            (directory, port) = (place.Directory, place.Port);
+            directory = place.Directory;
+            port = place.Port;
             Directory.CreateDirectory(directory);
             File.WriteAllText(Path.Combine(directory, "keva.toml"), ConfigurationOf(nodes, port));
         }

@@ -51,7 +51,8 @@ internal sealed partial class Outage(string calls, Func<Task> probe, TimeProvide
             throw new KevaException(known.Code, message, known) { Status = known.Status };
         }
 
-        var (answersBefore, widerAnswersBefore) = (Answers, wider?.Answers);
+        var answersBefore = Answers;
+        var widerAnswersBefore = wider?.Answers;
         var check = isLong ? wider?.CheckSoon() : null;
         try
         {

@@ -176,7 +176,8 @@ internal sealed class BlockSearch(KeyBlocks blocks)
     /// </summary>
     private bool IsAtLeastAsGood(Choice choice, Choice other)
     {
-        var (block, otherBlock) = (blocks.Required[choice.Number], blocks.Required[other.Number]);
+        var block = blocks.Required[choice.Number];
+        var otherBlock = blocks.Required[other.Number];
         return choice.Group == other.Group
             && block.After == otherBlock.After
             && block.End <= otherBlock.End

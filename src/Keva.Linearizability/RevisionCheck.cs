@@ -119,7 +119,9 @@ public static class RevisionCheck
     private static Violation? MissingRevision(RevisionOrder order, long startRevision)
     {
         var lowest = LowestRevisions(order);
-        var (missing, possible, revision) = (0, 0, startRevision);
+        var missing = 0;
+        var possible = 0;
+        var revision = startRevision;
         foreach (var placed in order.Placed)
         {
             // If the operation created its revision, only earlier revisions can be missing. If it only saw its revision, that revision can
@@ -161,7 +163,8 @@ public static class RevisionCheck
             .OrderBy(placed => placed.Operation.Completed)
             .ToArray();
         var lowest = new long[order.Unplaced.Count];
-        var (completed, highest) = (0, 0L);
+        var completed = 0;
+        var highest = 0L;
         for (var index = 0; index < lowest.Length; index++)
         {
             for (;

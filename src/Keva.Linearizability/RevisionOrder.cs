@@ -68,7 +68,8 @@ internal sealed class RevisionOrder
     public PlacedOperation? WriteBefore(PlacedOperation placed)
     {
         var ofKey = writesOfKey.GetValueOrDefault(placed.Operation.Key, []);
-        var (low, high) = (0, ofKey.Length);
+        var low = 0;
+        var high = ofKey.Length;
         while (low < high)
         {
             var middle = (low + high) / 2;

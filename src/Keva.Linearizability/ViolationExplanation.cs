@@ -45,7 +45,8 @@ internal sealed class ViolationExplanation
     /// </summary>
     private int FirstImpossibleAnswer()
     {
-        var (possible, impossible) = (0, byCompletion.Length);
+        var possible = 0;
+        var impossible = byCompletion.Length;
         while (impossible - possible > 1)
         {
             var middle = (possible + impossible) / 2;

@@ -73,7 +73,8 @@ public sealed class RaftCore : IRoleChanges
         get
         {
             // The entry of the configuration may have been trimmed from the log.
-            var (latest, start) = (state.Configurations.LatestIndex, state.Log.Start);
+            var latest = state.Configurations.LatestIndex;
+            var start = state.Log.Start;
             return latest <= start.Index ? start : state.Log[latest].Id;
         }
     }

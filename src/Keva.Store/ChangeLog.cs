@@ -21,8 +21,14 @@ internal sealed class ChangeLog
     public bool KeepsPrevious { get; set; }
 
     /// <param name="list">The list to which the changes of the next command are added; null if they need not be recorded.</param>
-    public void Begin(List<KeyChange>? list) =>
-        (changes, removedBytes, previousBytes, summaryOfKeys, summaryOfQueues) = (list, 0, 0, -1, -1);
+    public void Begin(List<KeyChange>? list)
+    {
+        changes = list;
+        removedBytes = 0;
+        previousBytes = 0;
+        summaryOfKeys = -1;
+        summaryOfQueues = -1;
+    }
 
     public bool HasRoomFor(long bytesOfRemovals) => bytesOfRemovals <= MaxRemovedBytes - removedBytes;
 

@@ -69,7 +69,8 @@ internal sealed class ExpiryIndex
     /// <returns>The chunk to which the entry belongs, and the result of a binary search in that chunk.</returns>
     private (int Chunk, int Position) Find(Entry entry)
     {
-        var (low, high) = (0, chunks.Count - 1);
+        var low = 0;
+        var high = chunks.Count - 1;
         while (low < high)
         {
             var middle = (low + high) / 2;

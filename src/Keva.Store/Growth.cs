@@ -71,7 +71,8 @@ internal readonly record struct Growth(long Data, long Bookkeeping)
             case SetCommand set:
                 return OfSet(TransactionStep.Set(set.Key, set.Value), state);
             case Transaction transaction when !IsRetry(transaction, state):
-                var (then, otherwise) = (Of(transaction, transaction.Then, state), Of(transaction, transaction.Else, state));
+                var then = Of(transaction, transaction.Then, state);
+                var otherwise = Of(transaction, transaction.Else, state);
                 return new Growth(Math.Max(then.Data, otherwise.Data), Math.Max(then.Bookkeeping, otherwise.Bookkeeping))
                 {
                     IsForCoordination = transaction.Then.Concat(transaction.Else).Any(
@@ -118,7 +119,9 @@ internal readonly record struct Growth(long Data, long Bookkeeping)
 
     private static Growth Of(Transaction transaction, ImmutableArray<TransactionStep> steps, StateMachine state)
     {
-        var (data, bookkeeping, answer) = (0L, 0L, (long)BytesOfKeptStep);
+        var data = 0L;
+        var bookkeeping = 0L;
+        var answer = (long)BytesOfKeptStep;
         foreach (var step in steps)
         {
             var record = step.Kind switch

@@ -156,7 +156,8 @@ public sealed class KeyValueMap
     /// <summary>Records of the interval at even distances, in order. All records, if there are no more than the given number.</summary>
     internal IEnumerable<KeyValueRecord> SampleOf(KeyInterval keys, int size)
     {
-        var (below, count) = (CountBelow(keys.Start.Span), CountOf(keys));
+        var below = CountBelow(keys.Start.Span);
+        var count = CountOf(keys);
         var taken = Math.Min(size, count);
         return Enumerable.Range(0, taken).Select(step => RecordAt(below + (int)(((2L * step) + 1) * count / (2L * taken))));
     }
@@ -167,11 +168,13 @@ public sealed class KeyValueMap
     private int CountBelow(ReadOnlySpan<byte> key)
     {
         isCounted = true;
-        var (node, count) = (root, 0);
+        var node = root;
+        var count = 0;
         while (node is Branch branch)
         {
             var index = branch.ChildIndex(key);
-            (node, count) = (branch.Child(index), count + branch.RecordsBefore(index));
+            node = branch.Child(index);
+            count = count + branch.RecordsBefore(index);
         }
 
         return count + node.Find(key, out _);
@@ -182,7 +185,8 @@ public sealed class KeyValueMap
         var node = root;
         while (node is Branch branch)
         {
-            var (low, high) = (0, branch.Count);
+            var low = 0;
+            var high = branch.Count;
             while (low < high)
             {
                 var middle = (low + high + 1) / 2;

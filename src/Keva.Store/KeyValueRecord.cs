@@ -134,7 +134,8 @@ public readonly struct KeyValueRecord : IEquatable<KeyValueRecord>
     internal KeyValueRecord Write(RecordView view)
     {
         StoreInvariant.Check(view.IsWellFormed, "a record has a key, rising revisions and a version");
-        var (bytes, at) = (memory!, start);
+        var bytes = memory!;
+        var at = start;
         bytes[at++] = (byte)(view.Version >> Lifetime.MarksShift);
         Varint.Write(bytes, ref at, view.Key.Length);
         Append(bytes, ref at, view.Key);
@@ -166,7 +167,8 @@ public readonly struct KeyValueRecord : IEquatable<KeyValueRecord>
     {
         // The value length, the two revisions and the version are zero, and take one byte each.
         const int Zeros = 4;
-        var (length, at) = (beginning.Length + rest.Length, 0);
+        var length = beginning.Length + rest.Length;
+        var at = 0;
         var bytes = new byte[1 + Varint.SizeOf(length) + length + Zeros + (StoresHash(length, version: 0) ? HashSize : 0)];
         bytes[at++] = KeyOnlyFlag;
         Varint.Write(bytes, ref at, length);

@@ -117,7 +117,8 @@ internal sealed class RecordTable(KeyValueMap records, RecordMemory memory, Deri
     /// <summary>Removes an interval of users' keys, and returns their number.</summary>
     public int RemoveAll(KeyInterval keys, long revision)
     {
-        var (count, changeBytes) = (0, 0L);
+        var count = 0;
+        var changeBytes = 0L;
         foreach (var record in records.In(keys))
         {
             count++;

@@ -271,7 +271,11 @@ public sealed class StateMachine
     /// <see cref="KeyChange.IsSummary"/> and <see cref="CheckpointDelta.DeletedRanges"/>. The state itself does not depend on this call.
     /// </summary>
     /// <param name="bytes">The limit for the removals that one command lists, as measured by <see cref="KeyChange.Bytes"/>.</param>
-    internal void SummarizeRemovalsAbove(long bytes) => (table.Changes.MaxRemovedBytes, table.MayDeleteRanges) = (bytes, true);
+    internal void SummarizeRemovalsAbove(long bytes)
+    {
+        table.Changes.MaxRemovedBytes = bytes;
+        table.MayDeleteRanges = true;
+    }
 
     /// <summary>
     /// Gives up the records, so that their memory is free for another state, even if somebody still refers to this object. Only the

@@ -96,14 +96,16 @@ internal static class KvListCommand
     private static async Task PrintJsonAsync(IAsyncEnumerable<IReadOnlyList<KevaKey>> pages, bool withValues)
     {
         // Print each page only after the next page has arrived. Only then is it known whether a comma must follow the page.
-        var (held, comma) = ("{\"keys\":[", "");
+        var held = "{\"keys\":[";
+        var comma = "";
         await foreach (var page in pages)
         {
             if (page.Count > 0)
             {
                 Terminal.Line(held + comma);
                 var lines = page.Select(key => CommandOutput.LineOf(OutputOf(key, withValues), CliJson.Default.ListedKeyOutput));
-                (held, comma) = (string.Join(",\n", lines), ",");
+                held = string.Join(",\n", lines);
+                comma = ",";
             }
         }
 

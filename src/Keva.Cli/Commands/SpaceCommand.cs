@@ -147,7 +147,8 @@ internal static class SpaceCommand
         to.CompletionSources.Add(MemberNames.Known);
         var move = OfOne("move", MoveDescription, [from, to, cancel], async (parsed, prefix, connection, output, cancellation) =>
         {
-            var (spaces, target) = (new SpaceClient(connection), parsed.GetValue(to));
+            var spaces = new SpaceClient(connection);
+            var target = parsed.GetValue(to);
             var begun = target is null
                 ? await spaces.CancelMoveAsync(prefix, cancellation)
                 : await connection.Keys.Operations.MoveSpaceAsync(prefix, parsed.GetValue(from)!, target, cancellation);

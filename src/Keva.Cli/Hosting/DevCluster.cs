@@ -170,7 +170,8 @@ internal sealed class DevCluster : IDisposable
     /// <summary>Returns the leader's name once all nodes know it; null if a node's process exits before that.</summary>
     private async Task<string?> WaitForLeaderAsync(CancellationToken stop)
     {
-        var (lastWord, said) = (Stopwatch.GetTimestamp(), "");
+        var lastWord = Stopwatch.GetTimestamp();
+        var said = "";
         using var timer = new PeriodicTimer(PollInterval);
         while (await timer.WaitForNextTickAsync(stop))
         {
@@ -192,7 +193,8 @@ internal sealed class DevCluster : IDisposable
             if (waiting != said && Stopwatch.GetElapsedTime(lastWord) > Silence)
             {
                 Terminal.Line($"Waiting for {waiting}");
-                (lastWord, said) = (Stopwatch.GetTimestamp(), waiting);
+                lastWord = Stopwatch.GetTimestamp();
+                said = waiting;
             }
         }
 

@@ -73,7 +73,9 @@ internal sealed class HeapControl
         leastExcess = Math.Min(leastExcess, excess);
         if (excess - leastExcess > Math.Max(idleLooks > 1 ? IdleGarbageBytes : BusyGarbageBytes, held / ShareOfGarbage))
         {
-            (leastExcess, hasCollected, idleLooks) = (excess, true, Math.Min(idleLooks, 1));
+            leastExcess = excess;
+            hasCollected = true;
+            idleLooks = Math.Min(idleLooks, 1);
             return HeapAction.CollectInBackground;
         }
 

@@ -66,7 +66,8 @@ internal sealed class CertificateDirectory(string path, TimeProvider clock)
 
     private CertificateAuthority OpenAuthority()
     {
-        var (hasCertificate, hasKey) = (File.Exists(AuthorityFile), File.Exists(AuthorityKeyFile));
+        var hasCertificate = File.Exists(AuthorityFile);
+        var hasKey = File.Exists(AuthorityKeyFile);
         if (hasCertificate != hasKey)
         {
             throw new IOException(

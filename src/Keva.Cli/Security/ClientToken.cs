@@ -30,7 +30,8 @@ internal static class ClientToken
         string text;
         if (file is null)
         {
-            (text, source) = (Environment.GetEnvironmentVariable(Variable) ?? "", Variable);
+            text = Environment.GetEnvironmentVariable(Variable) ?? "";
+            source = Variable;
             if (text.Length == 0)
             {
                 return true;

@@ -20,7 +20,8 @@ internal static class Dialer
     public static async Task<Socket> ConnectAsync(IPAddress[] addresses, int port, TimeSpan timeout, CancellationToken cancellation)
     {
         using var race = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        var (attempts, next) = (new List<Task<Socket>>(), 0);
+        var attempts = new List<Task<Socket>>();
+        var next = 0;
         var failure = new SocketException((int)SocketError.HostNotFound);
         try
         {

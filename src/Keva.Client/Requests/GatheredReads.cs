@@ -174,11 +174,13 @@ internal sealed class GatheredReads
 
     private static KevaEntry? ReadEntry(ref Utf8JsonReader json, string key)
     {
-        var (value, revision) = (Array.Empty<byte>(), 0L);
+        var value = Array.Empty<byte>();
+        var revision = 0L;
         while (json.Read() && json.TokenType == JsonTokenType.PropertyName)
         {
-            var (isText, isBytes, isRevision) =
-                (json.ValueTextEquals("val"u8), json.ValueTextEquals("val64"u8), json.ValueTextEquals("revision"u8));
+            var isText = json.ValueTextEquals("val"u8);
+            var isBytes = json.ValueTextEquals("val64"u8);
+            var isRevision = json.ValueTextEquals("revision"u8);
             json.Read();
             if (isText || isBytes)
             {

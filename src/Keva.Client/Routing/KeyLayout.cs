@@ -46,7 +46,8 @@ internal sealed class KeyLayout
         SHA256.HashData(bytes[..Encoding.UTF8.GetBytes(stem, bytes)], digest);
 
         var hash = BinaryPrimitives.ReadUInt64LittleEndian(digest);
-        var (part, next) = (-1L, 0L);
+        var part = -1L;
+        var next = 0L;
         while (next < parts)
         {
             part = next;

@@ -96,7 +96,8 @@ internal sealed class LeaderSearch(NodeRing nodes, MemberSearch members, NodeCon
         }
 
         // Keep the groups if only their leaders have changed, because batches are gathered by group.
-        var (before, read) = (layout, new KeyLayout(message));
+        var before = layout;
+        var read = new KeyLayout(message);
         var latest = before is not null && before.PlacesKeysLike(read) ? before : read;
         var now = read.IsPlain ? null : latest;
         var isNews = AssignLeaders(now?.Groups ?? [], message.Groups ?? []);

@@ -29,7 +29,8 @@ internal static class ClusterCalls
 
     public static StatusAnswer Status(EtcdCall call)
     {
-        var (view, bytes) = (call.Node.Services.View, call.Node.Statistics.Bytes);
+        var view = call.Node.Services.View;
+        var bytes = call.Node.Statistics.Bytes;
         return new StatusAnswer
         {
             Header = call.Header(),

@@ -66,7 +66,8 @@ internal sealed class EtcdCall(FrontSetup node, AnswerBudget budget, int cost, A
     {
         stall?.Dispose();
         node.RequestBytes.GiveBack(requestBytes);
-        (stall, requestBytes) = (null, 0);
+        stall = null;
+        requestBytes = 0;
     }
 
     /// <summary>

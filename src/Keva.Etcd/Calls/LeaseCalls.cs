@@ -55,7 +55,8 @@ internal static class LeaseCalls
             call.HoldAnswer((long)(answer.Leases.Count + page.Keys.Count) * BytesPerLease);
             answer.Leases.AddRange(page.Keys.Select(lease =>
                 new LeaseId { ID = SystemKeys.IsSession(lease.Key.Span, out var session) ? Leases.IdOf(session) : 0 }));
-            (answer.Header, next) = (call.HeaderAt(page.StoreRevision), page.Next);
+            answer.Header = call.HeaderAt(page.StoreRevision);
+            next = page.Next;
         }
 
         return answer;

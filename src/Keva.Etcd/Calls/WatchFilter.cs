@@ -28,7 +28,9 @@ internal sealed class WatchFilter(WatchCreation request, KeyInterval keys, long 
     /// <summary>Splits the batch into messages. The events are built only when the caller reads them.</summary>
     public IEnumerable<(IEnumerable<WatchEvent> Events, long Bytes)> MessagesOf(KeyChanges batch)
     {
-        var (changes, first, bytes) = (batch.Changes, 0, 0L);
+        var changes = batch.Changes;
+        var first = 0;
+        var bytes = 0L;
         for (var end = 1; end <= changes.Count; end++)
         {
             var change = changes[end - 1];
@@ -36,7 +38,8 @@ internal sealed class WatchFilter(WatchCreation request, KeyInterval keys, long 
             if (end == changes.Count ? bytes > 0 : bytes >= MessageBytes && changes[end].Revision > change.Revision)
             {
                 yield return (changes.Skip(first).Take(end - first).Where(Wants).Select(one => Answers.EventOf(one, WantsPrevious)), bytes);
-                (first, bytes) = (end, 0);
+                first = end;
+                bytes = 0;
             }
         }
     }

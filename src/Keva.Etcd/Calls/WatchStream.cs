@@ -29,7 +29,11 @@ internal sealed class WatchStream : IDisposable
     private readonly List<Task> followers = [];
     private long nextId;
 
-    private WatchStream(EtcdCall call, CallStream<WatchRequest, WatchAnswer> stream) => (this.call, this.stream) = (call, stream);
+    private WatchStream(EtcdCall call, CallStream<WatchRequest, WatchAnswer> stream)
+    {
+        this.call = call;
+        this.stream = stream;
+    }
 
     public static async Task ServeAsync(EtcdCall call, CallStream<WatchRequest, WatchAnswer> stream)
     {

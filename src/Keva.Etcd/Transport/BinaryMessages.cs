@@ -22,7 +22,8 @@ internal static class BinaryMessages<T>
     /// <exception cref="RpcException">The bytes are not such a message.</exception>
     public static T Parse(ReadOnlySequence<byte> bytes)
     {
-        var (whole, parts) = (bytes.IsSingleSegment ? bytes.First : bytes.ToArray(), 0);
+        var whole = bytes.IsSingleSegment ? bytes.First : bytes.ToArray();
+        var parts = 0;
         CheckParts(whole.Span, Descriptor, depth: 0, ref parts);
         try
         {

@@ -103,7 +103,8 @@ internal sealed class CallPipeline(FrontSetup node, Admission admission, AnswerB
         while (true)
         {
             var read = await reader.ReadAsync(CancellationToken.None);
-            var (length, whole) = (read.Buffer.Length, read.IsCompleted ? read.Buffer.ToArray() : null);
+            var length = read.Buffer.Length;
+            var whole = read.IsCompleted ? read.Buffer.ToArray() : null;
             reader.AdvanceTo(read.IsCompleted ? read.Buffer.End : read.Buffer.Start, read.Buffer.End);
             ThrowIf(length > max, RequestTooLarge);
             exchange.Call.HoldRequest(length);

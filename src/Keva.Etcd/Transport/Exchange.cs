@@ -32,7 +32,8 @@ internal sealed class Exchange : IDisposable
 
     public Exchange(HttpContext http, FrontSetup node, AnswerBudget budget, CancellationToken stopping)
     {
-        (Http, Stopping) = (http, stopping);
+        Http = http;
+        Stopping = stopping;
         IsGrpc = http.Request.ContentType?.StartsWith(GrpcType, StringComparison.OrdinalIgnoreCase) == true;
         Method = (IsGrpc ? MethodTable.ByGrpcPath : MethodTable.ByJsonPath).GetValueOrDefault(http.Request.Path.Value ?? "");
         Call = new EtcdCall(node, budget, IsGrpc ? CostOfGrpc : CostOfJson, Abort);
@@ -71,7 +72,8 @@ internal sealed class Exchange : IDisposable
         if (!isCounted)
         {
             isCounted = true;
-            var (route, status) = (Method?.GrpcPath ?? RequestMetrics.NoRoute, EtcdErrors.HttpStatusOf(code));
+            var route = Method?.GrpcPath ?? RequestMetrics.NoRoute;
+            var status = EtcdErrors.HttpStatusOf(code);
             Call.Node.Metrics?.Answered(Http.Request.Method, route, status, began);
             if (trace is not null)
             {
@@ -99,7 +101,8 @@ internal sealed class Exchange : IDisposable
     public Task SendErrorAsync(Status status)
     {
         Count(status.StatusCode);
-        var (code, text) = ((int)status.StatusCode, status.Detail);
+        var code = (int)status.StatusCode;
+        var text = status.Detail;
         if (IsGrpc)
         {
             Http.Response.ContentType = GrpcType;

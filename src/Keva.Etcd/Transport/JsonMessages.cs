@@ -53,7 +53,8 @@ internal static class JsonMessages
 
     private static void CheckParts(ReadOnlySpan<byte> text)
     {
-        var (tokens, objects) = (0, 0);
+        var tokens = 0;
+        var objects = 0;
         for (var reader = new Utf8JsonReader(text, Options); reader.Read();)
         {
             objects += reader.TokenType == JsonTokenType.StartObject ? 1 : 0;

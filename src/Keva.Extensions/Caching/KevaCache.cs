@@ -39,7 +39,11 @@ internal sealed class KevaCache : IBufferDistributedCache
     private KevaCache(KevaCache other)
     {
         client = other.client.OnCallingThread();
-        (clock, keys, renewals, reads, writes) = (other.clock, other.keys, other.renewals, other.reads, other.writes);
+        clock = other.clock;
+        keys = other.keys;
+        renewals = other.renewals;
+        reads = other.reads;
+        writes = other.writes;
         onCallingThread = this;
     }
 

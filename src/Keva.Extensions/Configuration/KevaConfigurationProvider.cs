@@ -28,7 +28,8 @@ internal sealed class KevaConfigurationProvider(KevaConfigurationSource source, 
         bool hasSettings;
         lock (gate)
         {
-            (former, current) = (current, watch);
+            former = current;
+            current = watch;
             hasSettings = told is not null;
         }
 

@@ -293,7 +293,8 @@ public sealed class WorkingDirectory : IDisposable
     {
         if (Identity.Journal != journal)
         {
-            var (kept, wanted) = (Identity.Journal.ToString().ToLowerInvariant(), journal.ToString().ToLowerInvariant());
+            var kept = Identity.Journal.ToString().ToLowerInvariant();
+            var wanted = journal.ToString().ToLowerInvariant();
             throw new WorkingDirectoryException(
                 $"{DirectoryPath} belongs to a node with journal.plugin = {kept}, but the node was started with {wanted}. "
                 + $"Start it with {kept}, or {NodeReplacement.Advice}.");

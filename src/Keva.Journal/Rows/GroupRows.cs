@@ -72,7 +72,8 @@ internal sealed class GroupRows
             return null;
         }
 
-        (var done, deleteThrough) = (deleteThrough, 0);
+        var done = deleteThrough;
+        deleteThrough = 0;
         return done;
     }
 }

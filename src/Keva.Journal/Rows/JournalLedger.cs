@@ -106,13 +106,15 @@ internal sealed class JournalLedger(string file)
     /// </param>
     public RowDeletion? NextDeletion(long rows, long firstUnstored = long.MaxValue)
     {
-        var (widest, group) = (0L, default(GroupId));
+        var widest = 0L;
+        var group = default(GroupId);
         foreach (var (id, of) in groups)
         {
             var width = Math.Min(of.EndRow, firstUnstored) - of.FirstRow;
             if (width > widest)
             {
-                (widest, group) = (width, id);
+                widest = width;
+                group = id;
             }
         }
 

@@ -38,7 +38,11 @@ internal sealed class GroupHost : IDisposable
         ClusterViewHolder views,
         NodeStatistics statistics)
     {
-        (this.parent, this.setup, this.group, this.checkpoints, this.statistics) = (parent, setup, group, checkpoints, statistics);
+        this.parent = parent;
+        this.setup = setup;
+        this.group = group;
+        this.checkpoints = checkpoints;
+        this.statistics = statistics;
         session = options.Session;
         memory = setup.Memory.Open(group);
         Gateway = parent.ActorOf(
@@ -119,7 +123,8 @@ internal sealed class GroupHost : IDisposable
         };
 
         // The list would keep its entries in memory after the log is trimmed.
-        (Log, Checkpoint) = (null, null);
+        Log = null;
+        Checkpoint = null;
         return Actors = GroupActors.Start(parent, raft, state, setup.SnapshotChunkBytes, journal, Gateway, members.Listener);
     }
 

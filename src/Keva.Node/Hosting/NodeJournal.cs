@@ -76,7 +76,8 @@ internal abstract class NodeJournal : IDisposable
         public SqlPlugin(JournalSettings settings, SqlJournalSettings database)
         {
             SqlJournal.RequirePackages(database);
-            (this.settings, this.database) = (settings, database);
+            this.settings = settings;
+            this.database = database;
         }
 
         public override Config ConfigurationFor(WorkingDirectory directory) => SqlJournal.ConfigurationOf(database, directory);

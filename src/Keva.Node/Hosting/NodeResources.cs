@@ -38,7 +38,9 @@ internal sealed class NodeResources : IAsyncDisposable
     private NodeResources(NodeFoundation foundation, ICheckpointStore stored, IGossipKeys gossipKeys, ILogger logger)
     {
         this.foundation = foundation;
-        (settings, directory, network) = (foundation.Settings, foundation.Directory, foundation.Network);
+        settings = foundation.Settings;
+        directory = foundation.Directory;
+        network = foundation.Network;
         network.AdoptGossip = gossipNetwork.TryAdopt;
         Inbound = new InboundPeers(logger, TimeProvider.System);
         Views = new ClusterViewHolder(InitialView());

@@ -21,7 +21,11 @@ internal sealed class OwnActorSystem : IAsyncDisposable
 
     private readonly ServiceProvider services;
 
-    private OwnActorSystem(ServiceProvider services) => (this.services, Actors) = (services, services.GetRequiredService<ActorSystem>());
+    private OwnActorSystem(ServiceProvider services)
+    {
+        this.services = services;
+        Actors = services.GetRequiredService<ActorSystem>();
+    }
 
     public ActorSystem Actors { get; }
 

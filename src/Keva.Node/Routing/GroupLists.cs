@@ -15,7 +15,8 @@ internal sealed class GroupLists(GroupStores stores, SpaceTable table, ReadConsi
 
     public async Task<ListOutcome> ListAsync(KeyRange range)
     {
-        var (layout, keys) = (table.Layout, KeyInterval.OfPrefix(range.Prefix));
+        var layout = table.Layout;
+        var keys = KeyInterval.OfPrefix(range.Prefix);
         if (layout.OwnerOfAll(range.Prefix) is { } owner)
         {
             var whole = new HomeRange(keys, layout.Homes.At(range.Prefix.Span));

@@ -19,7 +19,8 @@ internal sealed class PrefixDeletion(GroupStores stores, ReadOnlyMemory<byte> pr
             foreach (var outcome in await Task.WhenAll(range.Home.Groups.Select(name => stores.TransactAsync(table.Named(name), deletion))))
             {
                 failure = failure is null or { IsElsewhere: true } ? outcome.Error ?? failure : failure;
-                (deleted, revision) = (deleted + (outcome.Transaction?.Deleted ?? 0), Math.Max(revision, outcome.Revision));
+                deleted = deleted + (outcome.Transaction?.Deleted ?? 0);
+                revision = Math.Max(revision, outcome.Revision);
             }
         }
 

@@ -82,7 +82,8 @@ internal static class StemRules
     private static (ReadOnlyMemory<byte> Key, bool IsPrefix)? Stray(Layout layout, Transaction transaction)
     {
         var first = transaction.FirstKey;
-        var (home, needsOneStem) = (HomeOf(layout, first.Span), transaction is { IsBatch: false, OnlyReads: false });
+        var home = HomeOf(layout, first.Span);
+        var needsOneStem = transaction is { IsBatch: false, OnlyReads: false };
         var owner = needsOneStem ? null : layout.OwnerOf(first.Span);
         var keys = transaction.If.Select(condition => (condition.Key, IsPrefix: false))
             .Concat(transaction.Then.Concat(transaction.Else).Select(step => (step.Key, IsPrefix: step.Form.Target == StepTarget.Prefix)));

@@ -68,7 +68,8 @@ internal sealed class ConfigurationRequests(
     public void OnForwarded(NodeId from, ForwardChange message)
     {
         // A request of an earlier term may have waited in a queue for any time.
-        var (problem, isComplete) = ("", false);
+        var problem = "";
+        var isComplete = false;
         var refusal = message.Term == core.Term ? BeginHere(message.Change, out problem, out isComplete) : ConfigurationRefusal.NotLeader;
         send(from, new ForwardChangeAnswer(core.Term, message.RequestId, refusal, problem, isComplete));
     }

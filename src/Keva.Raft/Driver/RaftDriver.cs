@@ -630,7 +630,8 @@ public sealed class RaftDriver
 
     private void TellOfConfiguration()
     {
-        var (configuration, isCommitted) = (core.Configuration, core.IsConfigurationCommitted);
+        var configuration = core.Configuration;
+        var isCommitted = core.IsConfigurationCommitted;
         if (!ReferenceEquals(configuration, toldConfiguration.Configuration) || isCommitted != toldConfiguration.IsCommitted)
         {
             toldConfiguration = (configuration, isCommitted);

@@ -116,7 +116,8 @@ public sealed class ClusterConfiguration : IEquatable<ClusterConfiguration>
 
     public RaftMember? Find(NodeId id)
     {
-        var (low, high) = (0, Members.Length);
+        var low = 0;
+        var high = Members.Length;
         while (low < high)
         {
             var middle = (low + high) / 2;

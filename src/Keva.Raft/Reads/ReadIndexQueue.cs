@@ -102,7 +102,8 @@ internal sealed class ReadIndexQueue(NodeId self)
 
     private bool IsAskedBefore(NodeId one, NodeId other)
     {
-        var (first, second) = (answeredRound.GetValueOrDefault(one), answeredRound.GetValueOrDefault(other));
+        var first = answeredRound.GetValueOrDefault(one);
+        var second = answeredRound.GetValueOrDefault(other);
         return first > second || (first == second && one.CompareTo(other) < 0);
     }
 

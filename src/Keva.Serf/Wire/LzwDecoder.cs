@@ -41,7 +41,9 @@ internal ref struct LzwDecoder
             if (code == LzwCode.Clear)
             {
                 Array.Clear(entryLength);
-                (highest, width, hasPrevious) = (LzwCode.End, LzwCode.LeastWidth, false);
+                highest = LzwCode.End;
+                width = LzwCode.LeastWidth;
+                hasPrevious = false;
                 continue;
             }
 
@@ -55,7 +57,9 @@ internal ref struct LzwDecoder
             }
 
             Emit(code);
-            (hasPrevious, previousStart, previousLength) = (true, start, written - start);
+            hasPrevious = true;
+            previousStart = start;
+            previousLength = written - start;
             highest++;
             if (highest < 1 << width)
             {

@@ -54,7 +54,8 @@ public static class ChangeRecord
             return false;
         }
 
-        var (kind, revision) = ((KeyChangeKind)record.Value[0], BinaryPrimitives.ReadInt64BigEndian(record.Key[RevisionAt..]));
+        var kind = (KeyChangeKind)record.Value[0];
+        var revision = BinaryPrimitives.ReadInt64BigEndian(record.Key[RevisionAt..]);
         var rest = record.Value[1..];
         if (kind != KeyChangeKind.Set)
         {

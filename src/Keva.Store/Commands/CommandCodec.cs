@@ -186,7 +186,8 @@ public static class CommandCodec
     public static bool TryReadTransaction(in CommandEnvelope envelope, [NotNullWhen(true)] out Transaction? command)
     {
         command = null;
-        var (body, time) = (envelope.Body, 0L);
+        var body = envelope.Body;
+        var time = 0L;
         var isTimed = envelope.Kind != CommandKind.Transaction;
         if (!envelope.Kind.IsTransaction() || (isTimed && !TryReadTime(body, out time)))
         {

@@ -53,7 +53,8 @@ internal sealed class HomeMap
 
     private int IndexOf(ReadOnlySpan<byte> key)
     {
-        var (low, high) = (0, Ranges.Length - 1);
+        var low = 0;
+        var high = Ranges.Length - 1;
         while (low < high)
         {
             var middle = (low + high) / 2;

@@ -85,7 +85,8 @@ internal readonly struct LayoutRun(RecordTable table, SpaceStart start)
 
     private TransactionResult Plan(LayoutChange.Plan plan)
     {
-        var (spaces, layout) = (Spaces, Spaces.Layout);
+        var spaces = Spaces;
+        var layout = Spaces.Layout;
         bool IsReady(string name) => name.Length == 0 || plan.Groups.Any(group => group.Name == name)
             || (spaces.Named(name) is { } space && (!space.IsEnding || layout.Groups.Contains(name, StringComparer.Ordinal)));
         if (!layout.Rules.IsSameAs(plan.Expected) || layout.IsInDoubt || layout.Slice is { IsRestore: true }
@@ -154,7 +155,8 @@ internal readonly struct LayoutRun(RecordTable table, SpaceStart start)
             return Done(hasChanged) with { Succeeded = false };
         }
 
-        var (count, bytes) = (0, 0L);
+        var count = 0;
+        var bytes = 0L;
         foreach (var record in table.Records.In(survey.Keys))
         {
             if (++count >= survey.MaxKeys || (bytes += SizeOf(record)) >= survey.MaxBytes)

@@ -140,7 +140,9 @@ internal static class RangeTransactionCodec
         }
 
         body = body[HeadSize..];
-        var (one, two, four) = ((flags & 1) != 0, (flags & 2) != 0, (flags & 4) != 0);
+        var one = (flags & 1) != 0;
+        var two = (flags & 2) != 0;
+        var four = (flags & 4) != 0;
         return (kind, flags) switch
         {
             (Get, < 8) when ReadGet(ref body) is { } get => get with { IsDescending = one, OmitsValues = two, OnlyCounts = four },

@@ -94,7 +94,9 @@ internal sealed class RangeTransactionRun(RecordTable table, RangeTransaction tr
 
     private RangeStepResult Put(RangeStep.Put put, bool isLast)
     {
-        var (previous, session, next) = (records.Find(put.Key), Leases.SessionOf(put.Lease), revision + 1);
+        var previous = records.Find(put.Key);
+        var session = Leases.SessionOf(put.Lease);
+        var next = revision + 1;
         if (previous.IsNone && (put.KeepsValue || put.KeepsLifetime))
         {
             return Refuse(RangeRefusal.NoKey);

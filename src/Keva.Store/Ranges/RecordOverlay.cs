@@ -67,7 +67,8 @@ internal sealed class RecordOverlay(KeyValueMap below)
     {
         using var lower = records.GetEnumerator();
         using var upper = replacements.GetEnumerator();
-        var (hasLower, hasUpper) = (lower.MoveNext(), upper.MoveNext());
+        var hasLower = lower.MoveNext();
+        var hasUpper = upper.MoveNext();
         while (hasLower || hasUpper)
         {
             var order = (hasLower, hasUpper) switch

@@ -157,7 +157,8 @@ public sealed class SpaceTable
     /// <summary>How many of the spaces have a prefix that sorts at or before the key.</summary>
     private static int CountUpTo(ImmutableArray<Space> spaces, ReadOnlySpan<byte> key)
     {
-        var (low, high) = (0, spaces.Length);
+        var low = 0;
+        var high = spaces.Length;
         while (low < high)
         {
             var middle = (low + high) / 2;
@@ -172,7 +173,8 @@ public sealed class SpaceTable
 
     private SpaceTable WithSpaces(ImmutableArray<Space> all) => Copy(copy =>
     {
-        (copy.All, copy.prefixed) = (all, all.RemoveAll(space => space.IsPart));
+        copy.All = all;
+        copy.prefixed = all.RemoveAll(space => space.IsPart);
         copy.ofPrefixes = null;
         copy.byName = new(StringComparer.Ordinal);
         foreach (var space in all)

@@ -76,7 +76,8 @@ internal static class ClusterMemberCommands
 
     private static Command CreateLeave()
     {
-        var (yes, cancel) = (Yes(), Cancel());
+        var yes = Yes();
+        var cancel = Cancel();
         return Change("leave", LeaveDescription, [yes, cancel], async (parsed, client, output, cancellation) =>
         {
             if (parsed.GetValue(cancel))
@@ -94,7 +95,9 @@ internal static class ClusterMemberCommands
 
     private static Command CreateRemove()
     {
-        var (member, yes, cancel) = (Member(), Yes(), Cancel());
+        var member = Member();
+        var yes = Yes();
+        var cancel = Cancel();
         var drain = new Option<bool>("--drain") { Description = "only move the member's replicas away; then stop it, and use 'down'" };
         return Change("remove", RemoveDescription, [member, yes, cancel, drain], async (parsed, client, output, cancellation) =>
         {
@@ -121,7 +124,9 @@ internal static class ClusterMemberCommands
 
     private static Command CreateDown()
     {
-        var (member, yes, force) = (Member(), Yes(), Force());
+        var member = Member();
+        var yes = Yes();
+        var force = Force();
         return Change("down", DownDescription, [member, yes, force], async (parsed, client, output, cancellation) =>
         {
             var who = await client.NameOfAsync(parsed.GetValue(member)!, cancellation);
@@ -133,11 +138,14 @@ internal static class ClusterMemberCommands
 
     private static Command CreateDownUnreachable()
     {
-        var (yes, force) = (Yes(), Force());
+        var yes = Yes();
+        var force = Force();
         return Change("down-unreachable", DownUnreachableDescription, [yes, force], async (parsed, client, output, cancellation) =>
         {
             var cluster = await client.GetAsync(cancellation);
-            var (removed, atStake, exitCode) = (new List<string>(), new SortedSet<string>(StringComparer.Ordinal), ExitCode.Ok);
+            var removed = new List<string>();
+            var atStake = new SortedSet<string>(StringComparer.Ordinal);
+            var exitCode = ExitCode.Ok;
             foreach (var who in cluster.Members.Where(member => member.Status == "failed").Select(member => member.Name))
             {
                 try

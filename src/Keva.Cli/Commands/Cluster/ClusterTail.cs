@@ -42,7 +42,8 @@ internal sealed class ClusterTail(NodeConnection first, ClusterTailPrinter print
                 Terminal.Error($"no member answers at {string.Join(", ", known.Select(address => address.Url))}; still trying");
             }
 
-            (current, isSilent) = (next ?? current, next is null);
+            current = next ?? current;
+            isSilent = next is null;
             if (Stopwatch.GetElapsedTime(began) < Pause)
             {
                 // No member answers, or the member that answers is about to stop.
@@ -83,7 +84,8 @@ internal sealed class ClusterTail(NodeConnection first, ClusterTailPrinter print
 
         // If this node stops before it sends an event, the next node must resume from the position at which this node's event stream began.
         // So record that position now.
-        (lastSeen, clock) = (from ?? NodeClock.Now + itsClock.Least, itsClock);
+        lastSeen = from ?? NodeClock.Now + itsClock.Least;
+        clock = itsClock;
         Remember(address, picture);
         printer.Following(picture, address, followed);
         followed = picture.Node ?? address.Url.ToString();

@@ -29,7 +29,8 @@ internal sealed class ClusterTailPrinter(CommandOutput output)
 
     public void Show(SseItem<ClusterEventModel> item, string node)
     {
-        var (kind, news) = (item.EventType, item.Data);
+        var kind = item.EventType;
+        var news = item.Data;
         if (output.IsJson)
         {
             var line = new ClusterEventOutput(node, news.Id, news.Time, kind, news.Member, news.Term, news.Sentence);

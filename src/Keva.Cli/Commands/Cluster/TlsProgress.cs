@@ -13,7 +13,8 @@ internal static class TlsProgress
     public static string? Advise(IReadOnlyList<(string Name, string? Step)> members)
     {
         var known = members.Where(member => member.Step is not null).Select(member => Array.IndexOf(Steps, member.Step)).ToList();
-        var (least, most) = (known.DefaultIfEmpty().Min(), known.DefaultIfEmpty().Max());
+        var least = known.DefaultIfEmpty().Min();
+        var most = known.DefaultIfEmpty().Max();
         if (least == most && Steps[least] is "off" or "required")
         {
             return null;

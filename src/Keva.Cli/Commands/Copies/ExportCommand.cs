@@ -43,7 +43,9 @@ internal static class ExportCommand
     {
         await using var cluster = new KevaClient(connection.ForCluster(Timeout));
         using var progress = new ProgressLine(isAlone: Console.IsOutputRedirected);
-        var (exported, ofSessions, ended) = (0L, 0L, 0L);
+        var exported = 0L;
+        var ofSessions = 0L;
+        var ended = 0L;
         var skipped = new SortedSet<string>(StringComparer.Ordinal);
         do
         {

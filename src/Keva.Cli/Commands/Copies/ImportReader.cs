@@ -103,7 +103,8 @@ internal sealed class ImportReader(Stream utf8)
     private static bool TryTakeObject(ref Utf8JsonReader reader, Place from, ref (Place Next, ImportedEntry? Entry, bool HasMore) piece)
     {
         var entry = default(EntryParser);
-        var (isAnswer, depth) = (false, reader.CurrentDepth);
+        var isAnswer = false;
+        var depth = reader.CurrentDepth;
         while (reader.Read())
         {
             if (reader.TokenType == JsonTokenType.EndObject && reader.CurrentDepth == depth)

@@ -125,7 +125,8 @@ internal sealed class JsonPieces(Stream utf8)
             buffer.AsSpan(begin, left).CopyTo(buffer);
         }
 
-        (begin, end) = (0, left);
+        begin = 0;
+        end = left;
         try
         {
             var count = await utf8.ReadAsync(buffer.AsMemory(end), cancellation);

@@ -89,7 +89,8 @@ internal static class RestoreCommand
                 return Task.FromResult(ExitCode.Usage);
             }
 
-            var (leftOut, force) = (parsed.GetRequiredValue(without), parsed.GetValue(yes));
+            var leftOut = parsed.GetRequiredValue(without);
+            var force = parsed.GetValue(yes);
             return (parsed.GetValue(directory), parsed.GetValue(space), parsed.GetValue(spread)) switch
             {
                 (null, var group, false) when parsed.GetValue(missing) && leftOut is [] => node.RunAsync(

@@ -63,7 +63,8 @@ internal sealed class RestoreIntoCluster(NodeConnection connection, string path,
         var prepare = new NodeRequest("restore", HttpMethod.Put, Route + "&prepare=true") { Body = beginning, Wait = MaxPreparation };
         await Progress.ShowAsync("preparing the cluster", () => connection.Requester.AskAsync(prepare, cancellation).AsTask());
 
-        (hasBegun, file.Position) = (true, 0);
+        hasBegun = true;
+        file.Position = 0;
         var upload = new NodeRequest("restore", HttpMethod.Put, Route) { Upload = () => new StreamContent(file), Wait = MaxUpload };
         await Progress.ShowAsync("sending the backup", () => connection.Requester.AskAsync(upload, cancellation).AsTask());
         new BackupFacts(description, reader.Keys, reader.Length).WarnOfMissingSpaces($"{description.Node} could not read them");

@@ -15,8 +15,12 @@ internal sealed class RestoredSpace
     private KevaPage page;
     private int next;
 
-    private RestoredSpace(KevaClient cluster, string prefix, KevaPage page) =>
-        (this.cluster, this.prefix, this.page) = (cluster, prefix, page);
+    private RestoredSpace(KevaClient cluster, string prefix, KevaPage page)
+    {
+        this.cluster = cluster;
+        this.prefix = prefix;
+        this.page = page;
+    }
 
     /// <summary>The current revision of the space. Later writes get higher revisions.</summary>
     public long Revision => page.Revision;

@@ -114,10 +114,12 @@ internal sealed class SpaceRestore(NodeConnection connection, string path, strin
     private async Task<(long Keys, long Expired)> CountAsync(BackupReader reader, Stream file, CancellationToken cancellation)
     {
         using var progress = new ProgressLine();
-        var (all, expired) = (0L, 0L);
+        var all = 0L;
+        var expired = 0L;
         await foreach (var key in new BackupKeys(reader, prefix, TimeProvider.System).ReadAsync(cancellation))
         {
-            (all, expired) = (all + 1, expired + (key.HasExpired ? 1 : 0));
+            all = all + 1;
+            expired = expired + (key.HasExpired ? 1 : 0);
             progress.Show(() => $"checking: {BackupFile.ProgressOf(reader, file)}");
         }
 

@@ -23,7 +23,8 @@ internal sealed class RunningSurvivors(NodeAddress given)
     /// <exception cref="KevaException">A node answers with an error. A plan without that node could lose its data.</exception>
     public async Task<List<SurvivingNode>> FindAsync(IEnumerable<SurvivingNode> stopped, CancellationToken cancellation)
     {
-        var (found, asked) = (new List<SurvivingNode>(), new HashSet<Uri>());
+        var found = new List<SurvivingNode>();
+        var asked = new HashSet<Uri>();
         NodeAddress[] named = [.. given.Others.Prepend(given.Url).Select(url => given with { Url = url, Others = [] })];
         var next = named.Concat(stopped.SelectMany(MembersOf)).Where(node => asked.Add(node.Url)).ToArray();
         while (next.Length > 0)

@@ -21,7 +21,8 @@ internal static class ShellWords
         var words = new List<string>();
         var word = new StringBuilder();
         char? quote = null;
-        var (isInWord, begin) = (false, line.Length);
+        var isInWord = false;
+        var begin = line.Length;
         for (var i = 0; i < line.Length; i++)
         {
             var c = line[i];
@@ -31,7 +32,8 @@ internal static class ShellWords
                 {
                     words.Add(word.ToString());
                     word.Clear();
-                    (isInWord, begin) = (false, line.Length);
+                    isInWord = false;
+                    begin = line.Length;
                 }
 
                 continue;
@@ -39,7 +41,8 @@ internal static class ShellWords
 
             if (!isInWord)
             {
-                (isInWord, begin) = (true, i);
+                isInWord = true;
+                begin = i;
             }
 
             if (quote is null && (c is '\'' or '"'))

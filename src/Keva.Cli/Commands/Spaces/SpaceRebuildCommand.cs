@@ -89,7 +89,8 @@ internal static class SpaceRebuildCommand
     private static async Task<(List<RebuildModel> Answers, int ExitCode)> AskEachAsync(
         SpaceClient client, IEnumerable<string> prefixes, bool nodesAreStopped, bool mayBeEmpty, CancellationToken cancellation)
     {
-        var (answers, exitCode) = (new List<RebuildModel>(), ExitCode.Ok);
+        var answers = new List<RebuildModel>();
+        var exitCode = ExitCode.Ok;
         foreach (var prefix in prefixes)
         {
             try

@@ -96,7 +96,8 @@ internal static class PlanText
 
     private static string FailuresOf(SpreadPlanModel plan)
     {
-        var (before, after) = (plan.FailuresSurvivedBefore, plan.FailuresSurvivedAfter);
+        var before = plan.FailuresSurvivedBefore;
+        var after = plan.FailuresSurvivedAfter;
         if (Math.Min(before, after) < 0)
         {
             return "Some keys are not available now: see keva cluster status.";

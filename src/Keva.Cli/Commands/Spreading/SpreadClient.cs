@@ -83,7 +83,8 @@ internal sealed class SpreadClient(NodeConnection node)
     {
         using var progress = new ProgressLine();
         await using var cluster = new KevaClient(node.ForCluster(MaxSilence));
-        var (calm, fewest) = (Stopwatch.StartNew(), int.MaxValue);
+        var calm = Stopwatch.StartNew();
+        var fewest = int.MaxValue;
         while (calm.Elapsed < BetweenMoves)
         {
             var parts = (await cluster.Operations.GetSpacesAsync(cancellation)).Where(space => SpreadModel.IsPart(space.Prefix)).ToArray();
@@ -132,7 +133,8 @@ internal sealed class SpreadClient(NodeConnection node)
                 }
 
                 silence.Restart();
-                (layout, obstacle) = (seen.Layout, move.Obstacle);
+                layout = seen.Layout;
+                obstacle = move.Obstacle;
                 progress.Show(() => SpreadText.BarOf(move));
             }
 

@@ -57,7 +57,9 @@ internal static class SpreadCommand
         var replicas = ReplicasOption("how many nodes hold each part; 5 replicas survive two failures (default: 3)");
         var force = new Option<bool>("--force") { Description = "also spread the prefixes that programs watch or use together" };
         var status = new Option<bool>("--status") { Description = "change nothing; show where the keys are, and how far they have moved" };
-        var (yes, dryRun, node) = (YesOption(), DryRunOption(), new NodeOptions());
+        var yes = YesOption();
+        var dryRun = DryRunOption();
+        var node = new NodeOptions();
         var command = new Command("spread", SpreadDescription) { prefix, keep, together, parts, replicas, force, yes, dryRun, status };
         node.AddTo(command);
         command.Validators.Add(result =>
@@ -107,7 +109,9 @@ internal static class SpreadCommand
     public static Command CreateUnspread()
     {
         var prefix = PrefixArgument("only keys with this prefix (default: all spread keys)");
-        var (yes, dryRun, node) = (YesOption(), DryRunOption(), new NodeOptions());
+        var yes = YesOption();
+        var dryRun = DryRunOption();
+        var node = new NodeOptions();
         var force = new Option<bool>("--force") { Description = "begin even if the estimate exceeds a node's limit" };
         var command = new Command("unspread", UnspreadDescription) { prefix, force, yes, dryRun };
         node.AddTo(command);

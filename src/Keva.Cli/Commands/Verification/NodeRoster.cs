@@ -141,7 +141,8 @@ internal sealed class NodeRoster(int clients, TimeProvider clock)
         }
 
         var ended = node.Failure;
-        (node.Failure, node.FailingSince) = (null, null);
+        node.Failure = null;
+        node.FailingSince = null;
         if (ended is not null)
         {
             ended.Ended = now;

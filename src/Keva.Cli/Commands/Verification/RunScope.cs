@@ -41,7 +41,8 @@ internal sealed record RunScope(IReadOnlyList<VerifiedGroup> Groups, IReadOnlyLi
         Func<Requester> connect, string prefix, SpaceChoice choice, CancellationToken cancellation)
     {
         // After the trial's linearizable read, this requester's node knows all spaces.
-        var (cluster, first) = (connect(), new VerifiedGroup(Space: null, prefix));
+        var cluster = connect();
+        var first = new VerifiedGroup(Space: null, prefix);
         await TryAsync(cluster, first, cancellation);
         SpacesModel listed;
         try

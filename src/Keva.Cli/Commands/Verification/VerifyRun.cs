@@ -82,7 +82,8 @@ internal sealed class VerifyRun
             await WorkAsync(scope.Groups, end);
         }
 
-        var (lasted, failures) = (clock.GetElapsedTime(began), nodes.Close());
+        var lasted = clock.GetElapsedTime(began);
+        var failures = nodes.Close();
 
         // A second Ctrl-C skips the remaining final reads.
         using var signals = new StopSignals(CancellationToken.None);

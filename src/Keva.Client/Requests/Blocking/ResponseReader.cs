@@ -18,7 +18,11 @@ internal sealed class ResponseReader(Stream stream)
     public bool HasBegun { get; private set; }
 
     /// <summary>Resets the reader for the next response.</summary>
-    public void Begin() => (HasBegun, headBytes) = (false, 0);
+    public void Begin()
+    {
+        HasBegun = false;
+        headBytes = 0;
+    }
 
     /// <summary>Reads the first line. Skips interim responses, such as "100 Continue".</summary>
     public (int Status, bool IsHttp11) ReadStatus()

@@ -22,7 +22,9 @@ internal sealed class TimedConnection : NetworkStream
     /// <exception cref="SocketException">No address accepts the connection, or the time limit is reached.</exception>
     public static TimedConnection Open(IPAddress[] addresses, int port, long end, CancellationToken cancellation)
     {
-        var (attempts, next, nextDue) = (new List<Socket>(), 0, 0L);
+        var attempts = new List<Socket>();
+        var next = 0;
+        var nextDue = 0L;
         var error = SocketError.HostNotFound;
         try
         {

@@ -50,7 +50,8 @@ internal sealed class MergedWatch(IReadOnlyList<WatchPart> parts) : IDisposable
     {
         if (!IsInRevision && partsBegun < parts.Count)
         {
-            (current, begun) = (partsBegun++, 0);
+            current = partsBegun++;
+            begun = 0;
             var missed = parts[current].Watch.Missed;
             parts[current].Watch.ForgetMissed();
             return Take(missed, wereMissed: true);

@@ -42,7 +42,10 @@ internal static class LightAsk
 
         public Question(IActorRefProvider provider, object question, TimeSpan timeout, bool inTurn, Func<object, T> late)
         {
-            (this.provider, this.question, this.inTurn, this.late) = (provider, question, inTurn, late);
+            this.provider = provider;
+            this.question = question;
+            this.inTurn = inTurn;
+            this.late = late;
             completion = new TaskCompletionSource<T>(
                 inTurn ? TaskCreationOptions.None : TaskCreationOptions.RunContinuationsAsynchronously);
 

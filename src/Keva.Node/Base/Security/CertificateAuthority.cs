@@ -99,7 +99,8 @@ internal sealed class CertificateAuthority : IDisposable
                 X509AuthorityKeyIdentifierExtension.CreateFromCertificate(own, includeKeyIdentifier: true, includeIssuerAndSerial: false));
         }
 
-        var (begins, ends) = (now - ClockDifference, now + validity);
+        var begins = now - ClockDifference;
+        var ends = now + validity;
         using var certificate = request.Create(
             own.SubjectName,
             CreateSigner(),

@@ -12,7 +12,11 @@ internal readonly struct KeyPattern
     private readonly byte[] beginning;
     private readonly bool isPrefix;
 
-    private KeyPattern(byte[] beginning, bool isPrefix) => (this.beginning, this.isPrefix) = (beginning, isPrefix);
+    private KeyPattern(byte[] beginning, bool isPrefix)
+    {
+        this.beginning = beginning;
+        this.isPrefix = isPrefix;
+    }
 
     public static KeyPattern All { get; } = new([], isPrefix: true);
 

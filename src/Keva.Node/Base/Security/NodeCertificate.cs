@@ -14,7 +14,8 @@ internal sealed class NodeCertificate
 
     private NodeCertificate(X509Certificate2 certificate, X509Certificate2Collection between, X509Certificate2Collection authorities)
     {
-        (Certificate, Authorities) = (certificate, authorities);
+        Certificate = certificate;
+        Authorities = authorities;
         Context = SslStreamCertificateContext.Create(certificate, between, offline: true);
     }
 

@@ -16,7 +16,8 @@ internal static class TrialHandshake
     /// <summary>Why TLS connections with the certificate fail; null if they work.</summary>
     public static string? FindProblem(SslStreamCertificateContext certificate)
     {
-        var (up, down) = (new Pipe(Inline), new Pipe(Inline));
+        var up = new Pipe(Inline);
+        var down = new Pipe(Inline);
         using var server = new SslStream(new TwoWayStream(up.Reader.AsStream(), down.Writer.AsStream()));
         using var client = new SslStream(
             new TwoWayStream(down.Reader.AsStream(), up.Writer.AsStream()), leaveInnerStreamOpen: false, static (_, _, _, _) => true);

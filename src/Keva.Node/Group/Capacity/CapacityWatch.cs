@@ -97,7 +97,8 @@ internal sealed class CapacityWatch(NodeId self, NodeMemory.Account memory)
         }
         else if (message is HealthReport health && from == leader)
         {
-            (Members, Groups) = (health.Capacities, health.Groups);
+            Members = health.Capacities;
+            Groups = health.Groups;
         }
     }
 

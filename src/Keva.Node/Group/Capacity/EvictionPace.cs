@@ -34,7 +34,9 @@ internal sealed class EvictionPace
 
     public void OnFound(bool hasVictims, TimeSpan now)
     {
-        (isSearching, isProposed, IsExhausted) = (false, hasVictims, !hasVictims);
+        isSearching = false;
+        isProposed = hasVictims;
+        IsExhausted = !hasVictims;
         notBefore = now + (hasVictims ? BetweenRounds : AfterFindingNothing);
     }
 

@@ -203,7 +203,8 @@ internal sealed class WriteGate(IGatedLog log, NodeMemory.Account memory)
             return false;
         }
 
-        var (submission, verdicts) = (first.Submission, new List<(Proposal Proposal, Verdict Verdict)>());
+        var submission = first.Submission;
+        var verdicts = new List<(Proposal Proposal, Verdict Verdict)>();
         foreach (var proposal in submission.Proposals)
         {
             var growth = growths.Span[verdicts.Count];

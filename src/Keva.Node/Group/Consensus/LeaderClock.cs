@@ -40,7 +40,9 @@ internal sealed class LeaderClock(TimeProvider clock)
     {
         if (current != term)
         {
-            (term, began, beganAt) = (current, clock.GetUtcNow(), clock.GetTimestamp());
+            term = current;
+            began = clock.GetUtcNow();
+            beganAt = clock.GetTimestamp();
         }
 
         return (began + clock.GetElapsedTime(beganAt)).ToUnixTimeMilliseconds();

@@ -23,7 +23,13 @@ internal sealed class OverdueRecords
 
     /// <summary>Call this when a term begins, and after a pause.</summary>
     /// <param name="last">The end of the log. Any entry may give a record a deadline, so the store must apply all of them first.</param>
-    public void Begin(LogIndex last) => (AreGone, isLastRound, question, awaited) = (false, false, null, last);
+    public void Begin(LogIndex last)
+    {
+        AreGone = false;
+        isLastRound = false;
+        question = null;
+        awaited = last;
+    }
 
     /// <summary>Returns the next question for the store; null if there is none now.</summary>
     /// <param name="logTime">The time that the leader stamps on commands.</param>

@@ -43,7 +43,11 @@ internal sealed class WriteAdmission : IGatedLog
         JournalWatch journal,
         IReadOnlyDictionary<NodeId, PeerConnected> connected)
     {
-        (this.driver, this.ports, this.setup, this.journal, this.connected) = (driver, ports, setup, journal, connected);
+        this.driver = driver;
+        this.ports = ports;
+        this.setup = setup;
+        this.journal = journal;
+        this.connected = connected;
         gate = new WriteGate(this, setup.Memory);
         Capacity = new CapacityWatch(setup.Self, setup.Memory);
         Clock = new LeaderClock(setup.Clock);
@@ -244,7 +248,8 @@ internal sealed class WriteAdmission : IGatedLog
             return;
         }
 
-        (ledTerm, haveMostVotersSpace) = (Core.Term, true);
+        ledTerm = Core.Term;
+        haveMostVotersSpace = true;
         overdue.Begin(Core.Log.LastIndex);
         Capacity.Look(Core.Configuration, leads: true, setup.Now());
         for (var index = LogIndex.Max(driver.AppliedIndex, Core.Log.Start.Index).Next(); index <= Core.Log.LastIndex; index = index.Next())

@@ -50,7 +50,8 @@ public sealed class ClusterChangeDetector
 
         for (var i = 0; i < now.Members.Count; i++)
         {
-            var (old, member) = (last.Members[i], now.Members[i]);
+            var old = last.Members[i];
+            var member = now.Members[i];
             if (old.Id != member.Id
                 || old.Status != member.Status
                 || old.IsSuspected != member.IsSuspected
@@ -143,7 +144,8 @@ public sealed class ClusterChangeDetector
             return;
         }
 
-        var (wasUp, isUp) = (IsUp(old), IsUp(member));
+        var wasUp = IsUp(old);
+        var isUp = IsUp(member);
         if (!wasUp && isUp)
         {
             Add(
@@ -209,7 +211,8 @@ public sealed class ClusterChangeDetector
             return;
         }
 
-        var (was, leads) = (NameOf(last, last.Leader), NameOf(now, now.Leader));
+        var was = NameOf(last, last.Leader);
+        var leads = NameOf(now, now.Leader);
         if (!now.Leader.IsNone)
         {
             var change = was is null || last.Leader == now.Leader ? "" : $"; before: {was}";

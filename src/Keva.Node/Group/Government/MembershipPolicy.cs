@@ -51,7 +51,8 @@ internal sealed class MembershipPolicy(MembershipSettings settings, NodeId self)
     public void Forget()
     {
         failedSince.Clear();
-        (earlier, latest) = (null, null);
+        earlier = null;
+        latest = null;
     }
 
     /// <summary>The next change; null if no change is needed.</summary>

@@ -70,7 +70,8 @@ internal sealed class FollowerWatch
         track.HeardAt = follower.IsActive ? now : track.HeardAt;
         if (follower.MatchIndex > track.MatchIndex)
         {
-            (track.MatchIndex, track.GrewAt) = (follower.MatchIndex, now);
+            track.MatchIndex = follower.MatchIndex;
+            track.GrewAt = now;
         }
 
         return (isConnected, reported) switch

@@ -408,7 +408,8 @@ internal sealed class WriteTracker<TClient>(GatewayOptions options, TracedWrites
 
     private void Enter(PendingWrite write, ProposalOrigin origin, ReadOnlyMemory<byte> payload)
     {
-        (write.Sequence, write.Payload) = (origin.Sequence, payload);
+        write.Sequence = origin.Sequence;
+        write.Payload = payload;
         pending.Add(origin.Sequence, write);
         if (write.Trace is { } trace)
         {

@@ -68,7 +68,8 @@ internal sealed record HistoryDelta(long? RemovedThrough, IReadOnlyList<KeyChang
 
     public IEnumerable<CheckpointChange> Additions()
     {
-        var (revision, position) = (0L, 0);
+        var revision = 0L;
+        var position = 0;
         foreach (var change in Added)
         {
             position = change.Revision == revision ? position + 1 : 0;

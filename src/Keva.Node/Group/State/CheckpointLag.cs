@@ -81,7 +81,8 @@ internal sealed class CheckpointLag(JournalSettings settings, long checkpointed)
     {
         if (hasSucceeded)
         {
-            (Checkpointed, checkpointedBytes) = (running!.Value.Index, bytesAtBegin);
+            Checkpointed = running!.Value.Index;
+            checkpointedBytes = bytesAtBegin;
         }
         else
         {
@@ -92,5 +93,9 @@ internal sealed class CheckpointLag(JournalSettings settings, long checkpointed)
     }
 
     /// <summary>A snapshot has replaced both the checkpoint and the state.</summary>
-    public void OnReplaced(long index) => (Checkpointed, checkpointedBytes) = (index, appliedBytes);
+    public void OnReplaced(long index)
+    {
+        Checkpointed = index;
+        checkpointedBytes = appliedBytes;
+    }
 }

@@ -15,7 +15,11 @@ internal sealed class HelpedLoop
     private int working;
     private int taken;
 
-    private HelpedLoop(int count, Action<int> step) => (this.count, this.step) = (count, step);
+    private HelpedLoop(int count, Action<int> step)
+    {
+        this.count = count;
+        this.step = step;
+    }
 
     /// <summary>Runs the step for each number below the count, with the help of the thread pool. The step must not throw.</summary>
     public static void Run(int count, Action<int> step) => Run(

@@ -526,7 +526,8 @@ public sealed class StoreActor : UntypedActor, IWithTimers
         configuration = message.Configuration!;
         setup.Observer?.OnStateMachine(state);
         lag.OnReplaced(state.AppliedIndex);
-        (isLoading, isPostponed) = (false, false);
+        isLoading = false;
+        isPostponed = false;
         ShowChangedSpaces();
         gateway.Tell(new StateReplaced(LastApplied));
         BeginHistory();

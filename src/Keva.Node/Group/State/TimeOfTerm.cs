@@ -27,7 +27,9 @@ internal sealed class TimeOfTerm(TimeProvider clock)
         var at = DateTimeOffset.FromUnixTimeMilliseconds(time);
         if (of != term || at > NowIn(of))
         {
-            (term, told, toldAt) = (of, at, clock.GetTimestamp());
+            term = of;
+            told = at;
+            toldAt = clock.GetTimestamp();
         }
     }
 

@@ -47,7 +47,8 @@ internal sealed class KeyHistory(long maxBytes, bool remembersKeys = true)
         dropped = 0;
         forgotten?.Clear();
         began = before.Count > 0 ? before[0].Revision - 1 : revision;
-        (From, Bytes) = (began, 0);
+        From = began;
+        Bytes = 0;
         Add(before, revision);
     }
 
@@ -150,7 +151,8 @@ internal sealed class KeyHistory(long maxBytes, bool remembersKeys = true)
 
     private int FirstAfter(long revision)
     {
-        var (start, end) = (dropped, changes.Count);
+        var start = dropped;
+        var end = changes.Count;
         while (start < end)
         {
             var middle = (start + end) / 2;

@@ -103,7 +103,8 @@ public sealed class KeyWatchActor : UntypedActor, IWithTimers
                 return;
             }
 
-            var (moved, slice) = (MovedKeys.LeavingWith(changes[i]), SliceEvent.Of(changes[i]));
+            var moved = MovedKeys.LeavingWith(changes[i]);
+            var slice = SliceEvent.Of(changes[i]);
             if (!moved.IsEmpty || slice is { ClosedAt: null })
             {
                 watchers.Tell([.. changes.Take(i)], changes[i].Revision);

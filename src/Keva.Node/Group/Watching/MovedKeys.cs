@@ -25,7 +25,8 @@ internal static class MovedKeys
 
     private static ReadOnlyMemory<byte> PrefixIn(in KeyChange change)
     {
-        var (key, spaces) = (change.Record.Key, SystemKeys.Spaces);
+        var key = change.Record.Key;
+        var spaces = SystemKeys.Spaces;
         return key.Span.StartsWith(spaces.Span) && !Home.IsPartName(key.Span[spaces.Length..]) ? key[spaces.Length..] : default;
     }
 }

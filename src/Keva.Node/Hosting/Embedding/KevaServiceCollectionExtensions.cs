@@ -31,7 +31,8 @@ public static class KevaServiceCollectionExtensions
         services.TryAddSingleton(_ => LoadedSettings.Of(options));
         services.AddSingleton(provider =>
         {
-            var (settings, loggers) = (provider.GetRequiredService<NodeSettings>(), provider.GetRequiredService<ILoggerFactory>());
+            var settings = provider.GetRequiredService<NodeSettings>();
+            var loggers = provider.GetRequiredService<ILoggerFactory>();
             if (provider.GetService<IConfiguration>() is { } configuration && configuration.GetSection("Keva").Exists())
             {
                 foreach (var (key, path) in LoadedSettings.IgnoredIn(configuration, options))

@@ -96,7 +96,10 @@ internal sealed class MemoryPlan
             lowered.Add(string.Create(CultureInfo.InvariantCulture, $"http.max-connections to {connections}"));
         }
 
-        var (http, journal, raft, store) = (settings.Http, settings.Journal, settings.Raft, settings.Store);
+        var http = settings.Http;
+        var journal = settings.Journal;
+        var raft = settings.Raft;
+        var store = settings.Store;
         var history = Math.Max(store.HistoryBytes, settings.EtcdEndpoint is null ? 0 : Math.Min(HistoryBytesForEtcd, queue / 2));
         return settings with
         {

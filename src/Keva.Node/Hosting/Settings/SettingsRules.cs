@@ -227,7 +227,8 @@ internal sealed class SettingsRules(Func<string, ConfigurationOrigin> originOf, 
 
         // Blame the setting that comes from the configuration layer with the higher precedence. The setting from the lower layer already
         // had its value when the user added the conflicting override.
-        var (origin, otherOrigin) = (originOf(path), originOf(otherPath));
+        var origin = originOf(path);
+        var otherOrigin = originOf(otherPath);
         var blamed = otherOrigin.Kind > origin.Kind ? otherOrigin : origin;
         problems.Add(new ConfigurationProblem(
             blamed,

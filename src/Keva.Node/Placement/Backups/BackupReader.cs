@@ -102,7 +102,8 @@ public sealed class BackupReader(Stream stream, string name) : IDisposable
     {
         var header = await ReadWholeAsync(BackupFormat.PartHeaderSize, cancellation);
         hash.AppendData(header.Span);
-        var (kind, length) = (header.Span[0], BinaryPrimitives.ReadUInt32LittleEndian(header.Span[1..]));
+        var kind = header.Span[0];
+        var length = BinaryPrimitives.ReadUInt32LittleEndian(header.Span[1..]);
         if (kind == BackupFormat.End && length == BackupFormat.EndSize)
         {
             var end = await ReadWholeAsync(BackupFormat.EndSize, cancellation);

@@ -20,7 +20,8 @@ internal readonly record struct BackupOpening(ICheckpointSnapshot? Snapshot, Kev
     /// <summary>The description of a backup that has the snapshot.</summary>
     public BackupDescription Describe(ClusterView view, DateTimeOffset now)
     {
-        var (applied, revision) = (Snapshot!.Metadata.Applied, Snapshot.Metadata.Revision);
+        var applied = Snapshot!.Metadata.Applied;
+        var revision = Snapshot.Metadata.Revision;
         var whole = new BackupDescription(
             view.ClusterName, view.ClusterId ?? "", view.SelfName, now.UtcDateTime, revision, NodeVersion.Text)
         {

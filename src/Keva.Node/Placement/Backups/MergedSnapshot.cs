@@ -44,7 +44,8 @@ internal sealed class MergedSnapshot(IReadOnlyList<(string Name, ICheckpointSnap
 
     private async Task ReadAsync(long chunkNumber, Action<ChunkReading> completed)
     {
-        var (records, bytes) = (new List<CheckpointRecord>(), 0L);
+        var records = new List<CheckpointRecord>();
+        var bytes = 0L;
         while (bytes < ChunkBytes && drained.Count + ready.Count > 0)
         {
             if (drained.TryPop(out var cursor))
@@ -63,7 +64,8 @@ internal sealed class MergedSnapshot(IReadOnlyList<(string Name, ICheckpointSnap
                 if ((layout is null || layout.OwnerOf(record.Key.Span) == cursor.Name) && !record.Key.Span.SequenceEqual(lastKey.Span))
                 {
                     records.Add(record);
-                    (lastKey, bytes) = (record.Key, bytes + record.Size);
+                    lastKey = record.Key;
+                    bytes = bytes + record.Size;
                 }
             }
 
@@ -108,7 +110,9 @@ internal sealed class MergedSnapshot(IReadOnlyList<(string Name, ICheckpointSnap
             var done = new TaskCompletionSource<ChunkReading>(TaskCreationOptions.RunContinuationsAsynchronously);
             snapshot.Read(nextChunk++, done.SetResult);
             var reading = await done.Task;
-            (records, next, HasMoreChunks) = (reading.Chunk?.Records ?? [], 0, reading.Chunk is { IsLast: false });
+            records = reading.Chunk?.Records ?? [];
+            next = 0;
+            HasMoreChunks = reading.Chunk is { IsLast: false };
             return reading;
         }
     }

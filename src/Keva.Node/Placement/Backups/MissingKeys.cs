@@ -27,7 +27,8 @@ internal sealed class MissingKeys(IKeyValueStore store, SpaceDirectory directory
             return (null, SpaceOperations.NoSuchSpace);
         }
 
-        var (restored, existing) = (0L, 0L);
+        var restored = 0L;
+        var existing = 0L;
         while (await backup.ReadAsync(cancellation) is { } records)
         {
             foreach (var writes in CreationsOf(records, group).Chunk(WritesAtOnce))
@@ -49,7 +50,8 @@ internal sealed class MissingKeys(IKeyValueStore store, SpaceDirectory directory
 
     private List<Transaction> CreationsOf(BackupRecords records, string? group)
     {
-        var (now, table) = (clock.GetUtcNow().ToUnixTimeMilliseconds(), directory.Table);
+        var now = clock.GetUtcNow().ToUnixTimeMilliseconds();
+        var table = directory.Table;
         var creations = new List<Transaction>();
         foreach (var record in records)
         {

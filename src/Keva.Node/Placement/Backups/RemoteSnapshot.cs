@@ -33,7 +33,11 @@ internal sealed class RemoteSnapshot : ICheckpointSnapshot
     private RemoteSnapshot(
         IActorRef members, string space, TimeSpan timeout, TimeProvider clock, SpaceSnapshotState opened, StoreMetadata content)
     {
-        (this.members, this.space, this.timeout, member, number) = (members, space, timeout, opened.Member, opened.Number);
+        this.members = members;
+        this.space = space;
+        this.timeout = timeout;
+        member = opened.Member;
+        number = opened.Number;
         Metadata = CheckpointRecords.Describe(content, ClusterConfiguration.Empty);
         RecordCount = content.RecordCount;
         signs = clock.CreateTimer(_ => GiveSign(), state: null, BetweenSigns, Timeout.InfiniteTimeSpan);

@@ -178,7 +178,8 @@ internal sealed class RestoreRun(Func<string, Transaction, Task<WriteOutcome>> t
             }
 
             page.Previous = run.SendAsync(page.Group, new LayoutChange.Install(page.Group, closed, closedAt, page.Records));
-            (page.Records, page.Bytes) = ([], 0);
+            page.Records = [];
+            page.Bytes = 0;
             return null;
         }
     }

@@ -47,7 +47,10 @@ internal sealed class SpaceSnapshotsActor : ReceiveActor, IWithTimers
     /// </param>
     public SpaceSnapshotsActor(NodeId self, Func<CancellationToken, Task<BackupOpening>> open, Func<TimeSpan> now, long firstNumber)
     {
-        (this.self, this.open, this.now, lastNumber) = (self, open, now, firstNumber);
+        this.self = self;
+        this.open = open;
+        this.now = now;
+        lastNumber = firstNumber;
         Receive<OpenSpaceSnapshot>(_ => OnOpen());
         Receive<Opened>(OnOpened);
         Receive<KeepSpaceSnapshot>(OnKeep);
@@ -162,7 +165,8 @@ internal sealed class SpaceSnapshotsActor : ReceiveActor, IWithTimers
         }
 
         snapshot.LastSign = now();
-        var (actor, asker) = (Self, Sender);
+        var actor = Self;
+        var asker = Sender;
         opened.Read(message.Chunk, reading => actor.Tell(new ChunkRead(message.Number, asker, reading), ActorRefs.NoSender));
     }
 

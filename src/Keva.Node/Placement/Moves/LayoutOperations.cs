@@ -32,7 +32,8 @@ internal sealed class LayoutOperations(
             return (null, refusal);
         }
 
-        var (use, table) = (await survey(), directory.Table);
+        var use = await survey();
+        var table = directory.Table;
         if (use.ServesEtcd && !request.Force)
         {
             return (null, HasEtcdClients);
@@ -92,13 +93,16 @@ internal sealed class LayoutOperations(
     /// <param name="table">The table from which the rules were made. If its rules have changed since, nothing is done.</param>
     public async Task<(SpreadPlanModel? Plan, KevaFailure? Failure)> ApplyAsync(SpaceTable table, WantedLayout request, bool isDryRun)
     {
-        var (wanted, replicas, setsParts) = (request.Rules, request.Replicas, request.SetsParts);
+        var wanted = request.Rules;
+        var replicas = request.Replicas;
+        var setsParts = request.SetsParts;
         if (wanted.Map.Groups.Any(name => name.Length > 0 && table.Named(name) is null))
         {
             await new Founders(stores.Main, directory, clock).WaitAsync(replicas);
         }
 
-        var (view, layout) = (View, table.Layout);
+        var view = View;
+        var layout = table.Layout;
         if (LayoutPlanner.PlanOf(view, table, wanted, replicas, keys: 0) is not { } change)
         {
             return (null, Founders.TooFew(replicas));

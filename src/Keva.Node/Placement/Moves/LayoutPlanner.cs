@@ -41,7 +41,8 @@ internal static class LayoutPlanner
     /// <param name="keys">An estimate of how many keys will move.</param>
     public static LayoutChange.Plan? PlanOf(ClusterView view, SpaceTable table, LayoutRules wanted, int replicas, long keys)
     {
-        var (expected, groups) = (table.Layout.Rules, new List<NewGroup>());
+        var expected = table.Layout.Rules;
+        var groups = new List<NewGroup>();
         foreach (var name in wanted.Map.Groups.Where(name => name.Length > 0 && table.Named(name) is null).ToArray())
         {
             var prefix = Encoding.UTF8.GetBytes(name);

@@ -75,7 +75,10 @@ internal sealed class Mover(MoverRequests requests, int pageBytes, Func<Space, b
         if (!leads || !GroupsWithoutLayout.MayHaveMovedKeys(table))
         {
             requests.GiveUp();
-            (closedAt, unhealthySince, answering, obstacle) = (null, null, null, null);
+            closedAt = null;
+            unhealthySince = null;
+            answering = null;
+            obstacle = null;
             return;
         }
 
@@ -174,7 +177,8 @@ internal sealed class Mover(MoverRequests requests, int pageBytes, Func<Space, b
     private void Survey(Layout layout, Slice pending)
     {
         var sources = pending.From.Groups;
-        var (maxKeys, maxBytes) = (KeysPerSlice / sources.Count, PagesPerSlice * (pageBytes / sources.Count));
+        var maxKeys = KeysPerSlice / sources.Count;
+        var maxBytes = PagesPerSlice * (pageBytes / sources.Count);
 
         // Nothing is closed until the new groups have shown that they answer.
         var probes = answering == pending.To ? [] : pending.To.Groups.Except(sources, StringComparer.Ordinal);
@@ -197,7 +201,8 @@ internal sealed class Mover(MoverRequests requests, int pageBytes, Func<Space, b
         var keys = surveys.Values.SelectMany(survey => survey.Steps)
             .Aggregate(pending.Keys, (cut, last) => cut.Intersect(Cut(pending, last.Key)));
         var closed = layout.Closing(pending with { Keys = keys.Copy() });
-        (closedAt, unopened) = (now, closed.Slice);
+        closedAt = now;
+        unopened = closed.Slice;
         Replace(layout, closed, () => new SliceCopy(requests, closed, pageBytes, count => Switch(closed, count), OnFailed).Begin());
     }
 
@@ -205,7 +210,8 @@ internal sealed class Mover(MoverRequests requests, int pageBytes, Func<Space, b
     {
         // The mover rests half of the time, so that clients keep most of the cluster's power.
         restUntil = now + (now - closedAt!.Value);
-        (closedAt, answering) = (null, closed.Slice!.To);
+        closedAt = null;
+        answering = closed.Slice!.To;
         timeout = timeout / 2 > FirstTimeout ? timeout / 2 : FirstTimeout;
     });
 
@@ -230,6 +236,7 @@ internal sealed class Mover(MoverRequests requests, int pageBytes, Func<Space, b
         obstacle = text is null ? null : WholeCharacters.First(text, MaxObstacleCharacters).ToString();
         restUntil = now + (timeout < MaxRest ? timeout : MaxRest);
         timeout = closedAt is null ? timeout : TimeSpan.FromTicks(Math.Min(2 * timeout.Ticks, MaxTimeout.Ticks));
-        (closedAt, answering) = (null, null);
+        closedAt = null;
+        answering = null;
     }
 }

@@ -36,7 +36,8 @@ internal sealed class MoverActor : ReceiveActor, IWithTimers
 
     private void Look()
     {
-        var (view, now) = (setup.Views.Current, setup.Now());
+        var view = setup.Views.Current;
+        var now = setup.Now();
         mover.Look(setup.Directory.Table, view.Leader == view.Self && view.IsReady, now);
         var wait = mover.NextLook - now is { } soon && soon < BetweenLooks ? soon : BetweenLooks;
         Timers.StartSingleTimer(LookAtSpace.Instance, LookAtSpace.Instance, wait > TimeSpan.Zero ? wait : TimeSpan.FromMilliseconds(1));

@@ -87,7 +87,13 @@ internal sealed class MoverRequests(Action<long, string, object> send)
         return round != before;
     }
 
-    public void GiveUp() => (next, requests, round, PausesUntil) = (null, [], round + 1, null);
+    public void GiveUp()
+    {
+        next = null;
+        requests = [];
+        round = round + 1;
+        PausesUntil = null;
+    }
 
     private static WriteOutcome AsWrite(object outcome) =>
         outcome is ReadOutcome read ? new WriteOutcome(read.Error, 0, false, default) : (WriteOutcome)outcome;
@@ -95,7 +101,9 @@ internal sealed class MoverRequests(Action<long, string, object> send)
     private void Begin((string Group, object Request)[] all, Action done, Action<WriteOutcome?> failed)
     {
         answers.Clear();
-        (next, requests, pauses) = ((done, failed), all, 0);
+        next = (done, failed);
+        requests = all;
+        pauses = 0;
         Send(all);
     }
 

@@ -84,7 +84,9 @@ internal sealed class SliceCopy(MoverRequests requests, Layout closed, int pageB
 
     private List<KeyValueRecord> TakePage(string target)
     {
-        var (waiting, page, bytes) = (unsent[target], new List<KeyValueRecord>(), 0L);
+        var waiting = unsent[target];
+        var page = new List<KeyValueRecord>();
+        var bytes = 0L;
         while (waiting.TryPeek(out var record) && ((bytes += LayoutRun.SizeOf(record)) <= pageBytes || page.Count == 0))
         {
             page.Add(waiting.Dequeue());

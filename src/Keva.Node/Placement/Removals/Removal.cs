@@ -121,7 +121,8 @@ internal sealed class Removal(RemoveMember request, TimeSpan began)
             return null;
         }
 
-        var (before, after) = (view.Health, view.Health.Without(member.Id));
+        var before = view.Health;
+        var after = view.Health.Without(member.Id);
         if (after.Voters == 0)
         {
             return new KevaFailure(

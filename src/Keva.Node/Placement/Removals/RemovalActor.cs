@@ -36,7 +36,9 @@ internal sealed class RemovalActor : ReceiveActor, IWithTimers
 
     public RemovalActor(RemovalSetup setup, RemoveMember request, IActorRef asker)
     {
-        (this.setup, this.request, this.asker) = (setup, request, asker);
+        this.setup = setup;
+        this.request = request;
+        this.asker = asker;
         removal = new Removal(request, setup.Now());
         Receive<Look>(_ => OnLook());
         Receive<WriteOutcome>(OnWritten);

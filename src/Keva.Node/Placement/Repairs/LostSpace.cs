@@ -31,7 +31,10 @@ internal sealed class LostSpace
     /// <param name="layout">The latest layout.</param>
     public LostSpace(Space space, ClusterView view, IReadOnlyList<ReplicaReport> reports, Layout layout)
     {
-        (Space, this.view, this.reports, this.layout) = (space, view, reports, layout);
+        Space = space;
+        this.view = view;
+        this.reports = reports;
+        this.layout = layout;
         Survivors =
         [
             .. reports.Where(report => report.Status.LastEntry is not null)

@@ -45,7 +45,8 @@ internal sealed class OwnReplicas(
             return (null, new KevaFailure(KevaError.NotReady, "This node is still loading its data; try again."));
         }
 
-        var (view, table) = (views.Current, directory.Table);
+        var view = views.Current;
+        var table = directory.Table;
         List<StoredGroupModel> groups = [new("", 0, Seed: null, DescribeMain(view, table))];
         foreach (var space in table.All.Where(space => !space.IsEnding))
         {

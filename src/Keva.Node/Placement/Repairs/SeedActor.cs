@@ -49,7 +49,10 @@ internal sealed class SeedActor : ReceiveActor, IWithTimers
     /// <param name="origin">The former replica; null if the data comes from a backup.</param>
     public SeedActor(SpaceReplicaSetup setup, Space space, ICheckpointStore target, SeedOrigin? origin)
     {
-        (this.setup, this.space, this.target, this.origin) = (setup, space, target, origin);
+        this.setup = setup;
+        this.space = space;
+        this.target = target;
+        this.origin = origin;
         Receive<CheckpointLoaded>(OnLoaded);
         Receive<CheckpointRefused>(message => throw new NodeStartException(message.Problem));
         Receive<OpenSeed>(_ => OnOpenSeed());
@@ -153,7 +156,9 @@ internal sealed class SeedActor : ReceiveActor, IWithTimers
     private void OnBeginCopy()
     {
         var self = Self;
-        (snapshot, nextChunk, isCopied) = (new StateSnapshot(state!), 0, false);
+        snapshot = new StateSnapshot(state!);
+        nextChunk = 0;
+        isCopied = false;
         target.BeginReceive(opening => self.Tell(opening, ActorRefs.NoSender));
     }
 
@@ -201,7 +206,8 @@ internal sealed class SeedActor : ReceiveActor, IWithTimers
         }
 
         NodeLog.SpaceRebuilt(setup.Logger, KeyGroups.Show(space.Prefix), state!.Count);
-        (state, snapshot) = (null, null);
+        state = null;
+        snapshot = null;
         ForgetOrigin();
     }
 

@@ -282,7 +282,8 @@ internal sealed class SpaceRecovery(
 
     private List<KeyValueRecord> LiveRecordsOf(BackupRecords records, Space space, Layout layout, Layout latest)
     {
-        var (now, name) = (clock.GetUtcNow().ToUnixTimeMilliseconds(), space.Name);
+        var now = clock.GetUtcNow().ToUnixTimeMilliseconds();
+        var name = space.Name;
         var kept = new List<KeyValueRecord>();
         foreach (var record in records)
         {

@@ -30,7 +30,8 @@ internal sealed record SurvivingNode(ReplicasModel Replicas, string? Directory)
     /// <exception cref="IOException">The directory cannot be used. The message says why.</exception>
     public static async Task<SurvivingNode> ReadAsync(IStoppedDirectory directory)
     {
-        var (identity, path) = (directory.Identity, directory.Path);
+        var identity = directory.Identity;
+        var path = directory.Path;
         try
         {
             using var node = await StoppedNode.OpenAsync(directory);

@@ -112,7 +112,8 @@ internal sealed class HostedSpaces(IActorContext context, SpaceReplicaSetup setu
     {
         if (hosted.TryGetValue(message.Group, out var host))
         {
-            (host.Inspected, host.IsInspecting) = (message, false);
+            host.Inspected = message;
+            host.IsInspecting = false;
         }
     }
 
@@ -123,7 +124,8 @@ internal sealed class HostedSpaces(IActorContext context, SpaceReplicaSetup setu
         if (hosted.TryGetValue(message.Group, out var host) && host.Seeder is { } seeder)
         {
             context.Stop(seeder);
-            (host.Seeder, host.IsPlanted) = (null, true);
+            host.Seeder = null;
+            host.IsPlanted = true;
             if (table.SeedOf(host.Space)?.Origin is { } origin)
             {
                 DeleteCheckpoints(origin.Group);
@@ -157,8 +159,12 @@ internal sealed class HostedSpaces(IActorContext context, SpaceReplicaSetup setu
         if (hosted.Values.FirstOrDefault(host => sender.Equals(host.Replica)) is { } host)
         {
             // If the space needs a replica here again, the next check starts a new one.
-            (host.Replica, host.Loaded, host.HasLeft) = (null, null, true);
-            (host.Inspected, host.IsInspecting, host.IsClosing) = (null, false, false);
+            host.Replica = null;
+            host.Loaded = null;
+            host.HasLeft = true;
+            host.Inspected = null;
+            host.IsInspecting = false;
+            host.IsClosing = false;
             host.ShowRoute(setup.Directory, ThisNode, IsConfirmed);
         }
         else
@@ -283,7 +289,9 @@ internal sealed class HostedSpaces(IActorContext context, SpaceReplicaSetup setu
 
         // Random is not thread-safe, so each actor gets its own instance.
         var own = setup with { Gateway = setup.Gateway with { Session = session }, Random = new Random(setup.Random.Next()) };
-        var (change, responder, checkpoint) = (host.Change, forwarding.Responder, CheckpointsOf(host.Space.Group));
+        var change = host.Change;
+        var responder = forwarding.Responder;
+        var checkpoint = CheckpointsOf(host.Space.Group);
         host.Replica = context.ActorOf(
             ActorProps.Of(() => new SpaceReplicaActor(own, change, checkpoint, responder)),
             NameOf($"replica{replicasStarted}", host.Space));
@@ -298,7 +306,8 @@ internal sealed class HostedSpaces(IActorContext context, SpaceReplicaSetup setu
         var isOriginRunning = seed.Origin is { } running && ending.ContainsValue(running.Group);
         if (seed.Node == ThisNode.Value && host is { Seeder: null, IsPlanted: false } && IsConfirmed && !isOriginRunning)
         {
-            var (space, target) = (host.Space, CheckpointsOf(host.Space.Group));
+            var space = host.Space;
+            var target = CheckpointsOf(host.Space.Group);
             var origin = seed.Origin is { } former ? new SeedOrigin(former, CheckpointsOf(former.Group), host.OriginLog) : null;
             host.OriginLog = null;
             host.Seeder = context.ActorOf(ActorProps.Of(() => new SeedActor(setup, space, target, origin)), NameOf("seed", space));
@@ -318,7 +327,8 @@ internal sealed class HostedSpaces(IActorContext context, SpaceReplicaSetup setu
 
     private void AskForStatus(HostedSpace host)
     {
-        var (self, group) = ((IInternalActorRef)context.Self, host.Space.Group);
+        var self = (IInternalActorRef)context.Self;
+        var group = host.Space.Group;
         host.IsAsking = true;
         host.Remote.Tell(
             AskSpaceStatus.Instance,

@@ -98,7 +98,8 @@ internal static class SpaceChanges
     /// </summary>
     public static Transaction AddWaiting(string name, SpaceTable table, GroupCounter counter)
     {
-        var (prefix, nobody) = (Encoding.UTF8.GetBytes(name), ClusterConfigurationCodec.Encode(ClusterConfiguration.Empty));
+        var prefix = Encoding.UTF8.GetBytes(name);
+        var nobody = ClusterConfigurationCodec.Encode(ClusterConfiguration.Empty);
         var space = new Space(prefix, counter.Next, new SpaceStart(0, 0, table.LayoutRevision), nobody, nobody)
         {
             HasMoved = true,

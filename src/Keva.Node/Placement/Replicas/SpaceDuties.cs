@@ -76,7 +76,8 @@ internal static class SpaceDuties
 
     private static SpaceDuty? Move(SpacePicture picture)
     {
-        var (current, wanted) = (picture.Configuration, SpaceMembers.Wanted(picture.Space));
+        var current = picture.Configuration;
+        var wanted = SpaceMembers.Wanted(picture.Space);
         if (wanted.Voters.IsEmpty)
         {
             return null;

@@ -57,7 +57,8 @@ internal sealed class SpaceOperations(IKeyValueStore cluster, IKeyValueStore sto
     /// <param name="movesKeys">Whether existing keys move into the space. The move goes on after this method has returned.</param>
     public async Task<KevaFailure?> CreateAsync(byte[] prefix, bool force, bool movesKeys, int replicas)
     {
-        var (name, layout) = (Encoding.UTF8.GetString(prefix), directory.Table.Layout);
+        var name = Encoding.UTF8.GetString(prefix);
+        var layout = directory.Table.Layout;
         if (layout.Rules.RuleOf(name)?.Home.Group == name && FindExactly(prefix) is { IsEnding: false })
         {
             return null;
@@ -236,7 +237,8 @@ internal sealed class SpaceOperations(IKeyValueStore cluster, IKeyValueStore sto
 
     private async Task<KevaFailure?> MoveAsync(Space space, string from, string to)
     {
-        var (view, wanted) = (cluster.View, SpaceMembers.Wanted(space));
+        var view = cluster.View;
+        var wanted = SpaceMembers.Wanted(space);
         var source = wanted.Members.FirstOrDefault(member => member.Name == from);
         var target = view.Members.FirstOrDefault(member => member.Name == to);
         if (WhyNotMove() is { } refusal)

@@ -157,7 +157,8 @@ internal sealed class SpacePlacement(TimeSpan replaceAfter)
 
     private (Space Space, ClusterConfiguration Wanted)? Repair(ClusterView view, SpaceTable spaces, TimeSpan now)
     {
-        var (forSpaces, forParts) = (ByLoad(Candidates(view, spaces), spaces, false), ByLoad(Candidates(view, spaces), spaces, true));
+        var forSpaces = ByLoad(Candidates(view, spaces), spaces, false);
+        var forParts = ByLoad(Candidates(view, spaces), spaces, true);
         foreach (var space in spaces.All.Where(space => !space.IsEnding && spaces.SeedOf(space) is null))
         {
             if (Repair(view, spaces, space, space.IsPart ? forParts : forSpaces, now) is { } wanted && !IsStuck(space))
@@ -174,7 +175,8 @@ internal sealed class SpacePlacement(TimeSpan replaceAfter)
     /// </summary>
     private ClusterConfiguration? Repair(ClusterView view, SpaceTable spaces, Space space, NodeId[] candidates, TimeSpan now)
     {
-        var (voters, known) = (SpaceMembers.Wanted(space).Voters, SpaceMembers.Known(space));
+        var voters = SpaceMembers.Wanted(space).Voters;
+        var known = SpaceMembers.Known(space);
         if (voters.Any(id => !known.IsVoter(id) && IsSilentFor(GiveUpTargetAfter, id, now)))
         {
             return known;
@@ -216,10 +218,12 @@ internal sealed class SpacePlacement(TimeSpan replaceAfter)
     /// <summary>Moves a replica out of a zone that has another replica of the same space.</summary>
     private (Space Space, ClusterConfiguration Wanted)? SpreadOverZones(ClusterView view, SpaceTable spaces)
     {
-        var (forSpaces, forParts) = (ByLoad(Candidates(view, spaces), spaces, false), ByLoad(Candidates(view, spaces), spaces, true));
+        var forSpaces = ByLoad(Candidates(view, spaces), spaces, false);
+        var forParts = ByLoad(Candidates(view, spaces), spaces, true);
         foreach (var space in spaces.All)
         {
-            var (voters, order) = (SpaceMembers.Wanted(space).Voters, space.IsPart ? forParts : forSpaces);
+            var voters = SpaceMembers.Wanted(space).Voters;
+            var order = space.IsPart ? forParts : forSpaces;
             foreach (var from in Enumerable.Reverse(order).Where(id => voters.Contains(id) && InZoneOf(view, id, voters.Remove(id)) > 0))
             {
                 var roomy = order.Where(id => id == from || SpaceRoom.FitsWell(view, spaces, space, id));
@@ -240,7 +244,8 @@ internal sealed class SpacePlacement(TimeSpan replaceAfter)
     /// </summary>
     private (Space Space, ClusterConfiguration Wanted)? Balance(ClusterView view, SpaceTable spaces, bool ofParts)
     {
-        var (loads, order) = (LoadsOf(spaces, ofParts), ByLoad(Candidates(view, spaces), spaces, ofParts));
+        var loads = LoadsOf(spaces, ofParts);
+        var order = ByLoad(Candidates(view, spaces), spaces, ofParts);
         var placed = spaces.All.Where(space => space.IsPart == ofParts)
             .Select(space => (Space: space, SpaceMembers.Wanted(space).Voters)).ToArray();
         foreach (var from in Enumerable.Reverse(order))

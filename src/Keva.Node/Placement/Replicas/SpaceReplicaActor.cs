@@ -61,7 +61,9 @@ internal sealed class SpaceReplicaActor : ReceiveActor
     /// <param name="responder">The actor that receives the requests of other nodes.</param>
     public SpaceReplicaActor(SpaceReplicaSetup setup, SpaceChanged first, ICheckpointStore checkpoints, IActorRef responder)
     {
-        (this.setup, this.checkpoints, this.responder) = (setup, checkpoints, responder);
+        this.setup = setup;
+        this.checkpoints = checkpoints;
+        this.responder = responder;
         group = new GroupId(first.Space.Group);
         views = new ClusterViewHolder(setup.InitialView);
         var options = setup.Gateway with { IsOfSpace = true, NeedsLayout = first.Space.IsFilledByMove };
@@ -114,7 +116,8 @@ internal sealed class SpaceReplicaActor : ReceiveActor
 
         var space = stewardship.Space;
         var stored = StoredReplica.Of(setup.Identity.Self, space, host.Log!, host.Checkpoint!);
-        (host.Checkpoint, isComplete) = (stored.Checkpoint, stored.IsComplete);
+        host.Checkpoint = stored.Checkpoint;
+        isComplete = stored.IsComplete;
         if (stored.IsFounder)
         {
             host.Gateway.Tell(GroupBegins.Instance);
@@ -165,7 +168,10 @@ internal sealed class SpaceReplicaActor : ReceiveActor
     {
         if (!isLeaving)
         {
-            var (node, space, consensus, asker) = (setup.Identity.Self, stewardship.Space, host.Actors!.Consensus, Sender);
+            var node = setup.Identity.Self;
+            var space = stewardship.Space;
+            var consensus = host.Actors!.Consensus;
+            var asker = Sender;
             Context.ActorOf(ActorProps.Of(() => new InspectionActor(node, space, consensus, checkpoints, asker)));
         }
     }
@@ -214,7 +220,8 @@ internal sealed class SpaceReplicaActor : ReceiveActor
     {
         if (snapshots is null)
         {
-            var (serving, node) = (new KeyValueService(host.Gateway, views, setup.Gateway.RequestTimeout), setup.Identity.Self);
+            var serving = new KeyValueService(host.Gateway, views, setup.Gateway.RequestTimeout);
+            var node = setup.Identity.Self;
             var replica = new GroupReplica(serving, host.Actors!.Store, checkpoints);
             var firstNumber = setup.Random.NextInt64(long.MaxValue / 2);
             var props = ActorProps.Of(() => new SpaceSnapshotsActor(node, replica.OpenAsync, setup.Now, firstNumber));

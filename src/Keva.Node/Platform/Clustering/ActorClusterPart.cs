@@ -54,7 +54,9 @@ internal sealed class ActorClusterPart(IActorCluster cluster, TimeSpan downAfter
             if (founding == Founding.Waiting)
             {
                 // The log has named another founder. If this node still founded an Akka cluster, there would be two.
-                (founding, joinsItselfAt, asked) = (Founding.No, null, default);
+                founding = Founding.No;
+                joinsItselfAt = null;
+                asked = default;
             }
         }
 
@@ -161,7 +163,8 @@ internal sealed class ActorClusterPart(IActorCluster cluster, TimeSpan downAfter
 
         if (seed == cluster.Self)
         {
-            (founding, asked) = (Founding.Waiting, (seed, ""));
+            founding = Founding.Waiting;
+            asked = (seed, "");
             if (!cluster.HasApplication || earlierSeed.IsNone)
             {
                 Found();

@@ -21,7 +21,8 @@ internal sealed class AkkaCluster : IActorCluster
     /// <param name="hasApplication">Whether the actor system belongs to an application.</param>
     public AkkaCluster(ActorSystem system, NodeId self, bool hasApplication)
     {
-        (this.system, HasApplication) = (system, hasApplication);
+        this.system = system;
+        HasApplication = hasApplication;
         cluster = Cluster.Get(system);
         Self = new NodeRun(self, cluster.SelfUniqueAddress.Uid);
     }

@@ -62,7 +62,8 @@ internal sealed class GossipLog(ILogger logger, string ownName)
     private void Report(MemberEventKind kind, Member member)
     {
         conflicts.Remove((member.Name, member.Address.ToString()));
-        var (name, address) = (OneLine.Of(member.Name), member.Address.ToString());
+        var name = OneLine.Of(member.Name);
+        var address = member.Address.ToString();
         switch (kind)
         {
             case MemberEventKind.Joined:

@@ -193,7 +193,8 @@ internal static class MemberTags
             return true;
         }
 
-        var (node, number) = (0UL, 0);
+        var node = 0UL;
+        var number = 0;
         var slash = text.IndexOf('/', StringComparison.Ordinal);
         var isGood = slash == text.Length - 9
             && TryReadId(text.AsSpan(0, slash), out node) && node != 0

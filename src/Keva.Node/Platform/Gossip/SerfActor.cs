@@ -409,7 +409,8 @@ public sealed class SerfActor : ReceiveActor, IWithTimers
             : [];
         if (!names.AsSpan().SequenceEqual(otherClusters.AsSpan()))
         {
-            (otherClusters, areOtherClustersNews) = (names, true);
+            otherClusters = names;
+            areOtherClustersNews = true;
         }
     }
 
@@ -437,7 +438,8 @@ public sealed class SerfActor : ReceiveActor, IWithTimers
         var now = nodes.OfType<GossipPeer>().ToImmutableArray();
         if (areOtherClustersNews || !now.AsSpan().SequenceEqual(peers.AsSpan()))
         {
-            (peers, areOtherClustersNews) = (now, false);
+            peers = now;
+            areOtherClustersNews = false;
             membership.Tell(new GossipPeersChanged(now) { OtherClusters = otherClusters });
         }
     }

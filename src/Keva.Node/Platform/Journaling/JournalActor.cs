@@ -32,7 +32,9 @@ public sealed class JournalActor : UntypedActor
     /// <param name="logger">Gets a line when the journal stops accepting writes, and when it accepts them again.</param>
     public JournalActor(NodeId node, JournalPlugin plugin, ILogger logger)
     {
-        (this.node, this.plugin, this.logger) = (node, plugin, logger);
+        this.node = node;
+        this.plugin = plugin;
+        this.logger = logger;
         journal = Context.ActorOf(plugin.Props, "plugin");
     }
 
@@ -73,7 +75,8 @@ public sealed class JournalActor : UntypedActor
             Sender.Tell(stall);
         }
 
-        (log.User, log.IsUserConsensus) = (Sender, true);
+        log.User = Sender;
+        log.IsUserConsensus = true;
         Write(log, log.Ledger.Write(message.Write));
     }
 
@@ -100,7 +103,8 @@ public sealed class JournalActor : UntypedActor
     private void OnForget(ForgetLog message)
     {
         var log = LogOf(message.Group);
-        (log.User, log.IsUserConsensus) = (Sender, false);
+        log.User = Sender;
+        log.IsUserConsensus = false;
         Write(log, log.Ledger.Forget(ForgetLog.Sequence));
     }
 

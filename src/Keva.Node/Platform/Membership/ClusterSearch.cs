@@ -79,7 +79,8 @@ public sealed class ClusterSearch(string clusterName, string self, int expected,
 
     private void Adopt(IReadOnlyList<string> names)
     {
-        (Found, Founders) = (ClusterId.None, []);
+        Found = ClusterId.None;
+        Founders = [];
         if (names is [var only])
         {
             AdoptedName = only;

@@ -45,13 +45,18 @@ internal sealed class OwnMembership(NodeId self, bool isToldToJoin)
             return false;
         }
 
-        (IsAdmitted, wasNamed) = (false, false);
+        IsAdmitted = false;
+        wasNamed = false;
         return true;
     }
 
     /// <param name="isAdmitted">Whether the node was a member, as stored on its disk.</param>
     /// <param name="hasRunBefore">Whether the node knew its cluster before this start. It may then have been a member unawares.</param>
-    public void Begin(bool isAdmitted, bool hasRunBefore = false) => (IsAdmitted, isRestarted) = (isAdmitted, hasRunBefore);
+    public void Begin(bool isAdmitted, bool hasRunBefore = false)
+    {
+        IsAdmitted = isAdmitted;
+        isRestarted = hasRunBefore;
+    }
 
     /// <summary>Called when a new Raft configuration has taken effect, or when the current one has been committed.</summary>
     public void OnConfiguration(ClusterConfiguration configuration, bool committed)

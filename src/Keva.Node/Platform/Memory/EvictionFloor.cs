@@ -37,7 +37,8 @@ internal static class EvictionFloor
             return Spared;
         }
 
-        var (ofNode, ofOwn) = (SumByLifetime(others.Append(own)), SumByLifetime([own]));
+        var ofNode = SumByLifetime(others.Append(own));
+        var ofOwn = SumByLifetime([own]);
 
         // A node that returns may be far above its limit. There, even two larger steps evict nothing too much.
         var step = (long)(MaxStep * node.MaxBytes) + (Math.Max(0, node.BytesAbove(1)) / 2);
@@ -45,7 +46,8 @@ internal static class EvictionFloor
         // Below the limit, the floors divide the room that is left among the groups that are next in line.
         var excess = Math.Min(node.BytesAbove(EndsAt), step);
         var wanted = Math.Max(excess, (long)((BeginsAt - EndsAt) * node.MaxBytes));
-        var (taken, takenFromOwn) = (0L, 0.0);
+        var taken = 0L;
+        var takenFromOwn = 0.0;
         for (var lifetime = 0; lifetime < ofNode.Length && taken < wanted; lifetime++)
         {
             var bytes = Math.Min(ofNode[lifetime], wanted - taken);

@@ -150,14 +150,16 @@ internal sealed class NodeMemory(MemoryBudgets budgets)
             var share = budget / Math.Max(1, all.Length);
             for (var before = -1L; share > before;)
             {
-                var (rest, sharers) = (budget, 1);
+                var rest = budget;
+                var sharers = 1;
                 foreach (var other in all)
                 {
                     var bytes = other == this ? 0 : Volatile.Read(ref other.historyBytes);
                     (rest, sharers) = bytes <= share ? (rest - bytes, sharers) : (rest, sharers + 1);
                 }
 
-                (before, share) = (share, Math.Max(share, rest / sharers));
+                before = share;
+                share = Math.Max(share, rest / sharers);
             }
 
             return share;
@@ -166,7 +168,9 @@ internal sealed class NodeMemory(MemoryBudgets budgets)
         public void Dispose()
         {
             ImmutableInterlocked.Update(ref node.accounts, all => all.Remove(this));
-            (UsedBytes, ReservedBytes, WantedLogBytes) = (0, 0, 0);
+            UsedBytes = 0;
+            ReservedBytes = 0;
+            WantedLogBytes = 0;
             ShowLog(0, 0, isFailing: false);
         }
 

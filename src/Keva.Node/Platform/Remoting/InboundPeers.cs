@@ -62,7 +62,11 @@ public sealed class InboundPeers(ILogger logger, TimeProvider clock) : IInboundP
     internal void Forget(IActorRef consensus) => groups = groups.Where(served => !served.Value.Equals(consensus)).ToFrozenDictionary();
 
     /// <summary>From now on, forwarded requests and their answers go to these actors. Raft never sees them.</summary>
-    internal void Route(IActorRef requestsTo, IActorRef answersTo) => (requests, answers) = (requestsTo, answersTo);
+    internal void Route(IActorRef requestsTo, IActorRef answersTo)
+    {
+        requests = requestsTo;
+        answers = answersTo;
+    }
 
     /// <summary>From now on, the given actor gets the requests that other nodes forward.</summary>
     [Obsolete("The node routes forwarded requests by itself.")]

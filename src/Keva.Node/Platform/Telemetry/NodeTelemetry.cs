@@ -83,7 +83,10 @@ internal sealed class NodeTelemetry : IAsyncDisposable
         TimeProvider clock,
         ILogger logger)
     {
-        (this.directory, this.views, this.clock, this.logger) = (directory, views, clock, logger);
+        this.directory = directory;
+        this.views = views;
+        this.clock = clock;
+        this.logger = logger;
         name = setup.Node;
         meter = new Meter(
             new MeterOptions(MeterName) { Version = NodeVersion.Text, Tags = [new("node", setup.Node), new("cluster", setup.Cluster)] });
@@ -92,7 +95,8 @@ internal sealed class NodeTelemetry : IAsyncDisposable
         aggregator = new MetricAggregator(other => ReferenceEquals(other, meter) || other.Name == RuntimeMeterName);
         diskGauge = new DiskGauge(() => DiskUsage.Of(directory.DirectoryPath, directory.JournalPath, directory.CheckpointPath), clock);
         board = new WarningBoard(logger);
-        var (clockRule, pauseRule) = (new ClockRule(), new PauseRule());
+        var clockRule = new ClockRule();
+        var pauseRule = new PauseRule();
         watch = new WarningWatch(Look, [.. Rules(setup.Warnings), clockRule, pauseRule], board, logger);
         journalSpans = new JournalSpans(Statistics.TracedWrites);
         peerSpans = new PeerSpans(Statistics.TracedWrites);
@@ -142,7 +146,8 @@ internal sealed class NodeTelemetry : IAsyncDisposable
     /// <param name="largestWriteBytes">The size of the longest key together with the longest value.</param>
     public void Watch(NodeMemory watched, WatchBacklog backlog, long largestWriteBytes)
     {
-        (largestWrite, memory) = (largestWriteBytes, watched);
+        largestWrite = largestWriteBytes;
+        memory = watched;
         StoreInstruments.Add(meter, watched, backlog);
     }
 
@@ -150,7 +155,11 @@ internal sealed class NodeTelemetry : IAsyncDisposable
     public void Watch(SecurityWatch watched) => security = watched;
 
     /// <summary>Adds metrics about the spaces of which the node has a replica, and about the layout.</summary>
-    public void Watch(Func<IReadOnlyList<SpaceSigns>> replicas, Func<Layout?> latest) => (spaces, layout) = (replicas, latest);
+    public void Watch(Func<IReadOnlyList<SpaceSigns>> replicas, Func<Layout?> latest)
+    {
+        spaces = replicas;
+        layout = latest;
+    }
 
     /// <summary>Adds warnings and metrics about requests without a token.</summary>
     public void Watch(Func<AnonymousSigns> watched) => anonymous = watched;

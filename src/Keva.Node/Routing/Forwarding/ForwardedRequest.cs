@@ -49,9 +49,14 @@ internal sealed class ForwardedRequest(long number, RemoteGroup group, object re
             (tried ??= []).Add(SentTo);
         }
 
-        (SentTo, SentAt) = (member, now);
+        SentTo = member;
+        SentAt = now;
     }
 
     /// <summary>No member can take the request now. The next round may ask all of them again.</summary>
-    public void EndRound() => (SentTo, tried) = (NodeId.None, null);
+    public void EndRound()
+    {
+        SentTo = NodeId.None;
+        tried = null;
+    }
 }

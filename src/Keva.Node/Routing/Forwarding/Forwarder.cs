@@ -196,7 +196,8 @@ internal sealed class Forwarder(ForwardingSetup setup, PeerLinks peers)
 
     private void Send(ForwardedRequest request, TimeSpan now)
     {
-        var (group, leader) = (request.Group, request.Group.LeaderAt(now));
+        var group = request.Group;
+        var leader = request.Group.LeaderAt(now);
         if (group.IsDropped)
         {
             Fail(request, TransactionRefusals.Elsewhere);

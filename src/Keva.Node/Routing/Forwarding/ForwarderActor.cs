@@ -92,7 +92,8 @@ internal sealed class ForwarderActor : UntypedActor, IWithTimers
         if (!watches.TryGetValue(message.Group, out var actor) && forwarder.Knows(message.Group))
         {
             // The session changes each time the process starts, so watch numbers do not repeat after a restart.
-            var (members, firstNumber) = (GatewayOf(Self, message.Group), setup.Gateway.Session);
+            var members = GatewayOf(Self, message.Group);
+            var firstNumber = setup.Gateway.Session;
             var props = ActorProps.Of(() => new RemoteWatchesActor(members, firstNumber));
             watches.Add(message.Group, actor = Context.ActorOf(props, $"watches-{message.Group}"));
         }

@@ -58,7 +58,9 @@ internal sealed class RemoteGroup(GroupId id, TimeSpan electionTimeout)
         }
 
         var isNews = LeaderAt(now) != from;
-        (leader, heardAt, highestTerm) = (from, now, Math.Max(highestTerm, answer.Term));
+        leader = from;
+        heardAt = now;
+        highestTerm = Math.Max(highestTerm, answer.Term);
         Term = answer.HasTerm ? new Term(answer.Term) : null;
         return isNews;
     }

@@ -33,7 +33,8 @@ internal sealed class RemoteWatchesActor : ReceiveActor, IWithTimers
     /// <param name="firstNumber">The starting value for numbering watches. It must differ between nodes and between restarts.</param>
     public RemoteWatchesActor(IActorRef members, ulong firstNumber)
     {
-        (this.members, lastNumber) = (members, firstNumber);
+        this.members = members;
+        lastNumber = firstNumber;
         Receive<WatchKeys>(OnWatch);
         Receive<UnwatchKeys>(OnUnwatch);
         Receive<PageRead>(message => OnPage(message.Watch, message.Page));
@@ -75,7 +76,8 @@ internal sealed class RemoteWatchesActor : ReceiveActor, IWithTimers
     {
         // The client's watch begins only with the member's first answer. So for the first page, the member must answer at once and not wait
         // for a change.
-        var (self, patience) = (Self, watch.Asker is null ? Timeout : TimeSpan.Zero);
+        var self = Self;
+        var patience = watch.Asker is null ? Timeout : TimeSpan.Zero;
         members.Tell(new ReadWatch(watch.Number, watch.Prefix, watch.Position, patience) { IsOfKey = watch.IsOfKey }, new ReplyRef(
             ((IInternalActorRef)self).Provider, answer => self.Tell(new PageRead(watch, (WatchPage)answer), ActorRefs.NoSender)));
     }

@@ -130,7 +130,8 @@ internal sealed class ResponderActor(ForwardingSetup setup) : UntypedActor
         }
 
         var view = replicas.GetValueOrDefault(asker.Group)?.Views.Current;
-        (wire.Leader, wire.Term) = (view?.Leader.Value ?? 0, view?.Term.Value ?? 0);
+        wire.Leader = view?.Leader.Value ?? 0;
+        wire.Term = view?.Term.Value ?? 0;
         peers.Send(asker.Node, asker.Group, new ClientAnswer(asker.Number, wire.ToByteArray()));
     }
 

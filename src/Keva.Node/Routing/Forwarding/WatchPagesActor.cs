@@ -26,7 +26,9 @@ internal sealed class WatchPagesActor : ReceiveActor, IWithTimers
     /// <param name="now">Monotonic time since some fixed moment.</param>
     public WatchPagesActor(IActorRef gateway, int maxBytes, Func<TimeSpan> now)
     {
-        (this.gateway, this.maxBytes, this.now) = (gateway, maxBytes, now);
+        this.gateway = gateway;
+        this.maxBytes = maxBytes;
+        this.now = now;
         Receive<ReadWatch>(OnRead);
         Receive<EndWatch>(message => AnswerIfWaiting(message.Watch));
         Receive<Begun>(message => OnBegun(message.Reader, message.Answer));
@@ -46,7 +48,8 @@ internal sealed class WatchPagesActor : ReceiveActor, IWithTimers
     {
         // An earlier request of the same watch may still be waiting, because a node asks again if it gets no answer.
         AnswerIfWaiting(message.Watch);
-        var (self, reader) = (Self, new Waiting(Self, message, Sender, now() + message.Patience));
+        var self = Self;
+        var reader = new Waiting(Self, message, Sender, now() + message.Patience);
         waiting.Add(message.Watch, reader);
         gateway.Tell(new WatchKeys(message.Prefix, message.From.Since, reader) { IsOfKey = message.IsOfKey }, new ReplyRef(
             ((IInternalActorRef)self).Provider, answer => self.Tell(new Begun(reader, (KeysWatched)answer), ActorRefs.NoSender)));

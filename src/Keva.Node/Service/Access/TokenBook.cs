@@ -53,7 +53,10 @@ internal sealed class TokenBook : IAsyncDisposable
     /// <param name="isClosed">Whether requests need a token even before the first token exists.</param>
     public TokenBook(IKeyValueStore store, IAccessMemory memory, TimeProvider clock, bool isClosed = false)
     {
-        (this.store, this.memory, this.clock, IsClosed) = (store, memory, clock, isClosed);
+        this.store = store;
+        this.memory = memory;
+        this.clock = clock;
+        IsClosed = isClosed;
         var areAsked = isClosed || memory.AreTokensAsked;
         current = new Tokens(areAsked, FrozenDictionary<string, AccessToken>.Empty, areAsked ? null : Everybody(), MarkRevision: 0);
         following = FollowAsync();

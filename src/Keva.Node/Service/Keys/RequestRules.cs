@@ -154,7 +154,8 @@ internal sealed class RequestRules(int maxKeyBytes, int maxValueBytes)
 
     private KevaFailure? Check(ImmutableArray<TransactionStep> steps)
     {
-        var (increments, deletesUnnamedKeys) = (false, false);
+        var increments = false;
+        var deletesUnnamedKeys = false;
         foreach (var step in steps)
         {
             if (Check(step) is { } failure)

@@ -71,7 +71,8 @@ internal sealed class LockService(IKeyValueStore store, WriteRouting routing, Re
             request.Join();
             began ??= clock.GetTimestamp();
             var left = wait - clock.GetElapsedTime(began.Value);
-            var (place, first) = (joined.Transaction!.Steps[0], joined.Transaction.Steps[1]);
+            var place = joined.Transaction!.Steps[0];
+            var first = joined.Transaction.Steps[1];
             if (AreSame(place.Key, first.Key)
                 || (left > TimeSpan.Zero && await BecomesFirstAsync(queue, place, joined.Revision, left, cancellation)))
             {

@@ -67,7 +67,8 @@ internal sealed class JsonBody : IBufferWriter<byte>
 
     public List<BodyPart> ToParts()
     {
-        var (parts, from) = (new List<BodyPart>(), 0);
+        var parts = new List<BodyPart>();
+        var from = 0;
         foreach (var (at, copiedLength, outside) in deferred ?? [])
         {
             parts.Add(new BodyPart(bytes.AsMemory(from..at), PartForm.Plain));
@@ -84,7 +85,9 @@ internal sealed class JsonBody : IBufferWriter<byte>
     {
         json?.Reset();
         Replace([]);
-        (length, Length, deferred) = (0, 0, null);
+        length = 0;
+        Length = 0;
+        deferred = null;
     }
 
     public void Advance(int count) => (length, Length) = (length + count, Length + count);

@@ -54,7 +54,9 @@ internal sealed class UserConnections : IConnectionListenerFactory, IDisposable
     /// <param name="metrics">Counts refused connections; null for no metrics.</param>
     public UserConnections(int most, int? limitOfFiles, ILoggerFactory loggers, RequestMetrics? metrics = null)
     {
-        (this.most, this.limitOfFiles, this.metrics) = (most, limitOfFiles, metrics);
+        this.most = most;
+        this.limitOfFiles = limitOfFiles;
+        this.metrics = metrics;
         rejections = new RejectionLog(loggers.CreateLogger("Keva.Http"), TimeProvider.System);
         whyNoMore = string.Create(CultureInfo.InvariantCulture, $"there are too many connections of users (http.max-connections is {most}");
         whyNoMore += limitOfFiles is { } files

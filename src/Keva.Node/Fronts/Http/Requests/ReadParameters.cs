@@ -34,7 +34,9 @@ public static class ReadParameters
         out TimeSpan? wait,
         [NotNullWhen(false)] out KevaFailure? failure)
     {
-        (consistency, wait, failure) = (null, null, null);
+        consistency = null;
+        wait = null;
+        failure = null;
         while (failure is null && TryTake(ref query, out var name, out var value))
         {
             failure = name switch

@@ -61,7 +61,8 @@ internal sealed class MemberOrigins(IKeyValueService service)
         var own = view.Members.FirstOrDefault(member => member.Id == view.Self)?.Tls ?? TlsMode.Off;
         var seen = new HashSet<string>(StringComparer.Ordinal);
         var socketNames = new HashSet<(bool IsSecured, string Name)>();
-        var (nameableClear, nameableSecured) = (new List<string>(), new List<string>());
+        var nameableClear = new List<string>();
+        var nameableSecured = new List<string>();
         foreach (var member in view.Members)
         {
             // Skip joining nodes: the cluster has not accepted them yet, so their addresses cannot be trusted.

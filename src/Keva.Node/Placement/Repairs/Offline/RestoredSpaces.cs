@@ -33,7 +33,8 @@ internal sealed class RestoredSpaces : IDisposable
         (EntryId, long, ClusterConfiguration) start,
         uint lastGroup)
     {
-        (this.files, this.start) = (files, start);
+        this.files = files;
+        this.start = start;
         spaces = [.. listed.Select((space, i) =>
         {
             var prefix = Encoding.UTF8.GetBytes(space.Prefix);
@@ -49,7 +50,8 @@ internal sealed class RestoredSpaces : IDisposable
     /// <summary>Writes the records that belong to spaces, and returns the others.</summary>
     public async Task<List<KeyValueRecord>> TakeAsync(List<KeyValueRecord> records)
     {
-        var (outside, inside) = (new List<KeyValueRecord>(), new List<KeyValueRecord>());
+        var outside = new List<KeyValueRecord>();
+        var inside = new List<KeyValueRecord>();
         foreach (var record in records)
         {
             while (current < spaces.Length && !IsInCurrent(record) && record.KeySpan.SequenceCompareTo(spaces[current].Prefix) > 0)

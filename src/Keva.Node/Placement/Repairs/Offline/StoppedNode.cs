@@ -192,7 +192,8 @@ public sealed class StoppedNode : IDisposable
     /// <summary>What the node has of each Raft group, as a running node would describe it.</summary>
     internal ReplicasModel DescribeReplicas()
     {
-        var (state, cluster) = (recovery.State, Survivor.Configuration);
+        var state = recovery.State;
+        var cluster = Survivor.Configuration;
         var mainLayout = GroupsWithoutLayout.LayoutToCopy(state.Spaces);
         var main = ModelOf(Survivor.LastEntry, cluster, state.Count, mainLayout) with { Revision = state.Revision };
         List<StoredGroupModel> groups = [new("", 0, Seed: null, main)];

@@ -121,7 +121,8 @@ internal sealed class SqlJournalActor : ReceiveActor, IWithTimers
         {
             case SqlStep.Write write:
                 Timers.StartSingleTimer(nameof(StepTakesTooLong), new StepTakesTooLong(attempt), MaxStep);
-                (underWay, unconfirmedEvents) = (write with { Checked = 0 }, write.Logs.Sum(log => log.Events.Count));
+                underWay = write with { Checked = 0 };
+                unconfirmedEvents = write.Logs.Sum(log => log.Events.Count);
                 journal.Tell(new WriteMessages([.. write.Logs.Select(log => new AtomicWrite([.. log.Events]))], Self, attempt));
                 break;
             case SqlStep.Delete part:
@@ -175,7 +176,8 @@ internal sealed class SqlJournalActor : ReceiveActor, IWithTimers
         }
 
         var writes = logs.SelectMany(log => log.Writes).ToArray();
-        var (rows, bytes) = (logs.Sum(log => log.Events.Count), logs.Sum(log => log.PayloadBytes));
+        var rows = logs.Sum(log => log.Events.Count);
+        var bytes = logs.Sum(log => log.PayloadBytes);
         setup.Counters.Committed(new JournalCommit(writes.Length, rows, bytes, setup.Now() - began, IsLast: !queue.HasWrites));
         foreach (var (_, events, writer, instance) in writes)
         {

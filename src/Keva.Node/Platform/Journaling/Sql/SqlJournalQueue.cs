@@ -113,7 +113,8 @@ internal sealed class SqlJournalQueue
     {
         var first = writes.Dequeue();
         var taken = new List<HandedWrite> { first };
-        var (events, bytes) = (first.Events.Count, first.PayloadBytes);
+        var events = first.Events.Count;
+        var bytes = first.PayloadBytes;
         while (writes.TryPeek(out var next)
             && (events += next.Events.Count) <= MaxEvents
             && (bytes += next.PayloadBytes) <= MaxBytes)

@@ -29,7 +29,8 @@ internal sealed class LaneTransport : Transport
             throw new ConfigurationException("akka.remote.use-passive-connections must be off");
         }
 
-        (System, Config) = (system, config);
+        System = system;
+        Config = config;
         lane = system.Settings.Setup.Get<RemotingSetup>().Value.Lanes[config.GetString("scheme")];
         SchemeIdentifier = lane.Scheme;
         MaximumPayloadBytes = lane.MaxPayloadBytes;

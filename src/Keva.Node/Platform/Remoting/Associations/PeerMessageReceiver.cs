@@ -16,7 +16,8 @@ internal sealed class PeerMessageReceiver : MinimalActorRef
 
     private PeerMessageReceiver(IActorRefProvider provider, IInboundPeers inbound)
     {
-        (Provider, this.inbound) = (provider, inbound);
+        Provider = provider;
+        this.inbound = inbound;
         Path = provider.TempPath().Parent / Name;
     }
 

@@ -43,7 +43,10 @@ internal sealed class SocketAssociation : AssociationHandle
         GreetedSocket connection, PeerCounters counters, int maxPayloadBytes, Address local, Address remote, DisassociateInfo toldEnd)
         : base(local, remote)
     {
-        (this.connection, this.counters, this.maxPayloadBytes, this.toldEnd) = (connection, counters, maxPayloadBytes, toldEnd);
+        this.connection = connection;
+        this.counters = counters;
+        this.maxPayloadBytes = maxPayloadBytes;
+        this.toldEnd = toldEnd;
 
         // Akka completes this source while an actor handles a message. The read loop must not start inside that actor's handler.
         ReadHandlerSource = new TaskCompletionSource<IHandleEventListener>(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -23,7 +23,9 @@ internal sealed class AddressAttempts : IDisposable
     /// <param name="closing">Cancels all attempts.</param>
     public AddressAttempts(TimeSpan time, Func<IPAddress, CancellationToken, Task<Socket>> connect, CancellationToken closing)
     {
-        (this.time, this.connect, this.closing) = (time, connect, closing);
+        this.time = time;
+        this.connect = connect;
+        this.closing = closing;
         over = CancellationTokenSource.CreateLinkedTokenSource(closing);
         over.CancelAfter(time);
     }

@@ -46,7 +46,8 @@ internal sealed class InboundConnection
         Func<Socket, ReadOnlyMemory<byte>, bool>? adoptGossip,
         PeerTls? tls)
     {
-        (this.adoptGossip, this.tls) = (adoptGossip, tls);
+        this.adoptGossip = adoptGossip;
+        this.tls = tls;
         this.socket = socket;
         this.options = options;
         this.inbound = inbound;

@@ -35,7 +35,8 @@ internal sealed class InboundListener
         Func<Socket, ReadOnlyMemory<byte>, bool>? adoptGossip,
         PeerTls? tls)
     {
-        (this.lanes, this.tls) = (lanes, tls);
+        this.lanes = lanes;
+        this.tls = tls;
         this.adoptGossip = adoptGossip;
         this.sockets = sockets;
         this.options = options;

@@ -59,9 +59,16 @@ internal sealed class OutboundConnection : IPeerConnection
         Func<Address, IActorRef> findReceiver,
         IPeerConnectionEvents events)
     {
-        (this.address, this.name, this.lane, this.greeting) = (address, name, lane, greeting);
-        (this.options, this.tls, this.traffic, this.places, this.findReceiver, this.events) =
-            (options, tls, traffic, places, findReceiver, events);
+        this.address = address;
+        this.name = name;
+        this.lane = lane;
+        this.greeting = greeting;
+        this.options = options;
+        this.tls = tls;
+        this.traffic = traffic;
+        this.places = places;
+        this.findReceiver = findReceiver;
+        this.events = events;
     }
 
     public bool TrySend(GroupId group, RaftMessage message)

@@ -45,7 +45,8 @@ internal sealed class PartsRule : IWarningRule
 
     public Finding? Judge(VitalSigns signs)
     {
-        var (parts, nodes) = (signs.Layout?.Rules.Parts ?? 0, signs.View.Health.Members.Count);
+        var parts = signs.Layout?.Rules.Parts ?? 0;
+        var nodes = signs.View.Health.Members.Count;
         var isUneven = parts is > 0 and < Home.MaxParts && nodes * 100 > parts * MaxPercentOfMean;
         return persistence.Note(isUneven, signs.Now) < Timeout
             ? null

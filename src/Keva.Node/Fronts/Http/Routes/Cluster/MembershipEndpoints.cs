@@ -43,7 +43,8 @@ internal sealed class MembershipEndpoints(IClusterOperations cluster)
             fields.Contains("cancel") && body.Flag("cancel"),
             fields.Contains("drain") && body.Flag("drain"));
         var ended = body.Failure is { } unread ? new RemovalEnded(unread) : await execute(request);
-        var (failure, spacesAtStake) = (ended.Failure, ended.SpacesAtStake);
+        var failure = ended.Failure;
+        var spacesAtStake = ended.SpacesAtStake;
 
         if (failure is not null)
         {

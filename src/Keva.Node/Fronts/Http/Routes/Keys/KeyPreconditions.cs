@@ -24,20 +24,26 @@ internal sealed class KeyPreconditions
     private readonly TagList? match;
     private readonly TagList? noneMatch;
 
-    private KeyPreconditions(TagList? match, TagList? noneMatch) => (this.match, this.noneMatch) = (match, noneMatch);
+    private KeyPreconditions(TagList? match, TagList? noneMatch)
+    {
+        this.match = match;
+        this.noneMatch = noneMatch;
+    }
 
     /// <summary>Reads the headers. If there are none, the preconditions are null.</summary>
     /// <returns>An error, or null.</returns>
     public static KevaFailure? TryRead(IHeaderDictionary headers, out KeyPreconditions? preconditions)
     {
         preconditions = null;
-        var (ifMatch, ifNoneMatch) = (headers.IfMatch, headers.IfNoneMatch);
+        var ifMatch = headers.IfMatch;
+        var ifNoneMatch = headers.IfNoneMatch;
         if (ifMatch.Count == 0 && ifNoneMatch.Count == 0)
         {
             return null;
         }
 
-        var (match, noneMatch) = (TagList.Read(ifMatch, takesWeak: false), TagList.Read(ifNoneMatch, takesWeak: true));
+        var match = TagList.Read(ifMatch, takesWeak: false);
+        var noneMatch = TagList.Read(ifNoneMatch, takesWeak: true);
         preconditions = new KeyPreconditions(match, noneMatch);
         if (ifMatch.Count > 0 && match is null)
         {

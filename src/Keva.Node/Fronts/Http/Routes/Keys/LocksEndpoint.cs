@@ -25,7 +25,8 @@ internal sealed class LocksEndpoint
     private async ValueTask<KevaFailure?> AcquireAsync(HttpExchange exchange)
     {
         var request = await JsonRequest.ReadAsync(exchange, Form);
-        var (sessionText, waitText) = (request.Text("session"), request.Text("wait"));
+        var sessionText = request.Text("session");
+        var waitText = request.Text("wait");
         var session = UInt128.Zero;
         TimeSpan? wait = null;
         var keepsPlace = false;

@@ -52,7 +52,8 @@ internal sealed class StorageKeysEndpoint(KevaHttpOptions options)
     // The prefix must not be empty. Otherwise an unset variable in a script could delete all keys.
     private KevaFailure? FindPrefix(ReadOnlySpan<char> query, out byte[]? prefix, out bool? isAtomic)
     {
-        (prefix, isAtomic) = (null, null);
+        prefix = null;
+        isAtomic = null;
         while (ReadParameters.TryTake(ref query, out var name, out var value))
         {
             if (name is "atomic")

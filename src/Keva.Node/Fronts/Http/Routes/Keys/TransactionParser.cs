@@ -27,7 +27,11 @@ internal sealed class TransactionParser
     private readonly int maxValueBytes;
     private string place = "";
 
-    private TransactionParser(int maxKeyBytes, int maxValueBytes) => (this.maxKeyBytes, this.maxValueBytes) = (maxKeyBytes, maxValueBytes);
+    private TransactionParser(int maxKeyBytes, int maxValueBytes)
+    {
+        this.maxKeyBytes = maxKeyBytes;
+        this.maxValueBytes = maxValueBytes;
+    }
 
     public static bool TryParse(
         ReadOnlyMemory<byte> body,

@@ -181,7 +181,8 @@ internal sealed class WatchEndpoint(KevaHttpOptions options)
             }
         }
 
-        (prefix, withPrevious) = (begin ?? [], previous ?? false);
+        prefix = begin ?? [];
+        withPrevious = previous ?? false;
         failure ??= withPrevious && !options.KeepsPreviousValues ? KeepsNoPrevious : null;
         var last = exchange.RequestHeaders["Last-Event-ID"];
         failure ??= last.Count > 0 ? ReadCursor(last.ToString(), out since) : null;

@@ -61,7 +61,8 @@ internal sealed class RestoreEndpoint(SpaceRecovery recovery, SpreadRestore spre
     {
         if (UrlParameters.TryParse(exchange.Target.Query, SpreadParameters, out var given, out var failure))
         {
-            var (onlyPrepares, force) = (given.Last("prepare") == "true", given.Last("force") == "true");
+            var onlyPrepares = given.Last("prepare") == "true";
+            var force = given.Last("force") == "true";
             if (given.Last("missing") == "true" && WhyNotFlags(SpreadParameters, given.Last) is null)
             {
                 return await AddMissingAsync(exchange, group: null);

@@ -73,7 +73,9 @@ internal sealed class SpacesEndpoint(SpaceDirectory directory, ClusterViewHolder
             return refusal;
         }
 
-        var (force, moveKeys, replicas) = (given.Last("force"), given.Last("move-keys"), given.Last("replicas"));
+        var force = given.Last("force");
+        var moveKeys = given.Last("move-keys");
+        var replicas = given.Last("replicas");
         if ((force, moveKeys, replicas) is not (null or "true" or "false", null or "true" or "false", null or "3" or "5"))
         {
             return new KevaFailure(KevaError.BadRequest, "'force' and 'move-keys' are true or false, and 'replicas' is 3 or 5.");
@@ -92,8 +94,12 @@ internal sealed class SpacesEndpoint(SpaceDirectory directory, ClusterViewHolder
     private async ValueTask<KevaFailure?> ChangeAsync(HttpExchange exchange)
     {
         var request = await JsonRequest.ReadAsync(exchange, Form);
-        var (move, cancels, rebuild) = (request.Object("move"), request.Flag("cancel_move"), request.Object("rebuild"));
-        var (from, to, nodesAreStopped) = (move?.RequiredText("from"), move?.RequiredText("to"), rebuild?.Flag("nodes_are_stopped"));
+        var move = request.Object("move");
+        var cancels = request.Flag("cancel_move");
+        var rebuild = request.Object("rebuild");
+        var from = move?.RequiredText("from");
+        var to = move?.RequiredText("to");
+        var nodesAreStopped = rebuild?.Flag("nodes_are_stopped");
         var mayBeEmpty = rebuild?.Flag("empty") == true;
         request.Require(new[] { move is not null, cancels, rebuild is not null }.Count(true) == 1, "The body must ask for one change.");
         return FindPrefix(exchange, takesParameters: false, out var prefix) ?? request.Failure ?? await (nodesAreStopped is { } areStopped

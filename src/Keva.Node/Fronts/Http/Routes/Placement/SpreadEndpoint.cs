@@ -76,7 +76,8 @@ internal sealed class SpreadEndpoint(SpaceDirectory directory, ClusterViewHolder
         }
 
         var prefix = given.Last("prefix") ?? "";
-        var (dryRun, force) = (given.Last("dry-run"), given.Last("force"));
+        var dryRun = given.Last("dry-run");
+        var force = given.Last("force");
         var isValid = Fits(prefix, LayoutRules.MaxPrefixBytes) && (dryRun, force) is (null or "true" or "false", null or "true" or "false");
         refusal = GroupRights.WhyNotMoveKeys(exchange) ?? (isValid ? null : new KevaFailure(
             KevaError.BadRequest, $"'prefix' has at most {LayoutRules.MaxPrefixBytes} bytes. 'dry-run' and 'force' are true or false."));

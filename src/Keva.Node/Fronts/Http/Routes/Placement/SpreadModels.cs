@@ -17,7 +17,9 @@ internal static class SpreadModels
     /// <param name="rights">Null for all rights. A prefix says something about the keys, so not every client sees it.</param>
     public static SpreadModel Of(SpaceTable table, ClusterView view, AccessRights? rights, bool isSecured)
     {
-        var (layout, spaces, isOperator) = (table.Layout, view.JudgeSpaces(), rights?.MayOperate != false);
+        var layout = table.Layout;
+        var spaces = view.JudgeSpaces();
+        var isOperator = rights?.MayOperate != false;
         bool MaySee(string prefix) => isOperator || rights!.MayReadAnyBelow(Encoding.UTF8.GetBytes(prefix));
         GroupLeaderModel GroupOf(string name, string? leader) => new(
             name, leader, view.Members.FirstOrDefault(member => member.Name == leader) is { } node ? MemberUrl.Of(node, isSecured) : null);

@@ -20,9 +20,9 @@ internal sealed record KnownMemberModel(
     string Id, string Name, string KevaAddress, string HttpAddress, string? Tls = null, bool Joining = false, bool Silent = false);
 
 /// <param name="Group">The number of the Raft group.</param>
-/// <param name="Seed"><see cref="Waits"/> or <see cref="IsRebuilt"/> if the group does not have its keys yet.</param>
+/// <param name="Refill"><see cref="Waits"/> or <see cref="IsRebuilt"/> if the group does not have its keys yet.</param>
 /// <param name="Replica">Null if the node has no data of the group.</param>
-internal sealed record StoredGroupModel(string Name, uint Group, string? Seed, ReplicaModel? Replica)
+internal sealed record StoredGroupModel(string Name, uint Group, string? Refill, ReplicaModel? Replica)
 {
     public const string Waits = "waits";
     public const string IsRebuilt = "rebuilding";

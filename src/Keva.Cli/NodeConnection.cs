@@ -20,15 +20,15 @@ internal sealed class NodeConnection : IDisposable
     private readonly NodeConnections connections;
     private readonly NodeRing cluster;
     private readonly MemberSearch members;
-    private readonly TimeSpan patience;
+    private readonly TimeSpan timeLimit;
 
     /// <param name="node">The address of the node.</param>
     /// <param name="timeout">How long the node may take for an answer; the default is 30 s.</param>
     public NodeConnection(NodeAddress node, TimeSpan? timeout = null)
     {
         Node = node;
-        patience = timeout ?? TimeSpan.FromSeconds(30);
-        var settings = new ClientSettings([node.Url, .. node.Others], node.Token, node.Trusted?.Certificates, patience, Handler: null)
+        timeLimit = timeout ?? TimeSpan.FromSeconds(30);
+        var settings = new ClientSettings([node.Url, .. node.Others], node.Token, node.Trusted?.Certificates, timeLimit, Handler: null)
         {
             AuthorityPlace = TrustedAuthorities.PlaceOf(node.Trusted),
         };
@@ -107,7 +107,7 @@ internal sealed class NodeConnection : IDisposable
     public async Task CheckAsync(CancellationToken cancellation)
     {
         // Try all given nodes, because the chosen node may have stopped in the meantime.
-        var given = new Requester(cluster, connections, new WriteNumbers(), patience, TimeProvider.System) { AsksOnce = true };
+        var given = new Requester(cluster, connections, new WriteNumbers(), timeLimit, TimeProvider.System) { AsksOnce = true };
         await given.AskAsync(RequestOf(HttpMethod.Get, HealthPath), cancellation);
         await members.SearchAsync(cluster.Current);
     }

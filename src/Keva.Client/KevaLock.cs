@@ -139,7 +139,7 @@ public sealed class KevaLock : IKevaLock
                 throw refusal.ToException();
             }
 
-            if (wait is { } patience && requester.Clock.GetElapsedTime(began) >= patience)
+            if (wait is { } timeout && requester.Clock.GetElapsedTime(began) >= timeout)
             {
                 return (null, true);
             }

@@ -128,10 +128,10 @@ public sealed class KevaSession : IKevaSession
 
     private async Task EndAsync(Requester asking)
     {
-        using var patience = new CancellationTokenSource(EndTimeout, requester.Clock);
+        using var deadline = new CancellationTokenSource(EndTimeout, requester.Clock);
         try
         {
-            await asking.AskAsync(new NodeRequest("session.end", HttpMethod.Delete, path), patience.Token).ConfigureAwait(false);
+            await asking.AskAsync(new NodeRequest("session.end", HttpMethod.Delete, path), deadline.Token).ConfigureAwait(false);
         }
         catch (Exception exception) when (exception is KevaException or OperationCanceledException or ObjectDisposedException)
         {

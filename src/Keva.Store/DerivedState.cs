@@ -107,9 +107,9 @@ internal sealed class DerivedState
         {
             Spaces = Spaces.WithHolds(change);
         }
-        else if (SystemKeys.IsSeed(key))
+        else if (SystemKeys.IsRefill(key))
         {
-            Spaces = change > 0 ? Spaces.With(SpaceSeed.Of(record)) : Spaces.Without(SpaceSeed.Of(record));
+            Spaces = change > 0 ? Spaces.With(SpaceRefill.Of(record)) : Spaces.Without(SpaceRefill.Of(record));
         }
         else if (SystemKeys.IsLeavingMember(key, out var node))
         {

@@ -17,7 +17,7 @@ namespace Keva.Store;
 /// ff 'l'                                                     the group's name and its layout (<see cref="Layouts.LayoutCodec"/>)
 /// ff 'm' | node : uint64                                     a member that is about to leave (<c>LeavingMark</c>)
 /// ff 'k' | name                                              a token, as the gateway writes it; an empty name means tokens are required
-/// ff 'o' | prefix                                            a <see cref="SpaceSeed"/>: where the data of a space comes from
+/// ff 'o' | prefix                                            a <see cref="SpaceRefill"/>: where the data of a space comes from
 /// ff 'p' | prefix                                            a <see cref="Space"/>; with no prefix: the last group number used, uint32
 /// ff 'r'                                                     the entry from which the cluster was recovered: term, index as int64
 /// ff 't'                                                     the last term, int64, in which the store renewed all sessions
@@ -111,9 +111,9 @@ public static class SystemKeys
 
     internal static bool IsSliceEvent(ReadOnlySpan<byte> key) => key is [Mark, (byte)'i'];
 
-    internal static byte[] Seed(ReadOnlySpan<byte> prefix) => [Mark, (byte)'o', .. prefix];
+    internal static byte[] Refill(ReadOnlySpan<byte> prefix) => [Mark, (byte)'o', .. prefix];
 
-    internal static bool IsSeed(ReadOnlySpan<byte> key) => key is [Mark, (byte)'o', _, ..];
+    internal static bool IsRefill(ReadOnlySpan<byte> key) => key is [Mark, (byte)'o', _, ..];
 
     internal static bool IsSpace(ReadOnlySpan<byte> key) => key.Length > PrefixSize && key.StartsWith(Spaces.Span);
 

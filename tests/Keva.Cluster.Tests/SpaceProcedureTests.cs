@@ -23,7 +23,7 @@ public sealed class SpaceProcedureTests(ITestOutputHelper output)
         {
             await node.StopAsync();
             node.Start();
-            await node.WaitUntilReadyAsync(SpaceSteps.Patience);
+            await node.WaitUntilReadyAsync(SpaceSteps.MaxWait);
         }
 
         // Each node loses its disk. Only some of them are removed before they return.
@@ -40,7 +40,7 @@ public sealed class SpaceProcedureTests(ITestOutputHelper output)
 
             node.Seeds = [other.PeerAddress];
             node.Start();
-            await node.WaitUntilReadyAsync(SpaceSteps.Patience);
+            await node.WaitUntilReadyAsync(SpaceSteps.MaxWait);
         }
 
         await nodes[0].WriteToAllAsync(Spaces);
@@ -94,7 +94,7 @@ public sealed class SpaceProcedureTests(ITestOutputHelper output)
         await witness.SeeKilledAsync(cluster.Nodes[0]);
         await witness.DoAsync("cluster", "down", cluster.Nodes[0].Name);
         await Eventually.BecomesTrueAsync(
-            async () => (await witness.StatusAdviceAsync()).MayGoOn, "a node may stop", SpaceSteps.Patience, Eventually.BetweenPrograms);
+            async () => (await witness.StatusAdviceAsync()).MayGoOn, "a node may stop", SpaceSteps.MaxWait, Eventually.BetweenPrograms);
         await cluster.Nodes[1].KillAsync();
         await witness.WriteToAllAsync(Spaces);
         await load.StopAsync();
@@ -183,7 +183,7 @@ public sealed class SpaceProcedureTests(ITestOutputHelper output)
         {
             node.Seeds = node == first ? [] : [first.PeerAddress];
             node.Start();
-            await node.WaitUntilReadyAsync(SpaceSteps.Patience);
+            await node.WaitUntilReadyAsync(SpaceSteps.MaxWait);
         }
     }
 

@@ -67,7 +67,7 @@ public sealed class SpaceRebuildTests(ITestOutputHelper output) : IDisposable
 
         foreach (var node in lost)
         {
-            var read = await Eventually.ResultOfAsync(() => TryReadAsync(node), $"{node.Name} serves the space", SpaceSteps.Patience);
+            var read = await Eventually.ResultOfAsync(() => TryReadAsync(node), $"{node.Name} serves the space", SpaceSteps.MaxWait);
             Assert.Equal("new", read.Text);
         }
 

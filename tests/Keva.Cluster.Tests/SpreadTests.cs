@@ -32,7 +32,7 @@ public sealed class SpreadTests(ITestOutputHelper output) : IDisposable
         await load.WaitForMoreAsync(20);
 
         // These keys lie between the large ones, and move around the time of the kills.
-        await using var clients = new RecordedClients(cluster.Nodes, "bulk/0", patience: TimeSpan.FromSeconds(5));
+        await using var clients = new RecordedClients(cluster.Nodes, "bulk/0", timeout: TimeSpan.FromSeconds(5));
 
         // The command talks to the node that dies first.
         await using var spread = KevaProcess.Start(["spread", "--yes", "--parts", "4", "--address", leader.Url]);
@@ -47,7 +47,7 @@ public sealed class SpreadTests(ITestOutputHelper output) : IDisposable
         await Task.WhenAll(cluster.Nodes.Select(node => node.KillAsync()));
         cluster.StartAll();
 
-        var end = await spread.WaitForEndAsync(SpaceSteps.Patience);
+        var end = await spread.WaitForEndAsync(SpaceSteps.MaxWait);
         Assert.True(end.ExitCode == 0, end.Errors);
         await load.WaitForMoreAsync(20);
         await clients.WaitForMoreAsync(20);
@@ -220,7 +220,7 @@ public sealed class SpreadTests(ITestOutputHelper output) : IDisposable
         var layout = await Eventually.ResultOfAsync(
             async () => await LayoutAsync(node) is var now && (now.Move is { } move ? move.KeysMoved > beyond : now.Parts > 0) ? now : null,
             "keys move",
-            SpaceSteps.Patience);
+            SpaceSteps.MaxWait);
         output.WriteLine($"before the kill: {layout.Move?.ToString() ?? "the move is over"}");
         return layout.Move?.KeysMoved ?? beyond;
     }
@@ -234,7 +234,7 @@ public sealed class SpreadTests(ITestOutputHelper output) : IDisposable
             return leaders.FirstOrDefault(name => name is not null && name != mover) is { } found ? cluster[found] : null;
         },
         "a part has a leader of its own",
-        SpaceSteps.Patience);
+        SpaceSteps.MaxWait);
 
     /// <summary>The parts together hold each spread key once. So no copy is left behind.</summary>
     private static async Task WaitForKeysInPartsAsync(NodeUnderTest node)

@@ -89,13 +89,13 @@ public sealed class KevaLease : Lease
     private async Task<bool> InTurnAsync(Func<CancellationToken, Task<bool>> operation)
     {
         var limit = Settings.TimeoutSettings.OperationTimeout;
-        using var patience = new CancellationTokenSource(limit, clock);
+        using var deadline = new CancellationTokenSource(limit, clock);
 
         // This wait needs no time limit: the previous operation began earlier, so it times out before this one does.
         await turn.WaitAsync(CancellationToken.None).ConfigureAwait(false);
         try
         {
-            return await operation(patience.Token).ConfigureAwait(false);
+            return await operation(deadline.Token).ConfigureAwait(false);
         }
         catch (Exception exception) when (exception is OperationCanceledException or KevaException { Code: KevaException.NoAnswer })
         {

@@ -35,10 +35,10 @@ public sealed class SerfDiscovery : ServiceDiscovery
     /// <exception cref="TimeoutException">No node answered in that time.</exception>
     public override async Task<Resolved> Lookup(Lookup lookup, TimeSpan resolveTimeout)
     {
-        using var patience = new CancellationTokenSource(resolveTimeout);
+        using var deadline = new CancellationTokenSource(resolveTimeout);
         try
         {
-            var members = await client.Operations.GetGossipMembersAsync(patience.Token).ConfigureAwait(false);
+            var members = await client.Operations.GetGossipMembersAsync(deadline.Token).ConfigureAwait(false);
             return new Resolved(lookup.ServiceName, SerfTargets.Of(members, lookup));
         }
         catch (OperationCanceledException exception)

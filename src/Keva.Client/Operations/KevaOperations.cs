@@ -219,7 +219,7 @@ public sealed class KevaOperations
         using var response = await requester
             .OpenAsync(new NodeRequest("backup", HttpMethod.Get, "/v1/backup") { Wait = BackupTimeout }, cancellationToken)
             .ConfigureAwait(false);
-        var source = new PatientStream(
+        var source = new TimedStream(
             await response.Content.ReadAsStreamAsync(cancellationToken).ConfigureAwait(false), LongWork, requester.Clock);
         await using (source.ConfigureAwait(false))
         {

@@ -34,11 +34,11 @@ internal sealed class MemberSearch(NodeRing nodes, NodeConnections connections, 
     {
         try
         {
-            using var patience = new CancellationTokenSource(Timeout, clock);
+            using var deadline = new CancellationTokenSource(Timeout, clock);
             var response = await connections
-                .SendAsync(node, new NodeRequest("cluster", HttpMethod.Get, "/v1/cluster"), Timeout, patience.Token)
+                .SendAsync(node, new NodeRequest("cluster", HttpMethod.Get, "/v1/cluster"), Timeout, deadline.Token)
                 .ConfigureAwait(false);
-            var answer = await NodeConnections.ReadAsync(response, patience.Token).ConfigureAwait(false);
+            var answer = await NodeConnections.ReadAsync(response, deadline.Token).ConfigureAwait(false);
             Volatile.Write(ref hasEnded, 1);
             var cluster = answer.Status == 200 ? KevaJson.Read(answer.Body.Span, ApiJson.Default.ClusterModel) : null;
             var members = cluster?.Members;

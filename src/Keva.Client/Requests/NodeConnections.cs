@@ -69,7 +69,7 @@ internal sealed class NodeConnections : IDisposable
         using var message = ToMessage(node, request);
         if (isBlocking)
         {
-            message.Options.Set(BlockingHandler.Patience, timeout);
+            message.Options.Set(BlockingHandler.TimeLimit, timeout);
         }
 
         HttpResponseMessage response;

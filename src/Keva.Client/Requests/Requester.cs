@@ -192,8 +192,8 @@ internal sealed class Requester(
             var leader = attempt == 0 ? group?.Leader : null;
             var direct = leader?.Address;
             var node = direct ?? nodes.Current;
-            var patience = AsksOnce ? end : PatienceFor(request, attempt, end - clock.GetElapsedTime(began));
-            var (answer, trouble) = await TryAsync(node, request, group, patience, expected, read, cancellation).ConfigureAwait(false);
+            var timeLimit = AsksOnce ? end : TimeoutFor(request, attempt, end - clock.GetElapsedTime(began));
+            var (answer, trouble) = await TryAsync(node, request, group, timeLimit, expected, read, cancellation).ConfigureAwait(false);
             if (trouble is null)
             {
                 if (attempt == 0 && request.Number is { } number)
@@ -226,7 +226,7 @@ internal sealed class Requester(
                 throw reason;
             }
 
-            NoteFailure(node, direct is null ? null : leader, trouble, patience);
+            NoteFailure(node, direct is null ? null : leader, trouble, timeLimit);
             if (AsksOnce ? attempt + 1 >= nodes.Count : clock.GetElapsedTime(began) >= end)
             {
                 throw reason;
@@ -248,16 +248,16 @@ internal sealed class Requester(
 
     private KeyGroup? GroupOf(NodeRequest request) => request.Group ?? (request.Key is { } key ? Leaders?.GroupOf(key) : null);
 
-    private TimeSpan PatienceFor(NodeRequest request, int attempt, TimeSpan left)
+    private TimeSpan TimeoutFor(NodeRequest request, int attempt, TimeSpan left)
     {
-        var patience = firstTimeout * (1 << Math.Min(attempt, MaxDoublings));
-        patience = request.Wait + (patience < MaxTimeout ? patience : MaxTimeout);
+        var timeLimit = firstTimeout * (1 << Math.Min(attempt, MaxDoublings));
+        timeLimit = request.Wait + (timeLimit < MaxTimeout ? timeLimit : MaxTimeout);
         if (left < TimeSpan.Zero)
         {
             return TimeSpan.Zero;
         }
 
-        return left < patience ? left : patience;
+        return left < timeLimit ? left : timeLimit;
     }
 
     private void NoteAnswer(Uri node, bool isLeader, int attempt)
@@ -270,7 +270,7 @@ internal sealed class Requester(
         }
     }
 
-    private void NoteFailure(Uri node, LeaderNode? leader, KevaException trouble, TimeSpan patience)
+    private void NoteFailure(Uri node, LeaderNode? leader, KevaException trouble, TimeSpan timeLimit)
     {
         if (leader is not null)
         {
@@ -285,7 +285,7 @@ internal sealed class Requester(
             node = current;
         }
 
-        if (patience >= ShortestJudgement || trouble.InnerException is not OperationCanceledException)
+        if (timeLimit >= ShortestJudgement || trouble.InnerException is not OperationCanceledException)
         {
             nodes.Log.OnFailure(node, trouble);
         }
@@ -328,19 +328,19 @@ internal sealed class Requester(
         Uri node,
         NodeRequest request,
         KeyGroup? group,
-        TimeSpan patience,
+        TimeSpan timeLimit,
         int expected,
         Func<Uri, HttpResponseMessage, CancellationToken, ValueTask<T>> read,
         CancellationToken cancellation)
     {
-        var timer = timers.Begin(patience);
+        var timer = timers.Begin(timeLimit);
         var link = cancellation.UnsafeRegister(Cancel, timer);
 
         // When the client is disposed of, only long-polling requests need to be cancelled. Other requests end soon anyway.
         var end = request.Wait > TimeSpan.Zero ? connections.Ended.UnsafeRegister(Cancel, timer) : default;
         try
         {
-            var response = await connections.SendAsync(node, request, patience, timer.Token).ConfigureAwait(false);
+            var response = await connections.SendAsync(node, request, timeLimit, timer.Token).ConfigureAwait(false);
             var status = (int)response.StatusCode;
             var isRefused = status >= 400 && status != expected;
             CheckLayout(node, request, group, response, isRefused);
@@ -356,7 +356,7 @@ internal sealed class Requester(
             when (exception is HttpRequestException or IOException
                 || (exception is OperationCanceledException && !cancellation.IsCancellationRequested))
         {
-            return (default, NodeFailure.Of(node, exception, patience));
+            return (default, NodeFailure.Of(node, exception, timeLimit));
         }
         catch (OperationCanceledException exception)
         {

@@ -174,10 +174,10 @@ internal sealed class LeaderSearch(NodeRing nodes, MemberSearch members, NodeCon
     {
         try
         {
-            using var patience = new CancellationTokenSource(Timeout, clock);
-            var response = await connections.SendAsync(node, new NodeRequest("layout", HttpMethod.Get, path), Timeout, patience.Token)
+            using var deadline = new CancellationTokenSource(Timeout, clock);
+            var response = await connections.SendAsync(node, new NodeRequest("layout", HttpMethod.Get, path), Timeout, deadline.Token)
                 .ConfigureAwait(false);
-            return read(await NodeConnections.ReadAsync(response, patience.Token).ConfigureAwait(false));
+            return read(await NodeConnections.ReadAsync(response, deadline.Token).ConfigureAwait(false));
         }
         catch (Exception exception)
             when (exception is HttpRequestException or IOException or OperationCanceledException

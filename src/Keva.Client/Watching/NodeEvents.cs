@@ -44,7 +44,7 @@ internal sealed class NodeEvents<T>(Requester asker, JsonTypeInfo<T> type) : IAs
 
         // The parser updates its last id as soon as it has read the line with the id. But the rest of the event may never arrive, so copy
         // the id only when the event is complete.
-        var stream = new PatientStream(body, MaxSilence, requester.Clock, () => LastId = parser!.LastEventId, left.Token);
+        var stream = new TimedStream(body, MaxSilence, requester.Clock, () => LastId = parser!.LastEventId, left.Token);
         parser = SseParser.Create(stream, (_, data) => KevaJson.Read(data, type));
         events = parser.EnumerateAsync(cancellation).GetAsyncEnumerator(cancellation);
         _ = WatchOverAsync(node, stream, left);
@@ -93,7 +93,7 @@ internal sealed class NodeEvents<T>(Requester asker, JsonTypeInfo<T> type) : IAs
     /// Ends a quiet stream if its node cannot serve requests and another node can. An open connection does not prove that the node can
     /// serve requests: a node that hangs keeps its connections open, and a node that is cut off from the cluster keeps sending keep-alives.
     /// </summary>
-    private async Task WatchOverAsync(Uri node, PatientStream stream, CancellationTokenSource end)
+    private async Task WatchOverAsync(Uri node, TimedStream stream, CancellationTokenSource end)
     {
         // The watch may outlive the operation that started it, so keep these checks out of that operation's trace.
         Activity.Current = null;

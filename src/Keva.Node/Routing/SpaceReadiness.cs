@@ -33,8 +33,8 @@ internal sealed class SpaceReadiness(SpaceDirectory directory, TimeProvider cloc
         }
 
         Interlocked.CompareExchange(ref begin, clock.GetTimestamp(), 0);
-        var isPatient = clock.GetElapsedTime(Volatile.Read(ref begin)) <= MaxWait;
-        var behind = directory.Table.All.FirstOrDefault(space => MustWaitFor(space, view, isPatient));
+        var mayStillWait = clock.GetElapsedTime(Volatile.Read(ref begin)) <= MaxWait;
+        var behind = directory.Table.All.FirstOrDefault(space => MustWaitFor(space, view, mayStillWait));
         isOver = behind is null;
         return behind is null
             ? view
@@ -56,27 +56,27 @@ internal sealed class SpaceReadiness(SpaceDirectory directory, TimeProvider cloc
         && replicas.Voters.Count(id => view.FindMember(id) is { Status: MemberStatus.Up or MemberStatus.Leaving })
             <= replicas.Voters.Length / 2;
 
-    private bool MustWaitFor(Space space, ClusterView view, bool isPatient)
+    private bool MustWaitFor(Space space, ClusterView view, bool mayStillWait)
     {
         var known = SpaceMembers.Known(space);
-        if (LacksNodes(known, view) || directory.Table.SeedOf(space) is not null)
+        if (LacksNodes(known, view) || directory.Table.RefillOf(space) is not null)
         {
             return false;
         }
 
         if (known.IsVoter(view.Self))
         {
-            return SpaceMembers.Wanted(space).IsVoter(view.Self) && !HasCaughtUp(space, isPatient);
+            return SpaceMembers.Wanted(space).IsVoter(view.Self) && !HasCaughtUp(space, mayStillWait);
         }
 
         var isShort = known.Voters.Count(view.IsMember)
             < Math.Min(space.Replicas, view.Members.Count(one => view.IsMember(one.Id)));
         return (isShort || ReplacesMemberOf(known, view))
-            && (isPatient || (!space.IsSettled && view.JudgeSpaces().Any(one => one.Group == space.Group && one.HasMajority == true)));
+            && (mayStillWait || (!space.IsSettled && view.JudgeSpaces().Any(one => one.Group == space.Group && one.HasMajority == true)));
     }
 
-    /// <param name="isPatient">Whether a space without a leader still counts as not caught up.</param>
-    private bool HasCaughtUp(Space space, bool isPatient) => directory.Find(space) is { Replica: not null, Views.Current: var view }
-        ? view.IsReady || (!isPatient && view.Leader.IsNone)
-        : !isPatient;
+    /// <param name="mayStillWait">Whether a space without a leader still counts as not caught up.</param>
+    private bool HasCaughtUp(Space space, bool mayStillWait) => directory.Find(space) is { Replica: not null, Views.Current: var view }
+        ? view.IsReady || (!mayStillWait && view.Leader.IsNone)
+        : !mayStillWait;
 }

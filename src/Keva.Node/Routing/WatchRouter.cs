@@ -57,8 +57,8 @@ internal sealed class WatchRouter(SpaceDirectory directory, Func<Space?, ValueTa
         }
 
         // These waits are short. Cancelling one would leave the other parts open.
-        var others = first.Error is null ? await Task.WhenAll(spaces.Select(space => BeginPartAsync(groups, space, since))) : [];
-        var merged = new MergedWatch([new WatchPart(0, first, since?.Revision), .. others]);
+        var others = first.Error is null ? await Task.WhenAll(spaces.Select(space => BeginInSpaceAsync(groups, space, since))) : [];
+        var merged = new MergedWatch([new GroupWatch(0, first, since?.Revision), .. others]);
         if (merged.Error is not { } error)
         {
             return merged;
@@ -123,11 +123,11 @@ internal sealed class WatchRouter(SpaceDirectory directory, Func<Space?, ValueTa
         return GroupsWithoutLayout.MayHaveMovedKeys(groups.Table) ? KeysHaveMoved : SeveralGroups(groups, prefix);
     }
 
-    private async Task<WatchPart> BeginPartAsync(KeyGroups groups, Space space, WatchCursor? cursor)
+    private async Task<GroupWatch> BeginInSpaceAsync(KeyGroups groups, Space space, WatchCursor? cursor)
     {
         // A space that the cursor does not name was created later, so the client needs all its changes.
         var since = cursor?.Spaces.GetValueOrDefault(space.Group, space.Start.Revision);
-        return new WatchPart(space.Group, await BeginAsync(groups, space, space.Prefix, since, CancellationToken.None), since);
+        return new GroupWatch(space.Group, await BeginAsync(groups, space, space.Prefix, since, CancellationToken.None), since);
     }
 
     private async Task<KeyWatch> BeginAsync(

@@ -14,7 +14,7 @@ public sealed class SpaceTable
 
     private ImmutableArray<Space> prefixed = [];
     private Dictionary<string, Space> byName = new(StringComparer.Ordinal);
-    private ImmutableArray<SpaceSeed> seeds = [];
+    private ImmutableArray<SpaceRefill> refills = [];
     private Layout? ofPrefixes;
     private int holds;
 
@@ -127,7 +127,7 @@ public sealed class SpaceTable
             || (CountUpTo(prefixed, keys.Start.Span) is var next && next < prefixed.Length && keys.EndsAfter(prefixed[next].Prefix.Span)));
 
     /// <summary>Whether both tables differ only in their layouts and holds.</summary>
-    internal bool HasSameGroups(SpaceTable other) => All == other.All && Marks == other.Marks && seeds == other.seeds;
+    internal bool HasSameGroups(SpaceTable other) => All == other.All && Marks == other.Marks && refills == other.refills;
 
     internal SpaceTable With(Space space) => WithSpaces(All.Insert(CountUpTo(All, space.Prefix.Span), space));
 
@@ -135,12 +135,12 @@ public sealed class SpaceTable
 
     internal SpaceTable Without(LeavingMark mark) => WithMarks(Marks.Remove(mark));
 
-    /// <summary>The seed of the space; null if the space does not wait for its data.</summary>
-    internal SpaceSeed? SeedOf(Space space) => seeds.FirstOrDefault(seed => seed.Group == space.Group);
+    /// <summary>The refill of the space; null if the space does not wait for its data.</summary>
+    internal SpaceRefill? RefillOf(Space space) => refills.FirstOrDefault(refill => refill.Group == space.Group);
 
-    internal SpaceTable With(SpaceSeed seed) => Copy(copy => copy.seeds = seeds.Add(seed));
+    internal SpaceTable With(SpaceRefill refill) => Copy(copy => copy.refills = refills.Add(refill));
 
-    internal SpaceTable Without(SpaceSeed seed) => Copy(copy => copy.seeds = seeds.RemoveAll(other => other.Group == seed.Group));
+    internal SpaceTable Without(SpaceRefill refill) => Copy(copy => copy.refills = refills.RemoveAll(other => other.Group == refill.Group));
 
     internal SpaceTable With(string self, Layout? layout, long revision) =>
         Copy(copy => (copy.Self, copy.StoredLayout, copy.LayoutRevision) = (self, layout, revision));

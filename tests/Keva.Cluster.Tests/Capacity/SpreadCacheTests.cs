@@ -54,7 +54,7 @@ public sealed class SpreadCacheTests(ITestOutputHelper output)
                 return writing.IsCompleted;
             },
             "the cache is written",
-            SpaceSteps.Patience);
+            SpaceSteps.MaxWait);
 
         var whenFull = uses.SkipWhile(use => use < 0.85).ToArray();
         output.WriteLine($"The use was between {whenFull.Min():p1} and {whenFull.Max():p1}.");

@@ -10,7 +10,7 @@ namespace Keva.Cluster.Tests.Coordination;
 [Collection(CoordinationFixture.Name)]
 public sealed class DiscoveryTests(CoordinationFixture fixture)
 {
-    private static readonly TimeSpan Patience = Eventually.Deadline;
+    private static readonly TimeSpan MaxWait = Eventually.Deadline;
 
     [Fact]
     public async Task The_nodes_of_a_cluster_are_found_by_its_name()
@@ -21,10 +21,10 @@ public sealed class DiscoveryTests(CoordinationFixture fixture)
         await host.StartAsync();
         var discovery = Akka.Discovery.Discovery.Get(host.Services.GetRequiredService<ActorSystem>()).Default;
 
-        var found = await discovery.Lookup("keva", Patience);
+        var found = await discovery.Lookup("keva", MaxWait);
         Assert.Equal(
             fixture.Cluster.Nodes.Select(node => node.UserPort).Order(), found.Addresses.Select(target => target.Port!.Value).Order());
         Assert.All(found.Addresses, target => Assert.Equal(System.Net.IPAddress.Loopback, target.Address));
-        Assert.Empty((await discovery.Lookup("nobody", Patience)).Addresses);
+        Assert.Empty((await discovery.Lookup("nobody", MaxWait)).Addresses);
     }
 }

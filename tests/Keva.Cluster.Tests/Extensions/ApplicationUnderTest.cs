@@ -14,11 +14,11 @@ internal sealed class ApplicationUnderTest : IDisposable
     private readonly IHost host;
 
     /// <summary>More than a busy machine needs. With its default timeout, the cache would treat a slow answer as a miss.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(30);
 
     /// <param name="nodes">The nodes that the application knows, starting with the node to ask first.</param>
     public ApplicationUnderTest(params NodeUnderTest[] nodes)
-        : this(nodes, Patience)
+        : this(nodes, MaxWait)
     {
     }
 

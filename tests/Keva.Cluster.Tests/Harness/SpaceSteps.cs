@@ -6,7 +6,7 @@ namespace Keva.Cluster.Tests.Harness;
 internal static class SpaceSteps
 {
     /// <summary>Moving twenty spaces takes long on a busy machine.</summary>
-    public static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
+    public static readonly TimeSpan MaxWait = TimeSpan.FromMinutes(3);
 
     /// <summary>Runs a command that must succeed, and returns what it has printed.</summary>
     public static async Task<string> DoAsync(this NodeUnderTest node, params string[] command)
@@ -32,7 +32,7 @@ internal static class SpaceSteps
             && spaces.GetProperty("whole").GetInt32() == spaces.GetProperty("count").GetInt32()
             && (await node.SpacesAsync()).All(space => !space.TryGetProperty("moving_to", out _)),
         $"{node.Name} finds all spaces whole",
-        Patience,
+        MaxWait,
         Eventually.BetweenPrograms);
 
     /// <summary>
@@ -68,7 +68,7 @@ internal static class SpaceSteps
         (await node.Client.SendAsync(HttpMethod.Get, "/v1/spread")).Json.TryGetProperty("move", out _);
 
     public static Task WaitForEndOfMoveAsync(this NodeUnderTest node) =>
-        Eventually.BecomesTrueAsync(async () => !await node.IsMovingAsync(), "the keys have moved", Patience);
+        Eventually.BecomesTrueAsync(async () => !await node.IsMovingAsync(), "the keys have moved", MaxWait);
 
     /// <summary>Kills the nodes, and waits until the witness knows it.</summary>
     public static async Task SeeKilledAsync(this NodeUnderTest witness, params NodeUnderTest[] nodes)

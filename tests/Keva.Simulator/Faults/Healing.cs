@@ -16,7 +16,7 @@ internal sealed class Healing(SimulatedCluster cluster, Dice dice)
 {
     private const string Progress = "progress after healing";
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan Peace = TimeSpan.FromSeconds(5);
 
     private static readonly TimeSpan TimeBetweenDemands = TimeSpan.FromMilliseconds(10);
@@ -25,37 +25,37 @@ internal sealed class Healing(SimulatedCluster cluster, Dice dice)
 
     // If a node has moved, other nodes accept its new address only after gossip has given up the old one. That takes long if only one node
     // suspects the old address.
-    private TimeSpan MembershipPatience
+    private TimeSpan MembershipTimeout
     {
         get
         {
             var gossip = cluster.Plan.Settings.Gossip;
             var longestSuspicion = new GossipTiming().SuspicionMaxTimeoutMultiplier * gossip.SuspicionMultiplier * gossip.ProbeInterval;
-            return Patience + longestSuspicion + gossip.DeadNodeReclaimTime;
+            return MaxWait + longestSuspicion + gossip.DeadNodeReclaimTime;
         }
     }
 
     // A node without data receives a snapshot, and each piece of it takes time on the disks of both nodes.
-    private TimeSpan PatienceWithSnapshot
+    private TimeSpan MaxWaitForSnapshot
     {
         get
         {
             var mostPieces = Machines.Max(machine => machine.Checkpoint.RecordCount);
-            return Patience + (2 * mostPieces * cluster.Plan.Disk.MaximumCheckpointStep);
+            return MaxWait + (2 * mostPieces * cluster.Plan.Disk.MaximumCheckpointStep);
         }
     }
 
     // With the smallest pages, each record takes a commit in two groups, and each commit two syncs. The mover then rests as long again.
-    private TimeSpan PatienceWithMove
+    private TimeSpan MaxWaitForMove
     {
         get
         {
             var records = cluster.Rules.Spaces.States.Append(cluster.Rules.Store.State).Sum(state => state.From(default).Count());
-            return MembershipPatience + Patience + (8 * records * cluster.Plan.Disk.MaximumSync);
+            return MembershipTimeout + MaxWait + (8 * records * cluster.Plan.Disk.MaximumSync);
         }
     }
 
-    private SimulatedClient Prober { get; } = new(0, cluster, cluster.Plan.Workload with { Patience = TimeSpan.FromSeconds(8) }, dice);
+    private SimulatedClient Prober { get; } = new(0, cluster, cluster.Plan.Workload with { MaxWait = TimeSpan.FromSeconds(8) }, dice);
 
     private IReadOnlyList<SimulatedMachine> Machines => cluster.Machines;
 
@@ -69,7 +69,7 @@ internal sealed class Healing(SimulatedCluster cluster, Dice dice)
             cluster.World.Execute(cluster.Operators!.HelpThoseWaiting);
         }
 
-        Await("every node is ready", PatienceWithSnapshot, IsEveryNodeReady);
+        Await("every node is ready", MaxWaitForSnapshot, IsEveryNodeReady);
 
         // A node that was ready before it fell behind stays ready while it receives a snapshot.
         foreach (var machine in Machines)
@@ -78,7 +78,7 @@ internal sealed class Healing(SimulatedCluster cluster, Dice dice)
                 machine,
                 $"a write through {machine.Name}",
                 done => Prober.Write(machine, cluster.History.Key(0), done),
-                PatienceWithSnapshot);
+                MaxWaitForSnapshot);
         }
 
         foreach (var key in cluster.History.Keys.ToArray())
@@ -113,7 +113,7 @@ internal sealed class Healing(SimulatedCluster cluster, Dice dice)
         {
             cluster.IsAtPeace = false;
             new RaftDrills(cluster, dice).RunOne();
-            Await("every node is ready after the drill", PatienceWithSnapshot, IsEveryNodeReady);
+            Await("every node is ready after the drill", MaxWaitForSnapshot, IsEveryNodeReady);
             AwaitEqualCopies();
         }
     }
@@ -127,7 +127,7 @@ internal sealed class Healing(SimulatedCluster cluster, Dice dice)
 
         foreach (var space in cluster.Spaces.Where(space => space.HasMajority))
         {
-            Await("the space has its members", MembershipPatience, () => space.IsInOrder, space.Describe);
+            Await("the space has its members", MembershipTimeout, () => space.IsInOrder, space.Describe);
 
             // An operator may have begun to delete it before.
             foreach (var machine in space.Space is null ? [] : Machines)
@@ -146,9 +146,9 @@ internal sealed class Healing(SimulatedCluster cluster, Dice dice)
             return;
         }
 
-        Await("the move ends", PatienceWithMove, () => spaces.IsMoveOver, DescribeMove);
+        Await("the move ends", MaxWaitForMove, () => spaces.IsMoveOver, DescribeMove);
         cluster.MoveDrills!.RunOne(isBegun =>
-            Await("the move of a drill ends", PatienceWithMove, () => isBegun() && spaces.IsMoveOver, DescribeMove));
+            Await("the move of a drill ends", MaxWaitForMove, () => isBegun() && spaces.IsMoveOver, DescribeMove));
         rules.CheckStorage([cluster.Rules.Store.State, .. spaces.States]);
         var client = new MoveClient(cluster, plan, rules, dice);
         Demand(Machines[0], "a list of the moved keys", done => client.List(Machines[0], "", done));
@@ -177,7 +177,7 @@ internal sealed class Healing(SimulatedCluster cluster, Dice dice)
     private void AwaitMembership()
     {
         var voters = Math.Min(Machines.Count, cluster.Plan.Settings.Membership.Voters);
-        Await("every node is a member", MembershipPatience, () =>
+        Await("every node is a member", MembershipTimeout, () =>
             cluster.Rules.Raft.Configurations.Committed is { IsJoint: false } configuration
                 && configuration.Members.Length == Machines.Count
                 && configuration.Voters.Length >= voters
@@ -187,7 +187,7 @@ internal sealed class Healing(SimulatedCluster cluster, Dice dice)
                     && member.PeerAddress == machine.PeerAddress.ToString()));
         Await(
             "gossip sees every node alive",
-            MembershipPatience,
+            MembershipTimeout,
             () => Machines.All(machine => machine.Process is { } process && SeesAll(process)),
             DescribeGossip);
     }
@@ -211,8 +211,8 @@ internal sealed class Healing(SimulatedCluster cluster, Dice dice)
         var settings = cluster.Plan.Settings;
         var leader = cluster.Running.Single(process => process.IsLeader);
         var others = Machines.Where(machine => machine != leader.Machine).ToArray();
-        var isPatient = settings.Http.LeaderWait >= 5 * cluster.Plan.LongestElectionTimeout;
-        if (!isPatient || others.Length <= cluster.Machines.Count / 2)
+        var mayStillWait = settings.Http.LeaderWait >= 5 * cluster.Plan.LongestElectionTimeout;
+        if (!mayStillWait || others.Length <= cluster.Machines.Count / 2)
         {
             return;
         }
@@ -318,15 +318,15 @@ internal sealed class Healing(SimulatedCluster cluster, Dice dice)
         }
     }
 
-    private void Await(string what, Func<bool> condition) => Await(what, Patience, condition);
+    private void Await(string what, Func<bool> condition) => Await(what, MaxWait, condition);
 
-    private void Await(string what, TimeSpan patience, Func<bool> condition, Func<string>? describe = null)
+    private void Await(string what, TimeSpan timeLimit, Func<bool> condition, Func<string>? describe = null)
     {
-        if (!cluster.World.RunUntil(condition, patience))
+        if (!cluster.World.RunUntil(condition, timeLimit))
         {
             throw new BrokenRuleException(
                 Progress,
-                $"{what} within {patience.TotalSeconds:0} s: "
+                $"{what} within {timeLimit.TotalSeconds:0} s: "
                 + $"{(describe is null ? $"{Describe()}; in gossip {DescribeGossip()}" : describe())}");
         }
     }
@@ -343,7 +343,7 @@ internal sealed class Healing(SimulatedCluster cluster, Dice dice)
     /// <summary>Repeats a request until it succeeds. A node may refuse requests for a short time after the healing.</summary>
     private void Demand(SimulatedMachine machine, string what, Action<Action<bool>> request, TimeSpan? timeout = null)
     {
-        var limit = timeout ?? Patience;
+        var limit = timeout ?? MaxWait;
         var deadline = cluster.World.Now + limit;
         bool? isDone = null;
         do
@@ -352,7 +352,7 @@ internal sealed class Healing(SimulatedCluster cluster, Dice dice)
             isDone = null;
             var begin = cluster.World.Now;
             cluster.World.Execute(() => request(done => isDone = done));
-            cluster.World.RunUntil(() => isDone is not null, Patience);
+            cluster.World.RunUntil(() => isDone is not null, MaxWait);
             if (isDone == false && cluster.World.Now == begin)
             {
                 // A node that is down refuses at once. Without this step, the deadline would never come.

@@ -17,7 +17,7 @@ internal sealed class PlannedRepairs(SimulatedCluster cluster, Dice dice, Action
 {
     private const string Repairs = "planned repairs end";
 
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromMinutes(5);
 
     private IEnumerable<NodeId[]> VotersOfSpaces =>
         cluster.Rules.Spaces.Table.All.Select(space => cluster.Rules.Spaces[new GroupId(space.Group)].Voters.Voters.ToArray());
@@ -98,5 +98,5 @@ internal sealed class PlannedRepairs(SimulatedCluster cluster, Dice dice, Action
     private string Describe() => string.Join("; ", cluster.Spaces.Select(space => space.Describe()));
 
     private void Await(string what, Func<bool> condition) =>
-        Require(cluster.World.RunUntil(condition, Patience), Repairs, $"{what} within {Patience.TotalSeconds} s: {Describe()}");
+        Require(cluster.World.RunUntil(condition, MaxWait), Repairs, $"{what} within {MaxWait.TotalSeconds} s: {Describe()}");
 }

@@ -17,11 +17,11 @@ internal sealed class PlannedRestarts(SimulatedCluster cluster, Dice dice)
     private const int LostMessages = 3;
     private const int EntryBytes = 150;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan StepTimeout = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan SnapshotTimeout = TimeSpan.FromMinutes(5);
 
     private readonly SimulatedClient client = new(
-        0, cluster, cluster.Plan.Workload with { Patience = TimeSpan.FromSeconds(20), MaximumValueBytes = 100 }, dice.Fork());
+        0, cluster, cluster.Plan.Workload with { MaxWait = TimeSpan.FromSeconds(20), MaximumValueBytes = 100 }, dice.Fork());
 
     // For each client that waits for an answer, the time at which its write began. The key is the number of the client's node.
     private readonly SortedDictionary<int, TimeSpan> unanswered = [];
@@ -92,9 +92,9 @@ internal sealed class PlannedRestarts(SimulatedCluster cluster, Dice dice)
 
         var before = Chunks();
         Require(
-            cluster.World.RunUntil(AreReady, Patience) || (Chunks() > before && cluster.World.RunUntil(AreReady, SnapshotTimeout)),
+            cluster.World.RunUntil(AreReady, StepTimeout) || (Chunks() > before && cluster.World.RunUntil(AreReady, SnapshotTimeout)),
             Unnoticed,
-            $"every node is ready within {Patience.TotalSeconds} s, or after its snapshot");
+            $"every node is ready within {StepTimeout.TotalSeconds} s, or after its snapshot");
     }
 
     private void Write(SimulatedMachine home, SimulatedMachine machine, TimeSpan began)
@@ -147,5 +147,5 @@ internal sealed class PlannedRestarts(SimulatedCluster cluster, Dice dice)
     }
 
     private void Await(string what, Func<bool> condition) =>
-        Require(cluster.World.RunUntil(condition, Patience), Unnoticed, $"{what} within {Patience.TotalSeconds} s");
+        Require(cluster.World.RunUntil(condition, StepTimeout), Unnoticed, $"{what} within {StepTimeout.TotalSeconds} s");
 }

@@ -24,7 +24,7 @@ internal sealed class RaftDrills(SimulatedCluster cluster, Dice dice)
     {
         // The most dangerous leader to lose runs an application's singleton, or has a longer election timeout than its followers.
         if ((cluster.Running.FirstOrDefault(process => process.Actors is { HasApplication: true, RunsSingleton: true })
-            ?? (cluster.Plan.PatienceOfTheFirst > TimeSpan.Zero ? cluster.Machines[0].Process : null)) is { } wanted)
+            ?? (cluster.Plan.WaitOfTheFirst > TimeSpan.Zero ? cluster.Machines[0].Process : null)) is { } wanted)
         {
             cluster.World.Execute(() => wanted.Ask<RaftActor>(new TransferLeadership(wanted.Id), static _ => { }));
             cluster.World.AdvanceBy(TimeSpan.FromSeconds(1));
@@ -35,7 +35,7 @@ internal sealed class RaftDrills(SimulatedCluster cluster, Dice dice)
             dice.Pick<Action<SimulatedProcess>>([CutOff, CutOff, CutOff, RefuseCheckpoints, AnswerFormerProcess])(leader);
 
             // A write enters the history only when its client has an answer or gives up.
-            cluster.World.AdvanceBy(cluster.Plan.Workload.Patience);
+            cluster.World.AdvanceBy(cluster.Plan.Workload.MaxWait);
         }
     }
 

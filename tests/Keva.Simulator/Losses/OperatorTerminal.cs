@@ -10,7 +10,7 @@ namespace Keva.Simulator.Losses;
 /// <summary>Gives one command after the other, and lets the simulation run until each has ended.</summary>
 internal sealed class OperatorTerminal(SimulatedCluster cluster)
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromMinutes(3);
 
     private readonly InlineContext context = new(cluster.World);
 
@@ -55,7 +55,7 @@ internal sealed class OperatorTerminal(SimulatedCluster cluster)
     }
 
     public void Await(string what, Func<bool> condition) => Require(
-        cluster.World.RunUntil(condition, Patience), "procedures end", $"{what} within {Patience.TotalSeconds} s: {Describe()}");
+        cluster.World.RunUntil(condition, MaxWait), "procedures end", $"{what} within {MaxWait.TotalSeconds} s: {Describe()}");
 
     private T Await<T>(string what, Action<Action<T>> begin)
     {

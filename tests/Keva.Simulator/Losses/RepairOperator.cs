@@ -18,7 +18,7 @@ namespace Keva.Simulator.Losses;
 /// <param name="backup">Null if there is no backup.</param>
 internal sealed class RepairOperator(SimulatedCluster cluster, OperatorTerminal terminal, LossJudge judge, byte[]? backup, Dice dice)
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromMinutes(10);
     private static readonly TimeSpan SettleTimeout = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan BetweenLooks = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan LongestStep = TimeSpan.FromMilliseconds(60);
@@ -37,7 +37,7 @@ internal sealed class RepairOperator(SimulatedCluster cluster, OperatorTerminal 
         while (Plan() is { Plan.Steps.Count: > 0 } next)
         {
             var steps = string.Join(", ", next.Plan.Steps.Select(Describe));
-            Require(cluster.World.Now - began < Patience, "a repair ends", $"the plan is still: {steps}");
+            Require(cluster.World.Now - began < MaxWait, "a repair ends", $"the plan is still: {steps}");
             if (!next.Plan.Steps.Any(step => step is RepairStep.Wait) || cluster.World.Now - acted > SettleTimeout)
             {
                 cluster.Note($"the operator takes the steps: {steps}");
@@ -160,7 +160,7 @@ internal sealed class RepairOperator(SimulatedCluster cluster, OperatorTerminal 
     {
         using var directory = new SimulatedDirectory(cluster, machine);
         var isInterrupted = dice.Chance(cluster.Plan.Loss!.InterruptionRate);
-        var isDone = terminal.TryRun(() => change(directory), isInterrupted ? dice.Between(TimeSpan.Zero, LongestStep) : Patience);
+        var isDone = terminal.TryRun(() => change(directory), isInterrupted ? dice.Between(TimeSpan.Zero, LongestStep) : MaxWait);
         cluster.World.Execute(directory.Crash);
         cluster.Situations.Count(isDone ? situation : Situation.RepairInterrupted);
         return isDone;

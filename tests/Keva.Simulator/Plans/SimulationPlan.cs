@@ -55,9 +55,9 @@ internal sealed record SimulationPlan
     public CapacityPlan Capacity { get; private init; } = new(MemoryBudgets.Unlimited, 0);
 
     /// <summary>How much longer the first node waits for a leader than the others.</summary>
-    public required TimeSpan PatienceOfTheFirst { get; init; }
+    public required TimeSpan WaitOfTheFirst { get; init; }
 
-    public TimeSpan LongestElectionTimeout => Settings.Raft.ElectionTimeout + PatienceOfTheFirst;
+    public TimeSpan LongestElectionTimeout => Settings.Raft.ElectionTimeout + WaitOfTheFirst;
 
     /// <param name="dice">The dice for the parts that the plan has always had.</param>
     /// <param name="laterDice">The dice for later additions. With separate dice, known seeds still give the same runs.</param>
@@ -71,7 +71,7 @@ internal sealed record SimulationPlan
             (faults, settings) = (faults.WithLongAbsences(), WithShortLogs(dice, settings));
         }
 
-        var patience = laterDice.Chance(0.7) ? TimeSpan.Zero : laterDice.Between(TimeSpan.FromSeconds(0.5), TimeSpan.FromSeconds(4));
+        var timeout = laterDice.Chance(0.7) ? TimeSpan.Zero : laterDice.Between(TimeSpan.FromSeconds(0.5), TimeSpan.FromSeconds(4));
         var membership = MembershipPlan.Draw(dice, nodes);
         var expected = laterDice.Chance(0.5) ? nodes : laterDice.Between((nodes / 2) + 1, nodes);
         settings = settings with
@@ -86,7 +86,7 @@ internal sealed record SimulationPlan
         // An application's node does not start if its election timeout is above a tenth of the time after which other nodes give it up. So
         // in such a cluster, no node waits longer for a leader than the others.
         var actors = laterDice.Chance(0.7) ? ActorsPlan.None
-            : patience == TimeSpan.Zero && laterDice.Chance(0.7) ? ActorsPlan.Application
+            : timeout == TimeSpan.Zero && laterDice.Chance(0.7) ? ActorsPlan.Application
             : ActorsPlan.Nodes;
         settings =
             settings with { Store = settings.Store with { HistoryBytes = laterDice.Chance(0.5) ? 0 : laterDice.Between(1_000, 100_000) } };
@@ -104,7 +104,7 @@ internal sealed record SimulationPlan
                 ? settings
                 : settings with { Clustering = new ClusteringSettings { DownAfter = TimeSpan.FromSeconds(5) } },
             ChunkBytesStep = dice.Chance(0.5) ? 0 : dice.Between(10, 500),
-            PatienceOfTheFirst = patience,
+            WaitOfTheFirst = timeout,
             HasSpace = laterDice.Chance(0.5),
         };
         return plan with { Capacity = CapacityPlan.Draw(laterDice, plan.Workload, settings) };
@@ -153,7 +153,7 @@ internal sealed record SimulationPlan
         Membership = Membership with { Founders = nodes },
         Actors = ActorsPlan.None,
         HasSpace = false,
-        PatienceOfTheFirst = TimeSpan.Zero,
+        WaitOfTheFirst = TimeSpan.Zero,
         Capacity = new CapacityPlan(MemoryBudgets.Unlimited, 0),
         Disk = Disk with { MaximumSync = TimeSpan.FromMilliseconds(3), MaximumCheckpointStep = TimeSpan.FromMilliseconds(10) },
         Settings = DefaultSettings.Value with

@@ -41,7 +41,7 @@ internal sealed record WorkloadPlan
     public required TimeSpan LongestThinkTime { get; init; }
 
     /// <summary>How long a client waits for an answer before it continues without one.</summary>
-    public required TimeSpan Patience { get; init; }
+    public required TimeSpan MaxWait { get; init; }
 
     /// <summary>How often a client writes the same key again at once if it does not know the outcome of a write.</summary>
     public required double RetryRate { get; init; }
@@ -80,7 +80,7 @@ internal sealed record WorkloadPlan
         ReadRate = 1,
         StickyRate = 1,
         LongestThinkTime = LongestThinkTime / 2,
-        Patience = TimeSpan.FromMilliseconds(400),
+        MaxWait = TimeSpan.FromMilliseconds(400),
     };
 
     public static WorkloadPlan Draw(Dice dice, bool leases)
@@ -103,7 +103,7 @@ internal sealed record WorkloadPlan
             LeaderOnlyRate = dice.Chance(0.5) ? 0 : dice.Between(0, 0.5),
             StickyRate = dice.Chance(0.5) ? 0 : dice.Fraction(),
             LongestThinkTime = dice.Spread(TimeSpan.FromMilliseconds(10), TimeSpan.FromMilliseconds(800)),
-            Patience = dice.Between(TimeSpan.FromMilliseconds(500), TimeSpan.FromSeconds(7)),
+            MaxWait = dice.Between(TimeSpan.FromMilliseconds(500), TimeSpan.FromSeconds(7)),
             RetryRate = dice.Fraction(),
             ConditionalRate = dice.Chance(0.4) ? 0 : dice.Between(0, 0.6),
         };

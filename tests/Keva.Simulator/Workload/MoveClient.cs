@@ -113,9 +113,9 @@ internal sealed class MoveClient(SimulatedCluster cluster, MovePlan plan, MoveRu
     private void Ask(SimulatedMachine machine, object request, Action<object?> done)
     {
         var isOver = false;
-        var patience = cluster.IsHealed ? LongestWait : dice.Spread(TimeSpan.FromMilliseconds(100), LongestWait);
+        var timeout = cluster.IsHealed ? LongestWait : dice.Spread(TimeSpan.FromMilliseconds(100), LongestWait);
         var isSent = machine.Process?.TryServe(request, reply => cluster.After(TimeSpan.FromMicroseconds(100), () => End(reply))) == true;
-        cluster.After(isSent ? patience : TimeSpan.FromMilliseconds(1), () => End(isSent ? new TimeoutException() : null));
+        cluster.After(isSent ? timeout : TimeSpan.FromMilliseconds(1), () => End(isSent ? new TimeoutException() : null));
 
         void End(object? reply)
         {

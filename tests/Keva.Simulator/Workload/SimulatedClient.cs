@@ -116,7 +116,7 @@ internal sealed class SimulatedClient(int number, SimulatedCluster cluster, Work
                 Finish(request, done, Answer.Refused);
             }
         });
-        cluster.After(plan.Patience, () => Finish(request, done, Answer.None));
+        cluster.After(plan.MaxWait, () => Finish(request, done, Answer.None));
     }
 
     private void OnAnswer(PendingRequest request, object reply, Action<Answer> done)

@@ -24,7 +24,7 @@ internal sealed class SpaceWatcher(SimulatedCluster cluster, Dice dice)
         }
     });
 
-    private WatchRules RulesOf(WatchPart part) =>
+    private WatchRules RulesOf(GroupWatch part) =>
         part.Group == 0 ? cluster.Rules.Watches : cluster.Rules.Spaces[new GroupId(part.Group)].Watches;
 
     private void OnBegun(MergedWatch watch, int current)
@@ -36,7 +36,7 @@ internal sealed class SpaceWatcher(SimulatedCluster cluster, Dice dice)
             return;
         }
 
-        Read(watch, watch.Parts.ToDictionary(part => part.Group, part => RulesOf(part).PositionAfter(part.Sent)), current);
+        Read(watch, watch.Watches.ToDictionary(part => part.Group, part => RulesOf(part).PositionAfter(part.Sent)), current);
     }
 
     private void Read(MergedWatch watch, Dictionary<uint, int> positions, int current)

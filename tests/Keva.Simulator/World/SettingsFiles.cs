@@ -31,7 +31,7 @@ internal sealed class SettingsFiles(SimulatedCluster cluster)
             Raft = plan.Settings.Raft with
             {
                 SnapshotChunkBytes = plan.Settings.Raft.SnapshotChunkBytes + (machine.Number * plan.ChunkBytesStep),
-                ElectionTimeout = plan.Settings.Raft.ElectionTimeout + (machine.Number == 1 ? plan.PatienceOfTheFirst : TimeSpan.Zero),
+                ElectionTimeout = plan.Settings.Raft.ElectionTimeout + (machine.Number == 1 ? plan.WaitOfTheFirst : TimeSpan.Zero),
             },
         };
     }

@@ -84,15 +84,15 @@ public sealed class BlockingCallTests
             answersPerConnection: int.MaxValue);
         await using var client = new KevaClient(server.Url);
         var keva = client.OnCallingThread();
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(30));
+        using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(30));
 
-        var change = await keva.WatchAsync(cancellationToken: patience.Token).FirstAsync(patience.Token);
+        var change = await keva.WatchAsync(cancellationToken: deadline.Token).FirstAsync(deadline.Token);
         Assert.Equal(("a", 4), (change.Key, change.Revision));
 
         using var begun = new CancellationTokenSource();
         var destination = new FirstBytes(begun);
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() =>
-            keva.Operations.BackupAsync(destination, begun.Token).WaitAsync(patience.Token));
+            keva.Operations.BackupAsync(destination, begun.Token).WaitAsync(deadline.Token));
         Assert.True(begun.IsCancellationRequested);
     }
 
@@ -162,7 +162,7 @@ public sealed class BlockingCallTests
         foreach (var (url, takesConnections) in new[] { (silent.Url, true), (full.Url, false) })
         {
             using var request = new HttpRequestMessage(HttpMethod.Get, url);
-            request.Options.Set(BlockingHandler.Patience, TimeSpan.FromMilliseconds(100));
+            request.Options.Set(BlockingHandler.TimeLimit, TimeSpan.FromMilliseconds(100));
 
             var end = Assert.ThrowsAny<OperationCanceledException>(() => invoker.Send(request, CancellationToken.None));
 

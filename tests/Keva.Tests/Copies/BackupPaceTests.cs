@@ -20,10 +20,10 @@ public sealed class BackupPaceTests
     public void A_client_has_half_a_minute_and_a_second_more_for_each_mebibyte()
     {
         var pace = new BackupPace();
-        Assert.Equal(TimeSpan.FromSeconds(30), pace.PatienceLeft);
+        Assert.Equal(TimeSpan.FromSeconds(30), pace.TimeLeft);
         pace.Sent(10 << 20, TimeSpan.FromSeconds(35));
-        Assert.Equal(TimeSpan.FromSeconds(5), pace.PatienceLeft);
+        Assert.Equal(TimeSpan.FromSeconds(5), pace.TimeLeft);
         pace.Sent(0, TimeSpan.FromSeconds(10));
-        Assert.Equal(TimeSpan.Zero, pace.PatienceLeft);
+        Assert.Equal(TimeSpan.Zero, pace.TimeLeft);
     }
 }

@@ -10,7 +10,7 @@ namespace Keva.Tests.DistributedLocks;
 /// <summary>The behaviour that users of DistributedLock expect from any of its locks.</summary>
 public sealed class DistributedLockTests : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(30);
 
     private readonly ManualTime clock = new();
     private readonly StandInCluster cluster;
@@ -82,7 +82,7 @@ public sealed class DistributedLockTests : IDisposable
         await LetTimePassAsync(TimeSpan.FromMinutes(1));
         Assert.False(waiting.IsCompleted);
         await first.DisposeAsync();
-        await using var second = await waiting.WaitAsync(Patience);
+        await using var second = await waiting.WaitAsync(MaxWait);
         Assert.False(second.HandleLostToken.IsCancellationRequested);
     }
 
@@ -95,8 +95,8 @@ public sealed class DistributedLockTests : IDisposable
             var tried = mutex.TryAcquireAsync(TimeSpan.FromSeconds(2)).AsTask();
             var acquired = mutex.AcquireAsync(TimeSpan.FromSeconds(2)).AsTask();
             await LetTimePassAsync(TimeSpan.FromSeconds(2));
-            Assert.Null(await tried.WaitAsync(Patience));
-            await Assert.ThrowsAsync<TimeoutException>(() => acquired.WaitAsync(Patience));
+            Assert.Null(await tried.WaitAsync(MaxWait));
+            await Assert.ThrowsAsync<TimeoutException>(() => acquired.WaitAsync(MaxWait));
             Assert.Throws<TimeoutException>(() => mutex.Acquire(TimeSpan.Zero));
             Assert.Equal(1, cluster.SessionCount);
         }
@@ -113,7 +113,7 @@ public sealed class DistributedLockTests : IDisposable
         var waiting = mutex.AcquireAsync(cancellationToken: cancellation.Token).AsTask();
         Assert.False(waiting.IsCompleted);
         await cancellation.CancelAsync();
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting.WaitAsync(Patience));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting.WaitAsync(MaxWait));
         await first.DisposeAsync();
         Assert.Empty(cluster.Locks);
         Assert.Equal(0, cluster.SessionCount);
@@ -226,7 +226,7 @@ public sealed class DistributedLockTests : IDisposable
         })
         { IsBackground = true };
         thread.Start();
-        Assert.True(thread.Join(Patience));
+        Assert.True(thread.Join(MaxWait));
         Assert.Empty(cluster.Locks);
     }
 
@@ -236,7 +236,7 @@ public sealed class DistributedLockTests : IDisposable
         Forget();
         for (var began = Stopwatch.GetTimestamp(); cluster.Locks.Count > 0;)
         {
-            Assert.True(Stopwatch.GetElapsedTime(began) < Patience);
+            Assert.True(Stopwatch.GetElapsedTime(began) < MaxWait);
             GC.Collect();
             GC.WaitForPendingFinalizers();
             await Task.Yield();

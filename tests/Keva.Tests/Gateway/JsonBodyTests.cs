@@ -29,9 +29,9 @@ public sealed class JsonBodyTests
         json.WriteEndArray();
         body.EndValue();
 
-        var sent = Send(body.ToParts(), random);
+        var sent = Send(body.ToSegments(), random);
 
-        Assert.Equal(body.ToParts().Sum(part => part.EncodedLength()), sent.Length);
+        Assert.Equal(body.ToSegments().Sum(part => part.EncodedLength()), sent.Length);
         Assert.Equal(
             values,
             JsonElement.Parse(sent).EnumerateArray().Select(one => one.TryGetProperty("val", out var text)
@@ -55,14 +55,14 @@ public sealed class JsonBodyTests
         Assert.Equal(["key=a\ufffd", "key64=Yf8=", "next=b"], sent.EnumerateObject().Select(one => $"{one.Name}={one.Value}"));
     }
 
-    private static byte[] Send(List<BodyPart> parts, Random random)
+    private static byte[] Send(List<BodySegment> parts, Random random)
     {
         using var sent = new MemoryStream();
         foreach (var part in parts)
         {
             for (var rest = part; !rest.Bytes.IsEmpty;)
             {
-                var slice = new byte[random.Next(BodyPart.MinRoom, 500)];
+                var slice = new byte[random.Next(BodySegment.MinRoom, 500)];
                 rest = rest.Encode(slice, out var written);
                 sent.Write(slice, 0, written);
             }

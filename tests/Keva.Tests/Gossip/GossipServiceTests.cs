@@ -140,7 +140,7 @@ public sealed class GossipServiceTests : IAsyncLifetime
         (await one.Service.GetViewAsync()).Members.SingleOrDefault(member => member.Name == "two")?.Status;
 
     private static Task UntilAsync(Func<Task<bool>> condition) =>
-        Keva.Tests.Serf.Interop.Patience.UntilAsync(condition, "it comes true", Deadline);
+        Keva.Tests.Serf.Interop.MaxWait.UntilAsync(condition, "it comes true", Deadline);
 
     private sealed class RealNode : IAsyncDisposable
     {

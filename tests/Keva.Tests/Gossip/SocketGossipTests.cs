@@ -208,7 +208,7 @@ public sealed class SocketGossipTests : IAsyncLifetime
     }
 
     private static Task Patiently(Func<bool> condition) =>
-        Keva.Tests.Serf.Interop.Patience.UntilAsync(condition, "it comes true", Deadline);
+        Keva.Tests.Serf.Interop.MaxWait.UntilAsync(condition, "it comes true", Deadline);
 
     private sealed class RecordingGossip : IInboundGossip
     {

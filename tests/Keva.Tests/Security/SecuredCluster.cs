@@ -20,7 +20,7 @@ internal sealed class SecuredCluster : IAsyncDisposable
 
     private const int ShownLines = 60;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(60);
 
     private readonly TemporaryDirectory directory = new();
     private readonly string file;
@@ -87,12 +87,12 @@ internal sealed class SecuredCluster : IAsyncDisposable
 
     public async Task EventuallyAsync(Func<Task<bool>> condition, string what)
     {
-        using var deadline = new CancellationTokenSource(Patience);
+        using var deadline = new CancellationTokenSource(MaxWait);
         while (!await condition())
         {
             Assert.False(
                 deadline.IsCancellationRequested,
-                $"not within {Patience.TotalSeconds} s: {what}\n{string.Join('\n', Log.All.TakeLast(ShownLines))}");
+                $"not within {MaxWait.TotalSeconds} s: {what}\n{string.Join('\n', Log.All.TakeLast(ShownLines))}");
             await Task.Delay(20, CancellationToken.None);
         }
     }

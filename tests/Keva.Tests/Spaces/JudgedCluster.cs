@@ -94,8 +94,8 @@ internal sealed class JudgedCluster(int nodes)
 
     private SpaceHealth Judge(Space space, ClusterView view) =>
         Outdated.TryGetValue(Encoding.UTF8.GetString(space.Prefix.Span), out var old)
-            ? SpaceJudge.Judge(space, Table.SeedOf(space), old, view) with { IsOutdated = true }
-            : SpaceJudge.Judge(space, Table.SeedOf(space), GuessOf(space) ?? ReportOf(space), view);
+            ? SpaceJudge.Judge(space, Table.RefillOf(space), old, view) with { IsOutdated = true }
+            : SpaceJudge.Judge(space, Table.RefillOf(space), GuessOf(space) ?? ReportOf(space), view);
 
     // The first voter reports. It knows its own health, and which other nodes are down.
     private SpaceStatus? GuessOf(Space space) => Lagging.TryGetValue(space.Name, out var voters)

@@ -239,19 +239,19 @@ internal static class ClusterMemberCommands
     private static async Task<string?> AwaitLeaderAsync(
         ClusterClient client, string? before, string? wanted, CancellationToken cancellation)
     {
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        patience.CancelAfter(TransferTimeout);
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        deadline.CancelAfter(TransferTimeout);
         using var pause = new PeriodicTimer(TimeSpan.FromMilliseconds(50));
         try
         {
             do
             {
-                if ((await client.GetAsync(patience.Token)).Leader is { } leader && (wanted is null ? leader != before : leader == wanted))
+                if ((await client.GetAsync(deadline.Token)).Leader is { } leader && (wanted is null ? leader != before : leader == wanted))
                 {
                     return leader;
                 }
             }
-            while (await pause.WaitForNextTickAsync(patience.Token));
+            while (await pause.WaitForNextTickAsync(deadline.Token));
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {

@@ -37,7 +37,7 @@ internal static class LockCommand
         node.AddTo(locking);
         locking.SetAction((parsed, cancellation) =>
         {
-            if (!TryReadTime(parsed.GetValue(wait), out var patience))
+            if (!TryReadTime(parsed.GetValue(wait), out var timeout))
             {
                 Terminal.Error($"--wait is a time such as 10s, not '{parsed.GetValue(wait)}'");
                 return Task.FromResult(ExitCode.Usage);
@@ -51,7 +51,7 @@ internal static class LockCommand
 
             return node.RunAsync(
                 parsed,
-                (connection, _) => RunAsync(connection, parsed.GetValue(name)!, patience, parsed.GetValue(command)!, cancellation),
+                (connection, _) => RunAsync(connection, parsed.GetValue(name)!, timeout, parsed.GetValue(command)!, cancellation),
                 FirstAnswerTimeout);
         });
         return locking;

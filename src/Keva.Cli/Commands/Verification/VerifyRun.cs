@@ -166,9 +166,9 @@ internal sealed class VerifyRun
         wait.CancelAfter(LastTimeout);
         var answers = await Task.WhenAll(expected.Select(node => AnswersAsync(node, first.TrialKey, wait.Token)));
 
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(hurry);
-        patience.CancelAfter(LastTimeout);
-        await judge.FinishAsync([.. expected.Where((_, number) => answers[number])], patience.Token);
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(hurry);
+        deadline.CancelAfter(LastTimeout);
+        await judge.FinishAsync([.. expected.Where((_, number) => answers[number])], deadline.Token);
 
         await end.CancelAsync();
         await watch;

@@ -15,7 +15,7 @@ internal sealed class BlockingHandler(ClientSettings settings) : HttpMessageHand
     /// <summary>
     /// How long a request may take. The cancellation token is not enough, because its timer needs a thread-pool thread.
     /// </summary>
-    public static readonly HttpRequestOptionsKey<TimeSpan> Patience = new("Keva.Patience");
+    public static readonly HttpRequestOptionsKey<TimeSpan> TimeLimit = new("Keva.TimeLimit");
 
     private readonly IdleConnections idle = new(settings.ConnectionLifetime);
 
@@ -35,8 +35,8 @@ internal sealed class BlockingHandler(ClientSettings settings) : HttpMessageHand
     protected override HttpResponseMessage Send(HttpRequestMessage request, CancellationToken cancellationToken)
     {
         var node = request.RequestUri!;
-        var patience = request.Options.TryGetValue(Patience, out var time) ? time : TimeSpan.MaxValue;
-        var end = Environment.TickCount64 + (long)Math.Min(patience.TotalMilliseconds, int.MaxValue);
+        var timeout = request.Options.TryGetValue(TimeLimit, out var time) ? time : TimeSpan.MaxValue;
+        var end = Environment.TickCount64 + (long)Math.Min(timeout.TotalMilliseconds, int.MaxValue);
         while (idle.TryTake(node.GetLeftPart(UriPartial.Authority)) is { } connection)
         {
             // The node may have closed this idle connection just now. If the connection ends before any of the answer arrives, try the next

@@ -4,10 +4,10 @@ using Keva.Node.Watching;
 
 namespace Keva.Node.Base.Contracts;
 
-/// <summary>One Raft group's part of a <see cref="MergedWatch"/>.</summary>
-/// <param name="group">The group's number in the cursor; 0 for the first part.</param>
+/// <summary>One Raft group's share of a <see cref="MergedWatch"/>.</summary>
+/// <param name="group">The group's number in the cursor; 0 for the first watch.</param>
 /// <param name="since">The last revision whose changes the client knows; null if it wants only new changes.</param>
-internal sealed class WatchPart(uint group, KeyWatch watch, long? since)
+internal sealed class GroupWatch(uint group, KeyWatch watch, long? since)
 {
     public uint Group => group;
 
@@ -22,46 +22,46 @@ internal sealed class WatchPart(uint group, KeyWatch watch, long? since)
 /// revision. The watch ends when the watch of any group ends, for example because a space is created. The client then resumes with the
 /// <see cref="Cursor"/>.
 /// </summary>
-/// <param name="parts">Group 0 comes first, so that the changes from before a space's creation precede those in the space.</param>
-internal sealed class MergedWatch(IReadOnlyList<WatchPart> parts) : IDisposable
+/// <param name="watches">Group 0 comes first, so that the changes from before a space's creation precede those in the space.</param>
+internal sealed class MergedWatch(IReadOnlyList<GroupWatch> watches) : IDisposable
 {
-    private readonly Task<bool>?[] waits = new Task<bool>?[parts.Count];
-    private int partsBegun;
+    private readonly Task<bool>?[] waits = new Task<bool>?[watches.Count];
+    private int watchesBegun;
     private int current;
 
-    // The revision of the last change that was read from the current part.
+    // The revision of the last change that was read from the current group.
     private long begun;
 
-    public IReadOnlyList<WatchPart> Parts => parts;
+    public IReadOnlyList<GroupWatch> Watches => watches;
 
-    public KevaFailure? Error => parts.Select(part => part.Watch.Error).FirstOrDefault(error => error is not null);
+    public KevaFailure? Error => watches.Select(one => one.Watch.Error).FirstOrDefault(error => error is not null);
 
     /// <summary>The text that <see cref="WatchCursor.Parse"/> reads.</summary>
-    public string Cursor => parts is [var only] ? TextOf(only) : string.Join(',', parts.Select(TextOf));
+    public string Cursor => watches is [var only] ? TextOf(only) : string.Join(',', watches.Select(TextOf));
 
-    private bool IsInRevision => begun > parts[current].Sent;
+    private bool IsInRevision => begun > watches[current].Sent;
 
-    public static MergedWatch Of(KeyWatch watch, long? since) => new([new WatchPart(0, watch, since)]);
+    public static MergedWatch Of(KeyWatch watch, long? since) => new([new GroupWatch(0, watch, since)]);
 
     public static MergedWatch Refused(KevaFailure failure) => Of(KeyWatch.Refused(failure), since: null);
 
-    /// <summary>Returns the next changes, beginning with each part's missed ones; null if none are ready.</summary>
-    public (WatchPart Part, KeyChanges Changes, bool WereMissed)? TryRead()
+    /// <summary>Returns the next changes, beginning with the missed changes of each group; null if none are ready.</summary>
+    public (GroupWatch Part, KeyChanges Changes, bool WereMissed)? TryRead()
     {
-        if (!IsInRevision && partsBegun < parts.Count)
+        if (!IsInRevision && watchesBegun < watches.Count)
         {
-            current = partsBegun++;
+            current = watchesBegun++;
             begun = 0;
-            var missed = parts[current].Watch.Missed;
-            parts[current].Watch.ForgetMissed();
+            var missed = watches[current].Watch.Missed;
+            watches[current].Watch.ForgetMissed();
             return Take(missed, wereMissed: true);
         }
 
-        // The parts take turns, so that a busy group delays no other.
-        for (var left = IsInRevision ? 1 : parts.Count; left > 0; left--)
+        // The watches take turns, so that a busy group delays no other.
+        for (var left = IsInRevision ? 1 : watches.Count; left > 0; left--)
         {
-            (current, begun) = IsInRevision ? (current, begun) : ((current + 1) % parts.Count, 0);
-            var reader = parts[current].Watch.Changes;
+            (current, begun) = IsInRevision ? (current, begun) : ((current + 1) % watches.Count, 0);
+            var reader = watches[current].Watch.Changes;
             if (reader.TryRead(out var next))
             {
                 return Take(next, wereMissed: false);
@@ -79,15 +79,15 @@ internal sealed class MergedWatch(IReadOnlyList<WatchPart> parts) : IDisposable
     /// <summary>Waits until <see cref="TryRead"/> may have something. Returns false if the watch has ended.</summary>
     public ValueTask<bool> WaitToReadAsync(CancellationToken cancellation)
     {
-        var reader = parts[current].Watch.Changes;
-        if (parts.Count == 1 || IsInRevision || reader.Completion.IsCompleted)
+        var reader = watches[current].Watch.Changes;
+        if (watches.Count == 1 || IsInRevision || reader.Completion.IsCompleted)
         {
             return reader.WaitToReadAsync(cancellation);
         }
 
         for (var i = 0; i < waits.Length; i++)
         {
-            waits[i] = waits[i] is { IsCompleted: false } ? waits[i] : parts[i].Watch.Changes.WaitToReadAsync(cancellation).AsTask();
+            waits[i] = waits[i] is { IsCompleted: false } ? waits[i] : watches[i].Watch.Changes.WaitToReadAsync(cancellation).AsTask();
         }
 
         return new ValueTask<bool>(Task.WhenAny<bool>(waits!).Unwrap());
@@ -95,19 +95,19 @@ internal sealed class MergedWatch(IReadOnlyList<WatchPart> parts) : IDisposable
 
     public void Dispose()
     {
-        foreach (var part in parts)
+        foreach (var one in watches)
         {
-            part.Watch.Dispose();
+            one.Watch.Dispose();
         }
     }
 
-    private static string TextOf(WatchPart part) => part.Group == 0
-        ? part.Sent.ToString(CultureInfo.InvariantCulture)
-        : string.Create(CultureInfo.InvariantCulture, $"{part.Group}:{part.Sent}");
+    private static string TextOf(GroupWatch one) => one.Group == 0
+        ? one.Sent.ToString(CultureInfo.InvariantCulture)
+        : string.Create(CultureInfo.InvariantCulture, $"{one.Group}:{one.Sent}");
 
-    private (WatchPart, KeyChanges, bool) Take(KeyChanges changes, bool wereMissed)
+    private (GroupWatch, KeyChanges, bool) Take(KeyChanges changes, bool wereMissed)
     {
         begun = changes.Changes is [.., var last] ? last.Revision : begun;
-        return (parts[current], changes, wereMissed);
+        return (watches[current], changes, wereMissed);
     }
 }

@@ -71,7 +71,7 @@ internal sealed class ActorClusterPolicy(TimeSpan downAfter)
         NoteSilence(picture, view);
         var gone = view.Members
             .Select(member => member.Run)
-            .Where(run => silentSince.TryGetValue(run, out var since) && picture.Now - since >= PatienceWith(run));
+            .Where(run => silentSince.TryGetValue(run, out var since) && picture.Now - since >= TimeoutOf(run));
         return
         [
             .. picture.Configuration.Actors.Downed.Where(run => view.Members.Any(member => member.Run == run)).Concat(gone)
@@ -82,7 +82,7 @@ internal sealed class ActorClusterPolicy(TimeSpan downAfter)
         // How long a node must be silent before it is declared down. The wait is short if the node is no longer in the Raft configuration,
         // or has announced that it is leaving: such a node will not return. Any other node is declared down after downAfter, but only if
         // Keva is embedded in an application. Without an application, there are no actors to move to another node.
-        TimeSpan PatienceWith(NodeRun run)
+        TimeSpan TimeoutOf(NodeRun run)
         {
             var isLeaving = view.Members.Contains(new ActorClusterMember(run, ActorSystemStatus.Leaving));
             if (isLeaving || picture.Configuration.Find(run.Node) is null)

@@ -1,7 +1,7 @@
 namespace Keva.Node.Placement.Backups;
 
 /// <summary>
-/// A backup is a stream of parts, so the writer need not know the total length in advance. docs/BACKUP.md describes the format for people
+/// A backup is a stream of frames, so the writer need not know the total length in advance. docs/BACKUP.md describes the format for people
 /// who read backups with programs of their own. Released versions of Keva write this format, so it must never change. Readers ignore
 /// unknown properties of the description. Any other addition needs a new format version number.
 /// </summary>
@@ -9,25 +9,25 @@ internal static class BackupFormat
 {
     public const uint Latest = 1;
 
-    /// <summary>The size of a part's header, which holds the kind of the part and the number of bytes that follow.</summary>
-    public const int PartHeaderSize = 1 + sizeof(uint);
+    /// <summary>The size of a frame's header, which holds the kind of the frame and the number of bytes that follow.</summary>
+    public const int FrameHeaderSize = 1 + sizeof(uint);
 
-    /// <summary>Marks the first part, which holds the description of the backup as JSON.</summary>
+    /// <summary>Marks the first frame, which holds the description of the backup as JSON.</summary>
     public const byte Description = (byte)'d';
 
-    /// <summary>Marks a part that holds records, ordered by key.</summary>
+    /// <summary>Marks a frame that holds records, ordered by key.</summary>
     public const byte Records = (byte)'r';
 
-    /// <summary>Marks the last part, which holds the number of records, and the SHA-256 of all bytes before the hash.</summary>
+    /// <summary>Marks the last frame, which holds the number of records, and the SHA-256 of all bytes before the hash.</summary>
     public const byte End = (byte)'e';
 
     public const int EndSize = sizeof(long) + HashSize;
     public const int HashSize = 32;
 
     /// <summary>
-    /// The maximum size of a part. It exceeds the size of a record with the largest key and value that any settings allow.
+    /// The maximum size of a frame. It exceeds the size of a record with the largest key and value that any settings allow.
     /// </summary>
-    public const int MaxPart = 64 << 20;
+    public const int MaxFrame = 64 << 20;
 
     public const int PreambleSize = 12;
 

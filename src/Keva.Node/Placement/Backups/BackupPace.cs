@@ -29,7 +29,7 @@ internal sealed class BackupPace
     private long taken;
 
     /// <summary>How much longer the node will wait for the client, in total.</summary>
-    public TimeSpan PatienceLeft =>
+    public TimeSpan TimeLeft =>
         TimeSpan.FromSeconds(Math.Max(0, (Timeout - waited).TotalSeconds + ((double)taken / FewestBytesPerSecond)));
 
     /// <summary>Returns how long to pause after this much work; zero for no pause yet.</summary>

@@ -14,7 +14,7 @@ namespace Keva.Node.Copies;
 /// <param name="name">The name of the backup in error messages.</param>
 public sealed class BackupReader(Stream stream, string name) : IDisposable
 {
-    // The initial size of the buffer. The buffer grows only as bytes arrive. It is not sized from the length in a part's header, because a
+    // The initial size of the buffer. The buffer grows only as bytes arrive. It is not sized from the length in a frame's header, because a
     // damaged length could be huge.
     private const int FirstRoom = 1 << 20;
 
@@ -56,7 +56,7 @@ public sealed class BackupReader(Stream stream, string name) : IDisposable
         }
 
         hash.AppendData(begin.Span);
-        var (kind, content) = await ReadPartAsync(cancellation);
+        var (kind, content) = await ReadFrameAsync(cancellation);
         description = format > 0 && kind == BackupFormat.Description ? BackupDescription.Decode(content.Span) : null;
         return description ?? throw Damaged("its description cannot be read");
     }
@@ -65,7 +65,7 @@ public sealed class BackupReader(Stream stream, string name) : IDisposable
     /// <exception cref="BackupException">The backup is incomplete or damaged.</exception>
     public async Task<BackupRecords?> ReadAsync(CancellationToken cancellation)
     {
-        var (kind, content) = await ReadPartAsync(cancellation);
+        var (kind, content) = await ReadFrameAsync(cancellation);
         if (kind == BackupFormat.End)
         {
             await CheckNothingFollowsAsync(cancellation);
@@ -98,9 +98,9 @@ public sealed class BackupReader(Stream stream, string name) : IDisposable
         lastKey = previous.ToArray();
     }
 
-    private async Task<(byte Kind, ReadOnlyMemory<byte> Content)> ReadPartAsync(CancellationToken cancellation)
+    private async Task<(byte Kind, ReadOnlyMemory<byte> Content)> ReadFrameAsync(CancellationToken cancellation)
     {
-        var header = await ReadWholeAsync(BackupFormat.PartHeaderSize, cancellation);
+        var header = await ReadWholeAsync(BackupFormat.FrameHeaderSize, cancellation);
         hash.AppendData(header.Span);
         var kind = header.Span[0];
         var length = BinaryPrimitives.ReadUInt32LittleEndian(header.Span[1..]);
@@ -112,9 +112,9 @@ public sealed class BackupReader(Stream stream, string name) : IDisposable
         }
 
         var isExpected = kind == (description is null ? BackupFormat.Description : BackupFormat.Records);
-        if (!isExpected || length is 0 or > BackupFormat.MaxPart)
+        if (!isExpected || length is 0 or > BackupFormat.MaxFrame)
         {
-            throw Damaged("one of its parts is malformed");
+            throw Damaged("one of its frames is malformed");
         }
 
         var content = await ReadWholeAsync((int)length, cancellation);

@@ -8,24 +8,24 @@ using Keva.Store.Backups;
 
 namespace Keva.Node.Placement.Backups;
 
-/// <summary>Writes a backup, part by part. The bytes that a method returns are valid until the next call.</summary>
+/// <summary>Writes a backup, frame by frame. The bytes that a method returns are valid until the next call.</summary>
 internal sealed class BackupWriter : IDisposable
 {
     private readonly IncrementalHash hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
-    private readonly ArrayBufferWriter<byte> part = new();
+    private readonly ArrayBufferWriter<byte> frame = new();
 
     /// <summary>The number of records so far.</summary>
     public long Count { get; private set; }
 
     public ReadOnlyMemory<byte> Begin(BackupDescription description)
     {
-        part.ResetWrittenCount();
-        part.Write(BackupFormat.Magic);
-        BinaryPrimitives.WriteUInt32LittleEndian(part.GetSpan(sizeof(uint)), BackupFormat.Latest);
-        part.Advance(sizeof(uint));
+        frame.ResetWrittenCount();
+        frame.Write(BackupFormat.Magic);
+        BinaryPrimitives.WriteUInt32LittleEndian(frame.GetSpan(sizeof(uint)), BackupFormat.Latest);
+        frame.Advance(sizeof(uint));
         var content = description.Encode();
         WriteHeader(BackupFormat.Description, content.Length);
-        part.Write(content);
+        frame.Write(content);
         return Hashed();
     }
 
@@ -35,7 +35,7 @@ internal sealed class BackupWriter : IDisposable
     /// </summary>
     public ReadOnlyMemory<byte> Add(ReadOnlySpan<CheckpointRecord> records)
     {
-        part.ResetWrittenCount();
+        frame.ResetWrittenCount();
         var length = 0;
         foreach (ref readonly var kept in records)
         {
@@ -52,8 +52,8 @@ internal sealed class BackupWriter : IDisposable
         {
             if (BackupRecord.TryOf(CheckpointRecords.View(kept), out var record))
             {
-                record.Write(part.GetSpan(record.Size));
-                part.Advance(record.Size);
+                record.Write(frame.GetSpan(record.Size));
+                frame.Advance(record.Size);
                 Count++;
             }
         }
@@ -63,28 +63,28 @@ internal sealed class BackupWriter : IDisposable
 
     public ReadOnlyMemory<byte> End()
     {
-        part.ResetWrittenCount();
+        frame.ResetWrittenCount();
         WriteHeader(BackupFormat.End, BackupFormat.EndSize);
-        BinaryPrimitives.WriteInt64LittleEndian(part.GetSpan(sizeof(long)), Count);
-        part.Advance(sizeof(long));
-        hash.AppendData(part.WrittenSpan);
-        part.Write(hash.GetHashAndReset());
-        return part.WrittenMemory;
+        BinaryPrimitives.WriteInt64LittleEndian(frame.GetSpan(sizeof(long)), Count);
+        frame.Advance(sizeof(long));
+        hash.AppendData(frame.WrittenSpan);
+        frame.Write(hash.GetHashAndReset());
+        return frame.WrittenMemory;
     }
 
     public void Dispose() => hash.Dispose();
 
     private void WriteHeader(byte kind, int length)
     {
-        var header = part.GetSpan(BackupFormat.PartHeaderSize);
+        var header = frame.GetSpan(BackupFormat.FrameHeaderSize);
         header[0] = kind;
         BinaryPrimitives.WriteUInt32LittleEndian(header[1..], (uint)length);
-        part.Advance(BackupFormat.PartHeaderSize);
+        frame.Advance(BackupFormat.FrameHeaderSize);
     }
 
     private ReadOnlyMemory<byte> Hashed()
     {
-        hash.AppendData(part.WrittenSpan);
-        return part.WrittenMemory;
+        hash.AppendData(frame.WrittenSpan);
+        return frame.WrittenMemory;
     }
 }

@@ -25,7 +25,7 @@ internal sealed class RestoreRun(Func<string, Transaction, Task<WriteOutcome>> t
     // More than a page needs for the lengths, revisions and deadline of one record.
     private const int RecordOverhead = 64;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan TimeLimit = TimeSpan.FromMinutes(1);
 
     private static readonly KevaFailure Disturbed = new(
         KevaError.ChangeUnderWay, "The layout of the cluster changed during the restore, or cannot be read. Restore the backup again.");
@@ -147,7 +147,7 @@ internal sealed class RestoreRun(Func<string, Transaction, Task<WriteOutcome>> t
 
     /// <summary>Retries through elections. Every transaction of a restore may be repeated.</summary>
     private Task<WriteOutcome> SendAsync(string group, Transaction transaction) =>
-        Polling.UntilAsync(() => transact(group, transaction), outcome => !IsTransient(outcome.Error), Patience, clock);
+        Polling.UntilAsync(() => transact(group, transaction), outcome => !IsTransient(outcome.Error), TimeLimit, clock);
 
     /// <summary>Collects a page of records for each group, while the group's previous page is under way.</summary>
     private sealed class Pages(RestoreRun run, Layout closed, long closedAt)

@@ -24,7 +24,7 @@ internal sealed class SpaceSnapshots(SpaceDirectory directory, TimeSpan timeout,
             Number = space.Group,
             Replicas = BackupSpace.ReplicasOf(space),
             IsStopped = stopped.Contains(space.Group),
-            AwaitsRestore = !space.IsPart && table.SeedOf(space) is { Origin: null },
+            AwaitsRestore = !space.IsPart && table.RefillOf(space) is { Origin: null },
         });
     }
 

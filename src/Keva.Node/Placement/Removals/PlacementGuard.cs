@@ -56,7 +56,7 @@ internal sealed class PlacementGuard(SpaceDirectory directory, ClusterViewHolder
     public static bool MayRemove(SpaceTable table, ClusterConfiguration cluster, NodeId member)
     {
         bool IsRecorded(Space space) => PossibleVoters.AreRecorded(space, cluster.CommandVersion);
-        var spaces = table.All.Where(space => !space.IsEnding && table.SeedOf(space) is null).ToArray();
+        var spaces = table.All.Where(space => !space.IsEnding && table.RefillOf(space) is null).ToArray();
         var held = spaces.Where(space => PossibleVoters.Include(space, member)).ToArray();
         if (table.Marks.Where(one => one.Node == member.Value).Cast<LeavingMark?>().FirstOrDefault() is not { } mark)
         {

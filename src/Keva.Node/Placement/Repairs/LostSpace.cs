@@ -43,7 +43,7 @@ internal sealed class LostSpace
         ];
 
         // The best replica knows the latest members.
-        members = SpaceJudge.Judge(space, seed: null, Best?.Status, view).Replicas;
+        members = SpaceJudge.Judge(space, refill: null, Best?.Status, view).Replicas;
     }
 
     public Space Space { get; }

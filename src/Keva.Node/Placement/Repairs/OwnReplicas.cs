@@ -28,10 +28,10 @@ internal sealed class OwnReplicas(
     public static byte[]? Encode(Layout? layout) => layout is null ? null : LayoutCodec.Encode("", layout);
 
     /// <param name="isMember">Whether a node is a member of the cluster.</param>
-    public static string? SeedOf(Space space, SpaceTable table, Func<NodeId, bool> isMember) => table.SeedOf(space) switch
+    public static string? RefillOf(Space space, SpaceTable table, Func<NodeId, bool> isMember) => table.RefillOf(space) switch
     {
         null => null,
-        { Origin: not null } seed when isMember(new NodeId(seed.Node)) => StoredGroupModel.IsRebuilt,
+        { Origin: not null } refill when isMember(new NodeId(refill.Node)) => StoredGroupModel.IsRebuilt,
         _ => StoredGroupModel.Waits,
     };
 
@@ -47,7 +47,7 @@ internal sealed class OwnReplicas(
 
         var view = views.Current;
         var table = directory.Table;
-        List<StoredGroupModel> groups = [new("", 0, Seed: null, DescribeMain(view, table))];
+        List<StoredGroupModel> groups = [new("", 0, Refill: null, DescribeMain(view, table))];
         foreach (var space in table.All.Where(space => !space.IsEnding))
         {
             var status = await survey.AskSelfAsync(space);
@@ -62,7 +62,7 @@ internal sealed class OwnReplicas(
                 return (null, new KevaFailure(KevaError.NotReady, $"This node is still reading its replica of '{space.Name}'; try again."));
             }
 
-            groups.Add(new StoredGroupModel(space.Name, space.Group, SeedOf(space, table, view.IsMember), Describe(status)));
+            groups.Add(new StoredGroupModel(space.Name, space.Group, RefillOf(space, table, view.IsMember), Describe(status)));
         }
 
         var origin = RecoveryOrigin.Decode((await cluster.GetAsync(SystemKeys.RecoveredFrom, ReadConsistency.Stale)).Value.Span);

@@ -122,7 +122,7 @@ internal sealed class RepairPlanner
     private GroupSource SourceOf(StoredGroupModel space, BackupEvidence? backup)
     {
         var best = CopiesOf(space).FirstOrDefault();
-        if (space.Seed == StoredGroupModel.IsRebuilt)
+        if (space.Refill == StoredGroupModel.IsRebuilt)
         {
             return best is null ? new GroupSource(space.Name, SourceKind.Replica) : SourceFrom(space.Name, hasMajority: false, best);
         }
@@ -268,7 +268,7 @@ internal sealed class RepairPlanner
             switch (source.Kind)
             {
                 case SourceKind.Majority when CopiesOf(space).All(copy => copy.Replica.Leader is null):
-                case SourceKind.Replica when space.Seed == StoredGroupModel.IsRebuilt:
+                case SourceKind.Replica when space.Refill == StoredGroupModel.IsRebuilt:
                     pending.Add(space.Name);
                     break;
                 case SourceKind.Replica:

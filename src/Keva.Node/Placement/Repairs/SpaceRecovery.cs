@@ -21,7 +21,7 @@ namespace Keva.Node.Placement.Repairs;
 
 /// <summary>
 /// Brings a space or a part back, from its best surviving replica or from a backup. In both cases, a new Raft group takes over. The group
-/// begins with one member, and refuses all requests until that member has the data (<see cref="SpaceSeed"/>).
+/// begins with one member, and refuses all requests until that member has the data (<see cref="SpaceRefill"/>).
 /// </summary>
 /// <param name="cluster">The cluster's main Raft group (group 0), which keeps the table of spaces.</param>
 /// <param name="operations">Creates and deletes spaces.</param>
@@ -80,15 +80,15 @@ internal sealed class SpaceRecovery(
             return (null, failure ?? SpaceOperations.NoSuchSpace);
         }
 
-        var seed = directory.Table.SeedOf(space);
+        var refill = directory.Table.RefillOf(space);
         if (IsBeingRebuilt(space))
         {
             return (null, new KevaFailure(KevaError.ChangeUnderWay, "The space is being rebuilt already."));
         }
 
         // A group that waits for its data has never run, so no node has a replica.
-        var lost = seed is null ? await Replicas.SurveyAsync(space) : new LostSpace(space, cluster.View, [], Layout);
-        if (((seed is null ? lost.WhyNotReplace() : null) ?? WhyNoSurvivor(lost, mayBeEmpty)) is { } refusal)
+        var lost = refill is null ? await Replicas.SurveyAsync(space) : new LostSpace(space, cluster.View, [], Layout);
+        if (((refill is null ? lost.WhyNotReplace() : null) ?? WhyNoSurvivor(lost, mayBeEmpty)) is { } refusal)
         {
             return (null, refusal);
         }
@@ -98,8 +98,8 @@ internal sealed class SpaceRecovery(
             return (lost, null);
         }
 
-        failure = await WriteAsync(Reseed(space, counter, lost.Best?.Node.Id ?? cluster.View.Self, isOrigin: lost.Best is not null));
-        return (lost, failure ?? (lost.Best is null ? await PlantEmptyAsync(prefix, counter) : null));
+        failure = await WriteAsync(Refill(space, counter, lost.Best?.Node.Id ?? cluster.View.Self, isOrigin: lost.Best is not null));
+        return (lost, failure ?? (lost.Best is null ? await FillEmptyAsync(prefix, counter) : null));
     }
 
     /// <summary>Why the space cannot be restored from this backup; null if it can. Changes nothing.</summary>
@@ -130,12 +130,12 @@ internal sealed class SpaceRecovery(
             return LayoutHidden;
         }
 
-        if (directory.Table.SeedOf(space) is { Origin: null })
+        if (directory.Table.RefillOf(space) is { Origin: null })
         {
             return null;
         }
 
-        var isRebuilding = directory.Table.SeedOf(space) is not null;
+        var isRebuilding = directory.Table.RefillOf(space) is not null;
         if (!isRebuilding && !space.IsPart
             && cluster.View.JudgeSpaces().Any(judged => judged.Group == space.Group && judged.HasMajority != false)
             && await operations.IsEmptyAsync(prefix) is { } isEmpty)
@@ -171,7 +171,7 @@ internal sealed class SpaceRecovery(
     {
         var (space, failure) = await ReplaceAsync(prefix, description, force);
         var revision = RestoredRevision.After(description.Revision, clock.GetUtcNow(), description.TakenAt);
-        return space is null ? failure : await PlantAsync(space, backup, revision, cancellation);
+        return space is null ? failure : await FillAsync(space, backup, revision, cancellation);
     }
 
     private KevaFailure? WhyNoSurvivor(LostSpace lost, bool mayBeEmpty) => lost.Best switch
@@ -187,12 +187,12 @@ internal sealed class SpaceRecovery(
         _ => null,
     };
 
-    private async Task<KevaFailure?> PlantEmptyAsync(byte[] prefix, GroupCounter counter)
+    private async Task<KevaFailure?> FillEmptyAsync(byte[] prefix, GroupCounter counter)
     {
         try
         {
             return Find(prefix) is { } space && space.Group == counter.Next
-                ? await PlantAsync(space, backup: null, revision: 0, CancellationToken.None)
+                ? await FillAsync(space, backup: null, revision: 0, CancellationToken.None)
                 : Overtaken;
         }
         catch (StorageException exception)
@@ -202,10 +202,10 @@ internal sealed class SpaceRecovery(
     }
 
     /// <summary>Writes the first checkpoint of a group that waits for its keys on this node.</summary>
-    private async Task<KevaFailure?> PlantAsync(Space space, BackupReader? backup, long revision, CancellationToken cancellation)
+    private async Task<KevaFailure?> FillAsync(Space space, BackupReader? backup, long revision, CancellationToken cancellation)
     {
         var spaces = actors.Get<SpacesActor>();
-        if (await spaces.AskWithinAsync<ICheckpointStore>(new OpenSeed(space.Group), OpenTimeout, clock) is not { } checkpoints)
+        if (await spaces.AskWithinAsync<ICheckpointStore>(new OpenRefill(space.Group), OpenTimeout, clock) is not { } checkpoints)
         {
             return NotOpened;
         }
@@ -237,7 +237,7 @@ internal sealed class SpaceRecovery(
         }
 
         await checkpoint.InstallAsync(Restored, revision, SpaceMembers.Known(space)).WaitAsync(cancellation);
-        spaces.Tell(new SeedPlanted(space.Group));
+        spaces.Tell(new RefillDone(space.Group));
         return null;
     }
 
@@ -248,7 +248,7 @@ internal sealed class SpaceRecovery(
         var (counter, failure) = await ReadCounterAsync();
         var old = Find(prefix);
         failure ??= await WhyNotRestoreAsync(prefix, description, force);
-        if (failure is null && old is not null && directory.Table.SeedOf(old) is null
+        if (failure is null && old is not null && directory.Table.RefillOf(old) is null
             && (await Replicas.SurveyAsync(old)).WhyNotReplace() is { } live)
         {
             // The space serves, but is empty. Its group must end before another group takes over.
@@ -262,21 +262,21 @@ internal sealed class SpaceRecovery(
         }
 
         failure ??= await WriteAsync(old is null
-            ? SpaceChanges.CreateSeeded(prefix, counter, Alone(cluster.View.Self))
-            : Reseed(old, counter, cluster.View.Self, isOrigin: false));
+            ? SpaceChanges.CreateForRefill(prefix, counter, Alone(cluster.View.Self))
+            : Refill(old, counter, cluster.View.Self, isOrigin: false));
         return failure is null && Find(prefix) is { } space && space.Group == counter.Next ? (space, null) : (null, failure ?? Overtaken);
     }
 
-    private Transaction Reseed(Space old, GroupCounter counter, NodeId first, bool isOrigin)
+    private Transaction Refill(Space old, GroupCounter counter, NodeId first, bool isOrigin)
     {
         // A move raises a group's revisions to those of the group from which the keys come, and that may have been any group.
         var table = directory.Table;
         var known = table.All.Select(space => space.Start.Revision).Append(old.Start.Revision).Append(table.LayoutRevision).Max();
-        return SpaceChanges.Reseed(old, counter, Alone(first), RevisionAfter(known), isOrigin, GroupsWithoutLayout.StepsToReopen(table));
+        return SpaceChanges.Refill(old, counter, Alone(first), RevisionAfter(known), isOrigin, GroupsWithoutLayout.StepsToReopen(table));
     }
 
     private bool IsBeingRebuilt(Space space) =>
-        directory.Table.SeedOf(space) is { Origin: not null } seed && cluster.View.IsMember(new NodeId(seed.Node));
+        directory.Table.RefillOf(space) is { Origin: not null } refill && cluster.View.IsMember(new NodeId(refill.Node));
 
     private Space? Find(byte[] name) => operations.FindExactly(name);
 

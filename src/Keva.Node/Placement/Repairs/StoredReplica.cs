@@ -20,8 +20,8 @@ internal sealed record StoredReplica(CheckpointLoaded Checkpoint, ClusterConfigu
         var isFounder = isNew && !space.HasMoved && SpaceMembers.Known(space).IsVoter(self);
 
         // The first replica of a rebuilt or restored space begins with a checkpoint in which it is the only voter, and without a log.
-        var isSeeded = isNew && checkpoint.Configuration is { Members: [var only] } && only.Id == self;
-        var isComplete = isFounder || isSeeded || !(isNew || log.IsForgotten || log.StartConfiguration!.Members.IsEmpty);
+        var isRefilling = isNew && checkpoint.Configuration is { Members: [var only] } && only.Id == self;
+        var isComplete = isFounder || isRefilling || !(isNew || log.IsForgotten || log.StartConfiguration!.Members.IsEmpty);
 
         // Before the first checkpoint, a founder starts from the initial state of the space.
         var loaded = checkpoint.Configuration switch

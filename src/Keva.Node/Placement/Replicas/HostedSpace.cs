@@ -41,14 +41,14 @@ internal sealed class HostedSpace(SpaceChanged change, IActorRef remote, Cluster
     /// <summary>Set once the replica has loaded its data.</summary>
     public ReplicaLoaded? Loaded { get; set; }
 
-    /// <summary>The <see cref="SeedActor"/>, while this node prepares the first replica of the space.</summary>
-    public IActorRef? Seeder { get; set; }
+    /// <summary>The <see cref="RefillActor"/>, while this node prepares the first replica of the space.</summary>
+    public IActorRef? Refiller { get; set; }
 
-    /// <summary>The log of the former space's replica, until the <see cref="Seeder"/> has it.</summary>
+    /// <summary>The log of the former space's replica, until the <see cref="Refiller"/> has it.</summary>
     public RecoveredLog? OriginLog { get; set; }
 
-    /// <summary>Whether the first replica's checkpoint is complete, so that the seed can be deleted from the table.</summary>
-    public bool IsPlanted { get; set; }
+    /// <summary>Whether the first replica's checkpoint is complete, so that the refill can be deleted from the table.</summary>
+    public bool IsFilled { get; set; }
 
     /// <summary>Whether this node waits for another member to report the status of the space.</summary>
     public bool IsAsking { get; set; }

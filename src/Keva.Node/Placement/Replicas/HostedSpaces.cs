@@ -39,7 +39,7 @@ internal sealed class HostedSpaces(IActorContext context, SpaceReplicaSetup setu
     public IActorRef[] Replicas => [.. hosted.Values.Select(host => host.Replica).OfType<IActorRef>()];
 
     /// <summary>A space whose first checkpoint is complete on this node, although the table does not say so yet.</summary>
-    public Space? Planted => hosted.Values.FirstOrDefault(host => host.IsPlanted && table.SeedOf(host.Space) is not null)?.Space;
+    public Space? Filled => hosted.Values.FirstOrDefault(host => host.IsFilled && table.RefillOf(host.Space) is not null)?.Space;
 
     private NodeId ThisNode => setup.Identity.Self;
 
@@ -117,16 +117,16 @@ internal sealed class HostedSpaces(IActorContext context, SpaceReplicaSetup setu
         }
     }
 
-    public void OnOpenSeed(OpenSeed message) => hosted.GetValueOrDefault(message.Group)?.Seeder?.Forward(message);
+    public void OnOpenRefill(OpenRefill message) => hosted.GetValueOrDefault(message.Group)?.Refiller?.Forward(message);
 
-    public void OnSeedPlanted(SeedPlanted message)
+    public void OnRefillDone(RefillDone message)
     {
-        if (hosted.TryGetValue(message.Group, out var host) && host.Seeder is { } seeder)
+        if (hosted.TryGetValue(message.Group, out var host) && host.Refiller is { } refiller)
         {
-            context.Stop(seeder);
-            host.Seeder = null;
-            host.IsPlanted = true;
-            if (table.SeedOf(host.Space)?.Origin is { } origin)
+            context.Stop(refiller);
+            host.Refiller = null;
+            host.IsFilled = true;
+            if (table.RefillOf(host.Space)?.Origin is { } origin)
             {
                 DeleteCheckpoints(origin.Group);
             }
@@ -193,9 +193,9 @@ internal sealed class HostedSpaces(IActorContext context, SpaceReplicaSetup setu
         {
             DeleteCheckpoints(group);
         }
-        else if (hosted.Values.FirstOrDefault(host => actor.Equals(host.Seeder)) is { } host)
+        else if (hosted.Values.FirstOrDefault(host => actor.Equals(host.Refiller)) is { } host)
         {
-            host.Seeder = null;
+            host.Refiller = null;
         }
     }
 
@@ -243,10 +243,10 @@ internal sealed class HostedSpaces(IActorContext context, SpaceReplicaSetup setu
             replica.Tell(isOrigin ? RetireReplica.Instance : SpaceDropped.Instance);
             ending.Add(replica, group);
         }
-        else if (host.Seeder is { } seeder)
+        else if (host.Refiller is { } refiller)
         {
-            ending.Add(context.Watch(seeder), group);
-            context.Stop(seeder);
+            ending.Add(context.Watch(refiller), group);
+            context.Stop(refiller);
         }
         else if (!isOrigin)
         {
@@ -256,21 +256,21 @@ internal sealed class HostedSpaces(IActorContext context, SpaceReplicaSetup setu
 
     /// <summary>The space that this node must rebuild from its replica of the given group; null if there is none.</summary>
     private Space? SuccessorOf(uint group) =>
-        table.All.FirstOrDefault(space => table.SeedOf(space) is { Origin: { } origin } seed
-            && origin.Group == group && seed.Node == ThisNode.Value);
+        table.All.FirstOrDefault(space => table.RefillOf(space) is { Origin: { } origin } refill
+            && origin.Group == group && refill.Node == ThisNode.Value);
 
     /// <summary>Starts the replica if there should be one, and chooses how clients' requests reach the space.</summary>
     private void Host(HostedSpace host)
     {
-        if (table.SeedOf(host.Space) is { } seed)
+        if (table.RefillOf(host.Space) is { } refill)
         {
-            Seed(host, seed);
+            Refill(host, refill);
         }
-        else if (host.Seeder is { } seeder)
+        else if (host.Refiller is { } refiller)
         {
-            // The table was old, and the seed was planted before this process started.
-            context.Watch(seeder);
-            context.Stop(seeder);
+            // The table was old, and the refill was filled before this process started.
+            context.Watch(refiller);
+            context.Stop(refiller);
         }
         else if (host.Replica is null && host.NeedsReplica(ThisNode))
         {
@@ -301,16 +301,16 @@ internal sealed class HostedSpaces(IActorContext context, SpaceReplicaSetup setu
         }
     }
 
-    private void Seed(HostedSpace host, SpaceSeed seed)
+    private void Refill(HostedSpace host, SpaceRefill refill)
     {
-        var isOriginRunning = seed.Origin is { } running && ending.ContainsValue(running.Group);
-        if (seed.Node == ThisNode.Value && host is { Seeder: null, IsPlanted: false } && IsConfirmed && !isOriginRunning)
+        var isOriginRunning = refill.Origin is { } running && ending.ContainsValue(running.Group);
+        if (refill.Node == ThisNode.Value && host is { Refiller: null, IsFilled: false } && IsConfirmed && !isOriginRunning)
         {
             var space = host.Space;
             var target = CheckpointsOf(host.Space.Group);
-            var origin = seed.Origin is { } former ? new SeedOrigin(former, CheckpointsOf(former.Group), host.OriginLog) : null;
+            var origin = refill.Origin is { } former ? new RefillOrigin(former, CheckpointsOf(former.Group), host.OriginLog) : null;
             host.OriginLog = null;
-            host.Seeder = context.ActorOf(ActorProps.Of(() => new SeedActor(setup, space, target, origin)), NameOf("seed", space));
+            host.Refiller = context.ActorOf(ActorProps.Of(() => new RefillActor(setup, space, target, origin)), NameOf("refill", space));
         }
     }
 

@@ -52,7 +52,7 @@ internal static class SpaceChanges
     /// belongs to group 0 again. <paramref name="lastRevision"/> must be at least the highest revision that the space has used.
     /// </summary>
     public static Transaction Drop(Space space, long lastRevision) =>
-        new([IfUnchanged(space)], [TransactionStep.DropSpace(space.Prefix, lastRevision), DeleteSeed(space)], []);
+        new([IfUnchanged(space)], [TransactionStep.DropSpace(space.Prefix, lastRevision), DeleteRefill(space)], []);
 
     /// <summary>
     /// Gives the prefix of a space to a new Raft group, which has one member and waits for its data. The old group is dropped.
@@ -63,7 +63,7 @@ internal static class SpaceChanges
     /// <param name="revision">The new group's revisions are higher than this.</param>
     /// <param name="isOrigin">Whether the data comes from the member's replica of the old group, and not from a backup.</param>
     /// <param name="reopen">Gives up a slice under way, because the new group may lack its copies.</param>
-    public static Transaction Reseed(
+    public static Transaction Refill(
         Space old, GroupCounter counter, ClusterConfiguration first, long revision, bool isOrigin, params TransactionStep[] reopen)
     {
         var members = ClusterConfigurationCodec.Encode(first);
@@ -78,18 +78,18 @@ internal static class SpaceChanges
             [
                 TransactionStep.Set(SystemKeys.Spaces, GroupCounter.Encode(counter.Next)),
                 TransactionStep.Set(SystemKeys.Space(old.Prefix.Span), space.Encode()),
-                SetSeed(old.Prefix, new SpaceSeed(counter.Next, first.Voters[0].Value, isOrigin ? old : null)),
+                SetRefill(old.Prefix, new SpaceRefill(counter.Next, first.Voters[0].Value, isOrigin ? old : null)),
                 .. reopen,
             ],
             []);
     }
 
     /// <summary>Creates a space that has one member, and waits for its data from a backup.</summary>
-    public static Transaction CreateSeeded(ReadOnlyMemory<byte> prefix, GroupCounter counter, ClusterConfiguration first) => new(
+    public static Transaction CreateForRefill(ReadOnlyMemory<byte> prefix, GroupCounter counter, ClusterConfiguration first) => new(
         [counter.IfUnchanged],
         [
             TransactionStep.CreateSpace(prefix, ClusterConfigurationCodec.Encode(first)),
-            SetSeed(prefix, new SpaceSeed(counter.Next, first.Voters[0].Value, Origin: null)),
+            SetRefill(prefix, new SpaceRefill(counter.Next, first.Voters[0].Value, Origin: null)),
         ],
         []);
 
@@ -110,7 +110,7 @@ internal static class SpaceChanges
             [
                 TransactionStep.Set(SystemKeys.Spaces, GroupCounter.Encode(counter.Next)),
                 TransactionStep.Set(SystemKeys.Space(prefix), space.Encode()),
-                SetSeed(prefix, new SpaceSeed(counter.Next, Node: 0, Origin: null)),
+                SetRefill(prefix, new SpaceRefill(counter.Next, Node: 0, Origin: null)),
             ],
             []);
     }
@@ -119,9 +119,9 @@ internal static class SpaceChanges
     /// Records that the first replica of a space is complete, so that the space can begin to serve. The space's record changes, too, so
     /// that nobody can still replace the space as one that has never served.
     /// </summary>
-    public static Transaction Sprout(Space space, SpaceSeed seed) => new(
-        [IfUnchanged(space), Condition.RevisionIs(SystemKeys.Seed(space.Prefix.Span), seed.RecordRevision)],
-        [TransactionStep.Set(SystemKeys.Space(space.Prefix.Span), (space with { HasMoved = true }).Encode()), DeleteSeed(space)],
+    public static Transaction FinishRefill(Space space, SpaceRefill refill) => new(
+        [IfUnchanged(space), Condition.RevisionIs(SystemKeys.Refill(space.Prefix.Span), refill.RecordRevision)],
+        [TransactionStep.Set(SystemKeys.Space(space.Prefix.Span), (space with { HasMoved = true }).Encode()), DeleteRefill(space)],
         []);
 
     /// <summary>Marks a member as about to leave. Below command version 11, the mark expires if nobody renews it.</summary>
@@ -145,10 +145,10 @@ internal static class SpaceChanges
     /// </summary>
     public static Transaction End(Space space) => Transaction.Of(TransactionStep.Set(SystemKeys.Space(space.Prefix.Span), space.Encode()));
 
-    private static TransactionStep SetSeed(ReadOnlyMemory<byte> prefix, SpaceSeed seed) =>
-        TransactionStep.Set(SystemKeys.Seed(prefix.Span), seed.Encode());
+    private static TransactionStep SetRefill(ReadOnlyMemory<byte> prefix, SpaceRefill refill) =>
+        TransactionStep.Set(SystemKeys.Refill(prefix.Span), refill.Encode());
 
-    private static TransactionStep DeleteSeed(Space space) => TransactionStep.Delete(SystemKeys.Seed(space.Prefix.Span));
+    private static TransactionStep DeleteRefill(Space space) => TransactionStep.Delete(SystemKeys.Refill(space.Prefix.Span));
 
     private static Transaction Replace(Space old, Space next) =>
         new([IfUnchanged(old)], [TransactionStep.Set(SystemKeys.Space(old.Prefix.Span), next.Encode())], []);

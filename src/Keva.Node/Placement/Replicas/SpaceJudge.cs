@@ -23,27 +23,27 @@ internal sealed class SpaceJudge(SpaceDirectory directory, Func<TimeSpan> now)
     private readonly ConcurrentDictionary<uint, (SpaceStatus Status, TimeSpan At, long RecordRevision)> reports = new();
 
     /// <param name="space">The space's record.</param>
-    /// <param name="seed">The space's seed; null if it has none.</param>
+    /// <param name="refill">The space's refill; null if it has none.</param>
     /// <param name="status">What a replica has reported; null if none has.</param>
     /// <param name="view">The main Raft group.</param>
-    public static SpaceHealth Judge(Space space, SpaceSeed? seed, SpaceStatus? status, ClusterView view)
+    public static SpaceHealth Judge(Space space, SpaceRefill? refill, SpaceStatus? status, ClusterView view)
     {
-        var reported = seed is null && status is { Error: null, Health.Voters: > 0 } ? status : null;
-        var heard = reported?.Health ?? new ClusterHealth(UnheardOf(HoldersOf(space, seed)), [], hasLeader: false);
+        var reported = refill is null && status is { Error: null, Health.Voters: > 0 } ? status : null;
+        var heard = reported?.Health ?? new ClusterHealth(UnheardOf(HoldersOf(space, refill)), [], hasLeader: false);
         var replicas = new ClusterHealth([.. heard.Members.Select(member => Check(member, view))], heard.BrokenLinks, heard.HasLeader)
         {
             Judge = heard.Judge,
         };
         var isUpToDate = replicas is { HasLeader: true, HasMajority: true };
-        var isRecorded = seed is null && PossibleVoters.AreRecorded(space, view.CommandVersion);
+        var isRecorded = refill is null && PossibleVoters.AreRecorded(space, view.CommandVersion);
         return new SpaceHealth(Encoding.UTF8.GetString(space.Prefix.Span), space.Group, replicas)
         {
-            Planned = seed is null ? Planned(SpaceMembers.Wanted(space), replicas, view) : null,
+            Planned = refill is null ? Planned(SpaceMembers.Wanted(space), replicas, view) : null,
             Possible = isRecorded ? [.. PossibleVoters.Of(space).Select(voters => HealthOf(voters, replicas, view))] : null,
             Removed = [.. replicas.Members.Where(member => member.IsVoter && IsRemoved(member.Id, view))],
             WantedReplicas = Math.Min(space.Replicas, view.Health.Members.Count),
-            IsRestoring = seed is not null,
-            HasUnknownVoters = seed is null && !isRecorded && heard.Judge.IsNone && !Confirms(space, heard),
+            IsRestoring = refill is not null,
+            HasUnknownVoters = refill is null && !isRecorded && heard.Judge.IsNone && !Confirms(space, heard),
             Leader = reported?.Leader,
             Keys = isUpToDate ? reported!.Keys : null,
             Bytes = isUpToDate ? reported!.Bytes : null,
@@ -64,17 +64,17 @@ internal sealed class SpaceJudge(SpaceDirectory directory, Func<TimeSpan> now)
     public IReadOnlyList<SpaceHealth> JudgeAll(ClusterView view)
     {
         var table = directory.Table;
-        return [.. table.All.Select(space => Judge(space, table.SeedOf(space), StatusOf(space), view) with
+        return [.. table.All.Select(space => Judge(space, table.RefillOf(space), StatusOf(space), view) with
         {
             IsOutdated = IsOutdated(space),
         })];
     }
 
-    public SpaceHealth Judge(Space space, ClusterView view) => Judge(space, directory.Table.SeedOf(space), StatusOf(space), view);
+    public SpaceHealth Judge(Space space, ClusterView view) => Judge(space, directory.Table.RefillOf(space), StatusOf(space), view);
 
     // Until a node prepares the first replica, a space that waits for its keys is on no node.
-    private static ClusterConfiguration HoldersOf(Space space, SpaceSeed? seed) =>
-        seed is { Node: 0 } ? ClusterConfiguration.Empty : SpaceMembers.Known(space);
+    private static ClusterConfiguration HoldersOf(Space space, SpaceRefill? refill) =>
+        refill is { Node: 0 } ? ClusterConfiguration.Empty : SpaceMembers.Known(space);
 
     // Without a leader, a replica reports the voters in its own log. If that log lags behind, they are the voters of an earlier time. The
     // table cannot tell in mid-move: it may have given several orders since it last recorded the voters.

@@ -82,7 +82,7 @@ internal sealed record ReplicaRetired(RecoveredLog Log);
 /// Asks for the checkpoint of a space that waits for a backup on this node. The answer is the <see cref="ICheckpointStore"/>, as soon as it
 /// is open.
 /// </summary>
-internal sealed record OpenSeed(uint Group);
+internal sealed record OpenRefill(uint Group);
 
-/// <summary>The checkpoint of a space with a seed is complete and durable.</summary>
-internal sealed record SeedPlanted(uint Group);
+/// <summary>The checkpoint of a space with a refill is complete and durable.</summary>
+internal sealed record RefillDone(uint Group);

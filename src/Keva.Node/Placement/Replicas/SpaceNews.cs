@@ -11,7 +11,7 @@ internal static class SpaceNews
         foreach (var space in after.All.Where(space => before.Named(space.Name) is { } old && old.Group != space.Group))
         {
             var group = space.IsPart ? space.Name : "a space";
-            yield return after.SeedOf(space) is { Origin: not null }
+            yield return after.RefillOf(space) is { Origin: not null }
                 ? $"{group} is rebuilt from a surviving replica; writes that never reached that replica are lost"
                 : $"{group} begins again, from a backup or without keys; later writes are lost";
         }

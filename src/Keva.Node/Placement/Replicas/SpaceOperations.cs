@@ -148,7 +148,7 @@ internal sealed class SpaceOperations(IKeyValueStore cluster, IKeyValueStore sto
             return refusal;
         }
 
-        if (directory.Table.SeedOf(space) is not null)
+        if (directory.Table.RefillOf(space) is not null)
         {
             // The group has never run, so it has nothing to end.
             return await DropAsync(space);
@@ -253,7 +253,7 @@ internal sealed class SpaceOperations(IKeyValueStore cluster, IKeyValueStore sto
         string? WhyNotMove() => target switch
         {
             _ when space.IsEnding => "The space is being deleted.",
-            _ when directory.Table.SeedOf(space) is not null => "The space waits for its keys.",
+            _ when directory.Table.RefillOf(space) is not null => "The space waits for its keys.",
             _ when !space.IsSettled => "Another replica of the space is moving. Wait until it has arrived, or cancel that move.",
             _ when source is null => $"'{from}' has no replica of the space.",
             null => $"The cluster has no member called '{to}'.",

@@ -82,7 +82,7 @@ internal sealed class SpacePlacement(TimeSpan replaceAfter)
     public static IEnumerable<Space> WithoutSubstitute(ClusterView view, SpaceTable spaces, NodeId member)
     {
         var others = Candidates(view, spaces).Where(other => other.Id != member).ToArray();
-        return spaces.All.Where(space => SpaceMembers.Wanted(space) is var wanted && wanted.IsVoter(member) && spaces.SeedOf(space) is null
+        return spaces.All.Where(space => SpaceMembers.Wanted(space) is var wanted && wanted.IsVoter(member) && spaces.RefillOf(space) is null
             && !others.Any(other => !wanted.IsVoter(other.Id) && SpaceRoom.Fits(view, spaces, space, other.Id)));
     }
 
@@ -159,7 +159,7 @@ internal sealed class SpacePlacement(TimeSpan replaceAfter)
     {
         var forSpaces = ByLoad(Candidates(view, spaces), spaces, false);
         var forParts = ByLoad(Candidates(view, spaces), spaces, true);
-        foreach (var space in spaces.All.Where(space => !space.IsEnding && spaces.SeedOf(space) is null))
+        foreach (var space in spaces.All.Where(space => !space.IsEnding && spaces.RefillOf(space) is null))
         {
             if (Repair(view, spaces, space, space.IsPart ? forParts : forSpaces, now) is { } wanted && !IsStuck(space))
             {

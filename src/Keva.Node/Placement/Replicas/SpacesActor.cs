@@ -66,8 +66,8 @@ internal sealed class SpacesActor : ReceiveActor, IWithTimers
         Receive<ReplicaGone>(_ => hosted.OnReplicaGone(StopAwaiting(Sender)));
         Receive<ReplicaRetired>(message => hosted.OnReplicaRetired(message, StopAwaiting(Sender)));
         Receive<Terminated>(message => hosted.OnEnded(message.ActorRef));
-        Receive<OpenSeed>(hosted.OnOpenSeed);
-        Receive<SeedPlanted>(OnSeedPlanted);
+        Receive<OpenRefill>(hosted.OnOpenRefill);
+        Receive<RefillDone>(OnRefillDone);
     }
 
     private void ReceiveFromPeers(ForwardingActors forwarding)
@@ -173,9 +173,9 @@ internal sealed class SpacesActor : ReceiveActor, IWithTimers
         WriteNextChange();
     }
 
-    private void OnSeedPlanted(SeedPlanted message)
+    private void OnRefillDone(RefillDone message)
     {
-        hosted.OnSeedPlanted(message);
+        hosted.OnRefillDone(message);
         WriteNextChange();
     }
 
@@ -191,7 +191,7 @@ internal sealed class SpacesActor : ReceiveActor, IWithTimers
 
     private void WriteNextChange()
     {
-        if (!isWriting && keeper.NextChange(table, hosted.Planted) is { } change)
+        if (!isWriting && keeper.NextChange(table, hosted.Filled) is { } change)
         {
             isWriting = true;
             setup.Cluster.Tell(new ClientWrite(change, WriteRouting.Forward));

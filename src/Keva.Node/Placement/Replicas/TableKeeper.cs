@@ -16,13 +16,13 @@ internal sealed class TableKeeper(SpaceReplicaSetup setup, SpaceJudge judge)
         IsStuck = space => judge.Judge(space, setup.Views.Current).HasMajority == false,
     };
 
-    /// <param name="planted">See <see cref="HostedSpaces.Planted"/>.</param>
-    public Transaction? NextChange(SpaceTable table, Space? planted)
+    /// <param name="filled">See <see cref="HostedSpaces.Filled"/>.</param>
+    public Transaction? NextChange(SpaceTable table, Space? filled)
     {
         var view = setup.Views.Current;
-        if (planted is not null)
+        if (filled is not null)
         {
-            return SpaceChanges.Sprout(planted, table.SeedOf(planted)!);
+            return SpaceChanges.FinishRefill(filled, table.RefillOf(filled)!);
         }
 
         var expired = PossibleVoters.AreEnabled(view.CommandVersion) ? null : marks.FindExpired(table, setup.Now());

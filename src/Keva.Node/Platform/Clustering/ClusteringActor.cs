@@ -4,14 +4,14 @@ using Keva.Node.Platform.Clustering;
 namespace Keva.Node.Clustering;
 
 /// <summary>
-/// Runs the node's <see cref="ActorClusterPart"/> and passes it the current time. Serving keys never waits for this actor.
+/// Runs the node's <see cref="ActorClusterMembership"/> and passes it the current time. Serving keys never waits for this actor.
 /// </summary>
 public sealed class ClusteringActor : ReceiveActor, IWithTimers
 {
     private static readonly TimeSpan Beat = TimeSpan.FromSeconds(1);
 
     private readonly IActorCluster cluster;
-    private readonly ActorClusterPart part;
+    private readonly ActorClusterMembership part;
     private readonly IActorRef membership;
 
     /// <param name="cluster">The Akka cluster.</param>
@@ -25,7 +25,7 @@ public sealed class ClusteringActor : ReceiveActor, IWithTimers
     {
         this.cluster = cluster;
         this.membership = membership;
-        part = new ActorClusterPart(cluster, downAfter);
+        part = new ActorClusterMembership(cluster, downAfter);
         Receive<SurroundingsChanged>(message =>
         {
             var seed = part.View.Seed;

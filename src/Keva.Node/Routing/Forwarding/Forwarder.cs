@@ -164,7 +164,7 @@ internal sealed class Forwarder(ForwardingSetup setup, PeerLinks peers)
     private bool HasTimedOut(ForwardedRequest request, TimeSpan now) => now - request.Arrived >=
         (request.SentTo.IsNone && request.Obstacle?.Error != KevaError.Busy
             ? setup.Gateway.LeaderWait
-            : setup.Gateway.RequestTimeout + ((request.Request as ReadWatch)?.Patience ?? TimeSpan.Zero));
+            : setup.Gateway.RequestTimeout + ((request.Request as ReadWatch)?.MaxWait ?? TimeSpan.Zero));
 
     private void OnAnswer(ForwardedRequest request, NodeId from, Wire.Answer wire, TimeSpan now)
     {

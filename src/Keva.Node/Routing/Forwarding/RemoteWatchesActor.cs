@@ -77,8 +77,8 @@ internal sealed class RemoteWatchesActor : ReceiveActor, IWithTimers
         // The client's watch begins only with the member's first answer. So for the first page, the member must answer at once and not wait
         // for a change.
         var self = Self;
-        var patience = watch.Asker is null ? Timeout : TimeSpan.Zero;
-        members.Tell(new ReadWatch(watch.Number, watch.Prefix, watch.Position, patience) { IsOfKey = watch.IsOfKey }, new ReplyRef(
+        var timeout = watch.Asker is null ? Timeout : TimeSpan.Zero;
+        members.Tell(new ReadWatch(watch.Number, watch.Prefix, watch.Position, timeout) { IsOfKey = watch.IsOfKey }, new ReplyRef(
             ((IInternalActorRef)self).Provider, answer => self.Tell(new PageRead(watch, (WatchPage)answer), ActorRefs.NoSender)));
     }
 

@@ -15,7 +15,7 @@ internal static class WatchCodec
             Keys = { Bytes(read.Prefix) },
             Known = read.From.Known,
             IsOfKey = read.IsOfKey,
-            Patience = (int)read.Patience.TotalMilliseconds,
+            MaxWait = (int)read.MaxWait.TotalMilliseconds,
         };
         if (read.From.Since is { } since)
         {
@@ -26,12 +26,12 @@ internal static class WatchCodec
     }
 
     public static ReadWatch? Decode(Wire.Request wire) =>
-        wire is { Keys: [var prefix], Known: >= 0, Patience: >= 0, Since: >= 0 }
+        wire is { Keys: [var prefix], Known: >= 0, MaxWait: >= 0, Since: >= 0 }
             ? new ReadWatch(
                 wire.Watch,
                 prefix.Memory,
                 new WatchPosition(wire.HasSince ? wire.Since : null, wire.Known),
-                TimeSpan.FromMilliseconds(wire.Patience))
+                TimeSpan.FromMilliseconds(wire.MaxWait))
             {
                 IsOfKey = wire.IsOfKey,
             }

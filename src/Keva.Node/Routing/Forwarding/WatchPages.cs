@@ -11,8 +11,8 @@ namespace Keva.Node.Routing.Forwarding;
 /// <param name="Watch">The number of the watch. Each watch has only one such request at a time.</param>
 /// <param name="Prefix">The prefix of the watched keys.</param>
 /// <param name="From">The position of the watch.</param>
-/// <param name="Patience">How long the member waits for a change.</param>
-internal sealed record ReadWatch(ulong Watch, ReadOnlyMemory<byte> Prefix, WatchPosition From, TimeSpan Patience)
+/// <param name="MaxWait">How long the member waits for a change.</param>
+internal sealed record ReadWatch(ulong Watch, ReadOnlyMemory<byte> Prefix, WatchPosition From, TimeSpan MaxWait)
 {
     /// <inheritdoc cref="WatchKeys.IsOfKey"/>
     public bool IsOfKey { get; init; }

@@ -49,7 +49,7 @@ internal sealed class WatchPagesActor : ReceiveActor, IWithTimers
         // An earlier request of the same watch may still be waiting, because a node asks again if it gets no answer.
         AnswerIfWaiting(message.Watch);
         var self = Self;
-        var reader = new Waiting(Self, message, Sender, now() + message.Patience);
+        var reader = new Waiting(Self, message, Sender, now() + message.MaxWait);
         waiting.Add(message.Watch, reader);
         gateway.Tell(new WatchKeys(message.Prefix, message.From.Since, reader) { IsOfKey = message.IsOfKey }, new ReplyRef(
             ((IInternalActorRef)self).Provider, answer => self.Tell(new Begun(reader, (KeysWatched)answer), ActorRefs.NoSender)));
@@ -76,7 +76,7 @@ internal sealed class WatchPagesActor : ReceiveActor, IWithTimers
     private void OnChanges(Waiting reader, KeyChanges? changes)
     {
         reader.Latest = changes is null ? reader.Latest : WatchPage.Of(changes, reader.Request.From, maxBytes);
-        if (changes is null || reader.Latest.Changes.Count > 0 || reader.Request.Patience == TimeSpan.Zero)
+        if (changes is null || reader.Latest.Changes.Count > 0 || reader.Request.MaxWait == TimeSpan.Zero)
         {
             Answer(reader, reader.Latest);
         }

@@ -36,9 +36,9 @@ internal sealed class LockRequests(TimeProvider clock)
     }
 
     /// <summary>
-    /// Ends all waits. Returns when the sessions have left the lock queues, or when <paramref name="patience"/> is cancelled.
+    /// Ends all waits. Returns when the sessions have left the lock queues, or when <paramref name="deadline"/> is cancelled.
     /// </summary>
-    public async Task StopAsync(CancellationToken patience)
+    public async Task StopAsync(CancellationToken deadline)
     {
         await stopping.CancelAsync();
         lock (gate)
@@ -46,7 +46,7 @@ internal sealed class LockRequests(TimeProvider clock)
             CompleteIfAllEnded();
         }
 
-        await allEnded.Task.WaitAsync(patience).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await allEnded.Task.WaitAsync(deadline).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     /// <summary>

@@ -117,8 +117,8 @@ internal sealed class LockService(IKeyValueStore store, WriteRouting routing, Re
     private async Task<bool> BecomesFirstAsync(
         ReadOnlyMemory<byte> queue, KeyValueRecord place, long revision, TimeSpan wait, CancellationToken cancellation)
     {
-        using var patience = new CancellationTokenSource(wait, clock);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(patience.Token, cancellation, requests.Stopping);
+        using var deadline = new CancellationTokenSource(wait, clock);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellation, requests.Stopping);
         try
         {
             using var watch = await store.WatchAsync(queue, revision, either.Token);

@@ -23,10 +23,10 @@ internal sealed class RecordedClient(int number, HistoryRecorder history) : IDis
     private readonly Dictionary<NodeUnderTest, BareHttpConnection> connections = [];
 
     /// <summary>Short, because a client that waits for a paused node tests nothing.</summary>
-    public static TimeSpan UsualPatience { get; } = TimeSpan.FromMilliseconds(700);
+    public static TimeSpan UsualTimeout { get; } = TimeSpan.FromMilliseconds(700);
 
     /// <summary>How long the client waits for an answer. The node itself may keep working on a write for much longer.</summary>
-    public TimeSpan Patience { get; init; } = UsualPatience;
+    public TimeSpan MaxWait { get; init; } = UsualTimeout;
 
     public void Dispose()
     {
@@ -65,7 +65,7 @@ internal sealed class RecordedClient(int number, HistoryRecorder history) : IDis
     private async Task<Operation?> AskAsync(NodeUnderTest node, byte[] request, Operation asked, CancellationToken cancellation)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        limit.CancelAfter(Patience);
+        limit.CancelAfter(MaxWait);
         if (await TryConnectAsync(node, limit.Token) is not { } connection)
         {
             return null;

@@ -22,7 +22,7 @@ internal sealed class RecordedClients : IAsyncDisposable
     private static readonly TimeSpan PauseOfWriter = TimeSpan.FromMilliseconds(25);
 
     private readonly string[] keys;
-    private readonly TimeSpan patience;
+    private readonly TimeSpan timeout;
     private readonly CancellationTokenSource stop = new();
     private readonly Task clients;
     private volatile IReadOnlyList<NodeUnderTest> nodes;
@@ -31,10 +31,10 @@ internal sealed class RecordedClients : IAsyncDisposable
 
     /// <param name="nodes">The nodes that the clients use.</param>
     /// <param name="prefix">The prefix of their keys.</param>
-    /// <param name="patience">How long each client waits for an answer.</param>
-    public RecordedClients(IReadOnlyList<NodeUnderTest> nodes, string prefix = "hot/", TimeSpan? patience = null)
+    /// <param name="timeout">How long each client waits for an answer.</param>
+    public RecordedClients(IReadOnlyList<NodeUnderTest> nodes, string prefix = "hot/", TimeSpan? timeout = null)
     {
-        this.patience = patience ?? RecordedClient.UsualPatience;
+        this.timeout = timeout ?? RecordedClient.UsualTimeout;
         this.nodes = nodes;
         keys = [.. Enumerable.Range(1, 4).Select(number => $"{prefix}{number}")];
         var number = 0;
@@ -129,7 +129,7 @@ internal sealed class RecordedClients : IAsyncDisposable
     /// <summary>Asserts that a write through this node succeeds.</summary>
     public async Task AssertTakesWritesAsync(NodeUnderTest node)
     {
-        using var writer = new RecordedClient(SingleWriter, History) { Patience = TimeSpan.FromSeconds(20) };
+        using var writer = new RecordedClient(SingleWriter, History) { MaxWait = TimeSpan.FromSeconds(20) };
         Assert.NotNull(await writer.SetAsync(node, "single", Interlocked.Increment(ref lastValue)));
     }
 
@@ -158,7 +158,7 @@ internal sealed class RecordedClients : IAsyncDisposable
     private Task RunAsync(int number, Func<RecordedClient, Random, Task> work) =>
         Task.Run(async () =>
         {
-            using var client = new RecordedClient(number, History) { Patience = patience };
+            using var client = new RecordedClient(number, History) { MaxWait = timeout };
             await work(client, new Random(number));
         });
 

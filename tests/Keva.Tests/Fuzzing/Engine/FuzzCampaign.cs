@@ -95,7 +95,7 @@ internal sealed class FuzzCampaign(FuzzTarget target, ulong seed, Action<byte[]>
 
         for (var number = 0L; mayGoOn(number); number++)
         {
-            var random = new FuzzRandom(FuzzRandom.Mix(FuzzRandom.SeedOf(target.Name, seed) + (ulong)number));
+            var random = new FuzzRandom(FuzzRandom.Mix(FuzzRandom.RefillOf(target.Name, seed) + (ulong)number));
             var input = NextInput(mutator, random);
             if (Try(input) && input.Length <= LongestLearnt && pool.Count < MaxLearnt)
             {

@@ -8,7 +8,7 @@ internal sealed class FuzzRandom(ulong seed)
     private ulong state = seed;
 
     /// <summary>The seed of one target in a campaign. Each target gets different random numbers.</summary>
-    public static ulong SeedOf(string target, ulong campaign)
+    public static ulong RefillOf(string target, ulong campaign)
     {
         var hash = campaign;
         foreach (var single in Encoding.UTF8.GetBytes(target))

@@ -227,8 +227,8 @@ public sealed class LeadershipTransferTests
             leader.Tick().AnswerHeartbeats(2).AnswerHeartbeats(3);
         }
 
-        var (patience, interval) = (ServerUnderTest.Options.ElectionTicks, ServerUnderTest.Options.HeartbeatTicks);
-        Assert.Equal(1 + ((patience - 1) / interval), leader.SentOf<TimeoutNow>(to: 2).Count);
+        var (timeout, interval) = (ServerUnderTest.Options.ElectionTicks, ServerUnderTest.Options.HeartbeatTicks);
+        Assert.Equal(1 + ((timeout - 1) / interval), leader.SentOf<TimeoutNow>(to: 2).Count);
     }
 
     [Fact]

@@ -8,7 +8,7 @@ public sealed class EncryptionTests
 {
     private static readonly byte[] First = [.. Enumerable.Repeat((byte)1, 32)];
     private static readonly byte[] Second = [.. Enumerable.Repeat((byte)2, 32)];
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(10);
 
     [Fact]
     public void A_node_with_another_key_or_none_does_not_get_in()
@@ -96,7 +96,7 @@ public sealed class EncryptionTests
     private static KeyOperationResult Run(GossipCluster cluster, GossipNode on, Func<SerfNode, QueryId> operation)
     {
         var id = on.Do(operation);
-        cluster.RunUntil(() => on.ReportsOf<KeyOperationFinished>().Any(finished => finished.Query == id), Patience);
+        cluster.RunUntil(() => on.ReportsOf<KeyOperationFinished>().Any(finished => finished.Query == id), MaxWait);
         return on.ReportsOf<KeyOperationFinished>().Single(finished => finished.Query == id).Result;
     }
 }

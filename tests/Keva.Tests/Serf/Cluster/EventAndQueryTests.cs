@@ -7,7 +7,7 @@ namespace Keva.Tests.Serf.Cluster;
 /// <summary>What nodes tell and ask each other.</summary>
 public sealed class EventAndQueryTests(ITestOutputHelper output)
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(10);
 
     [Fact]
     public void An_event_reaches_every_node_once()
@@ -17,7 +17,7 @@ public sealed class EventAndQueryTests(ITestOutputHelper output)
 
         cluster.Nodes[3].Do(node => node.SendEvent(cluster.Now, "deploy", "v1"u8.ToArray(), coalesce: true));
         cluster.Nodes[7].Do(node => node.SendEvent(cluster.Now, "deploy", "v2"u8.ToArray()));
-        cluster.RunFor(Patience);
+        cluster.RunFor(MaxWait);
 
         Assert.All(cluster.Nodes, node => Assert.Equal(
             ["v1", "v2"], node.ReportsOf<UserEventReceived>().Select(received => Encoding.UTF8.GetString(received.Payload)).Order()));
@@ -45,7 +45,7 @@ public sealed class EventAndQueryTests(ITestOutputHelper output)
     {
         var cluster = GossipCluster.Of(3, seed: 3);
         cluster.Nodes[0].Do(node => node.SendEvent(cluster.Now, "old", []));
-        cluster.RunFor(Patience);
+        cluster.RunFor(MaxWait);
 
         var late = cluster.Start("late");
         late.Do(node => node.Join(cluster.Now, [cluster.Nodes[1].Address], ignoreOldEvents));
@@ -74,7 +74,7 @@ public sealed class EventAndQueryTests(ITestOutputHelper output)
         var asker = cluster.Nodes[2];
         var id = asker.Do(node =>
             node.Query(cluster.Now, "uptime", "now"u8.ToArray(), new QueryParameters { WantsAcknowledgements = true }));
-        cluster.RunUntil(() => asker.ReportsOf<QueryFinished>().Any(), Patience);
+        cluster.RunUntil(() => asker.ReportsOf<QueryFinished>().Any(), MaxWait);
 
         Assert.Equal(new QueryFinished(id, 8, 8), Assert.Single(asker.ReportsOf<QueryFinished>()));
         Assert.Equal(
@@ -95,13 +95,13 @@ public sealed class EventAndQueryTests(ITestOutputHelper output)
             cluster.Nodes[^1].Join(cluster.Nodes[0]);
         }
 
-        cluster.RunUntil(cluster.AllSeeAllAlive, Patience);
+        cluster.RunUntil(cluster.AllSeeAllAlive, MaxWait);
         cluster.Nodes[1].Do(node => node.Query(cluster.Now, "who", [], new QueryParameters
         {
             Nodes = ["a", "b", "c"],
             Tags = new Dictionary<string, string> { ["role"] = "^web" },
         }));
-        cluster.RunFor(Patience);
+        cluster.RunFor(MaxWait);
 
         Assert.Equal(["a", "c"], cluster.Nodes.Where(node => node.ReportsOf<QueryReceived>().Any()).Select(node => node.Name));
     }
@@ -142,7 +142,7 @@ public sealed class EventAndQueryTests(ITestOutputHelper output)
         var asker = cluster.Nodes[0];
 
         asker.Do(node => node.Query(cluster.Now, "_serf_ping", [], new QueryParameters { WantsAcknowledgements = true }));
-        cluster.RunUntil(() => asker.ReportsOf<QueryFinished>().Any(), Patience);
+        cluster.RunUntil(() => asker.ReportsOf<QueryFinished>().Any(), MaxWait);
 
         Assert.Equal(3, Assert.Single(asker.ReportsOf<QueryFinished>()).Acknowledgements);
         Assert.All(cluster.Nodes, node => Assert.Empty(node.ReportsOf<QueryReceived>()));

@@ -17,15 +17,15 @@ public sealed class AgentEndSeenByNodesTests(ITestOutputHelper output)
         node.Do((serf, now) => serf.Join(now, [leaver.Address, victim.Address, third.Address]));
         foreach (var name in (string[])["leaver", "victim", "third"])
         {
-            await node.UntilSeesAsync(name, MemberStatus.Alive, Patience.Soon);
+            await node.UntilSeesAsync(name, MemberStatus.Alive, MaxWait.Soon);
         }
 
         await leaver.RunAsync("leave");
-        await node.UntilSeesAsync("leaver", MemberStatus.Left, Patience.Soon);
-        await third.UntilSeesAsync("leaver", MemberStatus.Left, Patience.Soon);
+        await node.UntilSeesAsync("leaver", MemberStatus.Left, MaxWait.Soon);
+        await third.UntilSeesAsync("leaver", MemberStatus.Left, MaxWait.Soon);
         victim.Kill();
-        var failed = await node.UntilSeesAsync("victim", MemberStatus.Failed, Patience.Detection);
-        await third.UntilSeesAsync("victim", MemberStatus.Failed, Patience.Detection);
+        var failed = await node.UntilSeesAsync("victim", MemberStatus.Failed, MaxWait.Detection);
+        await third.UntilSeesAsync("victim", MemberStatus.Failed, MaxWait.Detection);
 
         output.WriteLine($"failed after {failed}");
         Assert.DoesNotContain(

@@ -15,17 +15,17 @@ public sealed class NodeEndSeenByAgentsTests(ITestOutputHelper output)
         await using var leaver = new SocketNode("leaver");
         var victim = new SocketNode("victim");
         await agent.RunAsync("join", leaver.Address.ToString(), victim.Address.ToString(), other.Address.ToString());
-        await other.UntilSeesAsync("leaver", "alive", Patience.Soon);
-        await other.UntilSeesAsync("victim", "alive", Patience.Soon);
+        await other.UntilSeesAsync("leaver", "alive", MaxWait.Soon);
+        await other.UntilSeesAsync("victim", "alive", MaxWait.Soon);
 
         leaver.Do((serf, now) => serf.Leave(now));
-        var left = await other.UntilSeesAsync("leaver", "left", Patience.Soon);
-        await agent.UntilSeesAsync("leaver", "left", Patience.Soon);
-        await Patience.UntilAsync(() => leaver.ReportsOf<LeaveFinished>().Count == 1, "leaving ends", Patience.Soon);
+        var left = await other.UntilSeesAsync("leaver", "left", MaxWait.Soon);
+        await agent.UntilSeesAsync("leaver", "left", MaxWait.Soon);
+        await MaxWait.UntilAsync(() => leaver.ReportsOf<LeaveFinished>().Count == 1, "leaving ends", MaxWait.Soon);
         await victim.DisposeAsync();
-        var failed = await agent.UntilSeesAsync("victim", "failed", Patience.Detection);
+        var failed = await agent.UntilSeesAsync("victim", "failed", MaxWait.Detection);
         await agent.RunAsync("force-leave", "victim");
-        await other.UntilSeesAsync("victim", "left", Patience.Soon);
+        await other.UntilSeesAsync("victim", "left", MaxWait.Soon);
 
         output.WriteLine($"left after {left}, failed after {failed}");
         agent.AssertNoProtocolErrors();

@@ -3,7 +3,7 @@ using System.Diagnostics;
 namespace Keva.Tests.Serf.Interop;
 
 /// <summary>Waits for what another process is about to do.</summary>
-internal static class Patience
+internal static class MaxWait
 {
     /// <summary>Long enough for what agents and nodes do at once.</summary>
     public static readonly TimeSpan Soon = TimeSpan.FromSeconds(30);

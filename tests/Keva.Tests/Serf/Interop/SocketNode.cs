@@ -59,7 +59,7 @@ internal sealed class SocketNode : IAsyncDisposable
     }
 
     public Task<TimeSpan> UntilSeesAsync(string name, MemberStatus status, TimeSpan deadline) =>
-        Patience.UntilAsync(() => StatusOf(name) == status, $"{Serf.Name} sees {name} as {status}", deadline);
+        MaxWait.UntilAsync(() => StatusOf(name) == status, $"{Serf.Name} sees {name} as {status}", deadline);
 
     /// <summary>Hands an input with the time to the node.</summary>
     public void Do(Action<SerfNode, TimeSpan> input) => Do(node => input(node, Now));

@@ -11,7 +11,7 @@ namespace Keva.Node.Base.Configuration.Toml;
 internal static class TomlDefinitions
 {
     /// <summary>Handles <c>[key]</c>: finds or creates the table, which must not be defined yet.</summary>
-    public static TomlTable OpenTable(TomlTable root, List<TomlKeyPart> key, SourcePosition position)
+    public static TomlTable OpenTable(TomlTable root, List<TomlKeySegment> key, SourcePosition position)
     {
         var parent = FindParent(root, key);
         var last = key[^1];
@@ -32,7 +32,7 @@ internal static class TomlDefinitions
     }
 
     /// <summary>Handles <c>[[key]]</c>: appends a table to the array. Creates the array if it does not exist.</summary>
-    public static TomlTable OpenArrayElement(TomlTable root, List<TomlKeyPart> key, SourcePosition position)
+    public static TomlTable OpenArrayElement(TomlTable root, List<TomlKeySegment> key, SourcePosition position)
     {
         var parent = FindParent(root, key);
         var last = key[^1];
@@ -55,7 +55,7 @@ internal static class TomlDefinitions
     }
 
     /// <summary>Handles <c>key = value</c> in <paramref name="table"/>.</summary>
-    public static void Define(TomlTable table, List<TomlKeyPart> key, TomlValue value)
+    public static void Define(TomlTable table, List<TomlKeySegment> key, TomlValue value)
     {
         for (var i = 0; i < key.Count - 1; i++)
         {
@@ -71,7 +71,7 @@ internal static class TomlDefinitions
         table.Add(last.Name, last.Position, value);
     }
 
-    private static TomlTable StepThroughDottedKey(TomlTable table, List<TomlKeyPart> key, int part)
+    private static TomlTable StepThroughDottedKey(TomlTable table, List<TomlKeySegment> key, int part)
     {
         var (name, position) = key[part];
         if (!table.TryGet(name, out var existing))
@@ -100,7 +100,7 @@ internal static class TomlDefinitions
     /// Finds the parent of the table that a header names: for <c>[a.b.c]</c>, that is the table <c>a.b</c>. If the key passes through an
     /// array of tables, the search continues in the array's last element.
     /// </summary>
-    private static TomlTable FindParent(TomlTable root, List<TomlKeyPart> key)
+    private static TomlTable FindParent(TomlTable root, List<TomlKeySegment> key)
     {
         var table = root;
         for (var i = 0; i < key.Count - 1; i++)
@@ -125,7 +125,7 @@ internal static class TomlDefinitions
         return table;
     }
 
-    private static ConfigurationSyntaxException DefinedBefore(List<TomlKeyPart> key, int parts, TomlMember existing, string what)
+    private static ConfigurationSyntaxException DefinedBefore(List<TomlKeySegment> key, int parts, TomlMember existing, string what)
     {
         var name = Name(key, parts);
         return new ConfigurationSyntaxException(
@@ -134,7 +134,7 @@ internal static class TomlDefinitions
             + $"in line {existing.KeyPosition.Line} it is already defined as {existing.Value.KindName}");
     }
 
-    private static ConfigurationSyntaxException CannotAdd(List<TomlKeyPart> key, int part, TomlMember existing)
+    private static ConfigurationSyntaxException CannotAdd(List<TomlKeySegment> key, int part, TomlMember existing)
     {
         var kind = existing.Value is TomlTable { Definition: TomlTableDefinition.Inline } ? "an inline table" : existing.Value.KindName;
         return new ConfigurationSyntaxException(
@@ -142,5 +142,5 @@ internal static class TomlDefinitions
             $"nothing can be added to '{Name(key, part + 1)}' here: in line {existing.KeyPosition.Line} it is defined as {kind}");
     }
 
-    private static string Name(List<TomlKeyPart> key, int parts) => string.Join('.', key.Take(parts).Select(part => part.Name));
+    private static string Name(List<TomlKeySegment> key, int parts) => string.Join('.', key.Take(parts).Select(part => part.Name));
 }

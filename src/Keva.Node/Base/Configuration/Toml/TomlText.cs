@@ -79,20 +79,20 @@ internal static class TomlText
     }
 
     /// <summary>Reads a key of one or more parts: <c>a."b c".'d'</c>.</summary>
-    public static List<TomlKeyPart> ReadKey(TextCursor cursor)
+    public static List<TomlKeySegment> ReadKey(TextCursor cursor)
     {
-        var parts = new List<TomlKeyPart>();
+        var parts = new List<TomlKeySegment>();
         do
         {
             SkipSpaces(cursor);
-            parts.Add(ReadKeyPart(cursor));
+            parts.Add(ReadKeySegment(cursor));
             SkipSpaces(cursor);
         }
         while (cursor.TryTake('.'));
         return parts;
     }
 
-    private static TomlKeyPart ReadKeyPart(TextCursor cursor)
+    private static TomlKeySegment ReadKeySegment(TextCursor cursor)
     {
         var position = cursor.Position;
         if (cursor.Peek() is '"' or '\'')
@@ -102,7 +102,7 @@ internal static class TomlText
                 throw cursor.Error("a key cannot be a multi-line string");
             }
 
-            return new TomlKeyPart(TomlStringReader.ReadSingleLine(cursor), position);
+            return new TomlKeySegment(TomlStringReader.ReadSingleLine(cursor), position);
         }
 
         var start = cursor.Offset;
@@ -112,7 +112,7 @@ internal static class TomlText
         }
 
         return cursor.Offset > start
-            ? new TomlKeyPart(cursor.TextSince(start), position)
+            ? new TomlKeySegment(cursor.TextSince(start), position)
             : throw cursor.Error(
                 $"a key must stand here, not {cursor.DescribeNext()}; keys of other characters than A-Z a-z 0-9 _ - need quotes");
     }
@@ -121,4 +121,4 @@ internal static class TomlText
 }
 
 /// <summary>One part of a dotted key, without its quotes.</summary>
-internal readonly record struct TomlKeyPart(string Name, SourcePosition Position);
+internal readonly record struct TomlKeySegment(string Name, SourcePosition Position);

@@ -37,9 +37,9 @@ internal sealed class BodySender(long maxUnreadBytes)
     public bool HasRoomFor(long length) => length <= LargeSliceBytes || unread.Bytes < maxUnreadBytes;
 
     /// <summary>Sends events, whose source limits their memory. Returns false if the client is gone.</summary>
-    public async ValueTask<bool> SendEventsAsync(PipeWriter writer, List<BodyPart> parts)
+    public async ValueTask<bool> SendEventsAsync(PipeWriter writer, List<BodySegment> segments)
     {
-        for (var cursor = new Cursor(parts); !cursor.IsAtEnd;)
+        for (var cursor = new Cursor(segments); !cursor.IsAtEnd;)
         {
             if (!await SendSliceAsync(writer, cursor))
             {
@@ -51,18 +51,18 @@ internal sealed class BodySender(long maxUnreadBytes)
     }
 
     /// <param name="abort">Closes the connection.</param>
-    public async ValueTask SendAnswerAsync(PipeWriter writer, List<BodyPart> parts, Action abort)
+    public async ValueTask SendAnswerAsync(PipeWriter writer, List<BodySegment> segments, Action abort)
     {
         ITimer? stall = null;
         try
         {
-            for (var cursor = new Cursor(parts); !cursor.IsAtEnd;)
+            for (var cursor = new Cursor(segments); !cursor.IsAtEnd;)
             {
                 var sending = SendSliceAsync(writer, cursor);
                 if (!sending.IsCompleted)
                 {
                     // The client reads more slowly than the node writes, so the answer stays in memory for a while.
-                    stall ??= Hold(parts, abort);
+                    stall ??= Hold(segments, abort);
                     stall.Change(MaxStall, Timeout.InfiniteTimeSpan);
                 }
 
@@ -77,7 +77,7 @@ internal sealed class BodySender(long maxUnreadBytes)
             if (stall is not null)
             {
                 await stall.DisposeAsync();
-                Release(parts);
+                Release(segments);
             }
         }
     }
@@ -96,13 +96,13 @@ internal sealed class BodySender(long maxUnreadBytes)
         }
     }
 
-    private ITimer Hold(List<BodyPart> parts, Action abort)
+    private ITimer Hold(List<BodySegment> segments, Action abort)
     {
         bool isTooMuch;
         lock (gate)
         {
             isTooMuch = unread.Bytes > 2 * maxUnreadBytes;
-            parts.ForEach(part => unread.Hold(part.Bytes));
+            segments.ForEach(segment => unread.Hold(segment.Bytes));
         }
 
         if (isTooMuch)
@@ -113,28 +113,28 @@ internal sealed class BodySender(long maxUnreadBytes)
         return TimeProvider.System.CreateTimer(_ => abort(), state: null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
-    private void Release(List<BodyPart> parts)
+    private void Release(List<BodySegment> segments)
     {
         lock (gate)
         {
-            parts.ForEach(part => unread.Release(part.Bytes));
+            segments.ForEach(segment => unread.Release(segment.Bytes));
         }
     }
 
-    private sealed class Cursor(List<BodyPart> parts)
+    private sealed class Cursor(List<BodySegment> segments)
     {
-        private BodyPart rest;
+        private BodySegment rest;
         private int next;
 
-        public bool IsAtEnd => rest.Bytes.IsEmpty && next == parts.Count;
+        public bool IsAtEnd => rest.Bytes.IsEmpty && next == segments.Count;
 
         /// <summary>Encodes about this many bytes into the writer.</summary>
         public void CopyTo(PipeWriter writer, int bytes)
         {
-            while (bytes >= BodyPart.MinRoom && !IsAtEnd)
+            while (bytes >= BodySegment.MinRoom && !IsAtEnd)
             {
-                rest = rest.Bytes.IsEmpty ? parts[next++] : rest;
-                var room = writer.GetSpan(BodyPart.MinRoom);
+                rest = rest.Bytes.IsEmpty ? segments[next++] : rest;
+                var room = writer.GetSpan(BodySegment.MinRoom);
                 rest = rest.Encode(room[..Math.Min(room.Length, bytes)], out var written);
                 writer.Advance(written);
                 bytes -= written;

@@ -6,7 +6,7 @@ namespace Keva.Node.Fronts.Http.Answers;
 
 /// <summary>
 /// The buffer for a JSON answer, or for the next events of a stream. Escaping can make a value six times as long, and one request can ask
-/// for many values. So only the first values are encoded into the buffer. The others become <see cref="BodyPart"/>s of their own.
+/// for many values. So only the first values are encoded into the buffer. The others become <see cref="BodySegment"/>s of their own.
 /// </summary>
 internal sealed class JsonBody : IBufferWriter<byte>
 {
@@ -17,10 +17,10 @@ internal sealed class JsonBody : IBufferWriter<byte>
     private const int MaxEncodedBytesOfStream = 1024;
     private const int MaxPooledBytes = 128 * 1024;
 
-    private static readonly JsonWriterOptions Options = new() { Encoder = BodyPart.Escaping };
+    private static readonly JsonWriterOptions Options = new() { Encoder = BodySegment.Escaping };
 
     // The values that are not encoded yet. Each lies either in the buffer, or outside of it.
-    private List<(int At, int CopiedLength, BodyPart Outside)>? deferred;
+    private List<(int At, int CopiedLength, BodySegment Outside)>? deferred;
     private Utf8JsonWriter? json;
     private byte[] bytes = [];
     private int length;
@@ -31,7 +31,7 @@ internal sealed class JsonBody : IBufferWriter<byte>
     /// <summary>About how long the body is.</summary>
     public long Length { get; private set; }
 
-    /// <summary>The whole body, if it has no part that is still to be encoded; otherwise null.</summary>
+    /// <summary>The whole body, if it has no segment that is still to be encoded; otherwise null.</summary>
     public ReadOnlyMemory<byte>? Whole => deferred is null ? bytes.AsMemory(0, length) : default(ReadOnlyMemory<byte>?);
 
     /// <summary>Returns the writer for a JSON value that follows what the body has already.</summary>
@@ -49,7 +49,7 @@ internal sealed class JsonBody : IBufferWriter<byte>
     public void WriteStoredValue(ReadOnlyMemory<byte> value)
     {
         var isText = Utf8.IsValid(value.Span);
-        WriteProperty(isText ? "val"u8 : "val64"u8, new BodyPart(value, isText ? PartForm.Text : PartForm.Base64));
+        WriteProperty(isText ? "val"u8 : "val64"u8, new BodySegment(value, isText ? SegmentForm.Text : SegmentForm.Base64));
     }
 
     /// <summary>
@@ -58,26 +58,26 @@ internal sealed class JsonBody : IBufferWriter<byte>
     /// </summary>
     public void WriteKey(ReadOnlySpan<byte> name, ReadOnlyMemory<byte> key)
     {
-        WriteProperty(name, new BodyPart(key, PartForm.Text));
+        WriteProperty(name, new BodySegment(key, SegmentForm.Text));
         if (!Utf8.IsValid(key.Span))
         {
-            WriteProperty([.. name, .. "64"u8], new BodyPart(key, PartForm.Base64));
+            WriteProperty([.. name, .. "64"u8], new BodySegment(key, SegmentForm.Base64));
         }
     }
 
-    public List<BodyPart> ToParts()
+    public List<BodySegment> ToSegments()
     {
-        var parts = new List<BodyPart>();
+        var segments = new List<BodySegment>();
         var from = 0;
         foreach (var (at, copiedLength, outside) in deferred ?? [])
         {
-            parts.Add(new BodyPart(bytes.AsMemory(from..at), PartForm.Plain));
-            parts.Add(copiedLength > 0 ? outside with { Bytes = bytes.AsMemory(at, copiedLength) } : outside);
+            segments.Add(new BodySegment(bytes.AsMemory(from..at), SegmentForm.Plain));
+            segments.Add(copiedLength > 0 ? outside with { Bytes = bytes.AsMemory(at, copiedLength) } : outside);
             from = at + copiedLength;
         }
 
-        parts.Add(new BodyPart(bytes.AsMemory(from..length), PartForm.Plain));
-        return parts;
+        segments.Add(new BodySegment(bytes.AsMemory(from..length), SegmentForm.Plain));
+        return segments;
     }
 
     /// <summary>Empties the body, and gives its memory back. So an idle connection holds no buffer.</summary>
@@ -117,11 +117,11 @@ internal sealed class JsonBody : IBufferWriter<byte>
         bytes = other;
     }
 
-    private void WriteProperty(ReadOnlySpan<byte> name, BodyPart value)
+    private void WriteProperty(ReadOnlySpan<byte> name, BodySegment value)
     {
         var size = value.Bytes.Length;
         var isEncodedNow = IsOfStream ? size <= MaxEncodedBytesOfStream : size <= MaxCopiedBytes && length + size <= MaxEncodedBytes;
-        if (isEncodedNow && value.Form == PartForm.Base64)
+        if (isEncodedNow && value.Form == SegmentForm.Base64)
         {
             json!.WriteBase64String(name, value.Bytes.Span);
         }
@@ -135,7 +135,7 @@ internal sealed class JsonBody : IBufferWriter<byte>
         }
     }
 
-    private void Defer(ReadOnlySpan<byte> name, BodyPart value, bool isCopied)
+    private void Defer(ReadOnlySpan<byte> name, BodySegment value, bool isCopied)
     {
         // The value goes between the quotes of an empty string.
         json!.WriteString(name, ""u8);

@@ -286,7 +286,7 @@ public sealed class HttpExchange
         Body.EndValue();
         return Body.Whole is { } whole
             ? SendAsync(status, KevaHeaders.Json, whole)
-            : SendPartsAsync(status, KevaHeaders.Json, Body.ToParts());
+            : SendSegmentsAsync(status, KevaHeaders.Json, Body.ToSegments());
     }
 
     /// <summary>
@@ -335,7 +335,7 @@ public sealed class HttpExchange
         {
             await WritePieceAsync(stream, whole);
         }
-        else if (!await sender.SendEventsAsync(stream, Body.ToParts()))
+        else if (!await sender.SendEventsAsync(stream, Body.ToSegments()))
         {
             throw new ConnectionAbortedException();
         }
@@ -370,7 +370,7 @@ public sealed class HttpExchange
     {
         if (body.Length > BodySender.ShortBodyBytes)
         {
-            return SendPartsAsync(status, contentType, [new BodyPart(body, PartForm.Plain)]);
+            return SendSegmentsAsync(status, contentType, [new BodySegment(body, SegmentForm.Plain)]);
         }
 
         SetHeaders(status, contentType, body.Length);
@@ -402,7 +402,7 @@ public sealed class HttpExchange
         headers.XContentTypeOptions = KevaHeaders.NoSniff;
     }
 
-    private async ValueTask SendPartsAsync(int status, StringValues contentType, List<BodyPart> parts)
+    private async ValueTask SendSegmentsAsync(int status, StringValues contentType, List<BodySegment> parts)
     {
         SetHeaders(status, contentType, parts.Sum(static part => part.EncodedLength()));
         if (!IsHead)

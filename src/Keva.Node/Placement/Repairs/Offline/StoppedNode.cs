@@ -94,9 +94,9 @@ public sealed class StoppedNode : IDisposable
             foreach (var space in plan.State.Spaces.All)
             {
                 // A space that is being rebuilt has its data in the former replica, until the new checkpoint is complete.
-                var seed = plan.State.Spaces.SeedOf(space);
-                var replica = await ReadReplicaAsync(held, opened, seed is null ? space : space with { HasMoved = true });
-                replicas.Add((space, replica ?? (seed?.Origin is { } origin ? await ReadReplicaAsync(held, opened, origin) : null)));
+                var refill = plan.State.Spaces.RefillOf(space);
+                var replica = await ReadReplicaAsync(held, opened, refill is null ? space : space with { HasMoved = true });
+                replicas.Add((space, replica ?? (refill?.Origin is { } origin ? await ReadReplicaAsync(held, opened, origin) : null)));
             }
 
             return new StoppedNode(held, opened, plan, replicas) { StepDone = stepDone };
@@ -196,13 +196,13 @@ public sealed class StoppedNode : IDisposable
         var cluster = Survivor.Configuration;
         var mainLayout = GroupsWithoutLayout.LayoutToCopy(state.Spaces);
         var main = ModelOf(Survivor.LastEntry, cluster, state.Count, mainLayout) with { Revision = state.Revision };
-        List<StoredGroupModel> groups = [new("", 0, Seed: null, main)];
+        List<StoredGroupModel> groups = [new("", 0, Refill: null, main)];
         foreach (var (space, stored) in spaces.Where(one => !one.Space.IsEnding))
         {
             var content = stored is null ? null : ReplicaContent.Of(space, stored.State.Count, stored.State.Spaces);
             var replica = stored is null ? null : ModelOf(stored.Server.Log.LastEntry, stored.Configuration, content!.Keys, content.Layout);
-            var seed = OwnReplicas.SeedOf(space, state.Spaces, node => node == Survivor.Node);
-            groups.Add(new StoredGroupModel(space.Name, space.Group, seed, replica));
+            var refill = OwnReplicas.RefillOf(space, state.Spaces, node => node == Survivor.Node);
+            groups.Add(new StoredGroupModel(space.Name, space.Group, refill, replica));
         }
 
         var members = cluster.Members.Select(one => new KnownMemberModel(one.Id.ToString(), one.Name, one.PeerAddress, one.HttpAddress));

@@ -104,12 +104,12 @@ function noteOnMedian(median) {
 
 // Connecting to a member takes a moment, and the leader needs a moment to notice that a member has failed.
 function unreachedOf(cluster) {
-  const patience = 5000;
+  const timeoutMs = 5000;
   const now = performance.now();
   return cluster.members.filter((member) => {
     const isUnreached = member.isUp && member.own === null;
     unreachedSince.set(member.id, isUnreached ? unreachedSince.get(member.id) ?? now : null);
-    return isUnreached && now - unreachedSince.get(member.id) > patience;
+    return isUnreached && now - unreachedSince.get(member.id) > timeoutMs;
   }).map((member) => member.name);
 }
 

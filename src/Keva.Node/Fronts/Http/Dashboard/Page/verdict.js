@@ -2,7 +2,7 @@
 
 import { list, plural, span } from './format.js';
 
-const leaderlessPatience = 3000;
+const leaderlessLimitMs = 3000;
 
 // Warnings of the nodes that only repeat what the headline is about.
 const saidByHeadline = new Set(['member_down', 'quorum_at_risk', 'space_at_risk', 'no_leader']);
@@ -40,7 +40,7 @@ function wordsFor(cluster, leaderlessMs, problems) {
 
   const advice = [health.sentence, health.to_do.join('; ')].filter(Boolean).map((text) => `${capitalised(text)}.`).join(' ');
   if (cluster.leader === null) {
-    return { level: leaderlessMs > leaderlessPatience ? 'bad' : 'look', headline: `No leader for ${span(leaderlessMs)}`, advice };
+    return { level: leaderlessMs > leaderlessLimitMs ? 'bad' : 'look', headline: `No leader for ${span(leaderlessMs)}`, advice };
   }
 
   return health.problems.length > 0

@@ -27,20 +27,20 @@ internal sealed class KeyWaiter(IKeyValueStore store)
             return outcome;
         }
 
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(exchange.Aborted, exchange.Closing);
-        patience.CancelAfter(wait);
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(exchange.Aborted, exchange.Closing);
+        deadline.CancelAfter(wait);
         try
         {
             // A watch ends early if the key moves to another Raft group. The wait then goes on with a new watch.
             while (true)
             {
-                outcome = await WatchAsync(exchange, key, outcome, patience.Token);
+                outcome = await WatchAsync(exchange, key, outcome, deadline.Token);
                 if (outcome.Error is not null || !IsUnchanged(exchange, outcome))
                 {
                     return outcome;
                 }
 
-                await Task.Delay(BetweenWatches, patience.Token);
+                await Task.Delay(BetweenWatches, deadline.Token);
             }
         }
         catch (OperationCanceledException) when (!exchange.Aborted.IsCancellationRequested)

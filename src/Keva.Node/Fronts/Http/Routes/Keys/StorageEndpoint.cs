@@ -70,7 +70,7 @@ internal sealed class StorageEndpoint(KevaHttpOptions limits, KeyWaiter waiter)
             return;
         }
 
-        if (wait is { } patience)
+        if (wait is { } timeout)
         {
             if (exchange.RequestHeaders.IfNoneMatch.Count == 0)
             {
@@ -79,7 +79,7 @@ internal sealed class StorageEndpoint(KevaHttpOptions limits, KeyWaiter waiter)
             }
 
             exchange.BeginWait();
-            outcome = await waiter.WaitAsync(exchange, key, outcome, patience);
+            outcome = await waiter.WaitAsync(exchange, key, outcome, timeout);
             exchange.EndWait();
             if (outcome.Error is { } late)
             {

@@ -58,7 +58,7 @@ internal sealed class WatchEndpoint(KevaHttpOptions options)
             return error;
         }
 
-        if (withPrevious && watch.Parts.Any(part => part.Watch.Missed.Changes.Any(change => !change.KnowsPrevious)))
+        if (withPrevious && watch.Watches.Any(one => one.Watch.Missed.Changes.Any(change => !change.KnowsPrevious)))
         {
             return LacksPrevious;
         }
@@ -69,7 +69,7 @@ internal sealed class WatchEndpoint(KevaHttpOptions options)
         }
 
         // A client that does not read would keep the changes in memory that the node is trying to send.
-        using var tooSlow = CancellationTokenSource.CreateLinkedTokenSource([.. watch.Parts.Select(part => part.Watch.TooSlow)]);
+        using var tooSlow = CancellationTokenSource.CreateLinkedTokenSource([.. watch.Watches.Select(one => one.Watch.TooSlow)]);
         await using var closing = tooSlow.Token.UnsafeRegister(static slow => ((HttpExchange)slow!).Abort(), exchange);
         var stream = new ServerSentEvents(exchange);
         while (await TrySendAsync(stream, watch, withPrevious) is { } hasSent && (hasSent || await watch.WaitToReadAsync(exchange.Aborted)))
@@ -83,12 +83,12 @@ internal sealed class WatchEndpoint(KevaHttpOptions options)
     /// <summary>Returns whether there was something to send; null if the watch must end, because a previous value is unknown.</summary>
     private static async ValueTask<bool?> TrySendAsync(ServerSentEvents stream, MergedWatch watch, bool withPrevious)
     {
-        if (watch.TryRead() is not var (part, (changes, revision), wereMissed))
+        if (watch.TryRead() is not var (origin, (changes, revision), wereMissed))
         {
             return false;
         }
 
-        if (withPrevious && changes.Any(change => change.Revision > part.Sent && !change.KnowsPrevious))
+        if (withPrevious && changes.Any(change => change.Revision > origin.Sent && !change.KnowsPrevious))
         {
             return null;
         }
@@ -97,11 +97,11 @@ internal sealed class WatchEndpoint(KevaHttpOptions options)
         {
             // This node may lag behind the node that served the client's previous watch. Skip what the client has got from that node.
             var change = withPrevious ? changes[i] : changes[i] with { Previous = default };
-            if (change.Revision > part.Sent)
+            if (change.Revision > origin.Sent)
             {
                 var isLast = change.Revision <= revision && (i + 1 == changes.Count || changes[i + 1].Revision > change.Revision);
-                part.Sent = isLast ? change.Revision : part.Sent;
-                stream.Add(isLast ? watch.Cursor : null, NameOf(change.Kind), json => Write(json, stream.Unsent, change, part.Group));
+                origin.Sent = isLast ? change.Revision : origin.Sent;
+                stream.Add(isLast ? watch.Cursor : null, NameOf(change.Kind), json => Write(json, stream.Unsent, change, origin.Group));
             }
 
             if (stream.IsFull)
@@ -111,8 +111,8 @@ internal sealed class WatchEndpoint(KevaHttpOptions options)
         }
 
         // The last missed change may be so old that the nodes will soon drop it from their history. So give the client a newer id.
-        var needsId = changes.Count == 0 || (wereMissed && part.Sent < revision);
-        part.Sent = Math.Max(part.Sent, revision);
+        var needsId = changes.Count == 0 || (wereMissed && origin.Sent < revision);
+        origin.Sent = Math.Max(origin.Sent, revision);
         await (needsId ? stream.SendIdAsync(watch.Cursor) : stream.FlushAsync());
         return true;
     }

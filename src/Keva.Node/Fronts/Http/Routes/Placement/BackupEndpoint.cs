@@ -118,7 +118,7 @@ internal sealed class BackupEndpoint(
         var sending = exchange.WritePieceAsync(body, piece).AsTask();
         try
         {
-            await sending.WaitAsync(pace.PatienceLeft, clock);
+            await sending.WaitAsync(pace.TimeLeft, clock);
         }
         catch (TimeoutException)
         {

@@ -185,7 +185,7 @@ internal sealed class SpacesEndpoint(SpaceDirectory directory, ClusterViewHolder
 
     private SpaceModel ModelOf(Space space, SpaceStatus status, bool showsSize = true)
     {
-        var health = SpaceJudge.Judge(space, directory.Table.SeedOf(space), status, views.Current);
+        var health = SpaceJudge.Judge(space, directory.Table.RefillOf(space), status, views.Current);
         return SpaceModels.Of(space, showsSize ? health : health with { Keys = null, Bytes = null }, status.Error is null);
     }
 }

@@ -4,7 +4,7 @@ namespace Keva.Store;
 
 /// <summary>
 /// Says that the Raft group of a space does not begin empty, and that its first replica is not complete yet. As long as a space has a
-/// seed, no node runs a replica of it, so the group has never served a client. A seed is one record of group 0, with this layout:
+/// refill, no node runs a replica of it, so the group has never served a client. A refill is one record of group 0, with this layout:
 /// <code>
 /// group : uint32 | node : uint64 | the record of the former space, if there is one
 /// </code>
@@ -13,23 +13,23 @@ namespace Keva.Store;
 /// <param name="Group">The Raft group that waits for its data.</param>
 /// <param name="Node">The node that prepares the first replica; 0 while nobody does.</param>
 /// <param name="Origin">The space whose replica on that node supplies the data; null if the data comes from a backup.</param>
-internal sealed record SpaceSeed(uint Group, ulong Node, Space? Origin)
+internal sealed record SpaceRefill(uint Group, ulong Node, Space? Origin)
 {
     private const int OriginAt = sizeof(uint) + sizeof(ulong);
 
-    /// <summary>The revision of the seed's record, for conditional changes of that record.</summary>
+    /// <summary>The revision of the refill's record, for conditional changes of that record.</summary>
     public long RecordRevision { get; private init; }
 
-    public static SpaceSeed Of(KeyValueRecord record)
+    public static SpaceRefill Of(KeyValueRecord record)
     {
         var bytes = record.Value.Span;
-        StoreInvariant.Check(bytes.Length >= OriginAt, "the seed of a space can be read");
+        StoreInvariant.Check(bytes.Length >= OriginAt, "the refill of a space can be read");
         var origin = bytes.Length > OriginAt ? Space.Of(SystemKeys.PrefixOfSpace(record.KeySpan), bytes[OriginAt..], 0) : null;
         var node = BinaryPrimitives.ReadUInt64LittleEndian(bytes[sizeof(uint)..]);
-        return new SpaceSeed(BinaryPrimitives.ReadUInt32LittleEndian(bytes), node, origin) { RecordRevision = record.ModRevision };
+        return new SpaceRefill(BinaryPrimitives.ReadUInt32LittleEndian(bytes), node, origin) { RecordRevision = record.ModRevision };
     }
 
-    /// <summary>The value of the seed's record (<see cref="SystemKeys.Seed"/>).</summary>
+    /// <summary>The value of the refill's record (<see cref="SystemKeys.Refill"/>).</summary>
     public byte[] Encode()
     {
         byte[] bytes = [.. new byte[OriginAt], .. Origin?.Encode() ?? []];

@@ -18,23 +18,23 @@ namespace Keva.Node.Placement.Repairs;
 /// <param name="Space">The former space.</param>
 /// <param name="Checkpoints">The replica's checkpoint.</param>
 /// <param name="Log">The replica's log; null if the replica has not run since the node started.</param>
-internal sealed record SeedOrigin(Space Space, ICheckpointStore Checkpoints, RecoveredLog? Log);
+internal sealed record RefillOrigin(Space Space, ICheckpointStore Checkpoints, RecoveredLog? Log);
 
 /// <summary>
-/// Prepares the first checkpoint of a space that has a <see cref="SpaceSeed"/>. For a rebuilt space, this actor copies the state of the
+/// Prepares the first checkpoint of a space that has a <see cref="SpaceRefill"/>. For a rebuilt space, this actor copies the state of the
 /// former replica, and then deletes that replica's log. For a restored space, it hands the checkpoint to the request that brings the
-/// backup. After a crash, the work starts again, unless the checkpoint is complete. The parent gets a <see cref="SeedPlanted"/>.
+/// backup. After a crash, the work starts again, unless the checkpoint is complete. The parent gets a <see cref="RefillDone"/>.
 /// </summary>
-internal sealed class SeedActor : ReceiveActor, IWithTimers
+internal sealed class RefillActor : ReceiveActor, IWithTimers
 {
     private static readonly TimeSpan BetweenAttempts = TimeSpan.FromSeconds(5);
 
     private readonly SpaceReplicaSetup setup;
     private readonly Space space;
     private readonly ICheckpointStore target;
-    private readonly SeedOrigin? origin;
+    private readonly RefillOrigin? origin;
 
-    private bool? isPlanted;
+    private bool? isFilled;
     private IActorRef? restorer;
     private RecoveredLog? log;
     private StateMachine? state;
@@ -47,7 +47,7 @@ internal sealed class SeedActor : ReceiveActor, IWithTimers
     /// <param name="space">The new space.</param>
     /// <param name="target">The checkpoint of the new space.</param>
     /// <param name="origin">The former replica; null if the data comes from a backup.</param>
-    public SeedActor(SpaceReplicaSetup setup, Space space, ICheckpointStore target, SeedOrigin? origin)
+    public RefillActor(SpaceReplicaSetup setup, Space space, ICheckpointStore target, RefillOrigin? origin)
     {
         this.setup = setup;
         this.space = space;
@@ -55,13 +55,13 @@ internal sealed class SeedActor : ReceiveActor, IWithTimers
         this.origin = origin;
         Receive<CheckpointLoaded>(OnLoaded);
         Receive<CheckpointRefused>(message => throw new NodeStartException(message.Problem));
-        Receive<OpenSeed>(_ => OnOpenSeed());
+        Receive<OpenRefill>(_ => OnOpenRefill());
         Receive<JournalRecovered>(message => OnLog(message.Log));
         Receive<BeginCopy>(_ => OnBeginCopy());
         Receive<ReceiveOpening>(OnOpened);
         Receive<Written>(OnWritten);
         Receive<Installed>(OnInstalled);
-        Receive<WritesPersisted>(_ => OnPlanted(), message => message.Sequence == ForgetLog.Sequence);
+        Receive<WritesPersisted>(_ => OnFilled(), message => message.Sequence == ForgetLog.Sequence);
         Receive<WritesPersisted>(_ => { });
     }
 
@@ -79,13 +79,13 @@ internal sealed class SeedActor : ReceiveActor, IWithTimers
 
     private void OnLoaded(CheckpointLoaded checkpoint)
     {
-        if (isPlanted is not null)
+        if (isFilled is not null)
         {
             OnOriginLoaded(checkpoint);
             return;
         }
 
-        isPlanted = checkpoint.Configuration is { Members.IsEmpty: false };
+        isFilled = checkpoint.Configuration is { Members.IsEmpty: false };
         if (origin is { Log: { } known })
         {
             OnLog(known);
@@ -94,9 +94,9 @@ internal sealed class SeedActor : ReceiveActor, IWithTimers
         {
             setup.JournalActor.Tell(new RecoverJournal(new GroupId(origin.Space.Group)));
         }
-        else if (isPlanted == true)
+        else if (isFilled == true)
         {
-            OnPlanted();
+            OnFilled();
         }
         else
         {
@@ -104,10 +104,10 @@ internal sealed class SeedActor : ReceiveActor, IWithTimers
         }
     }
 
-    private void OnOpenSeed()
+    private void OnOpenRefill()
     {
         restorer = Sender;
-        if (isPlanted == false && origin is null)
+        if (isFilled == false && origin is null)
         {
             restorer.Tell(target);
         }
@@ -116,7 +116,7 @@ internal sealed class SeedActor : ReceiveActor, IWithTimers
     private void OnLog(RecoveredLog recovered)
     {
         log = recovered;
-        if (isPlanted == true)
+        if (isFilled == true)
         {
             ForgetOrigin();
         }
@@ -225,7 +225,7 @@ internal sealed class SeedActor : ReceiveActor, IWithTimers
 
     private void ForgetOrigin() => setup.JournalActor.Tell(new ForgetLog(new GroupId(origin!.Space.Group)));
 
-    private void OnPlanted() => Context.Parent.Tell(new SeedPlanted(space.Group));
+    private void OnFilled() => Context.Parent.Tell(new RefillDone(space.Group));
 
     private sealed record BeginCopy;
 

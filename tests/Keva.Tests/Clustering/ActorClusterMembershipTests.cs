@@ -10,14 +10,14 @@ using GossipStatus = Keva.Serf.MemberStatus;
 namespace Keva.Tests.Clustering;
 
 /// <summary>How a node takes part in the Akka cluster. The node under test is node 1, in its run 10.</summary>
-public sealed class ActorClusterPartTests
+public sealed class ActorClusterMembershipTests
 {
     private static readonly TimeSpan DownAfter = TimeSpan.FromSeconds(15);
 
     private readonly FakeActorCluster cluster = new(Run(1));
-    private readonly ActorClusterPart part;
+    private readonly ActorClusterMembership part;
 
-    public ActorClusterPartTests() => part = new ActorClusterPart(cluster, DownAfter);
+    public ActorClusterMembershipTests() => part = new ActorClusterMembership(cluster, DownAfter);
 
     [Fact]
     public void Nobody_joins_before_the_log_says_from_whom_the_cluster_begins()

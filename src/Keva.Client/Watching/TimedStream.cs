@@ -11,7 +11,7 @@ namespace Keva.Client.Watching;
 /// Called when the reader has processed all data so far, and that data ends with an empty line. An empty line ends a server-sent event.
 /// </param>
 /// <param name="left">When this token is cancelled, the stream fails as if the sender had been silent for too long.</param>
-internal sealed class PatientStream(
+internal sealed class TimedStream(
     Stream inner, TimeSpan longestSilence, TimeProvider clock, Action? onWhole = null, CancellationToken left = default) : Stream
 {
     private (byte Last, byte BeforeIt) latest;
@@ -41,8 +41,8 @@ internal sealed class PatientStream(
             onWhole?.Invoke();
         }
 
-        using var patience = new CancellationTokenSource(longestSilence, clock);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(patience.Token, cancellationToken, left);
+        using var deadline = new CancellationTokenSource(longestSilence, clock);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken, left);
         try
         {
             var count = await inner.ReadAsync(buffer, either.Token).ConfigureAwait(false);

@@ -3,7 +3,7 @@ using System.Text.Encodings.Web;
 
 namespace Keva.Node.Fronts.Http.Answers;
 
-internal enum PartForm
+internal enum SegmentForm
 {
     /// <summary>The bytes are sent as they are.</summary>
     Plain,
@@ -14,20 +14,20 @@ internal enum PartForm
     Base64,
 }
 
-/// <summary>A part of a response body. It is encoded only while it is sent, so that a long value needs no second copy in memory.</summary>
-internal readonly record struct BodyPart(ReadOnlyMemory<byte> Bytes, PartForm Form)
+/// <summary>A segment of a response body. It is encoded only while it is sent, so that a long value needs no second copy in memory.</summary>
+internal readonly record struct BodySegment(ReadOnlyMemory<byte> Bytes, SegmentForm Form)
 {
     /// <summary><see cref="Encode"/> needs this much room for any one character.</summary>
     public const int MinRoom = 16;
 
-    /// <summary>Answers are sent as JSON and never as part of a page, so characters such as "é" and "&lt;" need no escaping.</summary>
+    /// <summary>Answers are sent as JSON and never as segment of a page, so characters such as "é" and "&lt;" need no escaping.</summary>
     public static JavaScriptEncoder Escaping => JavaScriptEncoder.UnsafeRelaxedJsonEscaping;
 
     public long EncodedLength()
     {
-        if (Form != PartForm.Text)
+        if (Form != SegmentForm.Text)
         {
-            return Form == PartForm.Plain ? Bytes.Length : Base64.GetMaxEncodedToUtf8Length(Bytes.Length);
+            return Form == SegmentForm.Plain ? Bytes.Length : Base64.GetMaxEncodedToUtf8Length(Bytes.Length);
         }
 
         Span<byte> scratch = stackalloc byte[4096];
@@ -41,16 +41,16 @@ internal readonly record struct BodyPart(ReadOnlyMemory<byte> Bytes, PartForm Fo
         return length;
     }
 
-    /// <summary>Encodes as much as fits, and returns the rest of the part.</summary>
-    public BodyPart Encode(Span<byte> room, out int written)
+    /// <summary>Encodes as much as fits, and returns the rest of the segment.</summary>
+    public BodySegment Encode(Span<byte> room, out int written)
     {
         int read;
         switch (Form)
         {
-            case PartForm.Text:
+            case SegmentForm.Text:
                 Escaping.EncodeUtf8(Bytes.Span, room, out read, out written);
                 break;
-            case PartForm.Base64:
+            case SegmentForm.Base64:
                 Base64.EncodeToUtf8(Bytes.Span, room, out read, out written);
                 break;
             default:

@@ -13,7 +13,7 @@ namespace Keva.Node.Platform.Clustering;
 /// </summary>
 /// <param name="cluster">The Akka cluster.</param>
 /// <param name="downAfter">How long a node may be unreachable before the other nodes consider its actors dead.</param>
-internal sealed class ActorClusterPart(IActorCluster cluster, TimeSpan downAfter)
+internal sealed class ActorClusterMembership(IActorCluster cluster, TimeSpan downAfter)
 {
     // How long this node waits before it founds a new Akka cluster. The delay gives the reachable members of the former Akka cluster time
     // to learn that their cluster is being replaced.
@@ -44,7 +44,7 @@ internal sealed class ActorClusterPart(IActorCluster cluster, TimeSpan downAfter
 
     // How long this node's actors may run without contact with a majority. This is two thirds of downAfter, so that this node's actors have
     // stopped before the other nodes replace them.
-    private TimeSpan Patience => downAfter * 2 / 3;
+    private TimeSpan TimeLimit => downAfter * 2 / 3;
 
     public void OnSurroundings(SurroundingsChanged now)
     {
@@ -92,9 +92,9 @@ internal sealed class ActorClusterPart(IActorCluster cluster, TimeSpan downAfter
 
         // Check this before updating lastContact. After the process has been suspended, this node may wrongly believe that it still has a
         // leader. Updating lastContact first would then hide the time without contact.
-        if (IsMember && now - lastContact >= Patience)
+        if (IsMember && now - lastContact >= TimeLimit)
         {
-            return $"this node had no contact to a majority for {Patience.TotalSeconds:0.#} s, and other nodes will replace its actors";
+            return $"this node had no contact to a majority for {TimeLimit.TotalSeconds:0.#} s, and other nodes will replace its actors";
         }
 
         if (surroundings.HasLeader || !IsMember)

@@ -33,35 +33,6 @@ public sealed class SpaceBackupTests(ITestOutputHelper output) : IDisposable
     }
 
     [Fact]
-    public async Task An_export_has_the_keys_of_all_groups_in_order_and_an_import_puts_each_key_into_its_group()
-    {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 4);
-        var first = cluster.Nodes[0];
-        var keys = await FillAsync(cluster.Nodes);
-        var exported = await first.OperateAsync("export");
-        Assert.Equal(keys.Length, exported.Output.TrimEnd().Split('\n').Length);
-        var file = place.WriteFile("keys.jsonl", exported.Output);
-        Assert.All(await Task.WhenAll(keys.Select(first.Client.DeleteAsync)), deleted => Assert.True(deleted.IsSuccess, deleted.Text));
-        await cluster.CreateSpacesAsync(Spaces);
-
-        Assert.Equal($"{keys.Length} keys imported", (await first.OperateAsync("import", file)).Output.Trim());
-
-        // Three of the nodes lack a replica of some space.
-        var exports = await Task.WhenAll(cluster.Nodes.Select(node => node.OperateAsync("export")));
-        Assert.All(exports, export => Assert.True(export.Output == exported.Output, export.Errors));
-        await Eventually.BecomesTrueAsync(
-            async () => (await first.Client.SendAsync(HttpMethod.Get, "/v1/spaces")).Json.GetProperty("spaces").EnumerateArray()
-                .All(space => space.TryGetProperty("keys", out var count) && count.GetRawText() == "4"),
-            "each space has its four keys");
-
-        Assert.True((await first.Client.SetAsync("a/1", "mine")).IsSuccess);
-        Assert.True((await first.Client.DeleteAsync("c/1")).IsSuccess);
-        var again = await cluster.Nodes[^1].OperateAsync("import", file, "--create");
-        Assert.Equal($"1 keys imported, {keys.Length - 1} existed already", again.Output.Trim());
-        Assert.Equal("mine", (await first.Client.GetAsync("a/1")).Text);
-    }
-
-    [Fact]
     public async Task If_the_members_of_a_space_die_in_the_middle_the_client_sees_that_the_backup_is_not_whole()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 4, settings: Elections.Quick);

@@ -78,7 +78,7 @@ internal static class BenchCommand
         }
 
         var root = new RootCommand(
-            "Measures a cluster of Keva on this machine, and others for comparison. docs/PERFORMANCE.md explains the figures.")
+            "Measures Keva on this machine, and other stores for comparison. docs/development/BENCHMARKS.md explains how.")
         {
             Against, EtcdUnshared, Seconds, Rounds, Only, ForBudgets, Json, Directory, List, CheckGenerator, Micro,
         };

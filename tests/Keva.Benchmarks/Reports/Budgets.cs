@@ -16,7 +16,7 @@ internal static class Budgets
     // A budget against etcd allows a tenth less than the measured ratio.
     private const double Margin = 0.9;
 
-    /// <summary>The ratios are those in docs/PERFORMANCE.md.</summary>
+    /// <summary>The ratios are from the run that docs/PERFORMANCE.md describes.</summary>
     private static readonly Budget[] AgainstEtcd =
     [
         OverEtcd("writes, 64 connections: throughput", "write-64", Metric.Throughput, measured: 1.50),

@@ -9,7 +9,9 @@ internal sealed class DifferenceTable
 
     private DifferenceTable(Row[] rows) => this.rows = rows;
 
-    public static string Page => File.ReadAllText(Repository.PathOf("docs", "DIFFERENCES.md"));
+    /// <summary>The section with the table.</summary>
+    public static string Page => File.ReadAllText(Repository.PathOf("docs", "GROWING.md")).Split("\n## ")
+        .Single(section => section.StartsWith("What differs", StringComparison.Ordinal));
 
     public IEnumerable<string> Promises => rows.SelectMany(row => row.Promises).Except([Any]);
 

@@ -6,7 +6,7 @@ using Xunit.Abstractions;
 namespace Keva.Cluster.Tests.Released;
 
 /// <summary>
-/// The released requests that work differently if their keys are in spaces. docs/SPACES.md has the same list.
+/// The released requests that work differently if their keys are in spaces. docs/GROWING.md has the same list.
 /// <see cref="SpaceAnswerTests"/> compares whole answers inside one space, and checks which leader they name.
 /// </summary>
 public sealed class SpaceExceptionTests(ITestOutputHelper output)

@@ -4,7 +4,7 @@ using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Released;
 
-/// <summary>The released requests that work differently if their keys are spread. docs/SPREAD.md has the same list.</summary>
+/// <summary>The released requests that work differently if their keys are spread. docs/GROWING.md has the same list.</summary>
 public sealed class SpreadExceptionTests(ITestOutputHelper output)
 {
     // In all requests, @ stands for a prefix and # for a session. The keys under @a/ are one stem, and those under @b/ are another.

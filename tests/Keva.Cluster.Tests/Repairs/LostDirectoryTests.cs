@@ -28,7 +28,7 @@ public sealed class LostDirectoryTests(ITestOutputHelper output)
     [MemberData(nameof(FurtherSeeds))]
     public Task That_holds_whichever_directories_are_lost(int seed) => LoseAndRepairAsync(seed);
 
-    /// <summary>The rule of SPREAD.md: a jump consistent hash of the key's SHA-256.</summary>
+    /// <summary>The rule of GROWING.md: a jump consistent hash of the key's SHA-256.</summary>
     private static string PartOf(string key)
     {
         var (state, part) = (BinaryPrimitives.ReadUInt64LittleEndian(SHA256.HashData(Encoding.UTF8.GetBytes(key))), 0L);

@@ -8,6 +8,7 @@ public sealed class CSharpExampleTests
     public static TheoryData<string> Pages =>
     [
         "docs/DOTNET.md",
+        "docs/EMBEDDING.md",
         .. Directory.GetFiles(Repository.PathOf("src"), "PACKAGE.md", SearchOption.AllDirectories)
             .Select(path => Path.GetRelativePath(Repository.Root, path)),
     ];

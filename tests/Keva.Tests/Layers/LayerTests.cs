@@ -43,6 +43,18 @@ public sealed class LayerTests
         Sources().Where(file => file.Text.Contains(nameof(SpaceTable.StoredLayout), StringComparison.Ordinal)).Select(file => file.Path));
 
     [Fact]
+    public void Each_path_that_ARCHITECTURE_names_for_a_change_exists()
+    {
+        var section = File.ReadAllText(Repository.PathOf("docs", "ARCHITECTURE.md")).Split("\n## ")
+            .Single(one => one.StartsWith("Where to change what", StringComparison.Ordinal));
+        var paths = section.Split('`').Where((text, place) => place % 2 == 1 && text.Contains('/', StringComparison.Ordinal)).ToArray();
+        string[] roots = [Repository.PathOf("src", "Keva.Node"), Repository.PathOf("src"), Repository.Root];
+
+        Assert.NotEmpty(paths);
+        Assert.DoesNotContain(paths, path => !roots.Any(root => Path.Exists(Path.Combine(root, path))));
+    }
+
+    [Fact]
     public void No_circle_of_files_is_so_large_that_none_of_them_can_be_read_alone()
     {
         var circle = FileReferences.LargestCircle(References.Value);

@@ -28,7 +28,8 @@ internal sealed class LockService(IKeyValueStore store, WriteRouting routing, Re
         Error = new KevaFailure(KevaError.Stopping, "This node is stopping, so it no longer waits for the lock; ask another node."),
     };
 
-    public Task<LockOutcome> AcquireAsync(ReadOnlyMemory<byte> name, UInt128 session, TimeSpan wait, CancellationToken cancellation) =>
+    public Task<LockOutcome> AcquireAsync(
+        ReadOnlyMemory<byte> name, UInt128 session, TimeSpan wait, CancellationToken cancellation = default) =>
         wait < TimeSpan.Zero || wait > MaxWait
             ? Task.FromResult(new LockOutcome { Error = new KevaFailure(KevaError.BadRequest, "A wait for a lock is from zero to a day.") })
             : AcquireAsync(name, session, wait, keepsPlace: false, cancellation);

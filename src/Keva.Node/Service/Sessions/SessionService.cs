@@ -31,7 +31,7 @@ internal sealed class SessionService(IKeyValueStore store, WriteRouting routing,
     public static TimeSpan TimeToLiveIn(ReadOnlyMemory<byte> value) =>
         TimeSpan.FromMilliseconds(BinaryPrimitives.ReadInt64LittleEndian(value.Span));
 
-    public async Task<SessionOutcome> CreateAsync(TimeSpan? timeToLive)
+    public async Task<SessionOutcome> CreateAsync(TimeSpan? timeToLive = null)
     {
         if (timeToLive < MinTimeToLive || timeToLive > MaxTimeToLive)
         {

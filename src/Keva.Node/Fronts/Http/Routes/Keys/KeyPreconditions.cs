@@ -42,15 +42,15 @@ internal sealed class KeyPreconditions
             return null;
         }
 
-        var match = TagList.Read(ifMatch, takesWeak: false);
-        var noneMatch = TagList.Read(ifNoneMatch, takesWeak: true);
-        preconditions = new KeyPreconditions(match, noneMatch);
-        if (ifMatch.Count > 0 && match is null)
+        var wanted = TagList.Read(ifMatch, takesWeak: false);
+        var unwanted = TagList.Read(ifNoneMatch, takesWeak: true);
+        preconditions = new KeyPreconditions(wanted, unwanted);
+        if (ifMatch.Count > 0 && wanted is null)
         {
             return BadMatch;
         }
 
-        return ifNoneMatch.Count > 0 && noneMatch is null ? BadNoneMatch : null;
+        return ifNoneMatch.Count > 0 && unwanted is null ? BadNoneMatch : null;
     }
 
     /// <summary>Whether the key fulfils the conditions.</summary>

@@ -163,7 +163,8 @@ internal sealed class Healing(SimulatedCluster cluster, Dice dice)
     private string DescribeMove() => $"group 0 has {cluster.Rules.Spaces.Table.StoredLayout}; " + string.Join(
         "; ",
         cluster.Rules.Spaces.Table.All.Zip(cluster.Rules.Spaces.States, (space, state) =>
-            $"{new SpaceHealth(cluster, space).Describe()}, with layout {state.Spaces.StoredLayout?.Number} {state.Spaces.StoredLayout?.Slice}"));
+            $"{new SpaceHealth(cluster, space).Describe()}, "
+            + $"with layout {state.Spaces.StoredLayout?.Number} {state.Spaces.StoredLayout?.Slice}"));
 
     private bool IsEveryNodeReady() => Machines.All(machine => machine.Process is { Views.Current.IsReady: true });
 

@@ -112,7 +112,8 @@ internal sealed class LossRun
             next();
         }
 
-        if (dice.Chance(0.5) && cluster.World.RunUntil(() => cluster.Rules.Spaces.Table.StoredLayout?.Slice is not null, TimeSpan.FromSeconds(5)))
+        if (dice.Chance(0.5)
+            && cluster.World.RunUntil(() => cluster.Rules.Spaces.Table.StoredLayout?.Slice is not null, TimeSpan.FromSeconds(5)))
         {
             cluster.Situations.Count(Situation.LossInMidMove);
             cluster.World.AdvanceBy(dice.Spread(TimeSpan.FromMilliseconds(1), TimeSpan.FromMilliseconds(200)));
@@ -247,7 +248,8 @@ internal sealed class LossRun
         }
 
         terminal.Await("all nodes are ready after the repair", AreAllReady);
-        terminal.Await("the move ends", () => cluster.Running.All(process => process.Spaces.Table.StoredLayout is null or { IsSettled: true }));
+        terminal.Await(
+            "the move ends", () => cluster.Running.All(process => process.Spaces.Table.StoredLayout is null or { IsSettled: true }));
     }
 
     private SimulatedProcess Leader()

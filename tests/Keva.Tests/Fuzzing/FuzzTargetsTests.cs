@@ -59,7 +59,8 @@ public sealed class FuzzTargetsTests
     private static IEnumerable<Type> Types() =>
         new[] { typeof(PeerMessageCodec), typeof(JournalRow), typeof(EntryBatchCodec), typeof(CommandCodec), typeof(Keva.Serf.SerfNode) }
             .SelectMany(type => type.Assembly.GetTypes())
-            .Where(type => type.Namespace != "Keva.Node.Platform.Remoting.Wire" && type.GetCustomAttribute<CompilerGeneratedAttribute>() is null
+            .Where(type => type.Namespace != "Keva.Node.Platform.Remoting.Wire"
+                && type.GetCustomAttribute<CompilerGeneratedAttribute>() is null
 
                 // Streams pass bytes on without parsing them.
                 && !type.IsAssignableTo(typeof(Stream)));

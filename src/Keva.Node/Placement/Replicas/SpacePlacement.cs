@@ -82,7 +82,8 @@ internal sealed class SpacePlacement(TimeSpan replaceAfter)
     public static IEnumerable<Space> WithoutSubstitute(ClusterView view, SpaceTable spaces, NodeId member)
     {
         var others = Candidates(view, spaces).Where(other => other.Id != member).ToArray();
-        return spaces.All.Where(space => SpaceMembers.Wanted(space) is var wanted && wanted.IsVoter(member) && spaces.RefillOf(space) is null
+        return spaces.All.Where(space => SpaceMembers.Wanted(space) is var wanted && wanted.IsVoter(member)
+            && spaces.RefillOf(space) is null
             && !others.Any(other => !wanted.IsVoter(other.Id) && SpaceRoom.Fits(view, spaces, space, other.Id)));
     }
 

@@ -14,7 +14,7 @@ internal enum SegmentForm
     Base64,
 }
 
-/// <summary>A segment of a response body. It is encoded only while it is sent, so that a long value needs no second copy in memory.</summary>
+/// <summary>A segment of a response body. It is encoded only while it is sent, so that a long value needs no second copy.</summary>
 internal readonly record struct BodySegment(ReadOnlyMemory<byte> Bytes, SegmentForm Form)
 {
     /// <summary><see cref="Encode"/> needs this much room for any one character.</summary>

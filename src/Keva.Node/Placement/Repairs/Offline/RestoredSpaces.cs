@@ -82,7 +82,8 @@ internal sealed class RestoredSpaces : IDisposable
         return spaces.Length == 0 ? [] :
         [
             .. spaces.Where(space => space.IsWaiting)
-                .Select(space => RecordOf(SystemKeys.Refill(space.Prefix), new SpaceRefill(space.Group.Value, Node: 0, Origin: null).Encode())),
+                .Select(space => RecordOf(
+                    SystemKeys.Refill(space.Prefix), new SpaceRefill(space.Group.Value, Node: 0, Origin: null).Encode())),
             RecordOf(SystemKeys.Spaces.ToArray(), GroupCounter.Encode(spaces[^1].Group.Value)),
             .. spaces.Select(space => RecordOf(
                 SystemKeys.Space(space.Prefix),

@@ -52,7 +52,10 @@ internal static class PeerMessageTargets
 
     /// <summary>A refusal long enough to be truncated. The cut may fall anywhere in a character of several bytes or UTF-16 units.</summary>
     private static byte[] LongRefusal(FuzzRandom random) =>
-        new Keva.Node.Platform.Remoting.Wire.Refusal { Reason = new string('a', random.Below(4)) + string.Concat(Enumerable.Repeat("🗝", 600)) }
+        new Keva.Node.Platform.Remoting.Wire.Refusal
+        {
+            Reason = new string('a', random.Below(4)) + string.Concat(Enumerable.Repeat("🗝", 600)),
+        }
             .ToByteArray();
 
     private static FuzzTarget Message(byte type)

@@ -12,6 +12,7 @@ namespace Keva.Store;
 /// ff 's' | session : 16 bytes                                a session; the value is its time to live, int64, in milliseconds
 /// ff 'q' | name length : uint32 | name | revision : int64    a session's place in a lock queue; no value
 /// ff 'a' | idempotency key                                   the kept result of a transaction, as <see cref="KeptAnswers"/> describes
+/// ff 'g' | …                                                 only among a checkpoint's changes: which keys changed before the oldest one
 /// ff 'h' | …                                                 only in checkpoints: a <see cref="Checkpoints.ChangeRecord"/>
 /// ff 'i'                                                     only among changes of keys: a <see cref="Layouts.SliceEvent"/>
 /// ff 'l'                                                     the group's name and its layout (<see cref="Layouts.LayoutCodec"/>)
@@ -52,6 +53,8 @@ public static class SystemKeys
 
     internal static readonly ReadOnlyMemory<byte> Changes = new byte[] { Mark, (byte)'h' };
     internal static readonly ReadOnlyMemory<byte> Sessions = new byte[] { Mark, (byte)'s' };
+
+    internal static ReadOnlySpan<byte> HistoryDigest => [Mark, (byte)'g'];
 
     internal static ReadOnlySpan<byte> SliceEvent => [Mark, (byte)'i'];
 

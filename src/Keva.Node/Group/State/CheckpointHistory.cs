@@ -13,7 +13,11 @@ namespace Keva.Node.Group.State;
 /// <param name="maxSavedBytes">How many of these bytes a checkpoint gets.</param>
 internal sealed class CheckpointHistory(long maxBytes, long maxSavedBytes)
 {
-    private readonly KeyHistory history = new(maxBytes, remembersKeys: false);
+    // Each of these keys takes up to 137 bytes in a checkpoint.
+    private const int KeysInDigest = 1024;
+
+    private readonly KeyHistory history = new(maxBytes, rememberedKeys: 0);
+    private readonly KeyHistory saved = new(Math.Min(maxBytes, maxSavedBytes), KeysInDigest);
 
     // The first and the last revision whose changes are in the checkpoint; null for none.
     private (long First, long Last)? kept;
@@ -25,11 +29,16 @@ internal sealed class CheckpointHistory(long maxBytes, long maxSavedBytes)
     public void Begin(long revision, IReadOnlyList<KeyChange> changes)
     {
         history.Begin(revision, changes);
+        saved.Begin(revision, changes);
         keptAfterWrite = kept = changes.Count > 0 ? (changes[0].Revision, changes[^1].Revision) : null;
     }
 
     /// <inheritdoc cref="KeyHistory.Add"/>
-    public void Add(IReadOnlyList<KeyChange> changes, long revision, long share) => history.Add(changes, revision, share);
+    public void Add(IReadOnlyList<KeyChange> changes, long revision, long share)
+    {
+        history.Add(changes, revision, share);
+        saved.Add(changes, revision, share);
+    }
 
     /// <inheritdoc cref="KeyHistory.Since"/>
     public IReadOnlyList<KeyChange>? Since(long revision, ReadOnlyMemory<byte> prefix) => history.Since(revision, prefix);
@@ -37,11 +46,14 @@ internal sealed class CheckpointHistory(long maxBytes, long maxSavedBytes)
     /// <summary>Returns the past changes to add to the next checkpoint, and those to remove from it.</summary>
     public HistoryDelta Take()
     {
-        var from = history.FromWithin(maxSavedBytes);
-        var added = history.After(Math.Max(from, kept?.Last ?? 0));
-        var staying = kept is var (first, last) && last > from ? (Math.Max(first, from + 1), last) : default((long, long)?);
-        keptAfterWrite = added.Count > 0 ? (staying?.Item1 ?? added[0].Revision, added[^1].Revision) : staying;
-        return new HistoryDelta(kept?.First <= from ? from : null, added);
+        var from = saved.From;
+        var added = saved.After(Math.Max(from, kept?.Last ?? 0));
+        keptAfterWrite = saved.FirstRevision is { } first ? (first, added.Count > 0 ? added[^1].Revision : kept!.Value.Last) : null;
+        return new HistoryDelta(kept?.First <= from ? from : null, added)
+        {
+            // A digest belongs to the oldest revision, and is removed with it.
+            Digest = keptAfterWrite is not null && keptAfterWrite?.First != kept?.First ? saved.Digest() : null,
+        };
     }
 
     /// <summary>Like <see cref="Take"/>, but leaves the checkpoint without past changes, so that it needs less of a full disk.</summary>
@@ -62,6 +74,11 @@ internal sealed record HistoryDelta(long? RemovedThrough, IReadOnlyList<KeyChang
 {
     public static readonly HistoryDelta None = new(null, []);
 
+    /// <inheritdoc cref="KeyHistory.Digest"/>
+    public KeyChange? Digest { get; init; }
+
+    public int AdditionCount => Added.Count + (Digest is null ? 0 : 1);
+
     public CheckpointChange? Removal => RemovedThrough is { } revision
         ? new CheckpointChange(ChangeRecord.KeyOf(0, 0), null) { RangeEnd = ChangeRecord.KeyOf(revision + 1, 0) }
         : null;
@@ -74,8 +91,18 @@ internal sealed record HistoryDelta(long? RemovedThrough, IReadOnlyList<KeyChang
         {
             position = change.Revision == revision ? position + 1 : 0;
             revision = change.Revision;
-            var key = ChangeRecord.KeyOf(revision, position);
-            yield return new CheckpointChange(key, new CheckpointRecord(key, ChangeRecord.ValueOf(change), revision, revision, 1));
+            yield return RecordOf(change, position);
         }
+
+        if (Digest is { } digest)
+        {
+            yield return RecordOf(digest, position: int.MaxValue);
+        }
+    }
+
+    private static CheckpointChange RecordOf(KeyChange change, int position)
+    {
+        var key = ChangeRecord.KeyOf(change.Revision, position);
+        return new CheckpointChange(key, new CheckpointRecord(key, ChangeRecord.ValueOf(change), change.Revision, change.Revision, 1));
     }
 }

@@ -20,7 +20,7 @@ internal static class CheckpointRecords
     /// <param name="past">The records to add to, or remove from, the history of key changes in the checkpoint.</param>
     public static CheckpointChange[] ChangesOf(CheckpointDelta delta, HistoryDelta past)
     {
-        var changes = new CheckpointChange[delta.DeletedRanges.Count + (past.Removal is null ? 0 : 1) + delta.Count + past.Added.Count];
+        var changes = new CheckpointChange[delta.DeletedRanges.Count + (past.Removal is null ? 0 : 1) + delta.Count + past.AdditionCount];
         var count = 0;
         foreach (var keys in delta.DeletedRanges)
         {

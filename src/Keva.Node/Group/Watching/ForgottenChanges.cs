@@ -1,3 +1,5 @@
+using System.Buffers.Binary;
+using System.Runtime.InteropServices;
 using Keva.Store;
 
 namespace Keva.Node.Group.Watching;
@@ -10,28 +12,57 @@ namespace Keva.Node.Group.Watching;
 /// If many changed keys share a prefix, this class remembers only the prefix instead of each key. An unchanged key may then count as
 /// changed, but a changed key never counts as unchanged.
 /// </remarks>
-internal sealed class ForgottenChanges
+/// <param name="maxCount">The most keys and prefixes that this object remembers.</param>
+internal sealed class ForgottenChanges(int maxCount)
 {
-    private const int MaxCount = 8192;
     private const int MaxBeginning = 128;
+    private const int EntryHeadSize = sizeof(long) + 1;
 
     /// <summary>For each prefix, the last revision at which a key with this prefix changed.</summary>
     private readonly Dictionary<byte[], long> changes = new(BytesComparer.Instance);
 
     public void Clear() => changes.Clear();
 
-    /// <summary>Add changes in the order of their revisions.</summary>
     public void Add(ReadOnlySpan<byte> key, long revision)
     {
         var bySpan = changes.GetAlternateLookup<ReadOnlySpan<byte>>();
-        bySpan[key[..Math.Min(key.Length, MaxBeginning)]] = revision;
-        if (changes.Count == MaxCount)
+        ref var latest = ref CollectionsMarshal.GetValueRefOrAddDefault(bySpan, key[..Math.Min(key.Length, MaxBeginning)], out _);
+        latest = Math.Max(latest, revision);
+        if (changes.Count == maxCount)
         {
             var sorted = changes.Select(change => (Beginning: change.Key, Revision: change.Value)).ToArray();
             Array.Sort(sorted, static (x, y) => x.Beginning.AsSpan().SequenceCompareTo(y.Beginning));
             changes.Clear();
-            Summarize(sorted, MaxCount / 2);
+            Summarize(sorted, maxCount / 2);
         }
+    }
+
+    /// <summary>For each entry: revision, int64, little endian | length of the prefix, one byte | prefix.</summary>
+    public byte[] Encode()
+    {
+        var bytes = new byte[changes.Keys.Sum(beginning => EntryHeadSize + beginning.Length)];
+        var rest = bytes.AsSpan();
+        foreach (var (beginning, revision) in changes)
+        {
+            BinaryPrimitives.WriteInt64LittleEndian(rest, revision);
+            rest[sizeof(long)] = (byte)beginning.Length;
+            beginning.CopyTo(rest[EntryHeadSize..]);
+            rest = rest[(EntryHeadSize + beginning.Length)..];
+        }
+
+        return bytes;
+    }
+
+    /// <summary>Adds the entries that <see cref="Encode"/> has written. Returns false if the last entry is incomplete.</summary>
+    public bool TryAddAll(ReadOnlySpan<byte> entries)
+    {
+        while (entries.Length >= EntryHeadSize && EntryHeadSize + entries[sizeof(long)] is var size && size <= entries.Length)
+        {
+            Add(entries[EntryHeadSize..size], BinaryPrimitives.ReadInt64LittleEndian(entries));
+            entries = entries[size..];
+        }
+
+        return entries.IsEmpty;
     }
 
     /// <summary>Whether a key with this prefix may have changed after this revision.</summary>

@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using System.Runtime.InteropServices;
 using Keva.Store;
 using Keva.Store.Layouts;
@@ -11,12 +12,10 @@ namespace Keva.Node.Group.Watching;
 /// The maximum size of all changes together. The size of a change includes its key, its value and some overhead. A larger revision is not
 /// kept, and neither is any revision before it, because the history has no gaps.
 /// </param>
-/// <param name="remembersKeys">
-/// Whether to remember the keys of changes that are dropped from the history. Only <see cref="Since"/> uses this.
-/// </param>
-internal sealed class KeyHistory(long maxBytes, bool remembersKeys = true)
+/// <param name="rememberedKeys">How many keys and prefixes of dropped changes the history remembers.</param>
+internal sealed class KeyHistory(long maxBytes, int rememberedKeys = 8192)
 {
-    private readonly ForgottenChanges? forgotten = remembersKeys ? new() : null;
+    private readonly ForgottenChanges? forgotten = rememberedKeys > 0 ? new(rememberedKeys) : null;
 
     // This is a list and not a queue, so that a watcher's missed changes can be found without reading all older changes. Dropped changes
     // stay at the front of the list and are removed in bulk, because each removal moves all other changes.
@@ -34,13 +33,16 @@ internal sealed class KeyHistory(long maxBytes, bool remembersKeys = true)
 
     public int Count => changes.Count - dropped;
 
+    /// <summary>The revision of the oldest change; null if there is none.</summary>
+    public long? FirstRevision => Count > 0 ? changes[dropped].Revision : null;
+
     public long Bytes { get; private set; }
 
     /// <summary>The total size in bytes of all changes that were ever added.</summary>
     public long BytesAdded { get; private set; }
 
     /// <summary>Forgets everything, and starts again at this revision of the store.</summary>
-    /// <param name="before">The latest changes up to this revision, without gaps.</param>
+    /// <param name="before">The latest changes up to this revision, without gaps. They may include a <see cref="Digest"/>.</param>
     public void Begin(long revision, IReadOnlyList<KeyChange> before)
     {
         changes.Clear();
@@ -49,7 +51,24 @@ internal sealed class KeyHistory(long maxBytes, bool remembersKeys = true)
         began = before.Count > 0 ? before[0].Revision - 1 : revision;
         From = began;
         Bytes = 0;
-        Add(before, revision);
+        if (before.FirstOrDefault(IsDigest) is { Record.IsNone: false } digest && digest.Revision == From + 1)
+        {
+            TakeOver(digest.Record.KeySpan[SystemKeys.HistoryDigest.Length..]);
+        }
+
+        Add([.. before.Where(change => !IsDigest(change))], revision);
+    }
+
+    /// <summary>
+    /// Returns what this history knows about the time before <see cref="FirstRevision"/>, for a checkpoint. The digest has the form of a
+    /// change at that revision: the deletion of an internal key. So older releases load it, show it to no watcher, and delete it in time.
+    /// </summary>
+    public KeyChange Digest()
+    {
+        var start = new byte[sizeof(long)];
+        BinaryPrimitives.WriteInt64LittleEndian(start, began);
+        var key = KeyValueRecord.KeyOnly([.. SystemKeys.HistoryDigest, .. start], forgotten!.Encode());
+        return new KeyChange(KeyChangeKind.Deleted, FirstRevision!.Value, key);
     }
 
     /// <summary>Adds the changes since the last call, in order.</summary>
@@ -116,19 +135,14 @@ internal sealed class KeyHistory(long maxBytes, bool remembersKeys = true)
     /// </summary>
     public IReadOnlyList<KeyChange> After(long revision) => changes[FirstAfter(revision)..];
 
-    /// <summary>What <see cref="From"/> would be if the history could hold only this many bytes.</summary>
-    public long FromWithin(long bytes)
-    {
-        var left = bytes;
-        for (var i = changes.Count - 1; Bytes > bytes && i >= dropped; i--)
-        {
-            if ((left -= changes[i].Bytes) < 0)
-            {
-                return changes[i].Revision;
-            }
-        }
+    private static bool IsDigest(KeyChange change) => change.Record.KeySpan.StartsWith(SystemKeys.HistoryDigest);
 
-        return From;
+    private void TakeOver(ReadOnlySpan<byte> digest)
+    {
+        if (BinaryPrimitives.TryReadInt64LittleEndian(digest, out var start) && forgotten?.TryAddAll(digest[sizeof(long)..]) == true)
+        {
+            began = start;
+        }
     }
 
     private void DropOldestRevision()

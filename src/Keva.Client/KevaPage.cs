@@ -72,6 +72,6 @@ public sealed record KevaKey(string Key, long Revision)
     /// <summary>The value, if <see cref="KevaRange.WithValues"/> is true.</summary>
     public ReadOnlyMemory<byte> Value { get; init; }
 
-    /// <summary>The exact key, if it is not UTF-8. Older releases stored such keys for applications that embed a node.</summary>
+    /// <summary>The exact key, if it is not UTF-8.</summary>
     internal byte[]? Bytes { get; init; }
 }

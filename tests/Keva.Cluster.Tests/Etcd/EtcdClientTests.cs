@@ -127,7 +127,6 @@ public sealed class EtcdClientTests(EtcdClientTests.OneNode shared) : IClassFixt
 
     [Theory]
     [InlineData("/v3/kv/put", """{"key":"/w=="}""", 3)]
-    [InlineData("/v3/kv/put", """{"key":"gA=="}""", 3)]
     [InlineData("/v3/kv/range", """{"key":"/2s="}""", 3)]
     [InlineData("/v3/kv/deleterange", """{"key":"/2s="}""", 3)]
     [InlineData("/v3/kv/txn", """{"compare":[{"key":"/2s="}]}""", 3)]

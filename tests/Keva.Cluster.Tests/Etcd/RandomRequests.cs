@@ -11,7 +11,7 @@ namespace Keva.Cluster.Tests.Etcd;
 /// <param name="revisions">The server's revision after each change of keys.</param>
 internal sealed class RandomRequests(int seed, IReadOnlyList<long> revisions)
 {
-    private static readonly string[] Keys = ["a", "a\0", "a/", "a/1", "a/2", "a0", "b", "b/1", "c", "d"];
+    private static readonly string[] Keys = ["a", "a\0", "a/", "a/1", "a/2", "a0", "a\u00ff", "b", "b/1", "c", "d", "\u0080\u00ff"];
 
     private readonly Random random = new(seed);
 

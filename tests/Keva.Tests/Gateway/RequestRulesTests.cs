@@ -12,16 +12,17 @@ public sealed class RequestRulesTests(NodeAlone node) : IClassFixture<NodeAlone>
 {
     private static readonly byte[] Key = [.. "key"u8];
     private static readonly byte[] NoText = [0xc3, 0x28];
+    private static readonly byte[] Reserved = [0xff, 0x61];
 
     private static readonly Dictionary<string, (KevaError Error, Func<IKeyValueStore, Task<WriteOutcome>> Write)> InvalidWrites = new()
     {
         ["set of an empty key"] = (KevaError.BadRequest, store => store.SetAsync(default, Key)),
         ["delete of an empty key"] = (KevaError.BadRequest, store => store.DeleteAsync(default)),
-        ["key that is no text"] = (KevaError.BadRequest, store => store.SetAsync(NoText, Key)),
+        ["key that begins with 0xFF"] = (KevaError.BadRequest, store => store.SetAsync(Reserved, Key)),
         ["long key"] = (KevaError.KeyTooLarge, store => store.SetAsync(Letters(4097), Key)),
         ["long value"] = (KevaError.ValueTooLarge, store => store.SetAsync(Key, new byte[40 << 20])),
         ["step with an empty key"] = (KevaError.BadRequest, With(TransactionStep.Set(default, Key))),
-        ["step with a key that is no text"] = (KevaError.BadRequest, With(TransactionStep.Set(NoText, Key))),
+        ["step with a key that begins with 0xFF"] = (KevaError.BadRequest, With(TransactionStep.Set(Reserved, Key))),
         ["step with an empty prefix"] = (KevaError.BadRequest, With(TransactionStep.DeletePrefix(default))),
         ["step of no kind"] = (KevaError.BadRequest, With(new TransactionStep((StepKind)99, Key, default))),
         ["negative time to live"] = (KevaError.BadRequest, With(TransactionStep.Touch(Key, -1))),

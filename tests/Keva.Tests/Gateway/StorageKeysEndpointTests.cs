@@ -128,7 +128,7 @@ public sealed class StorageKeysEndpointTests : IAsyncLifetime
     [InlineData("consistency=stale&consistency=stale", "'consistency' is given twice")]
     [InlineData("consistency=strong", "'strong' is not a consistency")]
     [InlineData("prefix=%2", "prefix has a bad percent-escape '%2'")]
-    [InlineData("after=%FF", "after is not UTF-8")]
+    [InlineData("after=%FF", "0xFF")]
     [InlineData("start=a", "no query parameter 'start'; a listing takes 'prefix'")]
     public async Task What_it_does_not_take_is_refused_with_what_it_takes(string query, string reason)
     {

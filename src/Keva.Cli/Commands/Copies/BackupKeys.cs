@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Runtime.CompilerServices;
 using System.Text;
-using System.Text.Unicode;
 using Keva.Node.Copies;
 
 namespace Keva.Cli.Commands.Copies;
@@ -39,10 +38,7 @@ internal sealed class BackupKeys(BackupReader backup, string prefix, TimeProvide
             if (record.Key.StartsWith(begin))
             {
                 var timeToLive = record.EndsAt == 0 ? null : string.Create(CultureInfo.InvariantCulture, $"{record.EndsAt - now}ms");
-                var entry = new ImportedEntry(Terminal.TextOf(record.Key), record.Value.ToArray(), timeToLive)
-                {
-                    Problem = Utf8.IsValid(record.Key) ? null : "its name is not UTF-8",
-                };
+                var entry = ImportedEntry.Of(record.Key, record.Value.ToArray(), timeToLive);
                 selected.Add(new BackupKey(entry, record.ModRevision, HasExpired: record.EndsAt > 0 && record.EndsAt <= now));
             }
         }

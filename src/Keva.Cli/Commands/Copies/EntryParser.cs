@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Text;
 using System.Text.Json;
-using System.Text.Unicode;
 using Keva.Node.Fronts.Http.Requests;
 
 namespace Keva.Cli.Commands.Copies;
@@ -13,9 +12,8 @@ namespace Keva.Cli.Commands.Copies;
 /// </summary>
 internal ref struct EntryParser
 {
-    private static readonly UTF8Encoding Strict = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
-
     private string? key;
+    private string? key64;
     private string? text;
     private string? value;
     private string? bytes64;
@@ -31,7 +29,7 @@ internal ref struct EntryParser
     private bool hasNamespace;
 
     /// <summary>Whether the object has a key or a value.</summary>
-    public readonly bool HasBegun => key is not null || text is not null || value is not null || bytes64 is not null;
+    public readonly bool HasBegun => (key ?? key64) is not null || text is not null || value is not null || bytes64 is not null;
 
     /// <summary>
     /// Reads a property of the object. The reader must be at the property's value, and the buffer must contain the whole value.
@@ -50,6 +48,9 @@ internal ref struct EntryParser
         {
             case "key":
                 key = TextOf(name, ref reader);
+                break;
+            case "key64":
+                key64 = TextOf(name, ref reader);
                 break;
             case "val":
                 text = TextOf(name, ref reader);
@@ -98,28 +99,27 @@ internal ref struct EntryParser
         if (isInKvs || isOfEtcd)
         {
             return notOfEtcd is null
-                ? OfEtcd(BytesOf("key", key ?? ""), BytesOf("value", value ?? "")) with { LacksValue = value is null }
+                ? Checked(ImportedEntry.Of(BytesOf("key", key ?? ""), BytesOf("value", value ?? ""), null) with
+                {
+                    HasLease = hasLease,
+                    LacksValue = value is null,
+                })
                 : throw new ImportException($"a key of etcd has no property '{Terminal.OneLine(notOfEtcd)}'");
         }
 
-        if (key is null)
+        if (key is null && key64 is null)
         {
-            throw new ImportException(unknown switch
-            {
-                null => "there is no 'key'",
-                "key64" => "the key in 'key64' is not UTF-8, so Keva no longer stores it; give the line a 'key' instead",
-                _ => $"there is no 'key', but '{Terminal.OneLine(unknown)}'",
-            });
+            throw new ImportException(unknown is null ? "there is no 'key'" : $"there is no 'key', but '{Terminal.OneLine(unknown)}'");
         }
 
+        // A list has both properties, but only the second is exact.
+        var name = key64 is null ? Encoding.UTF8.GetBytes(key!) : BytesOf("key64", key64);
         if (bytes64 is not null || text is not null)
         {
             // Refuse unknown properties: if a misspelt "ttl" were ignored, the key would never expire.
+            var content = bytes64 is null ? Encoding.UTF8.GetBytes(text!) : BytesOf("val64", bytes64);
             return unknown is null || isList
-                ? Checked(new ImportedEntry(key, bytes64 is null ? Encoding.UTF8.GetBytes(text!) : BytesOf("val64", bytes64), timeToLive)
-                {
-                    HasLease = hasLease,
-                })
+                ? Checked(ImportedEntry.Of(name, content, timeToLive) with { HasLease = hasLease })
                 : throw new ImportException(
                     $"there is no property '{Terminal.OneLine(unknown)}'; a key has 'key', 'val' or 'val64', and 'ttl'");
         }
@@ -139,20 +139,13 @@ internal ref struct EntryParser
         }
 
         return notOfConsul is null
-            ? Checked(new ImportedEntry(key, BytesOf("value", value), null)
+            ? Checked(ImportedEntry.Of(name, BytesOf("value", value), null) with
             {
                 HasFlags = hasFlags,
                 HasLease = hasLease,
                 HasNamespace = hasNamespace,
             })
             : throw new ImportException($"a key of Consul has no property '{Terminal.OneLine(notOfConsul)}'");
-    }
-
-    private readonly ImportedEntry OfEtcd(byte[] name, byte[] content)
-    {
-        var isText = Utf8.IsValid(name);
-        var entry = new ImportedEntry(isText ? Strict.GetString(name) : Terminal.TextOf(name), content, null) { HasLease = hasLease };
-        return isText ? Checked(entry) : entry with { Problem = "a key is text in UTF-8" };
     }
 
     private static ImportedEntry Checked(ImportedEntry entry)

@@ -62,7 +62,7 @@ internal sealed class ImportBatch(long first)
                 foreach (var entry in entries)
                 {
                     json.WriteStartObject();
-                    json.WriteString("key"u8, entry.Key);
+                    WriteKey(json, entry);
                     json.WriteBoolean("exists"u8, false);
                     json.WriteEndObject();
                 }
@@ -101,11 +101,23 @@ internal sealed class ImportBatch(long first)
         return body.WrittenMemory;
     }
 
+    private static void WriteKey(Utf8JsonWriter json, ImportedEntry entry)
+    {
+        if (entry.Bytes is { } bytes)
+        {
+            json.WriteBase64String("key64"u8, bytes);
+        }
+        else
+        {
+            json.WriteString("key"u8, entry.Key);
+        }
+    }
+
     private static void WriteGet(Utf8JsonWriter json, ImportedEntry entry)
     {
         json.WriteStartObject();
         json.WriteString("cmd"u8, "get"u8);
-        json.WriteString("key"u8, entry.Key);
+        WriteKey(json, entry);
         json.WriteEndObject();
     }
 
@@ -113,7 +125,7 @@ internal sealed class ImportBatch(long first)
     {
         json.WriteStartObject();
         json.WriteString("cmd"u8, "set"u8);
-        json.WriteString("key"u8, entry.Key);
+        WriteKey(json, entry);
         if (Utf8.IsValid(entry.Value))
         {
             json.WriteString("val"u8, entry.Value);

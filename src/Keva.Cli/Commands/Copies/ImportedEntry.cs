@@ -1,3 +1,7 @@
+using System.Text;
+using System.Text.Unicode;
+using Keva.Store;
+
 namespace Keva.Cli.Commands.Copies;
 
 /// <summary>A key to import, with its value and the other properties that the file gives for it.</summary>
@@ -5,6 +9,9 @@ namespace Keva.Cli.Commands.Copies;
 /// <param name="TimeToLive">The key's time to live, as text that includes a unit; null if the key does not expire.</param>
 internal sealed record ImportedEntry(string Key, byte[] Value, string? TimeToLive)
 {
+    /// <summary>The exact key, if it is not UTF-8.</summary>
+    public byte[]? Bytes { get; private init; }
+
     /// <summary>Why the key cannot be imported; null if it can.</summary>
     public string? Problem { get; init; }
 
@@ -19,4 +26,12 @@ internal sealed record ImportedEntry(string Key, byte[] Value, string? TimeToLiv
 
     /// <summary>Whether the key is in a Consul namespace or partition.</summary>
     public bool HasNamespace { get; init; }
+
+    public static ImportedEntry Of(ReadOnlySpan<byte> key, byte[] value, string? timeToLive) => Utf8.IsValid(key)
+        ? new ImportedEntry(Encoding.UTF8.GetString(key), value, timeToLive)
+        : new ImportedEntry(Terminal.TextOf(key), value, timeToLive)
+        {
+            Bytes = key.ToArray(),
+            Problem = SystemKeys.Contains(key) ? "a key does not begin with the byte 0xFF" : null,
+        };
 }

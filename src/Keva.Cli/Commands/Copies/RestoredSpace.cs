@@ -28,7 +28,7 @@ internal sealed class RestoredSpace
     private KevaKey? Next => next < page.Keys.Count ? page.Keys[next] : null;
 
     public static async Task<RestoredSpace> OpenAsync(KevaClient cluster, string prefix, CancellationToken cancellation) =>
-        new(cluster, prefix, await cluster.ListPageAsync(RangeAfter(prefix, null), cancellation));
+        new(cluster, prefix, await cluster.ListPageAsync(RangeOf(prefix), cancellation));
 
     /// <summary>Call this for each key of the backup, in key order.</summary>
     /// <exception cref="IOException">
@@ -41,7 +41,7 @@ internal sealed class RestoredSpace
             return;
         }
 
-        var order = Compare(existing.Key, entry.Key);
+        var order = Compare(existing, entry);
         if (order > 0)
         {
             return;
@@ -53,9 +53,9 @@ internal sealed class RestoredSpace
         }
 
         next++;
-        if (Next is null && page.Next is { } after)
+        if (Next is null && page.Next is not null)
         {
-            page = await cluster.ListPageAsync(RangeAfter(prefix, after), cancellation);
+            page = await cluster.ListPageAsync(RangeOf(prefix).Following(page), cancellation);
             next = 0;
         }
     }
@@ -70,11 +70,11 @@ internal sealed class RestoredSpace
         }
     }
 
-    private static KevaRange RangeAfter(string prefix, string? after) => new() { Prefix = prefix, After = after, WithValues = true };
+    private static KevaRange RangeOf(string prefix) => new() { Prefix = prefix, WithValues = true };
 
     /// <summary>Compares keys by their bytes, because nodes and backups sort keys that way.</summary>
-    private static int Compare(string one, string other) =>
-        Encoding.UTF8.GetBytes(one).AsSpan().SequenceCompareTo(Encoding.UTF8.GetBytes(other));
+    private static int Compare(KevaKey one, ImportedEntry other) =>
+        (one.Bytes ?? Encoding.UTF8.GetBytes(one.Key)).AsSpan().SequenceCompareTo(other.Bytes ?? Encoding.UTF8.GetBytes(other.Key));
 
     private IOException InUse(KevaKey existing) => new(
         $"the space '{prefix}' is in use: its key '{Terminal.OneLine(existing.Key)}' is not in the backup, or has another value there. "

@@ -5,6 +5,9 @@ namespace Keva.Node.Service.Keys;
 /// <summary>The limits on keys and values, for <c>POST /</c> and for <c>/v1/storage</c>.</summary>
 internal static class KeyRules
 {
+    public static readonly KevaFailure Reserved = new(
+        KevaError.BadRequest, "The key begins with the byte 0xFF, which is not UTF-8, and marks Keva's own records.");
+
     public static KevaFailure? CheckLength(int keyBytes, int maxKeyBytes)
     {
         if (keyBytes == 0)

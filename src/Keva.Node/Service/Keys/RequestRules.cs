@@ -1,6 +1,5 @@
 using System.Buffers.Binary;
 using System.Collections.Immutable;
-using System.Text.Unicode;
 using Keva.Node.Gateway;
 using Keva.Store;
 using Keva.Store.Commands;
@@ -13,8 +12,8 @@ namespace Keva.Node.Service.Keys;
 /// </summary>
 /// <remarks>
 /// A committed command that the state machine cannot apply stops every node, also after a restart. So these rules must hold before the log.
-/// They are stricter for a key that is set than for a key that is read or deleted. Older releases stored keys that are too long or not
-/// UTF-8, and users must be able to read and delete these keys.
+/// They are stricter for a key that is set than for a key that is read or deleted. Older releases stored keys that are too long, and
+/// users must be able to read and delete these keys.
 /// </remarks>
 internal sealed class RequestRules(int maxKeyBytes, int maxValueBytes)
 {
@@ -23,17 +22,13 @@ internal sealed class RequestRules(int maxKeyBytes, int maxValueBytes)
     // In the log, each condition and each step takes at most this many bytes beside its key and its value.
     private const int BytesPerPart = 33;
 
-    private static readonly KevaFailure NoText = Invalid("The key is not UTF-8.");
-
     // A conditional write names its key three times. The rest is room for the overhead of the most parts that HTTP allows.
     private readonly long maxRequestBytes = maxValueBytes + (3L * maxKeyBytes) + (48 * 1024);
 
     public KevaFailure? CheckSet(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) =>
-        KeyRules.CheckLength(key.Length, maxKeyBytes)
-        ?? (Utf8.IsValid(key) ? null : NoText)
-        ?? (value.Length > maxValueBytes ? KeyRules.ValueTooLarge(maxValueBytes) : null);
+        CheckUserKey(key) ?? (value.Length > maxValueBytes ? KeyRules.ValueTooLarge(maxValueBytes) : null);
 
-    public KevaFailure? CheckDelete(ReadOnlySpan<byte> key) => SystemKeys.Contains(key) ? NoText : CheckExistingKey(key);
+    public KevaFailure? CheckDelete(ReadOnlySpan<byte> key) => SystemKeys.Contains(key) ? KeyRules.Reserved : CheckExistingKey(key);
 
     public KevaFailure? CheckRead(ReadOnlySpan<byte> key, ReadConsistency consistency) => CheckExistingKey(key) ?? Check(consistency);
 
@@ -100,7 +95,7 @@ internal sealed class RequestRules(int maxKeyBytes, int maxValueBytes)
         }
 
         return !keys.HasOnlyUserKeys
-            ? NoText
+            ? KeyRules.Reserved
             : KeyRules.CheckLength(Math.Max(1, Math.Max(keys.Start.Length, keys.End.Length) - 1), maxKeyBytes);
     }
 
@@ -133,7 +128,7 @@ internal sealed class RequestRules(int maxKeyBytes, int maxValueBytes)
         : null;
 
     private KevaFailure? CheckUserKey(ReadOnlySpan<byte> key) =>
-        SystemKeys.Contains(key) ? NoText : KeyRules.CheckLength(key.Length, maxKeyBytes);
+        SystemKeys.Contains(key) ? KeyRules.Reserved : KeyRules.CheckLength(key.Length, maxKeyBytes);
 
     private KevaFailure? CheckExistingKey(ReadOnlySpan<byte> key) =>
         key.IsEmpty || key.Length > maxRequestBytes ? KeyRules.CheckLength(key.Length, maxKeyBytes) : null;
@@ -191,7 +186,7 @@ internal sealed class RequestRules(int maxKeyBytes, int maxValueBytes)
             StepKind.ChangeLayout or StepKind.Refuse => Invalid("Only nodes use this kind of step."),
             _ when step.Form.Target == StepTarget.Space => Invalid("Create and delete spaces with 'keva space', or at /v1/spaces."),
             _ when step.Form.OnlyReads => CheckExistingKey(key),
-            _ when SystemKeys.Contains(key) => IsValidOnSystemKey(step) ? null : NoText,
+            _ when SystemKeys.Contains(key) => IsValidOnSystemKey(step) ? null : KeyRules.Reserved,
             StepKind.Set => CheckSet(key, step.Value.Span),
             StepKind.Increment => CheckSet(key, default)
                 ?? (step.Value.Length == sizeof(long) ? null : Invalid("Create an increment with TransactionStep.Increment.")),

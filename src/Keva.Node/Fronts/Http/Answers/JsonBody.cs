@@ -53,7 +53,7 @@ internal sealed class JsonBody : IBufferWriter<byte>
     }
 
     /// <summary>
-    /// Writes a key. Older releases stored keys that are not UTF-8. The text of such a key is not exact, so a second property has the key
+    /// Writes a key. If the key is not UTF-8, its text is not exact, so a second property has the key
     /// in base 64.
     /// </summary>
     public void WriteKey(ReadOnlySpan<byte> name, ReadOnlyMemory<byte> key)

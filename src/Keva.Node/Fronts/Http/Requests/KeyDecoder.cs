@@ -22,7 +22,7 @@ public static class KeyDecoder
         [NotNullWhen(true)] out byte[]? key,
         [NotNullWhen(false)] out KevaFailure? failure) => TryDecode(encoded, maxKeyBytes, takesAnyBytes: false, out key, out failure);
 
-    /// <param name="takesAnyBytes">Whether the key need not be UTF-8. Older releases stored such keys, which users must delete.</param>
+    /// <param name="takesAnyBytes">Whether the key need not be UTF-8. It still cannot name one of the store's own records.</param>
     internal static bool TryDecode(
         ReadOnlySpan<char> encoded,
         int maxKeyBytes,
@@ -67,10 +67,18 @@ public static class KeyDecoder
     {
         var bytes = new byte[length];
         Decode(encoded, bytes);
-        var isText = Utf8.IsValid(bytes) || (takesAnyBytes && !SystemKeys.Contains(bytes));
-        text = isText ? bytes : null;
-        failure = isText ? null : new KevaFailure(KevaError.BadRequest, $"The {name} is not UTF-8 after percent-decoding.");
-        return isText;
+        if (takesAnyBytes ? SystemKeys.Contains(bytes) : !Utf8.IsValid(bytes))
+        {
+            text = null;
+            failure = takesAnyBytes
+                ? KeyRules.Reserved
+                : new KevaFailure(KevaError.BadRequest, $"The {name} is not UTF-8 after percent-decoding.");
+            return false;
+        }
+
+        text = bytes;
+        failure = null;
+        return true;
     }
 
     private static KevaFailure? Check(ReadOnlySpan<char> encoded, string name, out int decodedLength)

@@ -97,7 +97,7 @@ public ref struct JsonCommandParser
 
         reader.Read();
         var content = default(byte[]);
-        if (name is "cmd" or "key" or "val" or "val64" or "ttl")
+        if (name is "cmd" or "key" or "key64" or "val" or "val64" or "ttl")
         {
             // A client with one record for all commands sends null for the properties that it does not use.
             if (reader.TokenType == JsonTokenType.Null && name is not ("cmd" or "key"))
@@ -120,6 +120,7 @@ public ref struct JsonCommandParser
         {
             "cmd" => Once(name, ref verb, Encoding.UTF8.GetString(content!)),
             "key" => Once(name, ref key, content!),
+            "key64" => reader.TryGetBytesFromBase64(out var exact) ? Once(name, ref key, exact) : Refuse("'key64' is not base64."),
             "val" => Once(name, ref text, content!),
             "val64" => reader.TryGetBytesFromBase64(out var bytes)
                 ? Once(name, ref this.bytes, bytes)
@@ -145,6 +146,11 @@ public ref struct JsonCommandParser
         if (key is null)
         {
             return Refuse("'key' is missing.");
+        }
+
+        if (SystemKeys.Contains(key))
+        {
+            return KeyRules.Reserved;
         }
 
         if ((form.Verb == CommandVerb.List && key.Length == 0 ? null : KeyRules.CheckLength(key.Length, maxKeyBytes)) is { } badKey)

@@ -80,7 +80,7 @@ internal sealed class ListParameters
             return ReadParameters.GivenTwice(name);
         }
 
-        // A page may end with a key that is not UTF-8, if an older release has stored one.
+        // A page may end with a key that is not UTF-8.
         _ = KeyDecoder.TryDecodePart(value, name, maxKeyBytes, out text, out var failure, takesAnyBytes: name == "after");
         return failure;
     }

@@ -195,12 +195,7 @@ internal sealed class StorageEndpoint(KevaHttpOptions limits, KeyWaiter waiter)
     }
 
     private bool TryDecodeKey(HttpExchange exchange, out byte[]? key, out KevaFailure? failure) =>
-        KeyDecoder.TryDecode(
-            exchange.Target.Path[PathPrefix.Length..],
-            limits.MaxKeyBytes,
-            takesAnyBytes: exchange.Method == "DELETE",
-            out key,
-            out failure);
+        KeyDecoder.TryDecode(exchange.Target.Path[PathPrefix.Length..], limits.MaxKeyBytes, takesAnyBytes: true, out key, out failure);
 
     private bool TryReadWrite(HttpExchange exchange, out byte[]? key, out KeyWriteOptions options, out KevaFailure? failure)
     {

@@ -9,6 +9,7 @@ using Keva.Node.Base.Text;
 using Keva.Node.Gateway;
 using Keva.Node.Gateway.Http;
 using Keva.Node.Service.Keys;
+using Keva.Store;
 using Keva.Store.Commands;
 
 namespace Keva.Node.Fronts.Http.Routes.Keys;
@@ -151,9 +152,9 @@ internal sealed class TransactionParser
         var relation = ReadOperator(item);
         foreach (var property in item.EnumerateObject().Where(property => property.Name != "op"))
         {
-            if (property.Name == "key")
+            if (property.Name is "key" or "key64")
             {
-                key = ReadKey(property);
+                key = key is null ? ReadKey(property) : throw Refuse("takes 'key' or 'key64', not both");
                 continue;
             }
 
@@ -226,32 +227,31 @@ internal sealed class TransactionParser
 
     private ReadOnlyMemory<byte> ReadKey(JsonProperty property)
     {
-        var key = property.Value.ValueKind == JsonValueKind.String
-            ? Encoding.UTF8.GetBytes(TextOf(property))
-            : throw Refuse("'key' must be a string");
-        return KeyRules.CheckLength(key.Length, maxKeyBytes) is { } bad
+        var key = ReadBytes(property);
+        return (SystemKeys.Contains(key) ? KeyRules.Reserved : KeyRules.CheckLength(key.Length, maxKeyBytes)) is { } bad
             ? throw new RefusedException(bad with { Message = $"{place}: {bad.Message}" })
             : key;
     }
 
     private ReadOnlyMemory<byte> ReadValue(JsonProperty property)
     {
+        var value = ReadBytes(property);
+        return value.Length <= maxValueBytes ? value : throw new RefusedException(KeyRules.ValueTooLarge(maxValueBytes));
+    }
+
+    private byte[] ReadBytes(JsonProperty property)
+    {
         if (property.Value.ValueKind != JsonValueKind.String)
         {
             throw Refuse($"'{property.Name}' must be a string");
         }
 
-        byte[]? value;
-        if (property.Name == "val")
+        if (property.Name is "key" or "val")
         {
-            value = Encoding.UTF8.GetBytes(TextOf(property));
-        }
-        else if (!property.Value.TryGetBytesFromBase64(out value))
-        {
-            throw Refuse("'val64' is not base64");
+            return Encoding.UTF8.GetBytes(TextOf(property));
         }
 
-        return value!.Length <= maxValueBytes ? value : throw new RefusedException(KeyRules.ValueTooLarge(maxValueBytes));
+        return property.Value.TryGetBytesFromBase64(out var bytes) ? bytes : throw Refuse($"'{property.Name}' is not base64");
     }
 
     private string TextOf(JsonProperty property)

@@ -171,7 +171,8 @@ internal readonly record struct Growth(long Data, long Bookkeeping)
         var exists = state.TryGet(step.Key.Span, out var old);
         var charge = RecordCharge.Of(step.Key.Length, step.Value.Length, step.TimeToLive != 0, hasSession);
         var more = Math.Max(0, charge - RecordCharge.Of(exists ? old : default));
-        var isBookkeeping = SystemKeys.Contains(step.Key.Span)
+        var isFurtherSession = state.SessionCount >= StoreLimits.MostSessions && SystemKeys.IsSession(step.Key.Span, out _);
+        var isBookkeeping = (SystemKeys.Contains(step.Key.Span) && !isFurtherSession)
             || (hasSession && step.Value.Length <= MaxLockValueBytes)
             || (exists && step.Value.Length <= old.Value.Length);
         return isBookkeeping ? new Growth(0, more) : new Growth(more, 0);

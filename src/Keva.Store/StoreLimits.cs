@@ -7,7 +7,8 @@ namespace Keva.Store;
 public static class StoreLimits
 {
     /// <summary>
-    /// The maximum number of sessions. After a change of leader, the store renews all sessions at once, so their number must be limited.
+    /// The maximum number of sessions in older releases. A cluster lifts this limit when a client first reaches it. Further sessions count
+    /// as data, so a full store refuses them.
     /// </summary>
     public const int MostSessions = 10_000;
 

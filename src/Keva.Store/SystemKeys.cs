@@ -22,6 +22,7 @@ namespace Keva.Store;
 /// ff 'p' | prefix                                            a <see cref="Space"/>; with no prefix: the last group number used, uint32
 /// ff 'r'                                                     the entry from which the cluster was recovered: term, index as int64
 /// ff 't'                                                     the last term, int64, in which the store renewed all sessions
+/// ff 'u'                                                     only the memory limits the number of sessions; no value
 /// ff 'v'                                                     the command version that a user has just asked for, uint16
 /// ff 'w' | node : uint64                                     a backup on that node keeps the next slice from beginning; no value
 /// </code>
@@ -47,6 +48,7 @@ public static class SystemKeys
     /// </summary>
     public static readonly ReadOnlyMemory<byte> Spaces = new byte[] { Mark, (byte)'p' };
 
+    internal static readonly ReadOnlyMemory<byte> UnlimitedSessions = new byte[] { Mark, (byte)'u' };
     internal static readonly ReadOnlyMemory<byte> WantedVersion = new byte[] { Mark, (byte)'v' };
     internal static readonly ReadOnlyMemory<byte> RecoveredFrom = new byte[] { Mark, (byte)'r' };
     internal static readonly ReadOnlyMemory<byte> Layout = new byte[] { Mark, (byte)'l' };

@@ -136,6 +136,7 @@ internal readonly struct TransactionRun(RecordTable table, Transaction transacti
         if (step.Kind == StepKind.Set && SystemKeys.IsSession(step.Key.Span, out _))
         {
             return table.Derived.SessionCount + steps > StoreLimits.MostSessions
+                && !table.Records.TryGet(SystemKeys.UnlimitedSessions.Span, out _)
                 ? TransactionRefusal.TooManySessions
                 : TransactionRefusal.None;
         }

@@ -1,5 +1,6 @@
 using Grpc.Core;
 using Keva.Node.Gateway;
+using Keva.Node.Group.Requests;
 using Microsoft.AspNetCore.Http;
 
 namespace Keva.Etcd.Calls;
@@ -37,6 +38,7 @@ internal static class EtcdErrors
         KevaError.Forbidden => PermissionDenied,
         KevaError.CrossOrigin => Own(StatusCode.PermissionDenied, failure.Message),
         KevaError.Compacted => Defined(StatusCode.OutOfRange, "mvcc: required revision has been compacted"),
+        KevaError.Busy when failure == TransactionRefusals.TooManySessions => Own(StatusCode.ResourceExhausted, failure.Message),
         KevaError.Busy => Busy,
         KevaError.AnswerTooLarge => Own(StatusCode.ResourceExhausted, failure.Message),
         KevaError.DiskFull or KevaError.StoreFull => Defined(StatusCode.ResourceExhausted, "mvcc: database space exceeded"),

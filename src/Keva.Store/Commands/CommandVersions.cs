@@ -25,6 +25,9 @@ public static class CommandVersions
     /// <summary>The opt-in version in which group 0 records the possible voters of each space. It adds no command.</summary>
     internal const int PossibleVoters = 11;
 
+    /// <summary>The opt-in version in which every member obeys <see cref="SystemKeys.UnlimitedSessions"/>.</summary>
+    internal const int UnlimitedSessions = 11;
+
     // From version 4 on, each version reserves one kind of command: a transaction whose CommandKind is the version plus this offset.
     private const int KindOffset = 2;
 

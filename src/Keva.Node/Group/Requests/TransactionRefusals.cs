@@ -18,6 +18,11 @@ internal static class TransactionRefusals
     /// <inheritdoc cref="KevaFailure.Elsewhere"/>
     public static KevaFailure Elsewhere => KevaFailure.Elsewhere;
 
+    public static KevaFailure TooManySessions { get; } = new(
+        KevaError.Busy,
+        $"The cluster has {StoreLimits.MostSessions} sessions and leases already. For more, all members must be running release 1.0.0 or "
+        + "later; nothing was done.");
+
     public static KevaFailure SpaceOverlaps { get; } =
         new(KevaError.PreconditionFailed, "Another space contains some of these keys already; nothing was done.");
 
@@ -30,8 +35,7 @@ internal static class TransactionRefusals
         null or TransactionRefusal.None => null,
         TransactionRefusal.NoSession =>
             new KevaFailure(KevaError.NoSession, "There is no such session, or it has ended; nothing was done."),
-        TransactionRefusal.TooManySessions =>
-            new KevaFailure(KevaError.Busy, $"The cluster has {StoreLimits.MostSessions} sessions already; end those that nobody needs."),
+        TransactionRefusal.TooManySessions => TooManySessions,
         TransactionRefusal.TooManyOfSession =>
             new KevaFailure(KevaError.Busy, $"The session has {StoreLimits.MostOfSession} keys and locks already; nothing was done."),
         TransactionRefusal.TooManyAnswers => new KevaFailure(

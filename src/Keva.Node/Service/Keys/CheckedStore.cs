@@ -1,7 +1,9 @@
 using Keva.Node.Base.Contracts;
 using Keva.Node.Gateway;
+using Keva.Node.Group.Requests;
 using Keva.Node.Routing;
 using Keva.Node.Watching;
+using Keva.Store;
 using Keva.Store.Commands;
 
 namespace Keva.Node.Service.Keys;
@@ -25,6 +27,11 @@ internal sealed class CheckedStore(IKeyValueStore store, RequestRules rules) : I
         if (rules.CheckTransaction(transaction) is { } failure)
         {
             return RefuseAsync(failure);
+        }
+
+        if (Upgrade is not null && transaction.Then is [{ Kind: StepKind.Set } only] && SystemKeys.IsSession(only.Key.Span, out _))
+        {
+            return CreateSessionAsync(transaction, routing);
         }
 
         if (Upgrade?.NeededFor(transaction) is not { } version)
@@ -64,6 +71,24 @@ internal sealed class CheckedStore(IKeyValueStore store, RequestRules rules) : I
             : store.WatchGroupsAsync(prefix, since, cancellation);
 
     private static Task<WriteOutcome> RefuseAsync(KevaFailure failure) => Task.FromResult(new WriteOutcome(failure, 0, false, default));
+
+    /// <summary>If the cluster has as many sessions as older releases allow, lifts that limit. This ends the way back to them.</summary>
+    private async Task<WriteOutcome> CreateSessionAsync(Transaction creation, WriteRouting routing)
+    {
+        var outcome = await CreateAsync();
+        if (outcome.Error != TransactionRefusals.TooManySessions
+            || await Upgrade!.RaiseAsync(CommandVersions.UnlimitedSessions) is not null)
+        {
+            return outcome;
+        }
+
+        var lifted = await store.TransactAsync(Transaction.Of(TransactionStep.Set(SystemKeys.UnlimitedSessions, default)));
+        return lifted.Error is null ? await CreateAsync() : outcome;
+
+        Task<WriteOutcome> CreateAsync() => Upgrade!.NeededFor(creation) is { } version
+            ? UpgradeAndTransactAsync(version, creation, routing)
+            : store.TransactAsync(creation, routing);
+    }
 
     private async Task<WriteOutcome> UpgradeAndTransactAsync(int version, Transaction transaction, WriteRouting routing) =>
         await (await Upgrade!.RaiseAsync(version) is { } failure ? RefuseAsync(failure) : store.TransactAsync(transaction, routing));

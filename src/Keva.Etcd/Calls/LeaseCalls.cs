@@ -1,3 +1,4 @@
+using System.Threading.Channels;
 using Keva.Etcd.Wire;
 using Keva.Node.Gateway;
 using Keva.Node.Service.Sessions;
@@ -7,7 +8,7 @@ using static Keva.Etcd.Calls.EtcdErrors;
 
 namespace Keva.Etcd.Calls;
 
-/// <summary>The service <c>Lease</c>. Every client may see which leases exist, but their keys need the usual rights.</summary>
+/// <summary>The service <c>Lease</c>. A client has the same rights to a lease as to all keys of the lease.</summary>
 internal static class LeaseCalls
 {
     private const int BytesPerLease = 32;
@@ -23,11 +24,37 @@ internal static class LeaseCalls
     public static async Task<BareAnswer> RevokeAsync(EtcdCall call, LeaseId request) =>
         new() { Header = HeaderOf(call, await call.Services.Leases.RevokeAsync(request.ID)) };
 
+    /// <summary>
+    /// A client renews all its leases on one stream. So the renewals that arrive during one write to the log share the next write.
+    /// </summary>
     public static async Task KeepAliveAsync(EtcdCall call, CallStream<LeaseId, LeaseAnswer> stream)
     {
-        await foreach (var request in stream.Requests.WithCancellation(stream.Ended))
+        var waiting = Channel.CreateBounded<long>(LeaseService.MaxRenewals);
+        using var over = CancellationTokenSource.CreateLinkedTokenSource(stream.Ended);
+        var reading = CollectAsync(stream.Requests, waiting.Writer, over.Token);
+        try
         {
-            await stream.SendAsync(AnswerOf(call, await call.Services.Leases.RenewAsync(request.ID)));
+            while (await waiting.Reader.WaitToReadAsync(stream.Ended))
+            {
+                var ids = new List<long>();
+                while (ids.Count < LeaseService.MaxRenewals && waiting.Reader.TryRead(out var id))
+                {
+                    ids.Add(id);
+                }
+
+                // An error ends the stream, so it comes last.
+                foreach (var lease in (await call.Services.Leases.RenewAsync(ids)).OrderBy(lease => lease.Error is not null))
+                {
+                    await stream.SendAsync(AnswerOf(call, lease));
+                }
+            }
+
+            await reading;
+        }
+        finally
+        {
+            await over.CancelAsync();
+            await reading.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
@@ -53,13 +80,30 @@ internal static class LeaseCalls
             var page = await call.Node.Services.Keys.ListAsync(new KeyRange { Prefix = Leases.Prefix, After = after });
             ThrowIf(page.Error);
             call.HoldAnswer((long)(answer.Leases.Count + page.Keys.Count) * BytesPerLease);
-            answer.Leases.AddRange(page.Keys.Select(lease =>
-                new LeaseId { ID = SystemKeys.IsSession(lease.Key.Span, out var session) ? Leases.IdOf(session) : 0 }));
+            long[] ids = [.. page.Keys.Select(lease => SystemKeys.IsSession(lease.Key.Span, out var session) ? Leases.IdOf(session) : 0)];
+            var refusals = await Task.WhenAll(ids.Select(call.Services.Leases.CheckRightToReadAsync));
+            ThrowIf(Array.Find(refusals, refusal => refusal is { Right: null }));
+            answer.Leases.AddRange(ids.Where((_, place) => refusals[place] is null).Select(id => new LeaseId { ID = id }));
             answer.Header = call.HeaderAt(page.StoreRevision);
             next = page.Next;
         }
 
         return answer;
+    }
+
+    private static async Task CollectAsync(IAsyncEnumerable<LeaseId> requests, ChannelWriter<long> waiting, CancellationToken cancellation)
+    {
+        try
+        {
+            await foreach (var request in requests.WithCancellation(cancellation))
+            {
+                await waiting.WriteAsync(request.ID, cancellation);
+            }
+        }
+        finally
+        {
+            waiting.Complete();
+        }
     }
 
     private static async Task<IReadOnlyList<KeyValueRecord>> KeysOfAsync(EtcdCall call, long lease) =>

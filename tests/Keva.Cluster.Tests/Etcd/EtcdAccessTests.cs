@@ -33,6 +33,7 @@ public sealed class EtcdAccessTests(ITestOutputHelper output)
         Assert.Equal(StatusCode.InvalidArgument, (await RefusalOfAsync(auth.AuthenticateAsync(new() { Password = "guess" }))).StatusCode);
         await app.PutAsync("app/a", lease: own);
         Assert.Single((await app.GetAsync("app/", "app0")).Kvs);
+        Assert.Equal(3600, Assert.Single(await app.RenewAsync(own)));
         await app.Leases.LeaseRevokeAsync(new() { ID = own });
         var peek = new RequestOp { RequestTxn = new() { Compare = { new Compare { Key = Bytes("secret") } } } };
         Task[] forbidden =
@@ -42,7 +43,9 @@ public sealed class EtcdAccessTests(ITestOutputHelper output)
             app.Keys.TxnAsync(new() { Failure = { peek } }).ResponseAsync,
             app.Leases.LeaseRevokeAsync(new() { ID = readable }).ResponseAsync,
             app.Leases.LeaseTimeToLiveAsync(new() { ID = secret, Keys = true }).ResponseAsync,
+            app.RenewAsync(secret), app.RenewAsync(readable), app.PutAsync("app/b", lease: readable),
         ];
+        Assert.Equal([readable], (await app.Leases.LeaseLeasesAsync(new())).Leases.Select(lease => lease.ID));
         await Assert.AllAsync(forbidden, async call => Assert.Equal(StatusCode.PermissionDenied, (await RefusalOfAsync(call)).StatusCode));
         using var watch = await app.WatchAsync("news");
         Assert.False(watch.Created.Canceled);

@@ -71,6 +71,19 @@ internal sealed class EtcdConnection : IDisposable
 
     public async Task<long> GrantAsync(long seconds = 3600) => (await Leases.LeaseGrantAsync(new LeaseGrantRequest { TTL = seconds })).ID;
 
+    /// <summary>Renews the leases on one stream, without waiting for answers in between. Returns the time to live of each.</summary>
+    public async Task<long[]> RenewAsync(params long[] leases)
+    {
+        using var stream = Leases.LeaseKeepAlive();
+        var answers = stream.ResponseStream.ReadAllAsync().Take(leases.Length).Select(answer => answer.TTL).ToArrayAsync();
+        foreach (var lease in leases)
+        {
+            await stream.RequestStream.WriteAsync(new LeaseKeepAliveRequest { ID = lease });
+        }
+
+        return await answers;
+    }
+
     public async Task<EtcdWatch> WatchAsync(string key, string end = "", long start = 0, bool previous = false)
     {
         var watch = new EtcdWatch(new Watch.WatchClient(Calls).Watch());

@@ -51,7 +51,7 @@ internal sealed class LeaseHolder(SimulatedCluster cluster, ServiceCaller caller
     private async Task<bool?> RenewAsync(long lease)
     {
         var asked = cluster.World.Now;
-        var renewal = await caller.UseLeasesAsync(leases => leases.RenewAsync(lease));
+        var renewal = await caller.UseLeasesAsync(async leases => (await leases.RenewAsync([lease]))[0]);
         if (renewal is { Error: null, Seconds: > 0 })
         {
             Renewals++;

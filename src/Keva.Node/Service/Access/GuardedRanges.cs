@@ -17,6 +17,7 @@ internal sealed class GuardedRanges(IRangeStore store, AccessToken token) : IRan
         var refusal = transaction.AllConditions.Select(condition => WhyNot(condition.Key, isWrite: false))
             .Concat(transaction.AllSteps.Select(step => WhyNot(step, transaction)))
             .FirstOrDefault(failure => failure is not null);
+        refusal ??= await WhyNotAttachAsync(transaction);
         var outcome = refusal is null ? await store.RunAsync(transaction, consistency) : new RangeOutcome(refusal);
         return outcome.Error is null && OnlyAsksForLease(transaction)
             && WhyNot(outcome.Result!.Steps[0].Records, isWrite: false) is { } hidden
@@ -30,6 +31,22 @@ internal sealed class GuardedRanges(IRangeStore store, AccessToken token) : IRan
             : store.WatchAsync(keys, since, cancellation);
 
     public Task<RangeOutcome> GetWatchProgressAsync() => store.GetWatchProgressAsync();
+
+    /// <summary>
+    /// To add a key to a lease, the token must be allowed to write the lease's other keys. Otherwise the added key could keep the lease's
+    /// owner from renewing or revoking the lease.
+    /// </summary>
+    private async ValueTask<KevaFailure?> WhyNotAttachAsync(RangeTransaction transaction)
+    {
+        var leases = transaction.AllSteps.OfType<RangeStep.Put>().Select(put => put.Lease).Where(lease => lease != 0).Distinct().ToArray();
+        if (leases.Length == 0 || token.Rights.MayWriteAllBelow([]))
+        {
+            return null;
+        }
+
+        var keys = await store.RunAsync(new RangeTransaction([], [.. leases.Select(lease => new RangeStep.KeysOfLease(lease))], []));
+        return keys.Error ?? WhyNot(keys.Result!.Steps.SelectMany(lease => lease.Records), isWrite: true);
+    }
 
     /// <summary>Returns null if the token has the right for all these records.</summary>
     private KevaFailure? WhyNot(IEnumerable<KeyValueRecord> records, bool isWrite) =>

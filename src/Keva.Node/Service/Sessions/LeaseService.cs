@@ -24,6 +24,8 @@ internal sealed class LeaseService(IKeyValueStore store, IRangeStore ranges, Acc
 {
     public const long MaxSeconds = Lifetime.Longest / TimeSpan.MillisecondsPerSecond;
 
+    public const int MaxRenewals = 512;
+
     public static readonly KevaFailure Exists = new(KevaError.PreconditionFailed, "There is a lease with this id already.");
 
     private const int MaxAttempts = 5;
@@ -46,13 +48,33 @@ internal sealed class LeaseService(IKeyValueStore store, IRangeStore ranges, Acc
             : new LeaseOutcome(outcome.Error ?? Exists);
     }
 
-    /// <summary>It is no error if the lease has ended.</summary>
-    public async Task<LeaseOutcome> RenewAsync(long id)
+    /// <summary>Renews up to <see cref="MaxRenewals"/> leases with one write. It is no error if a lease has ended.</summary>
+    /// <returns>One outcome for each id, in the same order.</returns>
+    public async Task<LeaseOutcome[]> RenewAsync(IReadOnlyList<long> ids)
     {
-        var outcome = await store.TransactAsync(Transaction.Of(TransactionStep.Touch(Leases.KeyOf(id), timeToLive: 0)));
-        var seconds = outcome is { Error: null, Transaction.Steps: [{ IsNone: false } lease] } ? SecondsIn(lease.Value) : 0;
-        return new LeaseOutcome(outcome.Error, outcome.Revision, id, seconds);
+        var rights = await Task.WhenAll(ids.Select(CheckRightToWriteAsync));
+        var outcomes = Array.ConvertAll(rights, right => new LeaseOutcome(right.Refusal));
+        var allowed = Enumerable.Range(0, ids.Count).Where(place => outcomes[place].Error is null).ToArray();
+        if (allowed.Length == 0)
+        {
+            return outcomes;
+        }
+
+        var renewal = await store.TransactAsync(
+            new Transaction([], [.. allowed.Select(place => TransactionStep.Touch(Leases.KeyOf(ids[place]), timeToLive: 0))], []));
+        foreach (var (step, place) in allowed.Index())
+        {
+            var seconds = renewal.Error is null && renewal.Transaction!.Steps[step] is { IsNone: false } lease ? SecondsIn(lease.Value) : 0;
+            outcomes[place] = new LeaseOutcome(renewal.Error, renewal.Revision, ids[place], seconds);
+        }
+
+        return outcomes;
     }
+
+    /// <summary>Returns null if the client may read all keys of the lease. Call this after a linearizable read.</summary>
+    public async Task<KevaFailure?> CheckRightToReadAsync(long id) => token is null || token.Rights.MayReadAllBelow([])
+        ? null
+        : (await ranges.RunAsync(RangeTransaction.Of(new RangeStep.KeysOfLease(id)), ReadConsistency.Stale)).Error;
 
     /// <summary>Ends the lease, and deletes its keys.</summary>
     public async Task<LeaseOutcome> RevokeAsync(long id)

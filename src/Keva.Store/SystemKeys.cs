@@ -12,6 +12,7 @@ namespace Keva.Store;
 /// ff 's' | session : 16 bytes                                a session; the value is its time to live, int64, in milliseconds
 /// ff 'q' | name length : uint32 | name | revision : int64    a session's place in a lock queue; no value
 /// ff 'a' | idempotency key                                   the kept result of a transaction, as <see cref="KeptAnswers"/> describes
+/// ff 'c'                                                     the oldest revision that etcd's clients may read: <see cref="Ranges.Floor"/>
 /// ff 'g' | …                                                 only among a checkpoint's changes: which keys changed before the oldest one
 /// ff 'h' | …                                                 only in checkpoints: a <see cref="Checkpoints.ChangeRecord"/>
 /// ff 'i'                                                     only among changes of keys: a <see cref="Layouts.SliceEvent"/>
@@ -48,6 +49,7 @@ public static class SystemKeys
     /// </summary>
     public static readonly ReadOnlyMemory<byte> Spaces = new byte[] { Mark, (byte)'p' };
 
+    internal static readonly ReadOnlyMemory<byte> Floor = new byte[] { Mark, (byte)'c' };
     internal static readonly ReadOnlyMemory<byte> UnlimitedSessions = new byte[] { Mark, (byte)'u' };
     internal static readonly ReadOnlyMemory<byte> WantedVersion = new byte[] { Mark, (byte)'v' };
     internal static readonly ReadOnlyMemory<byte> RecoveredFrom = new byte[] { Mark, (byte)'r' };

@@ -31,11 +31,11 @@ internal static class KeyCalls
         return Answers.OfTransaction(header, transaction, result);
     }
 
-    /// <summary>Changes nothing, because each node drops its history by size.</summary>
     public static async Task<BareAnswer> CompactAsync(EtcdCall call, CompactRequest request)
     {
         var (header, _) = await call.RunAsync(new RangeTransaction([], [], []));
         EtcdErrors.ThrowIf(request.Revision > header.Revision, EtcdErrors.FutureRevision);
+        EtcdErrors.ThrowIf((await call.Services.Ranges.CompactAsync(request.Revision)).Error);
         return new BareAnswer { Header = header };
     }
 }

@@ -85,6 +85,11 @@ internal sealed class RangeTransactionRun(RecordTable table, RangeTransaction tr
             return Refuse(RangeRefusal.FutureRevision);
         }
 
+        if (table.Records.TryGet(SystemKeys.Floor.Span, out var floor) && get.Revision < Floor.In(floor.Value.Span))
+        {
+            return Refuse(RangeRefusal.Compacted);
+        }
+
         var changes = history?.Invoke(get.Revision, get.Keys.CommonPrefix);
         selection.CountWork(changes?.Count ?? 0);
         return changes is not null && RecordOverlay.Before(table.Records, get.Keys, changes) is { } past

@@ -16,6 +16,9 @@ internal interface IRangeStore
     /// <param name="since">The last revision whose changes the caller does not want, also a future one; null for now.</param>
     Task<KeyWatch> WatchAsync(KeyInterval keys, long? since, CancellationToken cancellation);
 
+    /// <summary>Refuses all later reads and watches below this revision, which the store must have reached.</summary>
+    Task<RangeOutcome> CompactAsync(long revision);
+
     /// <summary>
     /// Returns a revision up to which all open watches have their changes in their queues. That revision is at least as high as any that
     /// this node has given to a client before the call.

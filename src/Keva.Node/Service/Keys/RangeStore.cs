@@ -17,6 +17,8 @@ internal sealed class RangeStore(KeyValueService cluster, RequestRules rules, Fu
 {
     private static readonly RangeResult OfPlainPut = new(true, [new RangeStepResult([])]);
 
+    private static readonly KevaFailure Compacted = new(KevaError.Compacted, "A client has compacted this revision.");
+
     public Task<RangeOutcome> RunAsync(RangeTransaction transaction, ReadConsistency consistency = ReadConsistency.Linearizable)
     {
         if (rules.CheckRanges(transaction) is { } failure)
@@ -29,9 +31,15 @@ internal sealed class RangeStore(KeyValueService cluster, RequestRules rules, Fu
 
     public async Task<KeyWatch> WatchAsync(KeyInterval keys, long? since, CancellationToken cancellation)
     {
-        if ((rules.CheckInterval(keys) ?? await WaitForPublishingAsync()) is { } failure)
+        var record = await ReadFloorAsync();
+        if ((rules.CheckInterval(keys) ?? record.Error) is { } failure)
         {
             return KeyWatch.Refused(failure);
+        }
+
+        if (Floor.In(record.Value.Span) - 1 is var lowest && since < lowest)
+        {
+            return KeyWatch.Refused(Compacted with { Revision = lowest });
         }
 
         // Look at the spaces only now. A space that is created later ends the watch.
@@ -45,11 +53,17 @@ internal sealed class RangeStore(KeyValueService cluster, RequestRules rules, Fu
         return KeyWatch.Refused(RangeRefusals.InSpace);
     }
 
-    public async Task<RangeOutcome> GetWatchProgressAsync() =>
-        await WaitForPublishingAsync() is { } failure ? new RangeOutcome(failure) : await cluster.AskWatchProgressAsync();
+    public async Task<RangeOutcome> CompactAsync(long revision)
+    {
+        var outcome = await cluster.TransactAsync(Floor.RaiseTo(Math.Max(revision, 1)));
+        return new RangeOutcome(outcome.Error ?? (outcome.Transaction!.Succeeded ? Compacted : null), Revision: outcome.Revision);
+    }
 
-    // The store answers a write before it passes the changes on to the watches, but it answers a read only afterwards.
-    private async Task<KevaFailure?> WaitForPublishingAsync() => (await cluster.GetAsync(SystemKeys.Spaces, ReadConsistency.Stale)).Error;
+    public async Task<RangeOutcome> GetWatchProgressAsync() =>
+        (await ReadFloorAsync()).Error is { } failure ? new RangeOutcome(failure) : await cluster.AskWatchProgressAsync();
+
+    // This read also waits for the watches. The store answers a write before it passes the changes on to them, but a read only afterwards.
+    private Task<ReadOutcome> ReadFloorAsync() => cluster.GetAsync(SystemKeys.Floor, ReadConsistency.Stale);
 
     private async Task<RangeOutcome> WriteAsync(RangeTransaction transaction)
     {

@@ -194,7 +194,7 @@ public sealed class StateMachine
                     Transaction = result,
                     Time = transaction.Time,
                 };
-            case CommandKinds.RangeTransaction when CommandCodec.ReadRanges(envelope.Body, out var time) is { } ranges:
+            case var kind when kind.IsRangeTransaction() && CommandCodec.ReadRanges(envelope, out var time) is { } ranges:
                 return ApplyRanges(envelope.Origin, ranges, time, index, term);
             case CommandKind.EndDue when CommandCodec.TryReadEndDue(envelope.Body, out var due):
                 Sessions.BeginTerm(table, due.Time, term, Revision);

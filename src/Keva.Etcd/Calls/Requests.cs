@@ -19,7 +19,6 @@ internal static class Requests
 
     private static readonly Status UnknownSort = Invalid("There is no such sort order or sort target.");
     private static readonly Status UnknownCompare = Invalid("There is no such target or result of a comparison.");
-    private static readonly Status CompareOverRange = Unimplemented("Keva compares only single keys; leave out range_end.");
     private static readonly Status PastInWrite = Unimplemented("A transaction that writes cannot read a past revision.");
 
     /// <summary>No end means one key, and an end of one zero byte means all further keys.</summary>
@@ -99,7 +98,6 @@ internal static class Requests
     private static Condition ConditionOf(Compare compare)
     {
         ThrowIf(compare.Key.IsEmpty, NoKeyGiven);
-        ThrowIf(!compare.RangeEnd.IsEmpty, CompareOverRange);
         ThrowIf(!Enum.IsDefined(compare.Target) || !Enum.IsDefined(compare.Result), UnknownCompare);
         var (target, number) = compare.Target switch
         {
@@ -109,7 +107,10 @@ internal static class Requests
             Compare.Types.Field.Lease => (CompareTarget.Lease, compare.Lease),
             _ => (CompareTarget.Value, 0),
         };
-        return Condition.Compare(compare.Key.Memory, target, (CompareOperator)compare.Result, number, compare.Value.Memory);
+        return Condition.Compare(compare.Key.Memory, target, (CompareOperator)compare.Result, number, compare.Value.Memory) with
+        {
+            End = compare.RangeEnd.IsEmpty ? default : IntervalOf(compare.Key, compare.RangeEnd).End,
+        };
     }
 
     /// <summary>Returns the writes that the step may do. Throws if two steps of one branch could change the same key.</summary>

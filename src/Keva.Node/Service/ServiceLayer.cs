@@ -30,7 +30,7 @@ internal sealed class ServiceLayer
         Services = new Services
         {
             Keys = keys,
-            Ranges = new RangeStore(OpenMainGroup(requests: null), setup.Rules, () => setup.Spaces.Table),
+            Ranges = new RangeStore(OpenMainGroup(requests: null), setup.Rules, upgrade, () => setup.Spaces.Table),
             Operations = new OperatorServices(setup, keys, groups, upgrade),
             Rules = setup.Rules,
             LockRequests = new LockRequests(setup.Clock),

@@ -14,7 +14,7 @@ namespace Keva.Store.Commands;
 /// body of TimedTransaction (4)   time : int64 | in the form of <see cref="TransactionCodec"/>
 /// body of EndDue (5)   time : int64
 /// body of TokenTransaction (6) and of later kinds   like TimedTransaction
-/// body of RangeTransaction (11)   time : int64 | in the form of <see cref="RangeTransactionCodec"/>
+/// body of RangeTransaction (11) and RangeComparison (13)   time : int64 | in the form of <see cref="RangeTransactionCodec"/>
 /// </code>
 /// These bytes may stay in a journal indefinitely. So each new command gets a new kind number. If the encoding of an existing command
 /// changes, the new encoding gets a new version, and the old version must remain readable. A node cannot apply a kind that it does not
@@ -98,9 +98,9 @@ public static class CommandCodec
         return bytes;
     }
 
-    /// <summary>Reads the body of a <see cref="CommandKinds.RangeTransaction"/>; null if the body is malformed.</summary>
-    internal static RangeTransaction? ReadRanges(ReadOnlyMemory<byte> body, out long time) =>
-        TryReadTime(body, out time) ? RangeTransactionCodec.Read(body[TimeSize..]) : null;
+    /// <summary>Reads a <see cref="RangeTransaction"/> of either kind; null if the body is malformed.</summary>
+    internal static RangeTransaction? ReadRanges(in CommandEnvelope envelope, out long time) =>
+        TryReadTime(envelope.Body, out time) ? RangeTransactionCodec.Read(envelope.Body[TimeSize..], envelope.Kind) : null;
 
     /// <summary>Whether the leader must write the current time into the command when the command enters the log.</summary>
     public static bool DependsOnTime(ReadOnlyMemory<byte> payload) =>
@@ -227,7 +227,7 @@ public static class CommandCodec
             {
                 CommandKind.Set => TryReadSet(envelope.Body, out var set) ? set : null,
                 CommandKind.Delete => TryReadDelete(envelope.Body, out var delete) ? delete : null,
-                CommandKinds.RangeTransaction => ReadRanges(envelope.Body, out _),
+                var kind when kind.IsRangeTransaction() => ReadRanges(envelope, out _),
                 _ => TryReadTransaction(envelope, out var transaction) ? transaction : null,
             };
         }
@@ -242,7 +242,7 @@ public static class CommandCodec
             CommandKind.Set => TryReadSet(envelope.Body, out _),
             CommandKind.Delete => TryReadDelete(envelope.Body, out _),
             CommandKind.EndDue => TryReadEndDue(envelope.Body, out _),
-            CommandKinds.RangeTransaction => ReadRanges(envelope.Body, out _) is not null,
+            var kind when kind.IsRangeTransaction() => ReadRanges(envelope, out _) is not null,
             _ => TryReadTransaction(envelope, out _),
         };
 

@@ -48,12 +48,17 @@ internal static class CommandKinds
     /// <inheritdoc cref="Ranges.RangeTransaction"/>
     public const CommandKind RangeTransaction = (CommandKind)11;
 
+    /// <summary>A <see cref="Ranges.RangeTransaction"/> with a condition on an interval of keys. It needs command version 11.</summary>
+    public const CommandKind RangeComparison = (CommandKind)13;
+
+    public static bool IsRangeTransaction(this CommandKind kind) => kind is RangeTransaction or RangeComparison;
+
     /// <summary>
     /// Whether the command is a <see cref="Transaction"/>. For all kinds after <see cref="CommandKind.Transaction"/>, the body begins with
     /// a timestamp.
     /// </summary>
     public static bool IsTransaction(this CommandKind kind) =>
-        kind is >= CommandKind.Transaction and not (CommandKind.EndDue or RangeTransaction);
+        kind is >= CommandKind.Transaction and not CommandKind.EndDue && !kind.IsRangeTransaction();
 
     /// <summary>Whether this release can read commands of this kind.</summary>
     public static bool IsKnown(this CommandKind kind) => kind >= CommandKind.Set && CommandVersions.Of(kind) <= CommandVersions.Latest;

@@ -22,7 +22,7 @@ public static class CommandVersions
     /// <summary>The opt-in version that moves live keys between Raft groups.</summary>
     internal const int Layouts = 10;
 
-    /// <summary>The opt-in version in which group 0 records the possible voters of each space. It adds no command.</summary>
+    /// <summary>The opt-in version in which group 0 records the possible voters of each space.</summary>
     internal const int PossibleVoters = 11;
 
     /// <summary>The opt-in version in which every member obeys <see cref="SystemKeys.UnlimitedSessions"/>.</summary>

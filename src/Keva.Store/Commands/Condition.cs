@@ -30,6 +30,14 @@ public readonly record struct Condition(ConditionKind Kind, ReadOnlyMemory<byte>
 
     internal CompareOperator Operator { get; init; }
 
+    /// <summary>
+    /// If not empty, the condition must hold for every key from <see cref="Key"/> up to this one. Without such keys, it must hold for a
+    /// missing key. Only a <see cref="Ranges.RangeTransaction"/> may have such a condition.
+    /// </summary>
+    internal ReadOnlyMemory<byte> End { get; init; }
+
+    internal KeyInterval? Interval => End.IsEmpty ? null : new KeyInterval(Key, End);
+
     /// <summary>The oldest kind of transaction that can contain this condition.</summary>
     internal CommandKind Needs
     {

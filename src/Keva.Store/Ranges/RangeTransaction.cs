@@ -13,7 +13,8 @@ internal sealed record RangeTransaction(ImmutableArray<Condition> If, ImmutableA
     /// <summary>The most transactions that may be inside each other.</summary>
     public const int MaxDepth = 16;
 
-    public CommandKind Kind => CommandKinds.RangeTransaction;
+    public CommandKind Kind =>
+        AllConditions.Any(static condition => !condition.End.IsEmpty) ? CommandKinds.RangeComparison : CommandKinds.RangeTransaction;
 
     /// <summary>
     /// If the answer would be larger, the store changes nothing. The limit is in the log, so all replicas decide alike. Only the limit of

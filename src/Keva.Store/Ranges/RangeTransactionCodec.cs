@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Collections.Immutable;
+using Keva.Store.Commands;
 using static Keva.Store.Commands.TransactionCodec;
 
 namespace Keva.Store.Ranges;
@@ -9,6 +10,7 @@ namespace Keva.Store.Ranges;
 /// <see cref="Commands.TransactionCodec"/>. Numbers are int64, little endian.
 /// <code>
 /// transaction    limit of the answer | conditions | steps if they hold | steps if not
+///                In a RangeComparison, the list of conditions is followed by the end of each condition's interval, or an empty key.
 /// step           kind : byte | flags : byte | the rest, by kind:
 /// 1 get          start | end | limit | sort target | min and max mod revision | min and max create revision
 ///                flags: 1 descending, 2 omits values, 4 only counts
@@ -30,39 +32,51 @@ internal static class RangeTransactionCodec
     private const int LengthsSize = 2 * sizeof(uint);
     private const int NumbersOfGet = 6;
 
-    public static long SizeOf(RangeTransaction transaction) =>
-        sizeof(long) + (3 * sizeof(ushort)) + OverheadOf(transaction.If)
-        + transaction.If.Sum(static condition => (long)condition.Key.Length + condition.Value.Length)
-        + transaction.Then.Sum(SizeOf) + transaction.Else.Sum(SizeOf);
+    public static long SizeOf(RangeTransaction transaction) => SizeOf(transaction, HasEnds(transaction.Kind));
 
-    public static void Write(ref Span<byte> body, RangeTransaction transaction)
+    public static void Write(ref Span<byte> body, RangeTransaction transaction) => Write(ref body, transaction, HasEnds(transaction.Kind));
+
+    /// <summary>Keys and values point into the body. Returns null unless the body is exactly one transaction of this kind.</summary>
+    public static RangeTransaction? Read(ReadOnlyMemory<byte> body, CommandKind kind) =>
+        Read(ref body, depth: 1, HasEnds(kind)) is { } read && body.IsEmpty && read.Kind == kind ? read : null;
+
+    private static bool HasEnds(CommandKind kind) => kind == CommandKinds.RangeComparison;
+
+    private static long SizeOf(RangeTransaction transaction, bool hasEnds) =>
+        sizeof(long) + (3 * sizeof(ushort)) + OverheadOf(transaction.If) + (hasEnds ? transaction.If.Length * sizeof(uint) : 0)
+        + transaction.If.Sum(static condition => (long)condition.Key.Length + condition.Value.Length + condition.End.Length)
+        + transaction.Then.Sum(step => SizeOf(step, hasEnds)) + transaction.Else.Sum(step => SizeOf(step, hasEnds));
+
+    private static void Write(ref Span<byte> body, RangeTransaction transaction, bool hasEnds)
     {
         WriteNumbers(ref body, transaction.MaxAnswerBytes);
         WriteConditions(ref body, transaction.If);
+        foreach (var condition in hasEnds ? transaction.If : [])
+        {
+            WriteBytes(ref body, condition.End);
+        }
+
         foreach (var steps in (ReadOnlySpan<ImmutableArray<RangeStep>>)[transaction.Then, transaction.Else])
         {
             BinaryPrimitives.WriteUInt16LittleEndian(body, checked((ushort)steps.Length));
             body = body[sizeof(ushort)..];
             foreach (var step in steps)
             {
-                Write(ref body, step);
+                Write(ref body, step, hasEnds);
             }
         }
     }
 
-    /// <summary>Keys and values point into the body. Returns null unless the body is exactly one transaction.</summary>
-    public static RangeTransaction? Read(ReadOnlyMemory<byte> body) => Read(ref body, depth: 1) is { } read && body.IsEmpty ? read : null;
-
-    private static long SizeOf(RangeStep step) => HeadSize + step switch
+    private static long SizeOf(RangeStep step, bool hasEnds) => HeadSize + step switch
     {
         RangeStep.Get get => LengthsSize + get.Keys.Start.Length + get.Keys.End.Length + (NumbersOfGet * sizeof(long)),
         RangeStep.Put put => LengthsSize + put.Key.Length + put.Value.Length + sizeof(long),
         RangeStep.Delete delete => LengthsSize + delete.Keys.Start.Length + delete.Keys.End.Length,
-        RangeStep.Nested nested => SizeOf(nested.Transaction),
+        RangeStep.Nested nested => SizeOf(nested.Transaction, hasEnds),
         _ => sizeof(long),
     };
 
-    private static void Write(ref Span<byte> body, RangeStep step)
+    private static void Write(ref Span<byte> body, RangeStep step, bool hasEnds)
     {
         switch (step)
         {
@@ -89,7 +103,7 @@ internal static class RangeTransactionCodec
                 break;
             case RangeStep.Nested nested:
                 WriteHead(ref body, Nested);
-                Write(ref body, nested.Transaction);
+                Write(ref body, nested.Transaction, hasEnds);
                 break;
         }
     }
@@ -109,14 +123,31 @@ internal static class RangeTransactionCodec
         }
     }
 
-    private static RangeTransaction? Read(ref ReadOnlyMemory<byte> body, int depth) =>
+    private static RangeTransaction? Read(ref ReadOnlyMemory<byte> body, int depth, bool hasEnds) =>
         depth <= RangeTransaction.MaxDepth && TryReadNumber(ref body, out var maxAnswerBytes) && maxAnswerBytes >= 0
-        && TryReadConditions(ref body, out var conditions)
-        && ReadSteps(ref body, depth) is { } then && ReadSteps(ref body, depth) is { } otherwise
+        && TryReadConditions(ref body, out var conditions) && (!hasEnds || TryReadEnds(ref body, ref conditions))
+        && ReadSteps(ref body, depth, hasEnds) is { } then && ReadSteps(ref body, depth, hasEnds) is { } otherwise
             ? new RangeTransaction(conditions, then, otherwise) { MaxAnswerBytes = maxAnswerBytes }
             : null;
 
-    private static ImmutableArray<RangeStep>? ReadSteps(ref ReadOnlyMemory<byte> body, int depth)
+    private static bool TryReadEnds(ref ReadOnlyMemory<byte> body, ref ImmutableArray<Condition> conditions)
+    {
+        var read = conditions.ToBuilder();
+        for (var i = 0; i < read.Count; i++)
+        {
+            if (!TryReadBytes(ref body, out var end) || !new KeyInterval(read[i].Key, end).HasOnlyUserKeys)
+            {
+                return false;
+            }
+
+            read[i] = read[i] with { End = end };
+        }
+
+        conditions = read.ToImmutable();
+        return true;
+    }
+
+    private static ImmutableArray<RangeStep>? ReadSteps(ref ReadOnlyMemory<byte> body, int depth, bool hasEnds)
     {
         if (!TryReadCount(ref body, HeadSize + sizeof(long), out var count))
         {
@@ -124,7 +155,7 @@ internal static class RangeTransactionCodec
         }
 
         var steps = ImmutableArray.CreateBuilder<RangeStep>(count);
-        while (steps.Count < count && ReadStep(ref body, depth) is { } step)
+        while (steps.Count < count && ReadStep(ref body, depth, hasEnds) is { } step)
         {
             steps.Add(step);
         }
@@ -132,7 +163,7 @@ internal static class RangeTransactionCodec
         return steps.Count == count ? steps.MoveToImmutable() : null;
     }
 
-    private static RangeStep? ReadStep(ref ReadOnlyMemory<byte> body, int depth)
+    private static RangeStep? ReadStep(ref ReadOnlyMemory<byte> body, int depth, bool hasEnds)
     {
         if (body.Span is not [var kind, var flags, ..])
         {
@@ -151,7 +182,7 @@ internal static class RangeTransactionCodec
                 new RangeStep.Put(key, value, lease) { ReturnsPrevious = one, KeepsValue = two, KeepsLifetime = four },
             (Delete, < 2) when ReadInterval(ref body) is { } keys => new RangeStep.Delete(keys, one),
             (KeysOfLease, 0) when TryReadNumber(ref body, out var lease) => new RangeStep.KeysOfLease(lease),
-            (Nested, 0) when Read(ref body, depth + 1) is { } inner => new RangeStep.Nested(inner),
+            (Nested, 0) when Read(ref body, depth + 1, hasEnds) is { } inner => new RangeStep.Nested(inner),
             _ => null,
         };
     }

@@ -1,3 +1,5 @@
+using Keva.Store.Commands;
+
 namespace Keva.Store.Ranges;
 
 /// <summary>Returns all changes of keys with the prefix after the revision; null if some of these changes are forgotten.</summary>
@@ -42,7 +44,8 @@ internal sealed class RangeTransactionRun(RecordTable table, RangeTransaction tr
         return true;
     }
 
-    private bool Touches(SpaceTable spaces) => transaction.AllConditions.Any(condition => !spaces.Serves(condition.Key.Span))
+    private bool Touches(SpaceTable spaces) =>
+        transaction.AllConditions.Any(one => one.Interval is { } keys ? spaces.Overlaps(keys) : !spaces.Serves(one.Key.Span))
         || transaction.AllSteps.Any(step => step switch
         {
             RangeStep.Get get => spaces.Overlaps(get.Keys),
@@ -54,7 +57,7 @@ internal sealed class RangeTransactionRun(RecordTable table, RangeTransaction tr
     /// <param name="isLast">Whether no step follows this transaction.</param>
     private RangeResult Run(RangeTransaction current, bool isLast)
     {
-        var succeeded = current.If.IsEmpty || current.If.All(new ConditionCheck(table).Holds);
+        var succeeded = current.If.IsEmpty || current.If.All(Holds);
         var steps = succeeded ? current.Then : current.Else;
         var results = new RangeStepResult[steps.Length];
         for (var i = 0; i < steps.Length && Refusal == RangeRefusal.None; i++)
@@ -71,6 +74,17 @@ internal sealed class RangeTransactionRun(RecordTable table, RangeTransaction tr
         }
 
         return new RangeResult(succeeded, results) { AnswerBytes = selection.AnswerBytes };
+    }
+
+    private bool Holds(Condition condition)
+    {
+        if (condition.Interval is not { } keys)
+        {
+            return new ConditionCheck(table).Holds(condition);
+        }
+
+        selection.CountWork(table.Records.CountOf(keys));
+        return Refusal == RangeRefusal.None && table.Records.In(keys).DefaultIfEmpty().All(one => ConditionCheck.Holds(condition, one));
     }
 
     private RangeStepResult Get(RangeStep.Get get)

@@ -33,22 +33,37 @@ public sealed partial class ComparisonWithEtcdTests(ITestOutputHelper output)
         // A lease takes a revision in Keva, but not in etcd. So the test compares revisions by their places in these lists.
         List<long> ofEtcd = [(await etcd.PutAsync("a")).Header.Revision];
         List<long> ofKeva = [(await keva.PutAsync("a")).Header.Revision];
-        for (var seed = 0; seed < Requests; seed++)
-        {
-            var request = new RandomRequests(seed, ofEtcd).Next();
-            var (expected, actual) = (await CallAsync(etcd, request), await CallAsync(keva, new RandomRequests(seed, ofKeva).Next()));
-            if (expected.Revision > ofEtcd[^1])
-            {
-                ofEtcd.Add(expected.Revision);
-                ofKeva.Add(actual.Revision);
-            }
-
-            var (wanted, got) = (Normalize(expected.Text, ofEtcd), Normalize(actual.Text, ofKeva));
-            Assert.True(wanted == got, $"request {seed}: {request}\netcd: {wanted}\nKeva: {got}");
-        }
-
+        await CompareAsync(Enumerable.Range(0, Requests), mayCompact: false);
         Assert.InRange(ofEtcd.Count, Requests / 5, Requests);
         Assert.Equal(await EventsAsync(etcd, ofEtcd), await EventsAsync(keva, ofKeva));
+
+        await CompareAsync(Enumerable.Range(Requests, Requests / 3), mayCompact: true);
+        Assert.Equal(await FloorAsync(etcd, ofEtcd), await FloorAsync(keva, ofKeva));
+
+        async Task CompareAsync(IEnumerable<int> seeds, bool mayCompact)
+        {
+            foreach (var seed in seeds)
+            {
+                var request = new RandomRequests(seed, ofEtcd).Next(mayCompact);
+                var expected = await CallAsync(etcd, request);
+                var actual = await CallAsync(keva, new RandomRequests(seed, ofKeva).Next(mayCompact));
+                if (expected.Revision > ofEtcd[^1])
+                {
+                    ofEtcd.Add(expected.Revision);
+                    ofKeva.Add(actual.Revision);
+                }
+
+                var wanted = Normalize(expected.Text, ofEtcd);
+                var got = Normalize(actual.Text, ofKeva);
+                Assert.True(wanted == got, $"request {seed}: {request}\netcd: {wanted}\nKeva: {got}");
+            }
+        }
+    }
+
+    private static async Task<int> FloorAsync(EtcdConnection server, List<long> revisions)
+    {
+        using var watch = await server.WatchAsync("\0", "\0", revisions[0]);
+        return revisions.IndexOf((await watch.NextAsync()).CompactRevision);
     }
 
     private static async Task<string[]> EventsAsync(EtcdConnection server, List<long> revisions)
@@ -67,6 +82,7 @@ public sealed partial class ComparisonWithEtcdTests(ITestOutputHelper output)
                 RangeRequest range => await server.Keys.RangeAsync(range),
                 DeleteRangeRequest delete => await server.Keys.DeleteRangeAsync(delete),
                 TxnRequest transaction => await server.Keys.TxnAsync(transaction),
+                CompactionRequest compaction => await server.Keys.CompactAsync(compaction),
                 LeaseGrantRequest grant => await server.Leases.LeaseGrantAsync(grant),
                 LeaseRevokeRequest revoke => await server.Leases.LeaseRevokeAsync(revoke),
                 _ => Stable(await server.Leases.LeaseTimeToLiveAsync((LeaseTimeToLiveRequest)request)),

@@ -135,7 +135,6 @@ public sealed class EtcdClientTests(EtcdClientTests.OneNode shared) : IClassFixt
     [InlineData("/v3/kv/range", "{", 3)]
     [InlineData("/v3beta/kv/range", """{"key":"YQ==","revision":9e15}""", 11)]
     [InlineData("/v3/kv/lease/grant", """{"TTL":9223372036854775807}""", 11)]
-    [InlineData("/v3/kv/txn", """{"compare":[{"key":"YQ==","range_end":"Yg=="}]}""", 12)]
     [InlineData("/v3/kv/txn", """{"success":[{"requestPut":{"key":"YQ=="}},{"requestRange":{"key":"YQ==","revision":1}}]}""", 12)]
     [InlineData("/v3/maintenance/alarm", """{"action":"DEACTIVATE"}""", 12)]
     [InlineData("/v3/maintenance/snapshot", "", 12)]

@@ -15,8 +15,9 @@ internal sealed class RandomRequests(int seed, IReadOnlyList<long> revisions)
 
     private readonly Random random = new(seed);
 
-    public IMessage Next() => random.Next(20) switch
+    public IMessage Next(bool mayCompact) => random.Next(20) switch
     {
+        0 when mayCompact => new CompactionRequest { Revision = Revision() },
         < 5 => Put(),
         < 10 => Range(mayBePast: true),
         < 11 => Delete(Interval()),
@@ -86,7 +87,8 @@ internal sealed class RandomRequests(int seed, IReadOnlyList<long> revisions)
             3 => new Compare { Target = Compare.Types.CompareTarget.Value, Value = Value() },
             _ => new Compare { Target = Compare.Types.CompareTarget.Lease, Lease = random.Next(3) },
         };
-        (compare.Key, compare.Result) = (Key(), (Compare.Types.CompareResult)random.Next(4));
+        (compare.Key, compare.RangeEnd) = random.Next(3) == 0 ? Interval() : (Key(), ByteString.Empty);
+        compare.Result = (Compare.Types.CompareResult)random.Next(4);
         return compare;
     }
 

@@ -14,7 +14,8 @@ internal sealed class GuardedRanges(IRangeStore store, AccessToken token) : IRan
     public async Task<RangeOutcome> RunAsync(RangeTransaction transaction, ReadConsistency consistency = ReadConsistency.Linearizable)
     {
         // Check all branches, because only the store can tell whether the conditions hold.
-        var refusal = transaction.AllConditions.Select(condition => WhyNot(condition.Key, isWrite: false))
+        var refusal = transaction.AllConditions
+            .Select(condition => WhyNot(condition.Interval ?? KeyInterval.OfKey(condition.Key), isWrite: false))
             .Concat(transaction.AllSteps.Select(step => WhyNot(step, transaction)))
             .FirstOrDefault(failure => failure is not null);
         refusal ??= await WhyNotAttachAsync(transaction);

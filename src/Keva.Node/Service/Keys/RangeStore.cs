@@ -2,6 +2,7 @@ using Keva.Node.Base.Contracts;
 using Keva.Node.Base.Messages;
 using Keva.Node.Gateway;
 using Keva.Node.Group.Requests;
+using Keva.Node.Routing;
 using Keva.Node.Watching;
 using Keva.Store;
 using Keva.Store.Commands;
@@ -13,7 +14,8 @@ namespace Keva.Node.Service.Keys;
 /// Checks the requests for intervals of keys, and passes them to group 0. The caller must first raise the cluster's command version to
 /// <see cref="CommandVersions.Ranges"/>.
 /// </summary>
-internal sealed class RangeStore(KeyValueService cluster, RequestRules rules, Func<SpaceTable> spaces) : IRangeStore
+internal sealed class RangeStore(KeyValueService cluster, RequestRules rules, ClusterUpgrade upgrade, Func<SpaceTable> spaces)
+    : IRangeStore
 {
     private static readonly RangeResult OfPlainPut = new(true, [new RangeStepResult([])]);
 
@@ -67,6 +69,12 @@ internal sealed class RangeStore(KeyValueService cluster, RequestRules rules, Fu
 
     private async Task<RangeOutcome> WriteAsync(RangeTransaction transaction)
     {
+        if (CommandVersions.Of(transaction.Kind) is > CommandVersions.Ranges and var needed && needed > cluster.View.CommandVersion
+            && await upgrade.RaiseAsync(needed) is { } heldBack)
+        {
+            return new RangeOutcome(heldBack);
+        }
+
         // The most common write has a command that every node applies with less work.
         ICommand command = transaction is
         {

@@ -67,7 +67,7 @@ internal sealed class RequestRules(int maxKeyBytes, int maxValueBytes)
             : null;
         foreach (var condition in transaction.AllConditions)
         {
-            failure ??= CheckUserKey(condition.Key.Span);
+            failure ??= condition.Interval is { } keys ? CheckInterval(keys) : CheckUserKey(condition.Key.Span);
         }
 
         var onlyReads = transaction.OnlyReads;

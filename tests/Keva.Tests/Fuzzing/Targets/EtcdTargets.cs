@@ -45,6 +45,8 @@ internal static class EtcdTargets
         yield return request.ToByteArray();
         request.Success[0].RequestPut.Value = ByteString.CopyFrom(new byte[9000]);
         yield return request.ToByteArray();
+        request.Compare[0].RangeEnd = ByteString.CopyFromUtf8("b");
+        yield return request.ToByteArray();
     }
 
     private static FuzzOutcome Run(Func<List<TxnRequest>> parse, FuzzMeter meter)

@@ -141,9 +141,9 @@ internal static class StoreTargets
             FuzzCheck.That(CommandCodec.TryReadTransaction(envelope, out var transaction), "what is well-formed can be read");
             again = transaction!.Encode(envelope.Origin);
         }
-        else if (envelope.Kind == CommandKinds.RangeTransaction)
+        else if (envelope.Kind.IsRangeTransaction())
         {
-            again = CommandCodec.WithTime(CommandCodec.ReadRanges(envelope.Body, out var time)!.Encode(envelope.Origin), time).ToArray();
+            again = CommandCodec.WithTime(CommandCodec.ReadRanges(envelope, out var time)!.Encode(envelope.Origin), time).ToArray();
         }
         else if (envelope.Kind == CommandKind.EndDue)
         {

@@ -4,8 +4,8 @@ using Keva.Node.Gateway.Http;
 namespace Keva.Etcd.Calls;
 
 /// <summary>
-/// Limits the memory of the messages that clients have not read yet. A message is encoded as a whole, so a call needs room for its answer
-/// before the store builds that answer. Thread-safe.
+/// Limits the memory of the messages that clients have not read yet. A call needs room for its answer before the store builds that
+/// answer. Thread-safe.
 /// </summary>
 /// <param name="maxBytes">The limit for answers. Events may take half as much again.</param>
 internal sealed class AnswerBudget(long maxBytes) : IDisposable

@@ -8,6 +8,9 @@ namespace Keva.Etcd.Calls;
 /// <summary>Turns the store's results into etcd's answers.</summary>
 internal static class Answers
 {
+    /// <summary>A piece of a long answer ends with the first record after this size.</summary>
+    public const int PieceBytes = 256 * 1024;
+
     // No copy: nobody changes the bytes of a record.
     public static ByteString Bytes(ReadOnlyMemory<byte> bytes) => UnsafeByteOperations.UnsafeWrap(bytes);
 
@@ -28,6 +31,21 @@ internal static class Answers
         More = result.HasMore,
         Count = result.Count,
     };
+
+    public static IEnumerable<RangeAnswer> PiecesOf(IReadOnlyList<KeyValueRecord> records, bool omitsValues)
+    {
+        for (var next = 0; next < records.Count;)
+        {
+            var piece = new RangeAnswer();
+            for (var bytes = 0L; bytes < PieceBytes && next < records.Count; next++)
+            {
+                piece.Kvs.Add(EntryOf(records[next], omitsValues));
+                bytes += RangeSelection.BytesPerRecord + (omitsValues ? records[next].KeySpan.Length : records[next].ContentSize);
+            }
+
+            yield return piece;
+        }
+    }
 
     public static PutAnswer OfPut(Header header, RangeStepResult result) =>
         new() { Header = header, PrevKv = result.Records is [var previous] ? EntryOf(previous) : null };

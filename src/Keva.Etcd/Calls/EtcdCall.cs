@@ -1,4 +1,5 @@
 using System.Globalization;
+using Google.Protobuf;
 using Keva.Etcd.Wire;
 using Keva.Node.Gateway;
 using Keva.Node.Hosting;
@@ -20,10 +21,15 @@ internal sealed class EtcdCall(FrontSetup node, AnswerBudget budget, int cost, A
     // Protobuf's messages and .NET's strings end at 2 GiB.
     private const long MaxEncodedBytes = 1 << 30;
 
+    // An answer that is sent in pieces only refers to the store's records. But it keeps those alive that are replaced meanwhile, so it
+    // counts with this fraction of its size.
+    private const int ShareOfReferences = 4;
+
     private static readonly TimeSpan MaxStall = TimeSpan.FromMinutes(1);
 
     private long requestBytes;
     private long answerBytes;
+    private bool isInPieces;
     private ITimer? stall;
 
     public FrontSetup Node => node;
@@ -33,6 +39,17 @@ internal sealed class EtcdCall(FrontSetup node, AnswerBudget budget, int cost, A
 
     /// <summary>Whether the call must last until the client has read the answer.</summary>
     public bool HasLongAnswer => answerBytes > 0;
+
+    /// <summary>Whether the protocol can send <see cref="FurtherPieces"/>.</summary>
+    public bool SendsPieces { get; init; }
+
+    /// <summary>The rest of the answer. Each piece is built only while it is sent. The sender reads the sequence twice.</summary>
+    public IEnumerable<IMessage>? FurtherPieces { get; set; }
+
+    /// <summary>Cancelled when a call that waits must end.</summary>
+    public CancellationToken Ended { get; set; }
+
+    private long LargestRecord => (long)node.Http.MaxKeyBytes + node.Http.MaxValueBytes + RangeSelection.BytesPerRecord;
 
     public Header HeaderAt(long revision)
     {
@@ -54,7 +71,7 @@ internal sealed class EtcdCall(FrontSetup node, AnswerBudget budget, int cost, A
     {
         if (bytes > AnswerBudget.FreeBytes)
         {
-            var held = Math.Min(bytes * cost, node.Http.Settings.MaxQueuedBytes);
+            var held = Math.Max(requestBytes, Math.Min(bytes * cost, node.Http.Settings.MaxQueuedBytes));
             ThrowIf(!node.RequestBytes.TryTake(held - requestBytes), Busy);
             requestBytes = held;
             stall ??= AbortIfStalled();
@@ -74,10 +91,13 @@ internal sealed class EtcdCall(FrontSetup node, AnswerBudget budget, int cost, A
     /// Runs a transaction with room for a usual answer. If the answer is larger, the store has changed nothing, so the call takes more room
     /// and tries again.
     /// </summary>
-    public async ValueTask<(Header Header, RangeResult Result)> RunAsync(RangeTransaction transaction, bool isSerializable = false)
+    /// <param name="inPieces">Whether the caller sends a long answer as <see cref="FurtherPieces"/>.</param>
+    public async ValueTask<(Header Header, RangeResult Result)> RunAsync(
+        RangeTransaction transaction, bool isSerializable = false, bool inPieces = false)
     {
-        var largestRecord = (long)node.Http.MaxKeyBytes + node.Http.MaxValueBytes + RangeSelection.BytesPerRecord;
-        var max = Math.Max(Math.Min(budget.MaxBytes, MaxEncodedBytes) / cost, largestRecord);
+        isInPieces = inPieces;
+        var fitting = inPieces ? budget.MaxBytes * ShareOfReferences : budget.MaxBytes / cost;
+        var max = Math.Max(Math.Min(fitting, MaxEncodedBytes / cost), LargestRecord);
         var hasMuchRoom = budget.Answers.Taken + (UsualAnswerBytes * cost) <= budget.MaxBytes / 4;
         var room = hasMuchRoom && TryHoldAnswer(UsualAnswerBytes) ? UsualAnswerBytes : AnswerBudget.FreeBytes;
         var consistency = isSerializable ? ReadConsistency.Stale : ReadConsistency.Linearizable;
@@ -145,7 +165,8 @@ internal sealed class EtcdCall(FrontSetup node, AnswerBudget budget, int cost, A
 
     private bool TryHoldAnswer(long bytes)
     {
-        var held = bytes <= AnswerBudget.FreeBytes ? 0 : Math.Min(bytes * cost, budget.MaxBytes);
+        var needed = isInPieces ? Math.Min(bytes * cost, (LargestRecord * cost) + (bytes / ShareOfReferences)) : bytes * cost;
+        var held = bytes <= AnswerBudget.FreeBytes ? 0 : Math.Min(needed, budget.MaxBytes);
         if (held < answerBytes)
         {
             budget.Answers.GiveBack(answerBytes - held);

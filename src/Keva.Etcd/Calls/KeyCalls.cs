@@ -8,8 +8,15 @@ internal static class KeyCalls
 {
     public static async Task<RangeAnswer> RangeAsync(EtcdCall call, RangeRequest request)
     {
-        var (header, result) = await call.RunAsync(RangeTransaction.Of(Requests.StepOf(request)), request.Serializable);
-        return Answers.OfRange(header, result.Steps[0], request.KeysOnly);
+        var (header, result) = await call.RunAsync(RangeTransaction.Of(Requests.StepOf(request)), request.Serializable, call.SendsPieces);
+        var page = result.Steps[0];
+        if (call.SendsPieces && result.AnswerBytes > Answers.PieceBytes)
+        {
+            call.FurtherPieces = Answers.PiecesOf(page.Records, request.KeysOnly);
+            page = page with { Records = [] };
+        }
+
+        return Answers.OfRange(header, page, request.KeysOnly);
     }
 
     public static async Task<PutAnswer> PutAsync(EtcdCall call, PutRequest request)

@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Buffers.Binary;
 using System.Text.Json.Nodes;
 using Grpc.Core;
 using Keva.Etcd.Calls;
@@ -14,14 +13,12 @@ namespace Keva.Etcd.Transport;
 /// <summary>Every request on the port passes through this class: its limits, its admission, and then gRPC or the JSON gateway.</summary>
 internal sealed class CallPipeline(FrontSetup node, Admission admission, AnswerBudget budget, ILogger logger, CancellationToken stopping)
 {
-    // A gRPC message begins with a flag and its length.
-    private const int PrefixBytes = 5;
-
     private static readonly Status NotServed = Unimplemented(
         "Keva does not serve this call. It serves KV, Watch, Lease, the member list, the status and Authenticate. "
         + "For members, tokens and backups, use the keva command.");
 
     private static readonly Status NotPost = Unimplemented("A call needs the method POST.");
+    private static readonly Status NotHttp2 = Invalid("gRPC needs HTTP/2.");
 
     private int calls;
 
@@ -31,7 +28,7 @@ internal sealed class CallPipeline(FrontSetup node, Admission admission, AnswerB
     /// <summary>A request in a stream has at most two keys.</summary>
     public int MaxStreamedBytes { get; } = (2 * node.Http.MaxKeyBytes) + 1024;
 
-    /// <param name="grpc">Serves a call of gRPC.</param>
+    /// <param name="grpc">Serves a stream of gRPC.</param>
     public async Task ServeAsync(HttpContext http, RequestDelegate grpc)
     {
         using var exchange = new Exchange(http, node, budget, stopping);
@@ -48,7 +45,15 @@ internal sealed class CallPipeline(FrontSetup node, Admission admission, AnswerB
             ThrowIf(!HttpMethods.IsPost(http.Request.Method), NotPost);
             ThrowIf(CrossOriginGuard.Check(http.Request.Headers, static _ => false));
             await admission.AdmitAsync(exchange);
-            await (exchange.IsGrpc ? ServeGrpcAsync(exchange, grpc) : method.ServeJsonAsync(exchange, await ReadJsonAsync(exchange)));
+            ThrowIf(exchange.IsGrpc && !HttpProtocol.IsHttp2(http.Request.Protocol), NotHttp2);
+            if (exchange.IsGrpc && method.IsStream)
+            {
+                await ServeStreamAsync(exchange, grpc);
+            }
+            else
+            {
+                await method.ServeAsync(exchange, await ReadRequestAsync(exchange, MaxBytesOf(method)));
+            }
         }
         catch (RpcException refusal)
         {
@@ -65,39 +70,19 @@ internal sealed class CallPipeline(FrontSetup node, Admission admission, AnswerB
         }
     }
 
-    private static long LengthIn(ReadOnlySequence<byte> start)
+    private static async ValueTask<ReadOnlyMemory<byte>> ReadRequestAsync(Exchange exchange, int maxBytes)
     {
-        Span<byte> prefix = stackalloc byte[PrefixBytes];
-        start.Slice(0, Math.Min(start.Length, PrefixBytes)).CopyTo(prefix);
-        return BinaryPrimitives.ReadUInt32BigEndian(prefix[1..]);
-    }
-
-    private async Task ServeGrpcAsync(Exchange exchange, RequestDelegate grpc)
-    {
-        var http = exchange.Http;
-        if (!exchange.Method!.IsStream)
+        if (exchange.IsGrpc)
         {
-            var start = (await http.Request.BodyReader.ReadAtLeastAsync(PrefixBytes, CancellationToken.None)).Buffer;
-            var length = LengthIn(start);
-            http.Request.BodyReader.AdvanceTo(start.Start);
-            ThrowIf(length > MaxRequestBytes, RequestTooLarge);
-            exchange.Call.HoldRequest(length);
+            return GrpcFrames.MessageIn(exchange, await ReadBodyAsync(exchange, GrpcFrames.PrefixBytes + maxBytes), maxBytes);
         }
 
-        await grpc(http);
-        var status = exchange.GrpcStatus;
-        var isAbandoned = status is { StatusCode: StatusCode.Unknown, DebugException: { } exception } && !Report(exchange, exception);
-        exchange.Count(isAbandoned || status.StatusCode == StatusCode.DeadlineExceeded ? StatusCode.Cancelled : status.StatusCode);
-        if (exchange.Call.HasLongAnswer && status.StatusCode == StatusCode.OK)
-        {
-            await http.Response.BodyWriter.FlushAsync(CancellationToken.None);
-        }
-    }
-
-    private async Task<byte[]> ReadJsonAsync(Exchange exchange)
-    {
         // Base 64 needs a third more. The rest is for names and white space.
-        var max = 2L * (exchange.Method!.IsStream ? MaxStreamedBytes : MaxRequestBytes);
+        return await ReadBodyAsync(exchange, 2L * maxBytes);
+    }
+
+    private static async ValueTask<byte[]> ReadBodyAsync(Exchange exchange, long max)
+    {
         var reader = exchange.Http.Request.BodyReader;
         ThrowIf(exchange.Http.Request.ContentLength > max, RequestTooLarge);
         while (true)
@@ -113,6 +98,22 @@ internal sealed class CallPipeline(FrontSetup node, Admission admission, AnswerB
                 return whole;
             }
         }
+    }
+
+    private int MaxBytesOf(EtcdMethod method) => method switch
+    {
+        // Such a small request takes nothing from the memory that all requests share, so strangers cannot crowd out valid writes.
+        { NeedsToken: false } => (int)(AnswerBudget.FreeBytes / 4),
+        { IsStream: true } => MaxStreamedBytes,
+        _ => MaxRequestBytes,
+    };
+
+    private async Task ServeStreamAsync(Exchange exchange, RequestDelegate grpc)
+    {
+        await grpc(exchange.Http);
+        var status = exchange.GrpcStatus;
+        var isAbandoned = status is { StatusCode: StatusCode.Unknown, DebugException: { } exception } && !Report(exchange, exception);
+        exchange.Count(isAbandoned || status.StatusCode == StatusCode.DeadlineExceeded ? StatusCode.Cancelled : status.StatusCode);
     }
 
     private Task ServePageAsync(Exchange exchange)

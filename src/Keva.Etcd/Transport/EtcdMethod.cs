@@ -1,4 +1,4 @@
-using System.Diagnostics.CodeAnalysis;
+using System.Buffers;
 using Google.Protobuf;
 using Grpc.AspNetCore.Server.Model;
 using Grpc.Core;
@@ -7,69 +7,97 @@ using Keva.Etcd.Calls;
 namespace Keva.Etcd.Transport;
 
 /// <summary>Connects the handler of one call to gRPC and to the JSON gateway.</summary>
-internal abstract class EtcdMethod(string service, string name, string jsonPath)
+/// <param name="service">The name of a service of the package <c>etcdserverpb</c>, or else a full name.</param>
+/// <param name="jsonPath">Null if the JSON gateway lacks the call.</param>
+internal abstract class EtcdMethod(string service, string name, string? jsonPath)
 {
-    /// <summary>The members of a service class that gRPC may look up by reflection.</summary>
-    public const DynamicallyAccessedMemberTypes ServiceMembers = DynamicallyAccessedMemberTypes.PublicConstructors
-        | DynamicallyAccessedMemberTypes.PublicMethods | DynamicallyAccessedMemberTypes.NonPublicMethods;
+    public string GrpcPath { get; } = $"/{FullNameOf(service)}/{name}";
 
-    public string GrpcPath { get; } = $"/etcdserverpb.{service}/{name}";
-
-    public string JsonPath => jsonPath;
+    public string? JsonPath => jsonPath;
 
     public bool NeedsToken { get; init; } = true;
 
     public abstract bool IsStream { get; }
 
-    public abstract void AddTo<[DynamicallyAccessedMembers(ServiceMembers)] TService>(ServiceMethodProviderContext<TService> grpc)
-        where TService : class;
+    protected string Service => FullNameOf(service);
 
-    public abstract Task ServeJsonAsync(Exchange exchange, ReadOnlyMemory<byte> body);
+    protected string Name => name;
 
-    protected Method<TRequest, TAnswer> Describe<TRequest, TAnswer>()
-        where TRequest : IMessage<TRequest>, new()
-        where TAnswer : IMessage<TAnswer>, new() => new(
-            IsStream ? MethodType.DuplexStreaming : MethodType.Unary,
-            $"etcdserverpb.{service}",
-            name,
-            BinaryMessages<TRequest>.Marshaller,
-            BinaryMessages<TAnswer>.Marshaller);
+    /// <param name="body">The JSON of all requests, or the one message of gRPC.</param>
+    public abstract Task ServeAsync(Exchange exchange, ReadOnlyMemory<byte> body);
+
+    /// <summary>Only streams use the gRPC library (<see cref="GrpcFrames"/>).</summary>
+    public virtual void AddTo(ServiceMethodProviderContext<StreamCalls> grpc)
+    {
+    }
+
+    protected static async Task<T> WithinLifetimeAsync<T>(Exchange exchange, Func<StreamLifetime, Task<T>> work)
+    {
+        await using var lifetime = new StreamLifetime(exchange);
+        try
+        {
+            return await work(lifetime);
+        }
+        catch (Exception exception) when (exception is OperationCanceledException or RpcException && lifetime.Reason is { } reason)
+        {
+            throw new RpcException(reason);
+        }
+    }
+
+    private static string FullNameOf(string service) =>
+        service.Contains('.', StringComparison.Ordinal) ? service : $"etcdserverpb.{service}";
 }
 
+/// <summary>The type under which the gRPC library knows the streams.</summary>
+internal sealed class StreamCalls;
+
 internal sealed class UnaryMethod<TRequest, TAnswer>(
-    string service, string name, string jsonPath, Func<EtcdCall, TRequest, Task<TAnswer>> handle) : EtcdMethod(service, name, jsonPath)
+    string service, string name, string? jsonPath, Func<EtcdCall, TRequest, Task<TAnswer>> handle)
+    : EtcdMethod(service, name, jsonPath)
     where TRequest : class, IMessage<TRequest>, new()
     where TAnswer : class, IMessage<TAnswer>, new()
 {
     public override bool IsStream => false;
 
-    public override void AddTo<[DynamicallyAccessedMembers(ServiceMembers)] TService>(ServiceMethodProviderContext<TService> grpc) =>
-        grpc.AddUnaryMethod(Describe<TRequest, TAnswer>(), [], (_, request, context) => handle(Exchange.Of(context).Call, request));
+    /// <summary>Whether the call may wait for a long time. It then ends for the same reasons as a stream.</summary>
+    public bool Waits { get; init; }
 
-    public override async Task ServeJsonAsync(Exchange exchange, ReadOnlyMemory<byte> body)
+    public override async Task ServeAsync(Exchange exchange, ReadOnlyMemory<byte> body)
     {
-        var requests = JsonMessages.Parse<TRequest>(body);
-        EtcdErrors.ThrowIf(requests.Count > 1, EtcdErrors.Invalid("The body has more than one JSON object."));
-        var answer = await handle(exchange.Call, requests is [var request] ? request : new TRequest());
-        await exchange.SendJsonAsync(JsonMessages.Format(answer));
+        var request = exchange.IsGrpc ? BinaryMessages<TRequest>.Parse(new ReadOnlySequence<byte>(body)) : OneIn(body);
+        var answer = await (Waits ? WaitAsync(exchange, request) : handle(exchange.Call, request));
+        await (exchange.IsGrpc ? GrpcFrames.SendAsync(exchange, answer) : exchange.SendJsonAsync(JsonMessages.Format(answer)));
     }
+
+    private static TRequest OneIn(ReadOnlyMemory<byte> json)
+    {
+        var requests = JsonMessages.Parse<TRequest>(json);
+        EtcdErrors.ThrowIf(requests.Count > 1, EtcdErrors.Invalid("The body has more than one JSON object."));
+        return requests is [var request] ? request : new TRequest();
+    }
+
+    private Task<TAnswer> WaitAsync(Exchange exchange, TRequest request) => WithinLifetimeAsync(exchange, lifetime =>
+    {
+        exchange.Call.Ended = lifetime.Ended;
+        return handle(exchange.Call, request);
+    });
 }
 
 internal sealed class StreamMethod<TRequest, TAnswer>(
-    string service, string name, string jsonPath, Func<EtcdCall, CallStream<TRequest, TAnswer>, Task> handle)
+    string service, string name, string? jsonPath, Func<EtcdCall, CallStream<TRequest, TAnswer>, Task> handle)
     : EtcdMethod(service, name, jsonPath)
     where TRequest : class, IMessage<TRequest>, new()
     where TAnswer : class, IMessage<TAnswer>, new()
 {
     public override bool IsStream => true;
 
-    public override void AddTo<[DynamicallyAccessedMembers(ServiceMembers)] TService>(ServiceMethodProviderContext<TService> grpc) =>
-        grpc.AddDuplexStreamingMethod(
-            Describe<TRequest, TAnswer>(),
-            [],
-            (_, requests, answers, context) => ServeAsync(Exchange.Of(context), requests.ReadAllAsync(), answers.WriteAsync));
+    public override void AddTo(ServiceMethodProviderContext<StreamCalls> grpc) => grpc.AddDuplexStreamingMethod(
+        new Method<TRequest, TAnswer>(
+            MethodType.DuplexStreaming, Service, Name, BinaryMessages<TRequest>.Marshaller, BinaryMessages<TAnswer>.Marshaller),
+        [],
+        (_, requests, answers, context) => ServeAsync(Exchange.Of(context), requests.ReadAllAsync(), answers.WriteAsync));
 
-    public override Task ServeJsonAsync(Exchange exchange, ReadOnlyMemory<byte> body)
+    public override Task ServeAsync(Exchange exchange, ReadOnlyMemory<byte> body)
     {
         var requests = JsonMessages.Parse<TRequest>(body);
         exchange.Call.ReleaseRequest();
@@ -77,17 +105,13 @@ internal sealed class StreamMethod<TRequest, TAnswer>(
             exchange, requests.ToAsyncEnumerable(), answer => exchange.SendJsonLineAsync("result", JsonMessages.Format(answer)));
     }
 
-    private async Task ServeAsync(Exchange exchange, IAsyncEnumerable<TRequest> requests, Func<TAnswer, Task> send)
+    private Task<bool> ServeAsync(Exchange exchange, IAsyncEnumerable<TRequest> requests, Func<TAnswer, Task> send)
     {
         exchange.Count(StatusCode.OK);
-        await using var lifetime = new StreamLifetime(exchange);
-        try
+        return WithinLifetimeAsync(exchange, async lifetime =>
         {
             await handle(exchange.Call, new CallStream<TRequest, TAnswer>(requests, send, lifetime.End, lifetime.Ended));
-        }
-        catch (Exception exception) when (exception is OperationCanceledException or RpcException && lifetime.Reason is { } reason)
-        {
-            throw new RpcException(reason);
-        }
+            return true;
+        });
     }
 }

@@ -1,4 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
 using System.Net;
 using System.Net.Sockets;
 using Grpc.AspNetCore.Server.Model;
@@ -97,18 +96,13 @@ internal sealed class EtcdServer(FrontSetup node) : IFront
             .RemoveAll<IConnectionListenerFactory>()
             .AddSingleton<IConnectionListenerFactory>(_ => new Listeners(node.Connections))
             .AddSingleton<IHostLifetime, NodeLifetime>()
-            .AddSingleton<UnaryCalls>()
             .AddSingleton<StreamCalls>()
-            .AddSingleton(typeof(IServiceMethodProvider<>), typeof(Methods<>))
-            .AddGrpc()
-            .AddServiceOptions<UnaryCalls>(options => options.MaxReceiveMessageSize = pipeline.MaxRequestBytes)
-            .AddServiceOptions<StreamCalls>(options => options.MaxReceiveMessageSize = pipeline.MaxStreamedBytes);
-
-        // The length of a compressed request would not tell how much memory the request needs.
-        builder.Services.PostConfigure<Grpc.AspNetCore.Server.GrpcServiceOptions>(options => options.CompressionProviders.Clear());
+            .AddSingleton<IServiceMethodProvider<StreamCalls>, Streams>()
+            .AddGrpc(options => options.MaxReceiveMessageSize = pipeline.MaxStreamedBytes);
+        builder.Services.PostConfigure<Grpc.AspNetCore.Server.GrpcServiceOptions>(
+            options => options.CompressionProviders = [new Gzip(pipeline.MaxStreamedBytes)]);
         var built = builder.Build();
         built.Use(pipeline.ServeAsync);
-        built.MapGrpcService<UnaryCalls>();
         built.MapGrpcService<StreamCalls>();
         return built;
     }
@@ -138,17 +132,11 @@ internal sealed class EtcdServer(FrontSetup node) : IFront
         });
     }
 
-    // gRPC sets the limit on requests for each type of service. These two types exist only to have different limits.
-    private sealed class UnaryCalls;
-
-    private sealed class StreamCalls;
-
-    private sealed class Methods<[DynamicallyAccessedMembers(EtcdMethod.ServiceMembers)] TService> : IServiceMethodProvider<TService>
-        where TService : class
+    private sealed class Streams : IServiceMethodProvider<StreamCalls>
     {
-        public void OnServiceMethodDiscovery(ServiceMethodProviderContext<TService> context)
+        public void OnServiceMethodDiscovery(ServiceMethodProviderContext<StreamCalls> context)
         {
-            foreach (var method in MethodTable.All.Where(method => method.IsStream == (typeof(TService) == typeof(StreamCalls))))
+            foreach (var method in MethodTable.All)
             {
                 method.AddTo(context);
             }

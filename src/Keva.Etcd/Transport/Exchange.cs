@@ -17,7 +17,8 @@ namespace Keva.Etcd.Transport;
 /// <summary>The HTTP side of one call: its method, its errors, its metrics and its span.</summary>
 internal sealed class Exchange : IDisposable
 {
-    private const string GrpcType = "application/grpc";
+    public const string GrpcType = "application/grpc";
+
     private const string JsonType = "application/json";
 
     // A message is in memory as objects and as bytes. JSON also has it in base 64, in several strings of UTF-16.
@@ -36,7 +37,7 @@ internal sealed class Exchange : IDisposable
         Stopping = stopping;
         IsGrpc = http.Request.ContentType?.StartsWith(GrpcType, StringComparison.OrdinalIgnoreCase) == true;
         Method = (IsGrpc ? MethodTable.ByGrpcPath : MethodTable.ByJsonPath).GetValueOrDefault(http.Request.Path.Value ?? "");
-        Call = new EtcdCall(node, budget, IsGrpc ? CostOfGrpc : CostOfJson, Abort);
+        Call = new EtcdCall(node, budget, IsGrpc ? CostOfGrpc : CostOfJson, Abort) { SendsPieces = IsGrpc };
         trace = KevaActivity.HasListeners ? RequestTrace.Begin(http.Request.Method, http.Request.Headers) : null;
         http.Features.Set(this);
         node.Metrics?.Began();

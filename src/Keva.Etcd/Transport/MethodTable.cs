@@ -44,7 +44,8 @@ internal static class MethodTable
 
     public static readonly FrozenDictionary<string, EtcdMethod> ByJsonPath = (
         from method in All
+        where method.JsonPath is not null
         from version in (string[])["/v3", "/v3beta"]
-        from folder in (string[])(method.JsonPath.StartsWith("/lease/", StringComparison.Ordinal) ? ["", "/kv"] : [""])
+        from folder in (string[])(method.JsonPath!.StartsWith("/lease/", StringComparison.Ordinal) ? ["", "/kv"] : [""])
         select KeyValuePair.Create(version + folder + method.JsonPath, method)).ToFrozenDictionary(StringComparer.Ordinal);
 }

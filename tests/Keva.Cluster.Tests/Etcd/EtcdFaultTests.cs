@@ -61,7 +61,7 @@ public sealed class EtcdFaultTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task A_small_node_refuses_too_much_data_and_too_large_answers_and_keeps_a_range_deletion_over_a_restart()
+    public async Task A_small_node_sends_all_its_data_in_one_page_refuses_more_and_keeps_a_range_deletion_over_a_restart()
     {
         await using var cluster = await StartSmallNodeAsync();
         var node = cluster.Nodes[0];
@@ -78,7 +78,7 @@ public sealed class EtcdFaultTests(ITestOutputHelper output)
         Assert.Equal("etcdserver: mvcc: database space exceeded", (await RefusalOfAsync(FillAsync())).Detail);
         Assert.Equal("etcdserver: request is too large", (await RefusalOfAsync(etcd.PutAsync("k", new string('x', 2 << 20)))).Detail);
         Assert.Equal(StatusCode.OutOfRange, (await RefusalOfAsync(etcd.GetAsync("k", "l", start))).StatusCode);
-        Assert.Equal(StatusCode.ResourceExhausted, (await RefusalOfAsync(etcd.GetAsync("k", "l"))).StatusCode);
+        Assert.Equal(count, (await etcd.GetAsync("k0", "l")).Kvs.Count(entry => entry.Value.Length == 64 * 1024));
         Assert.Equal(StatusCode.ResourceExhausted, (await RefusalOfAsync(etcd.DeleteAsync("k", "l", previous: true))).StatusCode);
         Assert.Equal(100, (await etcd.GetAsync("k000", "k100")).Kvs.Count);
         await etcd.PutAsync("lock", lease: await etcd.GrantAsync());

@@ -1,0 +1,66 @@
+using System.Buffers.Binary;
+using Google.Protobuf;
+using Grpc.Core;
+using Keva.Etcd.Calls;
+using Microsoft.AspNetCore.Http;
+
+namespace Keva.Etcd.Transport;
+
+/// <summary>
+/// The two messages of a gRPC call that is no stream. The gRPC library serves only the streams, because it encodes each answer as a whole,
+/// and a page of keys may be larger than the node's free memory.
+/// </summary>
+internal static class GrpcFrames
+{
+    /// <summary>A message begins with a flag for compression, and its length.</summary>
+    public const int PrefixBytes = 5;
+
+    private static readonly Status NotOneMessage = EtcdErrors.Invalid("The request is not one message of gRPC.");
+    private static readonly Status UnknownCompression = EtcdErrors.Unimplemented("Keva can unpack only gzip.");
+
+    /// <exception cref="RpcException">The body is not exactly one message within the limit.</exception>
+    public static ReadOnlyMemory<byte> MessageIn(Exchange exchange, byte[] body, int maxBytes)
+    {
+        var length = body.Length - PrefixBytes;
+        EtcdErrors.ThrowIf(length < 0 || body[0] > 1 || BinaryPrimitives.ReadInt32BigEndian(body.AsSpan(1)) != length, NotOneMessage);
+        if (body[0] == 0)
+        {
+            return body.AsMemory(PrefixBytes);
+        }
+
+        EtcdErrors.ThrowIf(exchange.Http.Request.Headers.GrpcEncoding != Gzip.Name, UnknownCompression);
+        using var packed = new MemoryStream(body, PrefixBytes, length);
+        using var message = Gzip.Unpack(packed, maxBytes, unpacked => exchange.Call.HoldRequest(body.Length + unpacked));
+        return message.GetBuffer().AsMemory(0, (int)message.Length);
+    }
+
+    /// <summary>Sends the answer and the call's further pieces as one message. Protobuf merges messages that follow each other.</summary>
+    public static async Task SendAsync(Exchange exchange, IMessage answer)
+    {
+        var response = exchange.Http.Response;
+        var writer = response.BodyWriter;
+        var pieces = exchange.Call.FurtherPieces;
+        exchange.Count(StatusCode.OK);
+        response.ContentType = Exchange.GrpcType;
+        await response.StartAsync(CancellationToken.None);
+        var length = answer.CalculateSize() + (pieces?.Sum(piece => piece.CalculateSize()) ?? 0);
+        var prefix = writer.GetSpan(PrefixBytes);
+        prefix[0] = 0;
+        BinaryPrimitives.WriteInt32BigEndian(prefix[1..], length);
+        writer.Advance(PrefixBytes);
+        answer.WriteTo(writer);
+        foreach (var piece in pieces ?? [])
+        {
+            piece.WriteTo(writer);
+            await writer.FlushAsync(exchange.Http.RequestAborted);
+        }
+
+        // The call must hold its share of the memory until the client has read the answer.
+        if (exchange.Call.HasLongAnswer)
+        {
+            await writer.FlushAsync(CancellationToken.None);
+        }
+
+        response.AppendTrailer("grpc-status", "0");
+    }
+}

@@ -1,0 +1,46 @@
+using System.IO.Compression;
+using Grpc.Core;
+using Grpc.Net.Compression;
+using Keva.Etcd.Calls;
+
+namespace Keva.Etcd.Transport;
+
+/// <summary>Unpacks compressed requests. Their length does not tell how much memory they need, so the result has a limit, too.</summary>
+internal sealed class Gzip(int maxBytes) : ICompressionProvider
+{
+    public const string Name = "gzip";
+
+    private static readonly Status Damaged = EtcdErrors.Invalid("The request is marked as compressed, but it is not gzip.");
+
+    public string EncodingName => Name;
+
+    /// <param name="hold">Called with the size of the result whenever the result grows.</param>
+    /// <exception cref="RpcException">The result is too large, or the input is damaged.</exception>
+    public static MemoryStream Unpack(Stream packed, int maxBytes, Action<long> hold)
+    {
+        using var reader = new GZipStream(packed, CompressionMode.Decompress);
+        var whole = new MemoryStream();
+        Span<byte> piece = stackalloc byte[4096];
+        try
+        {
+            while (reader.Read(piece) is > 0 and var length)
+            {
+                EtcdErrors.ThrowIf(whole.Length + length > maxBytes, EtcdErrors.RequestTooLarge);
+                hold(whole.Length + length);
+                whole.Write(piece[..length]);
+            }
+        }
+        catch (InvalidDataException)
+        {
+            throw new RpcException(Damaged);
+        }
+
+        whole.Position = 0;
+        return whole;
+    }
+
+    public Stream CreateDecompressionStream(Stream stream) => Unpack(stream, maxBytes, static _ => { });
+
+    public Stream CreateCompressionStream(Stream stream, CompressionLevel? compressionLevel) =>
+        new GZipStream(stream, compressionLevel ?? CompressionLevel.Fastest, leaveOpen: true);
+}

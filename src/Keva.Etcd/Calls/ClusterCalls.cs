@@ -5,11 +5,16 @@ using static Keva.Etcd.Calls.EtcdErrors;
 
 namespace Keva.Etcd.Calls;
 
-/// <summary>The served calls of the services <c>Cluster</c>, <c>Maintenance</c> and <c>Auth</c>.</summary>
+/// <summary>The served calls of the services <c>Cluster</c>, <c>Maintenance</c>, <c>Auth</c> and <c>Health</c>.</summary>
 internal static class ClusterCalls
 {
-    /// <summary>The lowest version of etcd 3.5 from which Kubernetes asks watches for their progress.</summary>
-    public const string Version = "3.5.13";
+    /// <summary>
+    /// The lowest version that kubeadm accepts. From 3.5.13 on, Kubernetes also asks watches for their progress. With 3.6, clients would
+    /// expect calls that Keva lacks.
+    /// </summary>
+    public const string Version = "3.5.24";
+
+    private static readonly TimeSpan BetweenLooks = TimeSpan.FromSeconds(1);
 
     public static async Task<MembersAnswer> MembersAsync(EtcdCall call, MembersRequest request)
     {
@@ -56,6 +61,23 @@ internal static class ClusterCalls
 
     /// <summary>Changes nothing, because Keva's files shrink by themselves.</summary>
     public static BareAnswer Defragment(EtcdCall call) => new() { Header = call.Header() };
+
+    public static HealthAnswer Health(EtcdCall call) =>
+        new() { Status = call.Node.Services.View.IsReady ? HealthAnswer.Types.State.Serving : HealthAnswer.Types.State.NotServing };
+
+    public static async Task WatchHealthAsync(EtcdCall call, CallStream<Nothing, HealthAnswer> stream)
+    {
+        for (HealthAnswer? last = null; ; await Task.Delay(BetweenLooks, TimeProvider.System, stream.Ended))
+        {
+            if (Health(call) is var health && !health.Equals(last))
+            {
+                await stream.SendAsync(last = health);
+            }
+        }
+    }
+
+    public static AuthStatusAnswer AuthStatus(EtcdCall call) =>
+        new() { Header = call.Header(), Enabled = call.Node.Access.Tokens.AreAsked };
 
     /// <summary>The password is a token of Keva, and serves as etcd's token, too. As in HTTP's Basic, the name does not matter.</summary>
     public static AuthenticateAnswer Authenticate(EtcdCall call, AuthenticateRequest request)

@@ -49,6 +49,9 @@ internal sealed class EtcdCall(FrontSetup node, AnswerBudget budget, int cost, A
     /// <summary>Cancelled when a call that waits must end.</summary>
     public CancellationToken Ended { get; set; }
 
+    /// <summary>Whether the call has ended because its client has left.</summary>
+    public Func<bool> IsAbandoned { get; set; } = static () => false;
+
     private long LargestRecord => (long)node.Http.MaxKeyBytes + node.Http.MaxValueBytes + RangeSelection.BytesPerRecord;
 
     public Header HeaderAt(long revision)
@@ -145,7 +148,10 @@ internal sealed class EtcdCall(FrontSetup node, AnswerBudget budget, int cost, A
         await sending;
     }
 
-    public void Dispose()
+    public void Dispose() => ReleaseAll();
+
+    /// <summary>Call this before a long wait.</summary>
+    public void ReleaseAll()
     {
         ReleaseRequest();
         TryHoldAnswer(0);

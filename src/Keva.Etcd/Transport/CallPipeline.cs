@@ -14,8 +14,10 @@ namespace Keva.Etcd.Transport;
 internal sealed class CallPipeline(FrontSetup node, Admission admission, AnswerBudget budget, ILogger logger, CancellationToken stopping)
 {
     private static readonly Status NotServed = Unimplemented(
-        "Keva does not serve this call. It serves KV, Watch, Lease, the member list, the status and Authenticate. "
-        + "For members, tokens and backups, use the keva command.");
+        "Keva does not serve this call. It serves KV, Watch, Lease, Lock, Election, the member list, the status and Authenticate. "
+        + "For members and tokens, use the keva command.");
+
+    private static readonly Status NoSnapshot = Unimplemented("Keva writes no snapshots in etcd's format. Run 'keva backup FILE' instead.");
 
     private static readonly Status NotPost = Unimplemented("A call needs the method POST.");
     private static readonly Status NotHttp2 = Invalid("gRPC needs HTTP/2.");
@@ -118,14 +120,21 @@ internal sealed class CallPipeline(FrontSetup node, Admission admission, AnswerB
 
     private Task ServePageAsync(Exchange exchange)
     {
+        var reason = node.Services.View.NotReadyReason ?? admission.WhyClosed?.Message;
+        var status = reason is null ? StatusCode.OK : StatusCode.Unavailable;
         switch (exchange.Http.Request.Path.Value)
         {
             case "/version":
                 return exchange.SendJsonAsync($$"""{"etcdserver":"{{ClusterCalls.Version}}","etcdcluster":"3.5.0"}""");
             case "/health":
-                var reason = node.Services.View.NotReadyReason ?? admission.WhyClosed?.Message;
                 var health = new JsonObject { ["health"] = reason is null ? "true" : "false", ["reason"] = reason ?? "" };
-                return exchange.SendJsonAsync(health.ToJsonString(), reason is null ? StatusCode.OK : StatusCode.Unavailable);
+                return exchange.SendJsonAsync(health.ToJsonString(), status);
+            case "/livez":
+                return exchange.SendTextAsync("ok\n", StatusCode.OK);
+            case "/readyz":
+                return exchange.SendTextAsync($"{reason ?? "ok"}\n", status);
+            case "/etcdserverpb.Maintenance/Snapshot" or "/v3/maintenance/snapshot":
+                return exchange.SendErrorAsync(NoSnapshot);
             default:
                 return exchange.SendErrorAsync(NotServed);
         }

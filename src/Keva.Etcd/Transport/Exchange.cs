@@ -11,6 +11,7 @@ using Keva.Node.Hosting;
 using Keva.Node.Telemetry.Tracing;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
+using Microsoft.AspNetCore.WebUtilities;
 
 namespace Keva.Etcd.Transport;
 
@@ -83,13 +84,15 @@ internal sealed class Exchange : IDisposable
         }
     }
 
-    public Task SendJsonAsync(string json, StatusCode code = StatusCode.OK)
+    public Task SendJsonAsync(string json, StatusCode code = StatusCode.OK) => SendTextAsync(json, code, JsonType);
+
+    public Task SendTextAsync(string text, StatusCode code, string type = "text/plain; charset=utf-8")
     {
         Count(code);
         Http.Response.StatusCode = EtcdErrors.HttpStatusOf(code);
-        Http.Response.ContentType = JsonType;
-        Http.Response.ContentLength = Encoding.UTF8.GetByteCount(json);
-        return Http.Response.WriteAsync(json, CancellationToken.None);
+        Http.Response.ContentType = type;
+        Http.Response.ContentLength = Encoding.UTF8.GetByteCount(text);
+        return Http.Response.WriteAsync(text, CancellationToken.None);
     }
 
     /// <summary>Some clients parse each chunk of HTTP by itself. So a message of a stream must be one write.</summary>
@@ -118,7 +121,10 @@ internal sealed class Exchange : IDisposable
             return SendJsonAsync(error.ToJsonString(), status.StatusCode);
         }
 
-        (error["grpc_code"], error["http_code"]) = (code, EtcdErrors.HttpStatusOf(status.StatusCode));
+        var httpStatus = EtcdErrors.HttpStatusOf(status.StatusCode);
+        error["grpc_code"] = code;
+        error["http_code"] = httpStatus;
+        error["http_status"] = ReasonPhrases.GetReasonPhrase(httpStatus);
         return SendJsonLineAsync("error", error.ToJsonString());
     }
 

@@ -7,6 +7,10 @@ namespace Keva.Etcd.Transport;
 /// <summary>The calls that Keva serves. Each row gives a call both its gRPC method and its route in the JSON gateway.</summary>
 internal static class MethodTable
 {
+    private const string Lock = "v3lockpb.Lock";
+    private const string Election = "v3electionpb.Election";
+    private const string Health = "grpc.health.v1.Health";
+
     public static readonly IReadOnlyList<EtcdMethod> All =
     [
         new UnaryMethod<RangeRequest, RangeAnswer>("KV", "Range", "/kv/range", KeyCalls.RangeAsync),
@@ -20,6 +24,16 @@ internal static class MethodTable
         new StreamMethod<LeaseId, LeaseAnswer>("Lease", "LeaseKeepAlive", "/lease/keepalive", LeaseCalls.KeepAliveAsync),
         new UnaryMethod<TimeToLiveRequest, TimeToLiveAnswer>("Lease", "LeaseTimeToLive", "/lease/timetolive", LeaseCalls.TimeToLiveAsync),
         new UnaryMethod<Nothing, LeasesAnswer>("Lease", "LeaseLeases", "/lease/leases", (call, _) => LeaseCalls.ListAsync(call)),
+        new UnaryMethod<ClaimRequest, LockAnswer>(Lock, "Lock", "/lock/lock", ElectionCalls.LockAsync) { Waits = true },
+        new UnaryMethod<UnlockRequest, BareAnswer>(Lock, "Unlock", "/lock/unlock", ElectionCalls.UnlockAsync),
+        new UnaryMethod<ClaimRequest, CampaignAnswer>(Election, "Campaign", "/election/campaign", ElectionCalls.CampaignAsync)
+        {
+            Waits = true,
+        },
+        new UnaryMethod<LeadersRequest, BareAnswer>(Election, "Proclaim", "/election/proclaim", ElectionCalls.ProclaimAsync),
+        new UnaryMethod<LeadersRequest, BareAnswer>(Election, "Resign", "/election/resign", ElectionCalls.ResignAsync),
+        new UnaryMethod<ElectionName, LeaderAnswer>(Election, "Leader", "/election/leader", ElectionCalls.LeaderAsync),
+        new StreamMethod<ElectionName, LeaderAnswer>(Election, "Observe", "/election/observe", ElectionCalls.ObserveAsync),
 
         // Patroni lists the members before it sends its password.
         new UnaryMethod<MembersRequest, MembersAnswer>("Cluster", "MemberList", "/cluster/member/list", ClusterCalls.MembersAsync)
@@ -37,6 +51,16 @@ internal static class MethodTable
         {
             NeedsToken = false,
         },
+        new UnaryMethod<Nothing, AuthStatusAnswer>(
+            "Auth", "AuthStatus", "/auth/status", (call, _) => Task.FromResult(ClusterCalls.AuthStatus(call)))
+        {
+            NeedsToken = false,
+        },
+        new UnaryMethod<Nothing, HealthAnswer>(Health, "Check", null, (call, _) => Task.FromResult(ClusterCalls.Health(call)))
+        {
+            NeedsToken = false,
+        },
+        new StreamMethod<Nothing, HealthAnswer>(Health, "Watch", null, ClusterCalls.WatchHealthAsync) { NeedsToken = false },
     ];
 
     public static readonly FrozenDictionary<string, EtcdMethod> ByGrpcPath =

@@ -141,6 +141,90 @@ public sealed class EtcdClientTests(EtcdClientTests.OneNode shared) : IClassFixt
     public async Task The_gateway_refuses_with_a_code(string path, string body, int code) =>
         Assert.Equal(code, (await PostAsync(path, body)).Json.GetProperty("code").GetInt32());
 
+    [Theory]
+    [InlineData("/livez", "ok")]
+    [InlineData("/readyz", "ok")]
+    [InlineData("/version", "3.5.24")]
+    [InlineData("/v3/auth/status", "header")]
+    [InlineData("/v3/maintenance/snapshot", "keva backup")]
+    public async Task Probes_and_tools_get_the_answers_that_they_expect(string path, string expected) =>
+        Assert.Contains(expected, (await PostAsync(path, "")).Text, StringComparison.Ordinal);
+
+    [Fact]
+    public async Task The_health_service_of_gRPC_reports_a_serving_node()
+    {
+        var bytes = Marshallers.Create<byte[]>(message => message, message => message);
+        var check = new Method<byte[], byte[]>(MethodType.Unary, "grpc.health.v1.Health", "Check", bytes, bytes);
+        var watch = new Method<byte[], byte[]>(MethodType.ServerStreaming, "grpc.health.v1.Health", "Watch", bytes, bytes);
+
+        using var stream = etcd.Calls.AsyncServerStreamingCall(watch, host: null, default, []);
+
+        Assert.Equal("0801", Convert.ToHexString(await etcd.Calls.AsyncUnaryCall(check, host: null, default, [])));
+        Assert.Equal("0801", Convert.ToHexString(await stream.ResponseStream.ReadAllAsync().FirstAsync()));
+    }
+
+    [Fact]
+    public async Task A_call_that_needs_no_token_takes_only_a_small_request() => Assert.Contains(
+        "request is too large", (await PostAsync("/v3/cluster/member/list", new string(' ', 10_000))).Text, StringComparison.Ordinal);
+
+    [Fact]
+    public async Task Compressed_calls_and_streams_are_served_and_the_limit_applies_to_the_unpacked_request()
+    {
+        using var packing = new EtcdConnection(node.EtcdAddress, ("grpc-internal-encoding-request", "gzip"));
+        using var watch = await packing.WatchAsync("packed");
+
+        var put = await packing.PutAsync("packed", new string('x', 500_000));
+
+        Assert.Equal(500_000, Assert.Single(await watch.EventsThroughAsync(put.Header.Revision)).Kv.Value.Length);
+        Assert.Equal("etcdserver: request is too large", (await RefusalOfAsync(packing.PutAsync("a", new string('x', 20 << 20)))).Detail);
+    }
+
+    [Fact]
+    public async Task A_lock_passes_to_the_next_claim_and_a_client_that_gives_up_leaves_no_claim()
+    {
+        var locks = new V3Lockpb.Lock.LockClient(etcd.Calls);
+        var name = Bytes("mutex");
+        using var giveUp = new CancellationTokenSource();
+        var held = await locks.LockAsync(new() { Name = name, Lease = await etcd.GrantAsync() });
+        var impatient = locks.LockAsync(new() { Name = name, Lease = await etcd.GrantAsync() }, cancellationToken: giveUp.Token);
+        await WaitForKeysAsync("mutex", 2);
+        var next = locks.LockAsync(new() { Name = name, Lease = await etcd.GrantAsync() }).ResponseAsync;
+        await WaitForKeysAsync("mutex", 3);
+
+        await giveUp.CancelAsync();
+        await RefusalOfAsync(impatient);
+        await WaitForKeysAsync("mutex", 2);
+        Assert.False(next.IsCompleted);
+        await locks.UnlockAsync(new() { Key = held.Key });
+
+        Assert.Equal((await next.WaitAsync(Eventually.Deadline)).Key, Assert.Single((await etcd.GetAsync("mutex/", "mutex0")).Kvs).Key);
+    }
+
+    [Fact]
+    public async Task An_observer_of_an_election_sees_each_leader_and_each_proclamation()
+    {
+        var election = new V3Electionpb.Election.ElectionClient(etcd.Calls);
+        var name = Bytes("vote");
+        using var observer = election.Observe(new() { Name = name });
+        async Task<string> NextAsync()
+        {
+            Assert.True(await observer.ResponseStream.MoveNext().WaitAsync(Eventually.Deadline));
+            return observer.ResponseStream.Current.Kv.Value.ToStringUtf8();
+        }
+
+        Assert.Equal("election: no leader", (await RefusalOfAsync(election.LeaderAsync(new() { Name = name }))).Detail);
+        var first = (await election.CampaignAsync(new() { Name = name, Lease = await etcd.GrantAsync(), Value = Bytes("a") })).Leader;
+        Assert.Equal("a", await NextAsync());
+        var second = election.CampaignAsync(new() { Name = name, Lease = await etcd.GrantAsync(), Value = Bytes("c") }).ResponseAsync;
+        await election.ProclaimAsync(new() { Leader = first, Value = Bytes("b") });
+        Assert.Equal("b", await NextAsync());
+        await election.ResignAsync(new() { Leader = first });
+
+        Assert.Equal("c", await NextAsync());
+        Assert.Equal((await second).Leader.Key, (await election.LeaderAsync(new() { Name = name })).Kv.Key);
+        Assert.Equal("election: not leader", (await RefusalOfAsync(election.ProclaimAsync(new() { Leader = first }))).Detail);
+    }
+
     [Fact]
     public async Task A_page_of_another_site_cannot_write() => Assert.Equal(
         HttpStatusCode.Forbidden,
@@ -162,6 +246,9 @@ public sealed class EtcdClientTests(EtcdClientTests.OneNode shared) : IClassFixt
         await Assert.AllAsync(calls, async call => Assert.Equal(StatusCode.InvalidArgument, (await RefusalOfAsync(call)).StatusCode));
         Assert.Equal(0, (await etcd.GetAsync("s", "space/")).Count);
     }
+
+    private Task WaitForKeysAsync(string name, int count) => Eventually.BecomesTrueAsync(
+        async () => (await etcd.GetAsync($"{name}/", $"{name}0")).Count == count, $"the lock has {count} claims");
 
     private Task<Answer> PostAsync(string path, string body) => gateway.SendAsync(HttpMethod.Post, path, Encoding.UTF8.GetBytes(body));
 

@@ -94,7 +94,7 @@ public sealed class EtcdFaultTests(ITestOutputHelper output)
         request.Content = new StringContent("""{"create_request":{"key":"YQ=="}}""");
         using var stream = await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead);
         Assert.Equal(0, (await node.StopAsync()).ExitCode);
-        Assert.Contains("etcdserver: server stopped", await stream.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+        Assert.Matches("etcdserver: server stopped.*\"http_status\":\"Service Unavailable\"", await stream.Content.ReadAsStringAsync());
         node.Start();
         await WaitUntilHealthyAsync(node.EtcdAddress);
         Assert.Equal(count - 399, (await etcd.DeleteAsync("k0", "l")).Deleted);

@@ -1,0 +1,109 @@
+using Grpc.Core;
+using Keva.Etcd.Wire;
+using Keva.Store;
+using Keva.Store.Ranges;
+using static Keva.Etcd.Calls.EtcdErrors;
+
+namespace Keva.Etcd.Calls;
+
+/// <summary>The services <c>Lock</c> and <c>Election</c>. A lock is an election without values.</summary>
+internal static class ElectionCalls
+{
+    private const int DefaultLeaseSeconds = 60;
+
+    // Clients compare the whole text of these errors.
+    private static readonly Status NotLeader = new(StatusCode.Unknown, "election: not leader");
+    private static readonly Status NoLeader = new(StatusCode.Unknown, "election: no leader");
+    private static readonly Status NoClaimGiven = new(StatusCode.Unknown, "\"leader\" field must be provided");
+
+    public static async Task<LockAnswer> LockAsync(EtcdCall call, ClaimRequest request)
+    {
+        var won = await CampaignAsync(call, request);
+        return new LockAnswer { Header = won.Header, Key = won.Leader.Key };
+    }
+
+    public static async Task<BareAnswer> UnlockAsync(EtcdCall call, UnlockRequest request) =>
+        new() { Header = (await KeyCalls.DeleteAsync(call, new DeleteRequest { Key = request.Key })).Header };
+
+    public static async Task<CampaignAnswer> CampaignAsync(EtcdCall call, ClaimRequest request)
+    {
+        var lease = request.Lease;
+        if (lease == 0)
+        {
+            lease = (await LeaseCalls.GrantAsync(call, new GrantRequest { TTL = DefaultLeaseSeconds })).ID;
+        }
+
+        var (revision, claim) = await new ClaimQueue(call, request.Name.Memory).WinAsync(lease, request.Value.Memory);
+        return new CampaignAnswer
+        {
+            Header = call.HeaderAt(revision),
+            Leader = new Claim { Name = request.Name, Key = Answers.Bytes(claim.Key), Rev = claim.CreateRevision, Lease = lease },
+        };
+    }
+
+    public static async Task<BareAnswer> ProclaimAsync(EtcdCall call, LeadersRequest request)
+    {
+        var claim = ClaimOf(request);
+        var (header, result) = await RunForAsync(call, claim, new RangeStep.Put(claim.Key.Memory, request.Value.Memory, claim.Lease));
+        ThrowIf(!result.Succeeded, NotLeader);
+        return new BareAnswer { Header = header };
+    }
+
+    public static async Task<BareAnswer> ResignAsync(EtcdCall call, LeadersRequest request)
+    {
+        var claim = ClaimOf(request);
+        var (header, _) = await RunForAsync(call, claim, new RangeStep.Delete(KeyInterval.OfKey(claim.Key.Memory)));
+        return new BareAnswer { Header = header };
+    }
+
+    public static async Task<LeaderAnswer> LeaderAsync(EtcdCall call, ElectionName request)
+    {
+        var (revision, leader) = await new ClaimQueue(call, request.Name.Memory).FirstAsync();
+        ThrowIf(leader.IsNone, NoLeader);
+        return new LeaderAnswer { Header = call.HeaderAt(revision), Kv = Answers.EntryOf(leader) };
+    }
+
+    /// <summary>Reports the leader, each of its proclamations, and each later leader.</summary>
+    public static async Task ObserveAsync(EtcdCall call, CallStream<ElectionName, LeaderAnswer> stream)
+    {
+        var request = await stream.Requests.FirstOrDefaultAsync(stream.Ended) ?? new ElectionName();
+        var claims = new ClaimQueue(call, request.Name.Memory);
+        var reported = 0L;
+        while (true)
+        {
+            stream.Ended.ThrowIfCancellationRequested();
+            var (revision, leader) = await claims.FirstAsync();
+            if (!leader.IsNone && leader.ModRevision != reported)
+            {
+                await ReportAsync(leader, revision);
+            }
+
+            await claims.FollowAsync(leader, revision, WantsMoreAsync, stream.Ended);
+
+            async Task<bool> WantsMoreAsync(KeyChange change)
+            {
+                var isProclamation = !leader.IsNone && change.Kind == KeyChangeKind.Set;
+                await (isProclamation ? ReportAsync(change.Record, change.Revision) : Task.CompletedTask);
+                return isProclamation;
+            }
+        }
+
+        Task ReportAsync(KeyValueRecord claim, long revision)
+        {
+            reported = claim.ModRevision;
+            var answer = new LeaderAnswer { Header = call.HeaderAt(revision), Kv = Answers.EntryOf(claim) };
+            return call.SendEventsAsync(claim.ContentSize, () => stream.SendAsync(answer), stream.Ended);
+        }
+    }
+
+    private static Claim ClaimOf(LeadersRequest request)
+    {
+        ThrowIf(request.Leader is null, NoClaimGiven);
+        ThrowIf(request.Leader!.Key.IsEmpty, NoKeyGiven);
+        return request.Leader;
+    }
+
+    // Revision 0 would match a missing key.
+    private static ValueTask<(Header Header, RangeResult Result)> RunForAsync(EtcdCall call, Claim claim, RangeStep step) =>
+        call.RunAsync(new RangeTransaction([ClaimQueue.Stands(claim.Key.Memory, claim.Rev > 0 ? claim.Rev : -1)], [step], []));
+}

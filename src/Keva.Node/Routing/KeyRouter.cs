@@ -247,7 +247,7 @@ internal sealed class KeyRouter(
         {
             var table = directory.Table;
             var outcome = await attempt();
-            if (errorOf(outcome) is not { IsElsewhere: true } || clock.GetElapsedTime(refusedAt ??= clock.GetTimestamp()) > timeout)
+            if (!IsOutdated(errorOf(outcome), table) || clock.GetElapsedTime(refusedAt ??= clock.GetTimestamp()) > timeout)
             {
                 return outcome;
             }
@@ -255,6 +255,10 @@ internal sealed class KeyRouter(
             await directory.WaitUntilAsync(() => !ReferenceEquals(table, directory.Table), BetweenAttempts, clock);
         }
     }
+
+    // If a space ends or moves while a request is on its way, the request meets a replica that is stopping, or finds no route.
+    private bool IsOutdated(KevaFailure? failure, SpaceTable routedBy) => failure is { IsElsewhere: true }
+        || ((failure?.Error == KevaError.Stopping || failure == GroupStores.StillLoading) && !ReferenceEquals(routedBy, directory.Table));
 
     /// <summary>
     /// Runs a read-only transaction across several Raft groups. The result is not atomic: each group is read at a different moment.

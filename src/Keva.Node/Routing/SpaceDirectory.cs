@@ -83,9 +83,15 @@ internal sealed class SpaceDirectory
     /// <summary>Removes the route of a group that no longer exists.</summary>
     public void Remove(uint group) => Replace(known => known.Where(other => other.Key != group));
 
-    /// <summary>Returns null on timeout.</summary>
-    public async Task<SpaceRoute?> WaitForRouteAsync(Space space, TimeSpan timeout, TimeProvider clock) =>
-        await WaitUntilAsync(() => Find(space) is not null, timeout, clock) ? Find(space) : null;
+    /// <summary>Returns null on timeout, and as soon as the space is deleted.</summary>
+    public async Task<SpaceRoute?> WaitForRouteAsync(Space space, TimeSpan timeout, TimeProvider clock)
+    {
+        var wasListed = IsListed();
+        await WaitUntilAsync(() => Find(space) is not null || (wasListed && !IsListed()), timeout, clock);
+        return Find(space);
+
+        bool IsListed() => table.All.Any(other => other.Group == space.Group);
+    }
 
     /// <summary>Waits until a condition on the table or on a route holds. Returns false on timeout.</summary>
     public async Task<bool> WaitUntilAsync(Func<bool> condition, TimeSpan timeout, TimeProvider clock)

@@ -71,6 +71,31 @@ public sealed class KeyRouterTests
         Assert.NotNull(cluster["cache0"]);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Requests_that_meet_the_end_of_their_space_go_to_group_0(bool hasRoute)
+    {
+        var cache = await CreateAsync("cache/");
+        var ended = new TaskCompletionSource();
+        cache.Before = () => ended.Task;
+        cache.Failure = new KevaFailure(KevaError.Stopping, "this node is stopping");
+        if (!hasRoute)
+        {
+            directory.Remove(directory.Table.All[0].Group);
+        }
+
+        var read = store.GetAsync(Bytes("cache/x"));
+        var write = store.SetAsync(Bytes("cache/y"), Bytes("1"));
+        await cluster.TransactAsync(Transaction.Of(TransactionStep.DropSpace(Bytes("cache/"), 0)));
+        directory.Table = cluster.Spaces;
+        ended.SetResult();
+
+        Assert.Null((await read).Error);
+        Assert.Null((await write).Error);
+        Assert.Equal(Bytes("1"), cluster["cache/y"]);
+    }
+
     [Fact]
     public async Task A_write_to_a_space_that_this_node_does_not_know_yet_gets_there_all_the_same()
     {

@@ -20,7 +20,10 @@ internal static class StemRules
             is { Key.IsEmpty: false } bound)
         {
             return Refusal(
-                layout, bound.Key, $"'{KeyGroups.Show(bound.Key)}' is outside of the main Raft group, so it cannot end with a session");
+                layout,
+                bound.Key,
+                $"'{KeyGroups.Show(bound.Key)}' is outside of the main Raft group, where no key can end with a session. "
+                + "Give the key a time to live instead");
         }
 
         if (Stray(layout, transaction) is not { } stray)

@@ -43,7 +43,8 @@ internal sealed class GroupLists(GroupStores stores, SpaceTable table, ReadConsi
             {
                 // Waiting for closed keys could starve a list that follows the move. A short page gets the client further.
                 var last = page is null ? null : LastOf(page);
-                return error.IsElsewhere && !range.WithCount && IsBefore(last, within) ? page! with { Next = last } : more;
+                var endsEarly = error.IsElsewhere && GroupsWithoutLayout.MayHaveMovedKeys(table) && !range.WithCount;
+                return endsEarly && IsBefore(last, within) ? page! with { Next = last } : more;
             }
 
             page = Merge(page, more, range);

@@ -7,7 +7,7 @@ namespace Keva.Tests.Capacity;
 public sealed class EvictionFloorTests
 {
     private const long Limit = 1_000_000;
-    private const long Goal = 880_000;
+    private const long Goal = 890_000;
 
     private static readonly int TenMinutes = EvictableBytes.ClassOf(600);
     private static readonly int OneDay = EvictableBytes.ClassOf(86_400);
@@ -31,14 +31,14 @@ public sealed class EvictionFloorTests
     [Fact]
     public void Long_lived_keys_go_only_when_the_short_lived_keys_are_not_enough()
     {
-        Assert.Equal([380_000, 500_000], SizesAfterEviction(Replica(450_000, TenMinutes), Replica(500_000, OneDay)));
+        Assert.Equal([390_000, 500_000], SizesAfterEviction(Replica(450_000, TenMinutes), Replica(500_000, OneDay)));
         Assert.Equal([0, Goal], SizesAfterEviction(Replica(50_000, TenMinutes), Replica(900_000, OneDay)));
-        Assert.Equal([380_000, 500_000], SizesAfterEviction(Replica(450_000, OneDay), Replica(500_000, EvictableBytes.Endless)));
+        Assert.Equal([390_000, 500_000], SizesAfterEviction(Replica(450_000, OneDay), Replica(500_000, EvictableBytes.Endless)));
     }
 
     [Fact]
     public void Below_the_limit_the_groups_that_are_next_in_line_divide_the_room() => Assert.Equal(
-        [390_000, 390_000, EvictionFloor.Spared],
+        [395_000, 395_000, EvictionFloor.Spared],
         Floors(Replica(100_000, TenMinutes), Replica(100_000, TenMinutes), Replica(100_000, OneDay)));
 
     [Fact]

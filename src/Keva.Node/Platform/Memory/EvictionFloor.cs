@@ -12,8 +12,11 @@ internal static class EvictionFloor
     /// <summary>Eviction begins above this share of the limit.</summary>
     public const double BeginsAt = 0.9;
 
-    /// <summary>A round frees a little more than necessary, so that not every write causes a round.</summary>
-    public const double EndsAt = 0.88;
+    /// <summary>
+    /// A round frees a little more than necessary, so that not every write causes a round. A cache must still use 85 % of the limit after
+    /// one step too much, and after each group has rounded its share up to whole keys.
+    /// </summary>
+    public const double EndsAt = 0.89;
 
     /// <summary>The floor of a group that must evict nothing, because other groups are first in line.</summary>
     public const long Spared = 1L << 56;

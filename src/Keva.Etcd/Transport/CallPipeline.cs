@@ -13,6 +13,9 @@ namespace Keva.Etcd.Transport;
 /// <summary>Every request on the port passes through this class: its limits, its admission, and then gRPC or the JSON gateway.</summary>
 internal sealed class CallPipeline(FrontSetup node, Admission admission, AnswerBudget budget, ILogger logger, CancellationToken stopping)
 {
+    // Calls that need no token may take this fraction of all calls, so that strangers cannot crowd out clients.
+    private const int ShareWithoutToken = 4;
+
     private static readonly Status NotServed = Unimplemented(
         "Keva does not serve this call. It serves KV, Watch, Lease, Lock, Election, the member list, the status and Authenticate. "
         + "For members and tokens, use the keva command.");
@@ -23,6 +26,7 @@ internal sealed class CallPipeline(FrontSetup node, Admission admission, AnswerB
     private static readonly Status NotHttp2 = Invalid("gRPC needs HTTP/2.");
 
     private int calls;
+    private int callsWithoutToken;
 
     /// <summary>Somewhat above the longest transaction that the store takes.</summary>
     public int MaxRequestBytes { get; } = node.Http.MaxValueBytes + (3 * node.Http.MaxKeyBytes) + (64 * 1024);
@@ -34,10 +38,13 @@ internal sealed class CallPipeline(FrontSetup node, Admission admission, AnswerB
     public async Task ServeAsync(HttpContext http, RequestDelegate grpc)
     {
         using var exchange = new Exchange(http, node, budget, stopping);
+        var needsNoToken = exchange.Method is { NeedsToken: false };
+        var strangers = needsNoToken ? Interlocked.Increment(ref callsWithoutToken) : 0;
         try
         {
             // A call needs about as much memory as a connection of HTTP/1.1, but one connection can have many calls.
             ThrowIf(Interlocked.Increment(ref calls) > node.Http.Settings.MaxConnections, Busy);
+            ThrowIf(strangers > Math.Max(1, node.Http.Settings.MaxConnections / ShareWithoutToken), Busy);
             if (exchange.Method is not { } method)
             {
                 await ServePageAsync(exchange);
@@ -69,6 +76,10 @@ internal sealed class CallPipeline(FrontSetup node, Admission admission, AnswerB
         finally
         {
             Interlocked.Decrement(ref calls);
+            if (needsNoToken)
+            {
+                Interlocked.Decrement(ref callsWithoutToken);
+            }
         }
     }
 

@@ -58,6 +58,30 @@ public sealed class EtcdAccessTests(ITestOutputHelper output)
         Assert.Equal(StatusCode.Unauthenticated, (await RefusalOfAsync(app.GetAsync("news"))).StatusCode);
     }
 
+    [Fact]
+    public async Task Calls_that_need_no_token_cannot_crowd_out_a_write()
+    {
+        const int MaxCalls = 40;
+        await using var cluster = await StartClusterAsync(output, size: 1, [$"http.max-connections={MaxCalls}"]);
+        using var etcd = new EtcdConnection(cluster.Nodes[0].EtcdAddress);
+        var bytes = Marshallers.Create<byte[]>(message => message, message => message);
+        var health = new Method<byte[], byte[]>(MethodType.ServerStreaming, "grpc.health.v1.Health", "Watch", bytes, bytes);
+        var streams = new List<AsyncServerStreamingCall<byte[]>>();
+        async Task OpenStreamsAsync()
+        {
+            while (streams.Count < MaxCalls)
+            {
+                streams.Add(etcd.Calls.AsyncServerStreamingCall(health, host: null, default, []));
+                await streams[^1].ResponseStream.MoveNext();
+            }
+        }
+
+        Assert.Equal(StatusCode.ResourceExhausted, (await RefusalOfAsync(OpenStreamsAsync())).StatusCode);
+
+        await etcd.PutAsync("a");
+        streams.ForEach(stream => stream.Dispose());
+    }
+
     [FactIfProgram("etcdctl")]
     public async Task A_certificate_made_as_the_manual_says_has_the_rights_of_its_token_and_a_forged_one_has_none()
     {

@@ -7,4 +7,10 @@ namespace Keva.Etcd.Calls;
 /// <param name="End">Ends the stream with an error. Any thread may call it; the first error counts.</param>
 /// <param name="Ended">Cancelled when the stream must end.</param>
 internal sealed record CallStream<TRequest, TAnswer>(
-    IAsyncEnumerable<TRequest> Requests, Func<TAnswer, Task> SendAsync, Action<Status> End, CancellationToken Ended);
+    IAsyncEnumerable<TRequest> Requests, Func<TAnswer, Task> SendAsync, Action<Status> End, CancellationToken Ended)
+{
+    /// <summary>Like <see cref="SendAsync"/>, but the message may wait for the next message, or for <see cref="FlushAsync"/>.</summary>
+    public Func<TAnswer, Task> BufferAsync { get; init; } = SendAsync;
+
+    public Func<Task> FlushAsync { get; init; } = static () => Task.CompletedTask;
+}

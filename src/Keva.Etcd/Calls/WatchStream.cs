@@ -1,3 +1,4 @@
+using System.Threading.Channels;
 using Google.Protobuf;
 using Grpc.Core;
 using Keva.Etcd.Wire;
@@ -26,8 +27,11 @@ internal sealed class WatchStream : IDisposable
     private readonly CallStream<WatchRequest, WatchAnswer> stream;
     private readonly SemaphoreSlim turn = new(1);
     private readonly Dictionary<long, Watch> watches = [];
-    private readonly List<Task> followers = [];
+
+    // The watches that have changes to report. Each watch is in here at most once.
+    private readonly Channel<Watch> due = Channel.CreateUnbounded<Watch>();
     private long nextId;
+    private long bufferedBytes;
 
     private WatchStream(EtcdCall call, CallStream<WatchRequest, WatchAnswer> stream)
     {
@@ -38,18 +42,16 @@ internal sealed class WatchStream : IDisposable
     public static async Task ServeAsync(EtcdCall call, CallStream<WatchRequest, WatchAnswer> stream)
     {
         using var self = new WatchStream(call, stream);
-        var requests = self.EndOnErrorAsync(self.ReadRequestsAsync);
-        await requests.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
         // The watches outlive the end of the client's requests.
-        await Task.WhenAll([requests, .. self.followers]);
-        await Task.Delay(Timeout.InfiniteTimeSpan, TimeProvider.System, stream.Ended);
+        await Task.WhenAll(self.EndOnErrorAsync(self.ReadRequestsAsync), self.EndOnErrorAsync(self.ReportChangesAsync));
     }
 
     public void Dispose()
     {
         foreach (var watch in watches.Values)
         {
+            watch.IsCanceled = true;
             watch.Source.Dispose();
         }
 
@@ -77,6 +79,11 @@ internal sealed class WatchStream : IDisposable
             // After a failed turn, events may be missing. So the stream must end before the next turn can report progress.
             stream.Ended.ThrowIfCancellationRequested();
             await EndOnErrorAsync(work);
+            if (bufferedBytes > 0)
+            {
+                bufferedBytes = 0;
+                await stream.FlushAsync();
+            }
         }
         finally
         {
@@ -130,8 +137,8 @@ internal sealed class WatchStream : IDisposable
 
         await ReportAsync(watch, source.Missed);
         source.ForgetMissed();
-        followers.RemoveAll(follower => follower.IsCompletedSuccessfully);
-        followers.Add(EndOnErrorAsync(() => FollowAsync(watch)));
+        source.TooSlow.Register(() => Interrupt(watch));
+        _ = QueueWhenDueAsync(watch);
     }
 
     private string? WhyInvalid(WatchCreation request)
@@ -172,23 +179,49 @@ internal sealed class WatchStream : IDisposable
             new WatchAnswer { Header = call.Header(), WatchId = watch.Id, Canceled = true, CompactRevision = firstKnown });
     }
 
-    private async Task FollowAsync(Watch watch)
+    /// <summary>Runs outside of the turns, and may outlive the stream.</summary>
+    private async Task QueueWhenDueAsync(Watch watch)
     {
-        await using var tooSlow = watch.Source.TooSlow.Register(() => stream.End(Interrupted));
-        var changes = watch.Source.Changes;
-        while (await changes.WaitToReadAsync(stream.Ended))
+        if (await watch.Source.Changes.WaitToReadAsync(CancellationToken.None))
         {
-            await InTurnAsync(() => ReportQueuedAsync(watch, long.MaxValue));
+            due.Writer.TryWrite(watch);
         }
+        else
+        {
+            Interrupt(watch);
+        }
+    }
 
-        ThrowIf(!watch.IsCanceled, Interrupted);
+    private void Interrupt(Watch watch)
+    {
+        if (!watch.IsCanceled)
+        {
+            stream.End(Interrupted);
+        }
+    }
+
+    // One change may concern many watches of the stream. They share a turn, and their events share the writes to the connection.
+    private async Task ReportChangesAsync()
+    {
+        while (await due.Reader.WaitToReadAsync(stream.Ended))
+        {
+            await InTurnAsync(async () =>
+            {
+                for (var left = due.Reader.Count; left > 0 && due.Reader.TryRead(out var watch); left--)
+                {
+                    await ReportQueuedAsync(watch, long.MaxValue);
+                    _ = watch.IsCanceled ? Task.CompletedTask : QueueWhenDueAsync(watch);
+                }
+            });
+        }
     }
 
     private async Task ReportQueuedAsync(Watch watch, long lastRevision)
     {
         // Later batches wait for the next turn, so that a busy watch does not hold up the others.
         var changes = watch.Source.Changes;
-        for (var left = changes.Count; left > 0 && changes.TryPeek(out var next) && next.Revision <= lastRevision; left--)
+        var left = changes.Count;
+        while (left-- > 0 && !watch.IsCanceled && changes.TryPeek(out var next) && next.Revision <= lastRevision)
         {
             ThrowIf(!changes.TryRead(out _), Interrupted);
             await (next.Changes.Count == 0 && watch.Filter.WantsProgress && next.Revision >= watch.Filter.Since
@@ -207,16 +240,28 @@ internal sealed class WatchStream : IDisposable
 
         foreach (var (events, bytes) in watch.Filter.MessagesOf(batch))
         {
-            await call.SendEventsAsync(bytes, () => SendAsync(watch, events), stream.Ended);
+            if (bufferedBytes + bytes <= AnswerBudget.FreeBytes)
+            {
+                bufferedBytes += bytes;
+                await stream.BufferAsync(AnswerOf(watch, events));
+            }
+            else
+            {
+                bufferedBytes = 0;
+                await SendAsync(watch, events, bytes);
+            }
         }
     }
 
+    private Task SendAsync(Watch watch, IEnumerable<WatchEvent> events, long bytes) =>
+        call.SendEventsAsync(bytes, () => stream.SendAsync(AnswerOf(watch, events)), stream.Ended);
+
     // Some clients resume from the revision in the header. So that revision must not be ahead of events that are still to come.
-    private Task SendAsync(Watch watch, IEnumerable<WatchEvent> events)
+    private WatchAnswer AnswerOf(Watch watch, IEnumerable<WatchEvent> events)
     {
         var answer = new WatchAnswer { WatchId = watch.Id, Events = { events } };
         answer.Header = call.HeaderAt(answer.Events[^1].Kv.ModRevision);
-        return stream.SendAsync(answer);
+        return answer;
     }
 
     private async Task ReportProgressAsync()

@@ -96,22 +96,43 @@ internal sealed class StreamMethod<TRequest, TAnswer>(
         new Method<TRequest, TAnswer>(
             MethodType.DuplexStreaming, Service, Name, BinaryMessages<TRequest>.Marshaller, BinaryMessages<TAnswer>.Marshaller),
         [],
-        (_, requests, answers, context) => ServeAsync(Exchange.Of(context), requests.ReadAllAsync(), answers.WriteAsync));
+        (_, requests, answers, context) => ServeGrpcAsync(Exchange.Of(context), requests, answers));
 
     public override Task ServeAsync(Exchange exchange, ReadOnlyMemory<byte> body)
     {
         var requests = JsonMessages.Parse<TRequest>(body);
         exchange.Call.ReleaseRequest();
-        return ServeAsync(
-            exchange, requests.ToAsyncEnumerable(), answer => exchange.SendJsonLineAsync("result", JsonMessages.Format(answer)));
+        return RunAsync(exchange, lifetime => new(
+            requests.ToAsyncEnumerable(),
+            answer => exchange.SendJsonLineAsync("result", JsonMessages.Format(answer)),
+            lifetime.End,
+            lifetime.Ended));
     }
 
-    private Task<bool> ServeAsync(Exchange exchange, IAsyncEnumerable<TRequest> requests, Func<TAnswer, Task> send)
+    private Task<bool> ServeGrpcAsync(Exchange exchange, IAsyncStreamReader<TRequest> requests, IServerStreamWriter<TAnswer> answers)
+    {
+        answers.WriteOptions = new WriteOptions(WriteFlags.BufferHint);
+        return RunAsync(exchange, lifetime => new(requests.ReadAllAsync(), SendAsync, lifetime.End, lifetime.Ended)
+        {
+            BufferAsync = answers.WriteAsync,
+            FlushAsync = FlushAsync,
+        });
+
+        Task FlushAsync() => exchange.Http.Response.BodyWriter.FlushAsync(CancellationToken.None).AsTask();
+
+        async Task SendAsync(TAnswer answer)
+        {
+            await answers.WriteAsync(answer);
+            await FlushAsync();
+        }
+    }
+
+    private Task<bool> RunAsync(Exchange exchange, Func<StreamLifetime, CallStream<TRequest, TAnswer>> open)
     {
         exchange.Count(StatusCode.OK);
         return WithinLifetimeAsync(exchange, async lifetime =>
         {
-            await handle(exchange.Call, new CallStream<TRequest, TAnswer>(requests, send, lifetime.End, lifetime.Ended));
+            await handle(exchange.Call, open(lifetime));
             return true;
         });
     }

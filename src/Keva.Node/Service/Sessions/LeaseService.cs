@@ -52,7 +52,9 @@ internal sealed class LeaseService(IKeyValueStore store, IRangeStore ranges, Acc
     /// <returns>One outcome for each id, in the same order.</returns>
     public async Task<LeaseOutcome[]> RenewAsync(IReadOnlyList<long> ids)
     {
-        var rights = await Task.WhenAll(ids.Select(CheckRightToWriteAsync));
+        // Each check reads all keys of its lease, and a client may name one lease many times.
+        var checks = ids.Distinct().ToDictionary(id => id, CheckRightToWriteAsync);
+        var rights = await Task.WhenAll(ids.Select(id => checks[id]));
         var outcomes = Array.ConvertAll(rights, right => new LeaseOutcome(right.Refusal));
         var allowed = Enumerable.Range(0, ids.Count).Where(place => outcomes[place].Error is null).ToArray();
         if (allowed.Length == 0)

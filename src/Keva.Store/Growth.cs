@@ -37,7 +37,7 @@ internal readonly record struct Growth(long Data, long Bookkeeping)
         ? 0
         : envelope.Kind switch
         {
-            CommandKind.Delete or CommandKind.EndDue => 0,
+            CommandKind.Delete or CommandKind.EndDue or CommandKinds.Advance => 0,
             CommandKind.Set => payload.Length + RecordCharge.PerKey,
             CommandKind.Transaction => (long)payload.Length * MaxBytesPerLogByte,
             _ => ((long)payload.Length * MaxBytesPerLogByte) + KeptAnswers.MostValueBytes,

@@ -52,8 +52,8 @@ public sealed class StateMachine
     public long AppliedTerm { get; private set; }
 
     /// <summary>
-    /// The revision of the store. Each command that changes keys adds 1, and all changes of one command have the same revision. Removing a
-    /// space may add more: the revision jumps above the last revision of that space.
+    /// The revision of the store. Each command that changes keys adds 1, and all changes of one command have the same revision. In a cluster
+    /// with several Raft groups, the revision also jumps ahead.
     /// </summary>
     public long Revision { get; private set; }
 
@@ -161,7 +161,7 @@ public sealed class StateMachine
                 var revision = checked(Revision + 1);
                 var existed = table.Set(set.Key.Span, set.Value.Span, default, revision, out _);
                 Revision = revision;
-                Advance(index, term);
+                NoteApplied(index, term);
                 return new ApplyResult(envelope.Origin, CommandKind.Set, Revision, existed, Previous: default);
             case CommandKind.Delete when CommandCodec.TryReadDelete(envelope.Body, out var delete):
                 if (!Spaces.Serves(delete.Key.Span))
@@ -171,7 +171,7 @@ public sealed class StateMachine
 
                 var removed = table.Remove(delete.Key.Span, KeyChangeKind.Deleted, checked(Revision + 1));
                 Revision = removed.IsNone ? Revision : Revision + 1;
-                Advance(index, term);
+                NoteApplied(index, term);
                 return new ApplyResult(
                     envelope.Origin,
                     CommandKind.Delete,
@@ -188,7 +188,7 @@ public sealed class StateMachine
                     ? Math.Max(Revision, TransactionRun.RevisionBefore(transaction))
                     : Revision;
                 var result = Execute(transaction, index, term, checked(before + 1), out var revisionAfter);
-                Advance(index, term);
+                NoteApplied(index, term);
                 return new ApplyResult(envelope.Origin, envelope.Kind, revisionAfter, Existed: false, Previous: default)
                 {
                     Transaction = result,
@@ -199,11 +199,15 @@ public sealed class StateMachine
             case CommandKind.EndDue when CommandCodec.TryReadEndDue(envelope.Body, out var due):
                 Sessions.BeginTerm(table, due.Time, term, Revision);
                 Revision += DueRecords.End(table, due.Time, term, checked(Revision + 1)) ? 1 : 0;
-                Advance(index, term);
+                NoteApplied(index, term);
                 return new ApplyResult(envelope.Origin, CommandKind.EndDue, Revision, Existed: false, Previous: default)
                 {
                     Time = due.Time,
                 };
+            case CommandKinds.Advance when CommandCodec.ReadAdvance(payload) is { } advance:
+                Revision = Math.Max(Revision, advance.Revision);
+                NoteApplied(index, term);
+                return new ApplyResult(envelope.Origin, envelope.Kind, Revision, Existed: false, Previous: default);
             default:
                 FailUnreadable(index);
                 return default;
@@ -215,7 +219,7 @@ public sealed class StateMachine
     public void ApplyEmpty(long index, long term)
     {
         CheckNext(index, term);
-        Advance(index, term);
+        NoteApplied(index, term);
     }
 
     /// <summary>Describes the present state as the metadata of a checkpoint.</summary>
@@ -337,7 +341,7 @@ public sealed class StateMachine
         var run = new RangeTransactionRun(table, transaction, Revision);
         var result = run.Evaluate();
         Revision += run.Commit() ? 1 : 0;
-        Advance(index, term);
+        NoteApplied(index, term);
         return new ApplyResult(origin, transaction.Kind, Revision, Existed: false, Previous: default)
         {
             Transaction = new TransactionResult(result.Succeeded, [], 0) { Ranges = result },
@@ -348,7 +352,7 @@ public sealed class StateMachine
     /// <summary>Refuses a change of a key that another Raft group holds.</summary>
     private ApplyResult RefuseElsewhere(in CommandEnvelope envelope, long index, long term)
     {
-        Advance(index, term);
+        NoteApplied(index, term);
         return new ApplyResult(envelope.Origin, envelope.Kind, Revision, Existed: false, Previous: default) { IsElsewhere = true };
     }
 
@@ -385,7 +389,7 @@ public sealed class StateMachine
         }
     }
 
-    private void Advance(long index, long term)
+    private void NoteApplied(long index, long term)
     {
         AppliedIndex = index;
         AppliedTerm = term;

@@ -104,6 +104,7 @@ internal sealed class GroupHost : IDisposable
             Group = group,
             JournalBusyFor = setup.JournalBusyFor,
             Memory = memory,
+            Revisions = setup.Revisions,
             Guard = members.Guard,
         };
         var state = new StoreActorSetup(
@@ -119,6 +120,7 @@ internal sealed class GroupHost : IDisposable
             observer)
         {
             Memory = memory,
+            Revisions = setup.Revisions,
             ShowSpaces = showSpaces,
         };
 

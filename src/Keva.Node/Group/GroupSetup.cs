@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Keva.Node.Base.Contracts;
 using Keva.Node.Gateway;
 using Keva.Node.Group.Government;
 using Keva.Node.Journaling;
@@ -23,6 +24,8 @@ internal sealed record GroupSetup(
 {
     /// <summary>The statistics of group 0's gateway, which cover all groups.</summary>
     public GatewayStatistics? Requests { get; init; }
+
+    public RevisionClock Revisions { get; init; } = new(Clock);
 
     /// <summary>The monotonic time.</summary>
     public TimeSpan Now() => Clock.GetElapsedTime(0);

@@ -2,6 +2,7 @@ using System.Collections.Frozen;
 using System.Text;
 using Akka.Actor;
 using Keva.Journal.Checkpoints;
+using Keva.Node.Base.Contracts;
 using Keva.Node.Base.Statistics;
 using Keva.Node.Gateway;
 using Keva.Node.State;
@@ -49,10 +50,13 @@ internal sealed class SpaceDirectory
         get => table;
         set
         {
+            Revisions.HasGroups = !value.IsEmpty;
             table = value;
             WakeWaiters();
         }
     }
+
+    public RevisionClock Revisions { get; init; } = new(TimeProvider.System);
 
     public OneGroupWatches Watches { get; } = new();
 

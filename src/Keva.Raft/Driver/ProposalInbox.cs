@@ -38,6 +38,15 @@ internal sealed class ProposalInbox
         }
     }
 
+    /// <summary>Puts the proposal that <paramref name="find"/> returns before all others.</summary>
+    public void Preface(Func<IReadOnlyList<Proposal>, Proposal?> find)
+    {
+        if (find(proposals) is { } first)
+        {
+            proposals.Insert(0, first);
+        }
+    }
+
     /// <summary>
     /// Passes all proposals to the core. Reports the refused ones to <paramref name="refuse"/>, grouped by origin and reason.
     /// </summary>

@@ -96,6 +96,9 @@ public sealed class RaftDriver
     /// <summary>A leader calls this before it begins a change from <see cref="RequestChange"/>.</summary>
     internal Func<ConfigurationChange, ChangeVeto?> CheckChange { get; init; } = static _ => null;
 
+    /// <summary>Called just before a batch of proposals enters the log. Returns a proposal that must come first; null for none.</summary>
+    internal Func<IReadOnlyList<Proposal>, Proposal?> PrefaceOf { get; init; } = static _ => null;
+
     // Whether this server should hand over its leadership. A leader must be able to write to its disk, and to send its checkpoint to
     // followers that lag far behind.
     private bool MustGiveWay => !CanPersist || IsStopping || hasDamagedCheckpoint;
@@ -511,6 +514,7 @@ public sealed class RaftDriver
     {
         if (!inbox.IsEmpty)
         {
+            inbox.Preface(PrefaceOf);
             inbox.ProposeTo(core, IsStopping, Refuse);
         }
     }

@@ -15,6 +15,7 @@ namespace Keva.Store.Commands;
 /// body of EndDue (5)   time : int64
 /// body of TokenTransaction (6) and of later kinds   like TimedTransaction
 /// body of RangeTransaction (11) and RangeComparison (13)   time : int64 | in the form of <see cref="RangeTransactionCodec"/>
+/// body of Advance (14)   revision : int64
 /// </code>
 /// These bytes may stay in a journal indefinitely. So each new command gets a new kind number. If the encoding of an existing command
 /// changes, the new encoding gets a new version, and the old version must remain readable. A node cannot apply a kind that it does not
@@ -89,6 +90,20 @@ public static class CommandCodec
         return bytes;
     }
 
+    internal static byte[] Encode(ProposalOrigin origin, AdvanceCommand command)
+    {
+        var bytes = Begin(origin, command.Kind, sizeof(long));
+        BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(EnvelopeSize), command.Revision);
+        return bytes;
+    }
+
+    /// <summary>Returns null if the payload is another command, or is malformed.</summary>
+    internal static AdvanceCommand? ReadAdvance(ReadOnlyMemory<byte> payload) =>
+        payload.Length == EnvelopeSize + sizeof(long) && (CommandKind)payload.Span[KindAt] == CommandKinds.Advance
+        && BinaryPrimitives.ReadInt64LittleEndian(payload.Span[EnvelopeSize..]) is >= 0 and <= AdvanceCommand.MaxRevision and var revision
+            ? new AdvanceCommand(revision)
+            : null;
+
     internal static byte[] Encode(ProposalOrigin origin, RangeTransaction command)
     {
         var bytes = Begin(origin, command.Kind, checked(TimeSize + (int)RangeTransactionCodec.SizeOf(command)));
@@ -104,7 +119,8 @@ public static class CommandCodec
 
     /// <summary>Whether the leader must write the current time into the command when the command enters the log.</summary>
     public static bool DependsOnTime(ReadOnlyMemory<byte> payload) =>
-        payload.Length >= EnvelopeSize + TimeSize && (CommandKind)payload.Span[KindAt] > CommandKind.Transaction;
+        payload.Length >= EnvelopeSize + TimeSize
+        && (CommandKind)payload.Span[KindAt] is > CommandKind.Transaction and not CommandKinds.Advance;
 
     /// <summary>
     /// Returns the payload as it enters the log. If the command depends on time, the result is a copy that contains the leader's time. It
@@ -227,6 +243,7 @@ public static class CommandCodec
             {
                 CommandKind.Set => TryReadSet(envelope.Body, out var set) ? set : null,
                 CommandKind.Delete => TryReadDelete(envelope.Body, out var delete) ? delete : null,
+                CommandKinds.Advance => ReadAdvance(payload),
                 var kind when kind.IsRangeTransaction() => ReadRanges(envelope, out _),
                 _ => TryReadTransaction(envelope, out var transaction) ? transaction : null,
             };
@@ -242,6 +259,7 @@ public static class CommandCodec
             CommandKind.Set => TryReadSet(envelope.Body, out _),
             CommandKind.Delete => TryReadDelete(envelope.Body, out _),
             CommandKind.EndDue => TryReadEndDue(envelope.Body, out _),
+            CommandKinds.Advance => ReadAdvance(payload) is not null,
             var kind when kind.IsRangeTransaction() => ReadRanges(envelope, out _) is not null,
             _ => TryReadTransaction(envelope, out _),
         };

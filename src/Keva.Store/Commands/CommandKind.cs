@@ -51,6 +51,9 @@ internal static class CommandKinds
     /// <summary>A <see cref="Ranges.RangeTransaction"/> with a condition on an interval of keys. It needs command version 11.</summary>
     public const CommandKind RangeComparison = (CommandKind)13;
 
+    /// <inheritdoc cref="AdvanceCommand"/>
+    public const CommandKind Advance = (CommandKind)14;
+
     public static bool IsRangeTransaction(this CommandKind kind) => kind is RangeTransaction or RangeComparison;
 
     /// <summary>
@@ -58,7 +61,7 @@ internal static class CommandKinds
     /// a timestamp.
     /// </summary>
     public static bool IsTransaction(this CommandKind kind) =>
-        kind is >= CommandKind.Transaction and not CommandKind.EndDue && !kind.IsRangeTransaction();
+        kind is >= CommandKind.Transaction and not (CommandKind.EndDue or Advance) && !kind.IsRangeTransaction();
 
     /// <summary>Whether this release can read commands of this kind.</summary>
     public static bool IsKnown(this CommandKind kind) => kind >= CommandKind.Set && CommandVersions.Of(kind) <= CommandVersions.Latest;

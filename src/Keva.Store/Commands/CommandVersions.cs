@@ -28,11 +28,14 @@ public static class CommandVersions
     /// <summary>The opt-in version in which every member obeys <see cref="SystemKeys.UnlimitedSessions"/>.</summary>
     internal const int UnlimitedSessions = 11;
 
+    /// <summary>The opt-in version that has <see cref="AdvanceCommand"/>, so that all Raft groups share one order of revisions.</summary>
+    internal const int OneOrder = 12;
+
     // From version 4 on, each version reserves one kind of command: a transaction whose CommandKind is the version plus this offset.
     private const int KindOffset = 2;
 
     /// <summary>The highest version that this release can read.</summary>
-    public static int Latest { get; } = Math.Max(PossibleVoters, StepForm.All.Max(step => step.Version));
+    public static int Latest { get; } = Math.Max(OneOrder, StepForm.All.Max(step => step.Version));
 
     /// <summary>
     /// The version to which a cluster moves automatically once all its members can read it. A cluster moves to a later version only when

@@ -6,8 +6,8 @@ using Keva.Node.Base.Health;
 using Keva.Node.Base.Text;
 using Keva.Node.Fronts.Http.Routes.Cluster;
 using Keva.Node.Hosting;
-using Keva.Node.Placement.Replicas;
 using Keva.Node.Platform.Telemetry.Warnings;
+using Keva.Store.Commands;
 
 namespace Keva.Cli.Commands.Cluster;
 
@@ -172,7 +172,7 @@ internal sealed class ClusterStatusReport
             if (WaitsForUpgrade)
             {
                 yield return "once you need no way back to an older release, run keva cluster upgrade: "
-                    + "until then, one space or part without a leader can block every removal";
+                    + "until then, each Raft group counts its own revisions, and one without a leader can block every removal";
             }
 
             if (TlsProgress.Advise([.. Members.Select(member => (member.Name, member.Tls))]) is { } next)
@@ -182,7 +182,7 @@ internal sealed class ClusterStatusReport
         }
     }
 
-    private bool WaitsForUpgrade => Overall.Spaces.Count > 0 && !PossibleVoters.AreEnabled(basis.CommandVersion ?? 0)
+    private bool WaitsForUpgrade => Overall.Spaces.Count > 0 && !(basis.CommandVersion >= CommandVersions.Latest)
         && !advice.Problems.Any() && Members.All(member => member.Version == NodeVersion.Text);
 
     public StatusOutput ToOutput() => new(

@@ -9,6 +9,9 @@ namespace Keva.Node.Watching;
 /// <param name="Revision">The revision of the store after these changes.</param>
 public sealed record KeysChanged(IReadOnlyList<KeyChange> Changes, long Revision)
 {
+    /// <summary>The node's memory for history; null if it has not changed.</summary>
+    internal long? HistoryBytes { get; init; }
+
     /// <summary>The group's share of the node's memory for history.</summary>
     internal long HistoryShare { get; init; } = long.MaxValue;
 

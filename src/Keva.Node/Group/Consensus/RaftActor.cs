@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Keva.Journal;
 using Keva.Node.Base;
+using Keva.Node.Base.Contracts;
 using Keva.Node.Base.Messages;
 using Keva.Node.Clustering;
 using Keva.Node.Gossip;
@@ -40,6 +41,7 @@ public sealed class RaftActor : UntypedActor, IWithTimers
     private readonly ClusterViewSource views;
     private readonly Governor governor;
     private readonly WriteAdmission admission;
+    private readonly RevisionStamps stamps;
     private readonly Standstill standstill;
     private readonly HealthWatch health;
     private readonly JournalWatch journal;
@@ -78,8 +80,11 @@ public sealed class RaftActor : UntypedActor, IWithTimers
             HoldsReads = () => admission!.IsExpiring,
         };
         ports = new RaftActorPorts(collaborators, Self, OnChangeEnded);
+        stamps = new RevisionStamps(setup.Revisions, connected, (peer, reading) => ports.Send(peer, setup.Group, reading));
+        stamps.Recover(core.Log);
         driver = new RaftDriver(setup.Group, options, core, ports.AsPorts(), server.Reset)
         {
+            PrefaceOf = stamps.PrefaceOf,
             SnapshotAbandoned = (peer, reason) => NodeLog.SnapshotAbandoned(setup.Logger, views!.NameOf(peer), reason),
             CheckChange = change => setup.Guard?.CheckChange(driver!, change),
         };
@@ -152,7 +157,7 @@ public sealed class RaftActor : UntypedActor, IWithTimers
             case JournalStalled message: OnJournalSaid(message.Problem); break;
             case JournalResumed: OnJournalSaid(problem: null); break;
             case CheckpointAdvanced message: OnCheckpoint(message.Index); break;
-            case PeerConnected message: connected[message.Peer] = message; break;
+            case PeerConnected message: stamps.OnConnected(connected[message.Peer] = message); break;
             case PeerDisconnected message: OnPeerDisconnected(message); break;
             case SnapshotOpened message: driver.OnSnapshotOpened(message.Peer, message.Snapshot); break;
             case SnapshotChunkRead chunk: driver.OnSnapshotChunkRead(chunk.Peer, chunk.ChunkNumber, chunk.Data, chunk.IsLast); break;
@@ -526,6 +531,9 @@ public sealed record RaftActorSetup(
 
     /// <summary>Protects the spaces; null in the group of a space.</summary>
     internal IPlacementGuard? Guard { get; init; }
+
+    /// <summary>The node's counter of revisions.</summary>
+    internal RevisionClock Revisions { get; init; } = new(Clock);
 
     /// <summary>The group's part of the node's memory.</summary>
     internal NodeMemory.Account Memory { get; init; } = NodeMemory.Account.Alone();

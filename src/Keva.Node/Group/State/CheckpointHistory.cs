@@ -25,6 +25,13 @@ internal sealed class CheckpointHistory(long maxBytes, long maxSavedBytes)
 
     public long Bytes => history.Bytes;
 
+    /// <summary>How many bytes of changes are kept in memory.</summary>
+    public long MaxBytes
+    {
+        get => history.MaxBytes;
+        set => history.MaxBytes = value;
+    }
+
     /// <summary>Called after the state was loaded from a checkpoint, with the changes that the checkpoint contains.</summary>
     public void Begin(long revision, IReadOnlyList<KeyChange> changes)
     {

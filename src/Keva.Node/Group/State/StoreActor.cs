@@ -2,6 +2,7 @@ using Akka.Actor;
 using Keva.Journal;
 using Keva.Journal.Checkpoints;
 using Keva.Node.Base;
+using Keva.Node.Base.Contracts;
 using Keva.Node.Base.Messages;
 using Keva.Node.Consensus;
 using Keva.Node.Group.Capacity;
@@ -49,6 +50,9 @@ public sealed record StoreActorSetup(
     /// The call comes before any client hears of the change.
     /// </summary>
     public Action<SpaceTable> ShowSpaces { get; init; } = static _ => { };
+
+    /// <summary>The node's counter of revisions.</summary>
+    internal RevisionClock Revisions { get; init; } = new(Clock);
 
     /// <summary>The group's part of the node's memory.</summary>
     internal NodeMemory.Account Memory { get; init; } = NodeMemory.Account.Alone();
@@ -116,9 +120,10 @@ public sealed class StoreActor : UntypedActor, IWithTimers
         state = setup.State;
         configuration = setup.Configuration;
         setup.Observer?.OnStateMachine(state);
+        memory = setup.Memory;
+        ShowRevision();
         setup.ShowSpaces(spaces = state.Spaces);
         lag = new CheckpointLag(setup.Settings, state.AppliedIndex);
-        memory = setup.Memory;
         candidates = new EvictionCandidates(memory.Node.Budgets.EvictPrefixes);
         evictable = new EvictableCount(memory.Node.Budgets.EvictPrefixes);
         ShowStatistics();
@@ -181,6 +186,11 @@ public sealed class StoreActor : UntypedActor, IWithTimers
                 lag.OnApplied(entry.Payload.Length);
                 var result = state.Apply(entry.Index.Value, entry.Term.Value, entry.Payload, changes);
                 hasExpired |= result.Kind == CommandKind.EndDue;
+                if (result.Kind == CommandKinds.Advance)
+                {
+                    KeepPastForOtherGroups();
+                }
+
                 time.OnApplied(entry.Term.Value, result.Time);
                 if (result.Origin.Session == setup.Session)
                 {
@@ -200,6 +210,7 @@ public sealed class StoreActor : UntypedActor, IWithTimers
 
         // The leader stops counting these entries as under way when it hears that they are applied. So the use must include them first.
         memory.UsedBytes = state.UsedBytes;
+        ShowRevision();
         ShowChangedSpaces();
         gateway.Tell(new CommandsApplied(LastApplied, own));
         consensus.Tell(new EntriesApplied(LastApplied.Index, LatestMark(), state.WantedCommands));
@@ -224,14 +235,19 @@ public sealed class StoreActor : UntypedActor, IWithTimers
     /// <param name="changes">The new changes. If there are none, the histories only shrink to their share of the node's memory.</param>
     private void Publish(List<KeyChange> changes)
     {
-        var share = memory.ShareOfHistory(history.Bytes, setup.HistoryBytes);
+        var share = memory.ShareOfHistory(history.Bytes, history.MaxBytes);
 
         // A change of a session takes a revision, but no watcher hears of it. The watches must still advance.
         if (changes.Count > 0 || state.Revision > publishedRevision || history.Bytes > share)
         {
             publishedRevision = state.Revision;
             history.Add(changes, state.Revision, share);
-            watching.Tell(new KeysChanged(changes, state.Revision) { HistoryShare = share, Spaces = state.Spaces });
+            watching.Tell(new KeysChanged(changes, state.Revision)
+            {
+                HistoryBytes = history.MaxBytes,
+                HistoryShare = share,
+                Spaces = state.Spaces,
+            });
         }
     }
 
@@ -280,6 +296,23 @@ public sealed class StoreActor : UntypedActor, IWithTimers
 
     private void OnFindSessionKeys() => Sender.Tell(
         new SessionKeys([.. state.KeysOfSessions().Where(key => !SystemKeys.Contains(key.Span)).Take(FindSessionKeys.MaxCount)]));
+
+    // Group 0's command version counts for all groups. It is shown before the table, so a router never sees a move without its version.
+    private void ShowRevision()
+    {
+        setup.Revisions.Meet(state.Revision);
+        if (memory.Group == GroupId.Zero)
+        {
+            setup.Revisions.IsEnabled = configuration.CommandVersion >= CommandVersions.OneOrder;
+        }
+    }
+
+    // A read of several groups finds each group a little past the common revision, and must undo the latest changes.
+    private void KeepPastForOtherGroups()
+    {
+        state.KeepPreviousRecords();
+        history.MaxBytes = Math.Max(setup.HistoryBytes, memory.Node.Budgets.OrderedHistoryBytes);
+    }
 
     private void ShowChangedSpaces()
     {
@@ -528,6 +561,7 @@ public sealed class StoreActor : UntypedActor, IWithTimers
         lag.OnReplaced(state.AppliedIndex);
         isLoading = false;
         isPostponed = false;
+        ShowRevision();
         ShowChangedSpaces();
         gateway.Tell(new StateReplaced(LastApplied));
         BeginHistory();

@@ -25,6 +25,8 @@ internal sealed class KeyHistory(long maxBytes, int rememberedKeys = 8192)
     // All changes after this revision are either in this history or summarized in ForgottenChanges.
     private long began;
 
+    public long MaxBytes { get; set; } = maxBytes;
+
     /// <summary>All changes after this revision are in this history.</summary>
     public long From { get; private set; }
 
@@ -89,7 +91,7 @@ internal sealed class KeyHistory(long maxBytes, int rememberedKeys = 8192)
         var spared = next.Count > 0 ? next[^1].Revision : long.MaxValue;
         while (Count > 0
             && changes[dropped].Revision is var oldest
-            && (Bytes > maxBytes || oldest <= summarized || (Bytes > share && oldest < spared)))
+            && (Bytes > MaxBytes || oldest <= summarized || (Bytes > share && oldest < spared)))
         {
             DropOldestRevision();
         }

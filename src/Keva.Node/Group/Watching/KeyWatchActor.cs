@@ -34,7 +34,6 @@ public sealed class KeyWatchActor : UntypedActor, IWithTimers
     /// </summary>
     private static readonly TimeSpan ShortestPause = TimeSpan.FromSeconds(1);
 
-    private readonly long historyBytes;
     private readonly KeyHistory history;
     private readonly KeyWatchers watchers = new();
     private readonly StoreStatistics statistics;
@@ -45,7 +44,6 @@ public sealed class KeyWatchActor : UntypedActor, IWithTimers
 
     public KeyWatchActor(long historyBytes, StoreStatistics statistics)
     {
-        this.historyBytes = historyBytes;
         this.statistics = statistics;
         history = new KeyHistory(historyBytes);
     }
@@ -80,6 +78,7 @@ public sealed class KeyWatchActor : UntypedActor, IWithTimers
 
     private void OnKeysChanged(KeysChanged message)
     {
+        history.MaxBytes = message.HistoryBytes ?? history.MaxBytes;
         history.Add(message.Changes, message.Revision, message.HistoryShare);
         spaces = message.Spaces;
         Tell(message.Changes, message.Revision);
@@ -170,7 +169,7 @@ public sealed class KeyWatchActor : UntypedActor, IWithTimers
     private void TellRevisionIfHistoryMoves()
     {
         if (watchers.Count > 0
-            && history.BytesAdded - bytesWhenTold >= historyBytes / PartsOfHistory
+            && history.BytesAdded - bytesWhenTold >= history.MaxBytes / PartsOfHistory
             && !Timers.IsTimerActive(PauseIsOver.Instance))
         {
             TellRevision();

@@ -31,6 +31,9 @@ internal sealed class MemoryPlan
 
     // etcd's clients read the pages of a list at a past revision, and expect that past to last for a while.
     private const long HistoryBytesForEtcd = 64 << 20;
+
+    // Groups with one order of revisions keep previous values, and a list needs its revision until its last page.
+    private const long HistoryBytesForGroups = 32 << 20;
     private const long Mebibyte = 1 << 20;
 
     private readonly List<string> lowered = [];
@@ -59,6 +62,7 @@ internal sealed class MemoryPlan
             UnreadChangeBytes = Math.Max(Math.Min(queue, MaxUnreadChangeBytes), twoWrites),
             UnreadAnswerBytes = queue,
             SavedHistoryBytes = settings.Store.HistoryBytes,
+            OrderedHistoryBytes = Math.Min(HistoryBytesForGroups, queue / 2),
             KeepsPreviousValues = settings.KeepsPreviousValues,
             EvictPrefixes = Outermost(settings.Store.EvictPrefixes),
         };

@@ -300,7 +300,9 @@ internal sealed class SpaceRecovery(
             || (layout.IsInDoubt && (layout.Rules.Map.At(key).OwnerOf(key) == name || latest.OwnerOf(key) == name));
     }
 
-    private long RevisionAfter(long revision) => RestoredRevision.After(revision, clock.GetUtcNow());
+    // The lost group may have taken its revisions from the nodes' counters.
+    private long RevisionAfter(long revision) =>
+        RestoredRevision.After(Math.Max(revision, directory.Revisions.Now), clock.GetUtcNow());
 
     private ClusterConfiguration Alone(NodeId node) => SpacePlacement.Configure(cluster.View, [node]);
 

@@ -230,8 +230,8 @@ internal sealed class SpaceOperations(IKeyValueStore cluster, IKeyValueStore sto
     {
         // The last revision of the space is unknown. But group 0 takes over the prefix, and must continue with revisions that are higher
         // than any revision of the space. So group 0's revision jumps far ahead, as it does after a backup is restored.
-        var outcome = await cluster.TransactAsync(
-            SpaceChanges.Drop(space, RestoredRevision.After(space.Start.Revision, clock.GetUtcNow())));
+        var revision = RestoredRevision.After(Math.Max(space.Start.Revision, directory.Revisions.Now), clock.GetUtcNow());
+        var outcome = await cluster.TransactAsync(SpaceChanges.Drop(space, revision));
         return outcome.Error ?? WhyUnchanged(outcome);
     }
 

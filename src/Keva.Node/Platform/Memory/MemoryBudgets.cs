@@ -31,6 +31,9 @@ internal sealed record MemoryBudgets
     /// <summary>How much of the history in memory goes into a checkpoint.</summary>
     public long SavedHistoryBytes { get; init; } = NoLimit;
 
+    /// <summary>The smallest history for Raft groups that share one order of revisions.</summary>
+    public long OrderedHistoryBytes { get; init; }
+
     /// <summary>Whether the history also holds the records that its changes replaced.</summary>
     public bool KeepsPreviousValues { get; init; }
 

@@ -1,5 +1,6 @@
 using System.Collections.Frozen;
 using Akka.Actor;
+using Keva.Node.Base.Contracts;
 using Keva.Node.Base.Network;
 using Keva.Node.Consensus;
 using Keva.Node.Membership;
@@ -29,6 +30,9 @@ public sealed class InboundPeers(ILogger logger, TimeProvider clock) : IInboundP
 
     /// <summary>The number of refused peers, and of connections that were closed because of unreadable input.</summary>
     public long Rejected => Interlocked.Read(ref rejected);
+
+    /// <summary>Gets the readings of other nodes. They pass no mailbox, because any delay makes them less exact.</summary>
+    internal RevisionClock? Revisions { get; set; }
 
     /// <summary>
     /// From now on, this node answers each peer's greeting with its own greeting, and passes the peer's greeting on to the membership
@@ -100,6 +104,10 @@ public sealed class InboundPeers(ILogger logger, TimeProvider clock) : IInboundP
         else if (message is ClientAnswer answer)
         {
             answers.Tell(new AnswerReceived(from, group, answer), ActorRefs.NoSender);
+        }
+        else if (message is RevisionReading reading)
+        {
+            Revisions?.Meet(reading.Revision);
         }
         else if (groups.TryGetValue(group, out var consensus))
         {

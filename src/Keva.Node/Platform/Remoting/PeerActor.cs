@@ -104,8 +104,9 @@ public sealed class PeerActor : UntypedActor, IWithTimers
         }
     }
 
-    private static bool IsBulk(RaftMessage message) =>
-        message is AppendEntriesRequest or InstallSnapshotRequest or ForwardProposals or ForwardBarrier or ClientRequest or ClientAnswer;
+    // A reading comes with writes, so it often shares a bundle with them.
+    private static bool IsBulk(RaftMessage message) => message is AppendEntriesRequest or InstallSnapshotRequest or ForwardProposals
+        or ForwardBarrier or ClientRequest or ClientAnswer or RevisionReading;
 
     private void OnSend(SendToPeer message)
     {

@@ -1,10 +1,11 @@
 using Keva.Raft.Messages;
+using Keva.Store.Commands;
 
 namespace Keva.Node.Platform.Remoting.Codec;
 
 /// <summary>
-/// Encodes and decodes the messages that a node sends on behalf of a client: read index requests and forwarded client requests. Also
-/// encodes and decodes the answers to both.
+/// Encodes and decodes the messages that a node sends on behalf of a client: read index requests, forwarded client requests, the
+/// answers to both, and the readings that order clients' writes.
 /// </summary>
 internal static class ClientCodec
 {
@@ -31,6 +32,14 @@ internal static class ClientCodec
         checks.Number(wire.ReadId, "the read's number"),
         checks.Index(wire.ReadIndex, "the read index"),
         wire.Confirmed);
+
+    public static Wire.RevisionReading ToWire(RevisionReading message) => new() { Revision = message.Revision };
+
+    public static RevisionReading FromWire(Wire.RevisionReading wire, ref FieldChecks checks)
+    {
+        checks.Require(wire.Revision is >= 0 and <= AdvanceCommand.MaxRevision / 2, "no store has this revision");
+        return new RevisionReading(wire.Revision);
+    }
 
     public static (Wire.ClientRequest Head, ReadOnlyMemory<byte> Tail) ToWire(ClientRequest message) =>
         (new Wire.ClientRequest { Number = message.Number }, message.Content);

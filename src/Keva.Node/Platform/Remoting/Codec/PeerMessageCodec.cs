@@ -46,6 +46,7 @@ internal static class PeerMessageCodec
         Of(40, firstVersion: 3, Wire.ForwardBarrierSet.Parser, ForwardingCodec.ToWire, ForwardingCodec.FromWire),
         Of(41, firstVersion: 3, Wire.ClientRequest.Parser, ClientCodec.ToWire, ClientCodec.FromWire),
         Of(42, firstVersion: 3, Wire.ClientAnswer.Parser, ClientCodec.ToWire, ClientCodec.FromWire),
+        Of(44, firstVersion: 3, Wire.RevisionReading.Parser, ClientCodec.ToWire, ClientCodec.FromWire),
     ];
 
     private static readonly FrozenDictionary<Type, PeerMessageType> ByRecord = Types.ToFrozenDictionary(type => type.Record);

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Text;
 using Keva.Store.Layouts;
 using Keva.Store.Spaces;
 
@@ -106,6 +107,11 @@ internal sealed class DerivedState
         else if (SystemKeys.IsMoveHold(key))
         {
             Spaces = Spaces.WithHolds(change);
+        }
+        else if (SystemKeys.IsEmptiedGroup(key))
+        {
+            var isRead = BinaryPrimitives.TryReadInt64LittleEndian(record.Value.Span, out var revision);
+            Spaces = Spaces.WithEmptied(Encoding.UTF8.GetString(SystemKeys.PrefixOfSpace(key)), change > 0 && isRead ? revision : null);
         }
         else if (SystemKeys.IsRefill(key))
         {

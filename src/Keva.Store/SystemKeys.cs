@@ -13,6 +13,7 @@ namespace Keva.Store;
 /// ff 'q' | name length : uint32 | name | revision : int64    a session's place in a lock queue; no value
 /// ff 'a' | idempotency key                                   the kept result of a transaction, as <see cref="KeptAnswers"/> describes
 /// ff 'c'                                                     the oldest revision that etcd's clients may read: <see cref="Ranges.Floor"/>
+/// ff 'e' | name                                              an emptied group that has ended: no key changed after this revision, int64
 /// ff 'g' | …                                                 only among a checkpoint's changes: which keys changed before the oldest one
 /// ff 'h' | …                                                 only in checkpoints: a <see cref="Checkpoints.ChangeRecord"/>
 /// ff 'i'                                                     only among changes of keys: a <see cref="Layouts.SliceEvent"/>
@@ -115,6 +116,10 @@ public static class SystemKeys
     internal static byte[] MoveHold(ulong node) => [Mark, (byte)'w', .. LeavingMember(node).AsSpan(PrefixSize)];
 
     internal static bool IsMoveHold(ReadOnlySpan<byte> key) => key is [Mark, (byte)'w', ..];
+
+    internal static byte[] EmptiedGroup(ReadOnlySpan<byte> name) => [Mark, (byte)'e', .. name];
+
+    internal static bool IsEmptiedGroup(ReadOnlySpan<byte> key) => key is [Mark, (byte)'e', _, ..];
 
     internal static bool IsSliceEvent(ReadOnlySpan<byte> key) => key is [Mark, (byte)'i'];
 

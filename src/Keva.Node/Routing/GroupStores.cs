@@ -1,6 +1,8 @@
 using System.Runtime.CompilerServices;
 using Keva.Node.Gateway;
+using Keva.Node.Group.Requests;
 using Keva.Store;
+using Keva.Store.Commands;
 
 namespace Keva.Node.Routing;
 
@@ -17,6 +19,9 @@ internal sealed class GroupStores(
     private readonly ConditionalWeakTable<SpaceRoute, IKeyValueStore> spaces = [];
 
     public IKeyValueStore Main => cluster;
+
+    /// <summary>Returns the store that watches keys in all groups together. It serves nothing else.</summary>
+    public Func<KeyValueService>? Merges { get; init; }
 
     /// <summary>Returns the store of the space or part, or of group 0 for null. Returns null if the wait for a route times out.</summary>
     public async ValueTask<IKeyValueStore?> OfAsync(Space? space)
@@ -35,7 +40,22 @@ internal sealed class GroupStores(
             ? await store.ListAsync(range, consistency)
             : new ListOutcome { Error = StillLoading, Served = consistency };
 
-    public async Task<WriteOutcome> TransactAsync(
-        Space? space, Keva.Store.Commands.Transaction transaction, WriteRouting routing = WriteRouting.Forward) =>
+    /// <summary>Reads only the group's revision.</summary>
+    public async Task<ReadOutcome> ReadRevisionAsync(Space? space, ReadConsistency consistency) => await OfAsync(space) is { } store
+        ? await store.GetAsync(SystemKeys.Spaces, consistency)
+        : new ReadOutcome(StillLoading, false, default, 0, 0, consistency, null);
+
+    /// <summary>Returns null once the group has at least this revision.</summary>
+    public async Task<KevaFailure?> AdvanceAsync(Space? space, long revision)
+    {
+        var failure = await OfAsync(space) is KeyValueService store
+            ? (await store.WriteAsync(new ClientWrite(new AdvanceCommand(revision), WriteRouting.Forward))).Error
+            : StillLoading;
+
+        // Only reads advance a group, and their clients have nothing to doubt.
+        return failure?.Error == KevaError.OutcomeUnknown ? new KevaFailure(KevaError.NotReady, "no answer came in time") : failure;
+    }
+
+    public async Task<WriteOutcome> TransactAsync(Space? space, Transaction transaction, WriteRouting routing = WriteRouting.Forward) =>
         await OfAsync(space) is { } store ? await store.TransactAsync(transaction, routing) : new(StillLoading, 0, false, default);
 }

@@ -37,6 +37,8 @@ internal sealed class KeyRouter(
 
     private WatchRouter Watches => new(directory, stores.OfAsync, GroupStores.StillLoading);
 
+    private OrderedWatches Ordered => new(stores, directory);
+
     public ClusterView View => readiness.AddTo(cluster.View);
 
     public Task<WriteOutcome> SetAsync(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value, WriteRouting routing = WriteRouting.Forward) =>
@@ -62,10 +64,18 @@ internal sealed class KeyRouter(
     public Task<KeyWatch> WatchAsync(ReadOnlyMemory<byte> prefix, long? since = null, CancellationToken cancellation = default) =>
         SystemKeys.Contains(prefix.Span)
             ? cluster.WatchAsync(prefix, since, cancellation)
-            : RepeatAsync(() => Watches.WatchOneGroupAsync(prefix, since, cancellation), watch => watch.Error);
+            : RepeatAsync(
+                async () => directory.Revisions.IsEnabled
+                    ? (await Ordered.WatchAsync(prefix, WatchCursor.At(since), cancellation)).Watches[0].Watch
+                    : await Watches.WatchOneGroupAsync(prefix, since, cancellation),
+                watch => watch.Error);
 
     Task<MergedWatch> IKeyValueStore.WatchGroupsAsync(ReadOnlyMemory<byte> prefix, WatchCursor? since, CancellationToken cancellation) =>
-        RepeatAsync(() => Watches.WatchGroupsAsync(prefix, since, cancellation), watch => watch.Error);
+        RepeatAsync(
+            () => directory.Revisions.IsEnabled
+                ? Ordered.WatchAsync(prefix, since, cancellation)
+                : Watches.WatchGroupsAsync(prefix, since, cancellation),
+            watch => watch.Error);
 
     Task<KeyWatch> IKeyValueStore.WatchKeyAsync(ReadOnlyMemory<byte> key, long since, CancellationToken cancellation) => RepeatAsync(
         async () => await stores.OfAsync(Groups.Find(key)) is { } store

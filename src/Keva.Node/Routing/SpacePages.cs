@@ -7,7 +7,9 @@ namespace Keva.Node.Routing;
 internal static class SpacePages
 {
     public static readonly KevaFailure NoCommonRevision = new(
-        KevaError.BadRequest, "These keys are in several Raft groups, which have no common revision. List the spaces one by one.");
+        KevaError.BadRequest,
+        "These keys are in several Raft groups, which have no common revision until you run keva cluster upgrade. "
+        + "Or list the spaces one by one.");
 
     public static KevaFailure Needing(string space, KevaFailure failure) => failure with
     {

@@ -61,7 +61,10 @@ internal static class StemRules
     {
         if (HasSpread(layout, prefix, isPrefix: true))
         {
-            return Refusal(layout, prefix, $"Keys under '{KeyGroups.Show(prefix)}' are spread, so a watch can cover only one stem");
+            return Refusal(
+                layout,
+                prefix,
+                $"Keys under '{KeyGroups.Show(prefix)}' are spread, so a watch can cover only one stem until you run keva cluster upgrade");
         }
 
         var isMoving = layout.Pending.Any(pending => !pending.Keys.Intersect(KeyInterval.OfPrefix(prefix)).IsEmpty);

@@ -6,15 +6,18 @@ using Keva.Store;
 
 namespace Keva.Node.Routing;
 
-/// <summary>Begins the watch of a prefix in the Raft groups that have its keys.</summary>
+/// <summary>
+/// Begins the watch of a prefix while each Raft group counts its own revisions. <see cref="OrderedWatches"/> takes over once the operator
+/// has upgraded the cluster.
+/// </summary>
 /// <param name="storeOf">Returns the store of a space, or of group 0 for null. Returns null if this node has no route to the space.</param>
 /// <param name="noRoute">The error for a space without a route.</param>
 internal sealed class WatchRouter(SpaceDirectory directory, Func<Space?, ValueTask<IKeyValueStore?>> storeOf, KevaFailure noRoute)
 {
-    private const int MaxSpacesShown = 5;
-
-    private static readonly KevaFailure SpaceIsGone = new(
+    public static readonly KevaFailure SpaceIsGone = new(
         KevaError.Compacted, "A space with some of these keys was deleted or rebuilt; begin a new watch, and list the keys again.");
+
+    private const int MaxSpacesShown = 5;
 
     private static readonly KevaFailure KeysHaveMoved = new(
         KevaError.Compacted, "Some of these keys have moved to another Raft group; begin a new watch, and list the keys again.");
@@ -68,10 +71,18 @@ internal sealed class WatchRouter(SpaceDirectory directory, Func<Space?, ValueTa
         return MergedWatch.Refused(error);
     }
 
+    public static KevaFailure NotReached(long revision, long latest) => new(
+        KevaError.Compacted,
+        $"These keys are at revision {latest}, so revision {revision} is of another space or cluster; "
+        + "list the keys again, and watch from the revision of that list.")
+    {
+        Revision = latest,
+    };
+
     private static KevaFailure SeveralGroups(KeyGroups groups, ReadOnlyMemory<byte> prefix) => new(
         KevaError.BadRequest,
-        $"The keys under '{KeyGroups.Show(prefix)}' are in several Raft groups, and one revision cannot mark a place in all of them. "
-        + "Watch with groups=all, from now or from a cursor. Or watch the spaces one by one: "
+        $"The keys under '{KeyGroups.Show(prefix)}' are in several Raft groups, which share no revisions until an operator runs "
+        + "keva cluster upgrade. Watch with groups=all, from now or from a cursor. Or watch the spaces one by one: "
         + string.Join(", ", groups.Overlapping(prefix).Take(MaxSpacesShown).Select(space => $"'{KeyGroups.Show(space.Prefix)}'"))
         + (groups.Overlapping(prefix).Skip(MaxSpacesShown).Any() ? ", and others." : "."));
 
@@ -87,13 +98,7 @@ internal sealed class WatchRouter(SpaceDirectory directory, Func<Space?, ValueTa
         }
 
         var latest = await store.GetAsync(key);
-        return latest.Error ?? (latest.StoreRevision >= revision ? null : new KevaFailure(
-            KevaError.Compacted,
-            $"These keys are at revision {latest.StoreRevision}, so revision {revision} is of another space or cluster; "
-            + "list the keys again, and watch from the revision of that list.")
-        {
-            Revision = latest.StoreRevision,
-        });
+        return latest.Error ?? (latest.StoreRevision >= revision ? null : NotReached(revision, latest.StoreRevision));
     }
 
     private async Task<KevaFailure?> WhyNotMergeAsync(KeyGroups groups, ReadOnlyMemory<byte> prefix, WatchCursor? since)

@@ -2,6 +2,7 @@ using Akka.Actor;
 using Keva.Node.Gateway;
 using Keva.Node.Gateway.Http;
 using Keva.Node.Group.Requests;
+using Keva.Node.Placement.Replicas;
 using Keva.Node.Routing;
 using Keva.Node.Routing.Forwarding;
 using Keva.Node.Service.Keys;
@@ -30,7 +31,7 @@ internal sealed class ServiceLayer
         Services = new Services
         {
             Keys = keys,
-            Ranges = new RangeStore(OpenMainGroup(requests: null), setup.Rules, upgrade, () => setup.Spaces.Table),
+            Ranges = new RangeStore(Open(gateway), setup.Rules, upgrade, () => setup.Spaces.Table),
             Operations = new OperatorServices(setup, keys, groups, upgrade),
             Rules = setup.Rules,
             LockRequests = new LockRequests(setup.Clock),
@@ -47,11 +48,14 @@ internal sealed class ServiceLayer
     /// </summary>
     public Services ForNonBlockingFront(RequestsUnderWay requests) => Services with { Keys = OpenKeys(OpenGroups(requests)) };
 
-    private KeyValueService OpenMainGroup(RequestsUnderWay? requests) =>
-        new(gateway, setup.Views, setup.AnswerTimeout, requests) { Backlog = setup.Backlog };
+    private KeyValueService Open(IActorRef actor) => new(actor, setup.Views, setup.AnswerTimeout) { Backlog = setup.Backlog };
+
+    private IActorRef? FindMerges() => setup.Actors.TryGet<SpacesActor>(out var spaces) ? spaces : null;
+
+    private IActorRef? FindSuccessor() => setup.Spaces.Revisions.IsInUse && !setup.Views.Current.IsStopping ? FindMerges() : null;
 
     private GroupStores OpenGroups(RequestsUnderWay? requests) => new(
-        OpenMainGroup(requests),
+        new KeyValueService(gateway, setup.Views, setup.AnswerTimeout, requests) { Backlog = setup.Backlog, FindSuccessor = FindSuccessor },
         setup.Spaces,
         setup.LeaderWait,
         setup.Clock,
@@ -59,7 +63,11 @@ internal sealed class ServiceLayer
         {
             Backlog = setup.Backlog,
             MaxUnread = route.Replica is null ? RemoteWatchesActor.MaxUnread : KeyValueService.DefaultMaxUnread,
-        });
+            FindSuccessor = route.Replica is null ? static () => null : FindSuccessor,
+        })
+    {
+        Merges = () => Open(FindMerges() ?? gateway),
+    };
 
     private CheckedStore OpenKeys(GroupStores groups)
     {

@@ -221,7 +221,7 @@ internal readonly struct LayoutRun(RecordTable table, SpaceStart start)
             }
         }
 
-        Announce(new SliceEvent(slice.Keys, install.ClosedAt));
+        Announce(new SliceEvent(slice.Keys, install.ClosedAt) { IsRestore = slice.IsRestore });
         return Done(hasChanged: true);
     }
 

@@ -10,6 +10,9 @@ namespace Keva.Store.Layouts;
 /// </param>
 internal sealed record SliceEvent(KeyInterval Keys, long? ClosedAt)
 {
+    /// <summary>Whether the keys come from a backup, so that no group has their changes.</summary>
+    public bool IsRestore { get; init; }
+
     /// <summary>Returns null for any other change.</summary>
     public static SliceEvent? Of(in KeyChange change)
     {
@@ -19,11 +22,18 @@ internal sealed record SliceEvent(KeyInterval Keys, long? ClosedAt)
         }
 
         var reader = new FieldReader(change.Record.Value);
-        return new SliceEvent(reader.Interval(), reader.Number() is > 0 and var revision ? revision : null);
+        return new SliceEvent(reader.Interval(), reader.Number() is > 0 and var revision ? revision : null)
+        {
+            IsRestore = reader.Number() > 0,
+        };
     }
 
-    public KeyValueRecord ToRecord(long revision) => KeyValueRecord.Create(new RecordView(
-        SystemKeys.SliceEvent, new FieldWriter().Interval(Keys).Number(ClosedAt ?? 0).ToArray(), revision, revision, version: 1));
+    public KeyValueRecord ToRecord(long revision)
+    {
+        var value = new FieldWriter().Interval(Keys).Number(ClosedAt ?? 0);
+        value = IsRestore ? value.Number(1) : value;
+        return KeyValueRecord.Create(new RecordView(SystemKeys.SliceEvent, value.ToArray(), revision, revision, version: 1));
+    }
 
     public bool Concerns(ReadOnlyMemory<byte> prefix) => !Keys.Intersect(KeyInterval.OfPrefix(prefix)).IsEmpty;
 }

@@ -33,6 +33,10 @@ public sealed class SpaceTable
     /// <summary>The records behind <see cref="Leaving"/>.</summary>
     internal ImmutableArray<LeavingMark> Marks { get; private set; } = [];
 
+    /// <summary>The groups that have ended after their keys had left, each with a revision after which it has changed no key.</summary>
+    internal ImmutableSortedDictionary<string, long> Emptied { get; private set; } =
+        ImmutableSortedDictionary.Create<string, long>(StringComparer.Ordinal);
+
     /// <summary>The layout in the group's state. Null until keys are first moved: before that, each space has its prefix.</summary>
     internal Layout? StoredLayout { get; private set; }
 
@@ -102,7 +106,7 @@ public sealed class SpaceTable
     {
         if (StoredLayout is null)
         {
-            return true;
+            return Find(prefix.Span) is null;
         }
 
         if (isOfKey)
@@ -113,6 +117,9 @@ public sealed class SpaceTable
         // A watch of several groups has the whole prefix in group 0. Its router reads the same table, and checks the rest.
         return Self.Length == 0 ? !StoredLayout.IsAnyClosed(KeyInterval.OfPrefix(prefix)) : ServesAll(prefix);
     }
+
+    /// <summary>Whether keys may appear or vanish without a change, because of a restore or a recovery.</summary>
+    internal bool IsInRepair => StoredLayout is { IsInDoubt: true } or { Slice.IsRestore: true };
 
     /// <summary>Whether a group that gets its keys by a move has yet to hear of that move.</summary>
     internal bool AwaitsMove(bool isFilledByMove) => isFilledByMove && StoredLayout is null;
@@ -144,6 +151,9 @@ public sealed class SpaceTable
 
     internal SpaceTable With(string self, Layout? layout, long revision) =>
         Copy(copy => (copy.Self, copy.StoredLayout, copy.LayoutRevision) = (self, layout, revision));
+
+    internal SpaceTable WithEmptied(string name, long? revision) =>
+        Copy(copy => copy.Emptied = revision is { } last ? Emptied.SetItem(name, last) : Emptied.Remove(name));
 
     internal SpaceTable WithHolds(int change) => Copy(copy => copy.holds += change);
 

@@ -37,7 +37,14 @@ internal sealed class MergedWatch(IReadOnlyList<GroupWatch> watches) : IDisposab
     public KevaFailure? Error => watches.Select(one => one.Watch.Error).FirstOrDefault(error => error is not null);
 
     /// <summary>The text that <see cref="WatchCursor.Parse"/> reads.</summary>
-    public string Cursor => watches is [var only] ? TextOf(only) : string.Join(',', watches.Select(TextOf));
+    public string Cursor => watches is [var only] ? TextOf(only) + TextAhead : string.Join(',', watches.Select(TextOf));
+
+    /// <summary>For one watch of all groups that resumes from a cursor: the revision of each group in that cursor.</summary>
+    public IReadOnlyDictionary<uint, long>? Ahead { get; init; }
+
+    private string TextAhead => Ahead?.Values.Any(revision => revision > watches[0].Sent) == true
+        ? string.Concat(Ahead.Select(group => string.Create(CultureInfo.InvariantCulture, $",{group.Key}:{group.Value}")))
+        : "";
 
     private bool IsInRevision => begun > watches[current].Sent;
 

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Globalization;
 
 namespace Keva.Node.Base.Contracts;
@@ -6,8 +7,22 @@ namespace Keva.Node.Base.Contracts;
 /// How far a watch has come. In one Raft group, that is a revision: <c>12</c>. Over several groups, it is the revision of group 0, and then
 /// each space's group with its revision: <c>12,3:40,5:41</c>.
 /// </summary>
+/// <remarks>
+/// If all groups share one order, a revision is enough. A watch that resumes from an older cursor names the groups in which it is still
+/// ahead of that revision, always including group 0: <c>12,0:12,3:40</c>.
+/// </remarks>
 internal sealed record WatchCursor(long Revision, IReadOnlyDictionary<uint, long> Spaces)
 {
+    /// <summary>The watch has all changes of all groups up to this revision.</summary>
+    public long Common => Spaces.ContainsKey(0) ? Revision : Spaces.Values.Append(Revision).Min();
+
+    /// <summary>The revision of each group that the cursor names; null for a plain revision.</summary>
+    public IReadOnlyDictionary<uint, long>? ByGroup => Spaces.Count == 0
+        ? null
+        : new SortedDictionary<uint, long>(Spaces.ToDictionary()) { [0] = Spaces.GetValueOrDefault(0u, Revision) };
+
+    public static WatchCursor? At(long? revision) => revision is { } known ? new(known, ImmutableDictionary<uint, long>.Empty) : null;
+
     public static WatchCursor? Parse(ReadOnlySpan<char> text)
     {
         var parts = text.Split(',');

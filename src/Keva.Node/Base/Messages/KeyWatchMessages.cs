@@ -34,7 +34,22 @@ public sealed record WatchKeys(ReadOnlyMemory<byte> Prefix, long? Since, Channel
 {
     /// <summary>Whether the watcher needs only the key that equals the prefix, so that longer keys may be in other groups.</summary>
     internal bool IsOfKey { get; init; }
+
+    /// <summary>
+    /// Whether the watcher also follows every other group that may have the keys. It then needs only the changes that this group has made,
+    /// whichever keys the group has now.
+    /// </summary>
+    internal bool FollowsAllGroups { get; init; }
+
+    /// <summary>For a watch of several groups: the groups in which the watcher has come further than <see cref="Since"/>.</summary>
+    internal IReadOnlyDictionary<uint, long>? Ahead { get; init; }
+
+    /// <summary>Whether the watcher has begun in one group, and needs no answer. It gets the missed changes through its channel.</summary>
+    internal bool IsContinued { get; init; }
 }
+
+/// <summary>The watcher wants to hear as soon as the group has reached this revision, even if none of its keys has changed.</summary>
+internal sealed record AwaitRevision(ReadOnlyMemory<byte> Prefix, ChannelWriter<KeyChanges> Watcher, long Revision);
 
 /// <param name="Missed">The changes since the given revision; null if they are not available.</param>
 /// <param name="Failure">Why the missed changes are not available.</param>

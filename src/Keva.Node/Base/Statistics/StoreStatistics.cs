@@ -16,6 +16,7 @@ public sealed class StoreStatistics
     private long sessions;
     private long answers;
     private long watchers;
+    private long mergedWatchers;
     private long history;
     private long historyBytes;
 
@@ -46,7 +47,7 @@ public sealed class StoreStatistics
     public long Answers => Volatile.Read(ref answers);
 
     /// <summary>The number of clients that watch keys on this node, or wait for a key to change.</summary>
-    public long Watchers => Volatile.Read(ref watchers);
+    public long Watchers => Volatile.Read(ref watchers) + Volatile.Read(ref mergedWatchers);
 
     /// <summary>The number of changes that are kept for watchers that reconnect.</summary>
     public long History => Volatile.Read(ref history);
@@ -59,6 +60,8 @@ public sealed class StoreStatistics
         Volatile.Write(ref history, changes);
         Volatile.Write(ref historyBytes, changeBytes);
     }
+
+    internal void ShowMergedWatchers(int clients) => Volatile.Write(ref mergedWatchers, clients);
 
     internal void Show(StateMachine state, long checkpointedIndex, int readsThatWait)
     {

@@ -97,7 +97,7 @@ public sealed class HttpGatewayActor : UntypedActor, IWithTimers
             case ReportEvent message: events.Append(new(message.Kind, null, views.Current.Term, message.Sentence)); break;
             case UnwatchClusterEvents message: events.Unwatch(message.Events); break;
             case WatchKeys message: OnWatchKeys(message); break;
-            case UnwatchKeys message: watching?.Forward(message); break;
+            case UnwatchKeys or AwaitRevision: watching?.Forward(received); break;
             case AskWatchProgress when Refusal() is { } failure: Sender.Tell(new RangeOutcome(failure)); break;
             case AskWatchProgress message: watching!.Forward(message); break;
             case GroupBegins: hasBeenReady = true; break;

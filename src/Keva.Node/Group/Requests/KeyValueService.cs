@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Threading.Channels;
 using Akka.Actor;
 using Keva.Node.Base.Contracts;
 using Keva.Node.Base.Dispatch;
@@ -52,6 +53,9 @@ internal sealed class KeyValueService(IActorRef gateway, ClusterViewHolder views
     /// <summary>Limits the unread changes of all watchers of the node together.</summary>
     public WatchBacklog Backlog { get; init; } = new(long.MaxValue);
 
+    /// <summary>Returns the actor that continues a watch when this group ends it, as in a move; null if the watch must end.</summary>
+    public Func<IActorRef?> FindSuccessor { get; init; } = static () => null;
+
     public Task<WriteOutcome> SetAsync(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value, WriteRouting routing = WriteRouting.Forward) =>
         WriteAsync(new ClientWrite(new SetCommand(key, value), routing));
 
@@ -85,23 +89,32 @@ internal sealed class KeyValueService(IActorRef gateway, ClusterViewHolder views
     }
 
     public Task<KeyWatch> WatchAsync(ReadOnlyMemory<byte> prefix, long? since = null, CancellationToken cancellation = default) =>
-        WatchAsync(prefix, since, isOfKey: false, cancellation);
+        WatchAsync(watcher => new WatchKeys(prefix, since, watcher), cancellation);
 
     Task<KeyWatch> IKeyValueStore.WatchKeyAsync(ReadOnlyMemory<byte> key, long since, CancellationToken cancellation) =>
-        WatchAsync(key, since, isOfKey: true, cancellation);
+        WatchAsync(watcher => new WatchKeys(key, since, watcher) { IsOfKey = true }, cancellation);
 
-    private async Task<KeyWatch> WatchAsync(ReadOnlyMemory<byte> prefix, long? since, bool isOfKey, CancellationToken cancellation)
+    public async Task<KeyWatch> WatchAsync(Func<ChannelWriter<KeyChanges>, WatchKeys> requestFor, CancellationToken cancellation)
     {
         var channel = Backlog.Open(MaxUnread);
+        var request = requestFor(channel.Writer);
+        IActorRef? successor = null;
+        channel.TryContinue = request.IsOfKey || SystemKeys.Contains(request.Prefix.Span) ? null : TryContinue;
+        bool TryContinue(long revision)
+        {
+            successor = FindSuccessor();
+            successor?.Tell(request with { Since = revision, IsContinued = true }, ActorRefs.NoSender);
+            return successor is not null;
+        }
+
         void Stop()
         {
             channel.Dispose();
-            gateway.Tell(new UnwatchKeys(prefix, channel.Writer), ActorRefs.NoSender);
+            (successor ?? gateway).Tell(new UnwatchKeys(request.Prefix, channel.Writer), ActorRefs.NoSender);
         }
 
         try
         {
-            var request = new WatchKeys(prefix, since, channel.Writer) { IsOfKey = isOfKey };
             var watched = await gateway
                 .AskLightly(request, timeout, inTurn: false, _ => new KeysWatched(null, NoAnswer))
                 .WaitAsync(cancellation);

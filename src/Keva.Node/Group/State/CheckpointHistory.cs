@@ -47,7 +47,7 @@ internal sealed class CheckpointHistory(long maxBytes, long maxSavedBytes)
         saved.Add(changes, revision, share);
     }
 
-    /// <inheritdoc cref="KeyHistory.Since"/>
+    /// <inheritdoc cref="KeyHistory.Since(long, ReadOnlyMemory{byte})"/>
     public IReadOnlyList<KeyChange>? Since(long revision, ReadOnlyMemory<byte> prefix) => history.Since(revision, prefix);
 
     /// <summary>Returns the past changes to add to the next checkpoint, and those to remove from it.</summary>

@@ -24,12 +24,16 @@ public sealed record StoreSettings
     /// <summary>If the store is nearly full, the leader deletes keys with these prefixes. No prefix is empty.</summary>
     public ImmutableArray<string> EvictPrefixes { get; init; } = [];
 
+    /// <summary>How long a part or a space stays after its last keys have left. 0 s to one hour.</summary>
+    internal TimeSpan EmptyGroupLifetime { get; init; }
+
     internal static StoreSettings Bind(SettingsSection section) => new()
     {
         MaxKeyBytes = (int)section.ByteSize("max-key-bytes", "1B", "64KiB"),
         MaxValueBytes = (int)section.ByteSize("max-value-bytes", "1B", "32MiB"),
         HistoryBytes = section.ByteSize("history-bytes", "0B", "1GiB"),
         PreviousValues = section.Switch("previous-values"),
+        EmptyGroupLifetime = section.Duration("empty-group-lifetime", "0s", "1h"),
         MaxBytes = section.ByteSizeOrAuto("max-bytes", "1MiB", "65536GiB"),
         EvictPrefixes = section.Prefixes("evict-prefixes"),
     };

@@ -106,7 +106,39 @@ internal sealed class KeyHistory(long maxBytes, int rememberedKeys = 8192)
     /// <summary>
     /// Returns the changes of all keys with this prefix since the given revision; null if some of these changes may have been forgotten.
     /// </summary>
-    public IReadOnlyList<KeyChange>? Since(long revision, ReadOnlyMemory<byte> prefix)
+    /// <remarks>Also returns null if the keys were in another Raft group for a while, because this history lacks that time.</remarks>
+    public IReadOnlyList<KeyChange>? Since(long revision, ReadOnlyMemory<byte> prefix) =>
+        Since(revision, prefix, change => MovedKeys.Return(change, prefix.Span) || MovedKeys.ArriveAfter(change, prefix, revision));
+
+    /// <summary>
+    /// Like <see cref="Since(long, ReadOnlyMemory{byte})"/>, for a reader that gets the rest from the other groups. Returns null if keys
+    /// have appeared or vanished, and no group has a change for that.
+    /// </summary>
+    public IReadOnlyList<KeyChange>? OwnSince(long revision, ReadOnlyMemory<byte> prefix, SpaceTable table) =>
+        Since(revision, prefix, change => MovedKeys.LeavesGap(change, prefix, table));
+
+    /// <summary>Whether keys of the interval have arrived that another group may have changed after the revision.</summary>
+    public bool HaveArrived(long revision, KeyInterval keys)
+    {
+        foreach (ref readonly var change in CollectionsMarshal.AsSpan(changes)[FirstAfter(revision)..])
+        {
+            if (SliceEvent.Of(change) is { } arrival && revision < arrival.ClosedAt && !arrival.Keys.Intersect(keys).IsEmpty)
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    /// <summary>
+    /// Returns the changes of all keys since the given revision. Changes that the history has already dropped are left out.
+    /// </summary>
+    public IReadOnlyList<KeyChange> After(long revision) => changes[FirstAfter(revision)..];
+
+    private static bool IsDigest(KeyChange change) => change.Record.KeySpan.StartsWith(SystemKeys.HistoryDigest);
+
+    private List<KeyChange>? Since(long revision, ReadOnlyMemory<byte> prefix, Func<KeyChange, bool> isGap)
     {
         if (AreForgotten(revision, prefix.Span))
         {
@@ -116,10 +148,8 @@ internal sealed class KeyHistory(long maxBytes, int rememberedKeys = 8192)
         var missed = new List<KeyChange>();
         foreach (ref readonly var change in CollectionsMarshal.AsSpan(changes)[FirstAfter(revision)..])
         {
-            if ((MovedKeys.ReturningWith(change) is { IsEmpty: false } returned && MovedKeys.Overlap(prefix.Span, returned.Span))
-                || MovedKeys.ArriveAfter(change, prefix, revision))
+            if (SystemKeys.Contains(change.Record.KeySpan) && isGap(change))
             {
-                // The watched keys were in another Raft group for a while, so this group's history lacks the changes of that time.
                 return null;
             }
 
@@ -131,13 +161,6 @@ internal sealed class KeyHistory(long maxBytes, int rememberedKeys = 8192)
 
         return missed;
     }
-
-    /// <summary>
-    /// Returns the changes of all keys since the given revision. Changes that the history has already dropped are left out.
-    /// </summary>
-    public IReadOnlyList<KeyChange> After(long revision) => changes[FirstAfter(revision)..];
-
-    private static bool IsDigest(KeyChange change) => change.Record.KeySpan.StartsWith(SystemKeys.HistoryDigest);
 
     private void TakeOver(ReadOnlySpan<byte> digest)
     {

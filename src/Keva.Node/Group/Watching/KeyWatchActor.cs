@@ -1,3 +1,4 @@
+using System.Threading.Channels;
 using Akka.Actor;
 using Keva.Node.Base.Messages;
 using Keva.Node.Gateway;
@@ -36,6 +37,7 @@ public sealed class KeyWatchActor : UntypedActor, IWithTimers
 
     private readonly KeyHistory history;
     private readonly KeyWatchers watchers = new();
+    private readonly OrderedDictionary<ChannelWriter<KeyChanges>, AwaitRevision> awaited = [];
     private readonly StoreStatistics statistics;
 
     // The value of history.BytesAdded when the latest revision was last sent to all watchers.
@@ -58,6 +60,7 @@ public sealed class KeyWatchActor : UntypedActor, IWithTimers
             case KeysChanged message: OnKeysChanged(message); break;
             case WatchKeys message: OnWatch(message); break;
             case UnwatchKeys message: OnUnwatch(message); break;
+            case AwaitRevision message: OnAwait(message); break;
             case AskWatchProgress: Sender.Tell(new RangeOutcome(null, Revision: history.Revision)); break;
             case SilenceIsLong: TellRevision(); break;
             case PauseIsOver: TellRevisionIfHistoryMoves(); break;
@@ -82,12 +85,30 @@ public sealed class KeyWatchActor : UntypedActor, IWithTimers
         history.Add(message.Changes, message.Revision, message.HistoryShare);
         spaces = message.Spaces;
         Tell(message.Changes, message.Revision);
+        for (var i = awaited.Count - 1; i >= 0; i--)
+        {
+            OnAwait(awaited.GetAt(i).Value);
+        }
+
         TellRevisionIfHistoryMoves();
         ShowStatistics();
     }
 
+    private void OnAwait(AwaitRevision message)
+    {
+        if (history.Revision < message.Revision)
+        {
+            awaited[message.Watcher] = message;
+            return;
+        }
+
+        awaited.Remove(message.Watcher);
+        watchers.TellRevision(message.Prefix, message.Watcher, history.Revision);
+    }
+
     private void OnUnwatch(UnwatchKeys message)
     {
+        awaited.Remove(message.Watcher);
         watchers.Remove(message.Prefix, message.Watcher);
         ShowStatistics();
     }
@@ -137,13 +158,15 @@ public sealed class KeyWatchActor : UntypedActor, IWithTimers
             return;
         }
 
-        if (!spaces.ServesWatch(message.Prefix, message.IsOfKey))
+        if (message.FollowsAllGroups ? spaces.IsInRepair : !spaces.ServesWatch(message.Prefix, message.IsOfKey))
         {
             Sender.Tell(new KeysWatched(null, KevaFailure.Elsewhere));
             return;
         }
 
-        if (history.Since(message.Since ?? history.Revision, message.Prefix) is not { } missed)
+        var since = message.Since ?? history.Revision;
+        var missed = message.FollowsAllGroups ? history.OwnSince(since, message.Prefix, spaces) : history.Since(since, message.Prefix);
+        if (missed is null)
         {
             Sender.Tell(new KeysWatched(null, new KevaFailure(
                 KevaError.Compacted,

@@ -105,6 +105,16 @@ internal sealed class KeyWatchers
         ForgetEmpty([.. groups.Values]);
     }
 
+    /// <summary>Tells one watcher that it has received all changes up to this revision, unless its watch has ended.</summary>
+    public void TellRevision(ReadOnlyMemory<byte> prefix, ChannelWriter<KeyChanges> watcher, long revision)
+    {
+        if (groups.GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(prefix.Span, out var group) && group.Watchers.Contains(watcher)
+            && !TryTell(watcher, new KeyChanges([], revision)))
+        {
+            Remove(prefix, watcher);
+        }
+    }
+
     /// <summary>Ends all watches of the prefixes whose keys leave for another Raft group at <paramref name="revision"/>.</summary>
     public void CompleteMoved(Func<byte[], bool> isMoved, long revision)
     {

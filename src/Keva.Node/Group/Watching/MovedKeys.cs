@@ -1,3 +1,4 @@
+using System.Text;
 using Keva.Store;
 using Keva.Store.Layouts;
 
@@ -15,6 +16,26 @@ internal static class MovedKeys
 
     /// <summary>The prefix of the keys that this change brings back from another group; empty if it brings none.</summary>
     public static ReadOnlyMemory<byte> ReturningWith(in KeyChange change) => change.Kind == KeyChangeKind.Set ? default : PrefixIn(change);
+
+    /// <summary>Whether the change ends a space that had keys with the prefix.</summary>
+    public static bool Return(in KeyChange change, ReadOnlySpan<byte> prefix) =>
+        ReturningWith(change) is { IsEmpty: false } returned && Overlap(prefix, returned.Span);
+
+    /// <summary>Whether the change restores keys, or ends a group of which nobody knows when it last changed keys with the prefix.</summary>
+    public static bool LeavesGap(in KeyChange change, ReadOnlyMemory<byte> prefix, SpaceTable table)
+    {
+        var key = change.Record.KeySpan;
+        if (change.Kind == KeyChangeKind.Set || !SystemKeys.IsSpace(key))
+        {
+            return SliceEvent.Of(change) is { IsRestore: true };
+        }
+
+        var name = SystemKeys.PrefixOfSpace(key);
+        return MayHaveKeys(name, prefix.Span) && !table.Emptied.ContainsKey(Encoding.UTF8.GetString(name));
+    }
+
+    /// <summary>Whether the space or part with this name can ever have keys with the prefix.</summary>
+    public static bool MayHaveKeys(ReadOnlySpan<byte> name, ReadOnlySpan<byte> prefix) => Home.IsPartName(name) || Overlap(name, prefix);
 
     /// <summary>Whether the change brings keys with the prefix whose changes after <paramref name="since"/> are in another group.</summary>
     public static bool ArriveAfter(in KeyChange change, ReadOnlyMemory<byte> prefix, long since) =>

@@ -39,6 +39,9 @@ internal sealed class LayoutOperations(
             return (null, HasEtcdClients);
         }
 
+        // With one order of revisions, watches follow spread keys.
+        var isOrdered = View.HeldBackBy(CommandVersions.OneOrder).Count == 0;
+        use = use with { Uses = [.. use.Uses.Where(one => !isOrdered || one.Reason != KeepReason.Watches)] };
         var rules = table.Layout.Rules;
         var parts = request.Parts ?? Math.Clamp(Math.Max(View.Health.Members.Count, rules.Parts), 1, Home.MaxParts);
         var together = request.Together ?? rules.All.FirstOrDefault(rule => rule.Prefix == request.Prefix)?.Home.Together ?? "";
@@ -49,7 +52,7 @@ internal sealed class LayoutOperations(
             ? rules
             : LayoutPlanner.Spread(rules, request.Prefix, together, parts, kept.Select(one => one.Prefix));
         var replicas = request.Replicas ?? ReplicasOfParts(table);
-        var (plan, failure) = await ApplyAsync(table, new WantedLayout(wanted, replicas) { UpgradesFully = true }, request.IsDryRun);
+        var (plan, failure) = await ApplyAsync(table, new WantedLayout(wanted, replicas) { IsOrdered = isOrdered }, request.IsDryRun);
         var sizes = new MoveEstimate(stores, table, View);
         var measured = new List<KeptModel>();
         foreach (var (prefix, reason) in plan is null ? [] : kept)
@@ -132,13 +135,7 @@ internal sealed class LayoutOperations(
         if (failure is null && plan.Changes && !isDryRun)
         {
             var step = change with { KeysToMove = estimate.Keys };
-            if (request.UpgradesFully)
-            {
-                // If a member holds back the latest version, the move only needs the version with layouts.
-                await upgrade.RaiseAsync(CommandVersions.Latest);
-            }
-
-            failure = await upgrade.RaiseAsync(CommandVersions.Layouts)
+            failure = await upgrade.RaiseAsync(request.IsOrdered ? CommandVersions.OneOrder : CommandVersions.Layouts)
                 ?? SpaceOperations.WhyNotFounded(await stores.Main.TransactAsync(step.ToTransaction()));
         }
 

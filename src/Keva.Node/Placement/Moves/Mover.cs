@@ -33,6 +33,7 @@ internal sealed class Mover(MoverRequests requests, int pageBytes, Func<Space, b
     // New parts need a moment for their first election. That is no obstacle yet.
     private static readonly TimeSpan HealthTimeout = TimeSpan.FromSeconds(10);
 
+    private Dictionary<uint, TimeSpan> emptySince = [];
     private TimeSpan now;
     private TimeSpan restUntil;
     private TimeSpan retryAt;
@@ -43,6 +44,9 @@ internal sealed class Mover(MoverRequests requests, int pageBytes, Func<Space, b
     private Slice? unopened;
     private Home? answering;
     private string? obstacle;
+
+    /// <summary>Returns how long an emptied group stays, so that watches can still read its last changes.</summary>
+    public Func<TimeSpan> KeepsEmptyFor { get; init; } = static () => TimeSpan.Zero;
 
     /// <summary>When to call <see cref="Look"/> again; null if only an answer or a change in the cluster can give work.</summary>
     public TimeSpan? NextLook
@@ -79,6 +83,7 @@ internal sealed class Mover(MoverRequests requests, int pageBytes, Func<Space, b
             unhealthySince = null;
             answering = null;
             obstacle = null;
+            emptySince.Clear();
             return;
         }
 
@@ -134,11 +139,13 @@ internal sealed class Mover(MoverRequests requests, int pageBytes, Func<Space, b
     private void BeginWork(SpaceTable table, Layout layout)
     {
         var needed = layout.Groups.ToHashSet(StringComparer.Ordinal);
+        emptySince = table.All.Where(space => !space.IsEnding && !needed.Contains(space.Name))
+            .ToDictionary(space => space.Group, space => emptySince.GetValueOrDefault(space.Group, now));
         if (layout.IsInDoubt)
         {
             requests.ReadLayouts(table.All.Where(space => !space.IsEnding), found => CatchUp(table, layout, found), OnFailed);
         }
-        else if (table.All.FirstOrDefault(space => !space.IsEnding && !needed.Contains(space.Name)) is { } empty)
+        else if (table.All.FirstOrDefault(HasLongBeenEmpty) is { } empty)
         {
             var end = SpaceChanges.BeginEnd(empty);
             requests.Write(end with { If = end.If.Add(Condition.RevisionIs(SystemKeys.Layout, table.LayoutRevision)) }, OnFailed);
@@ -148,6 +155,8 @@ internal sealed class Mover(MoverRequests requests, int pageBytes, Func<Space, b
             Survey(layout, pending);
         }
     }
+
+    private bool HasLongBeenEmpty(Space space) => emptySince.TryGetValue(space.Group, out var since) && now - since >= KeepsEmptyFor();
 
     private bool AreHealthy(SpaceTable table, Slice pending)
     {

@@ -21,7 +21,10 @@ internal sealed class MoverActor : ReceiveActor, IWithTimers
         this.setup = setup;
         var requests = new MoverRequests(Send);
         var pageBytes = (int)Math.Min(setup.Raft.MaxAppendBytes, MaxPageBytes);
-        mover = new Mover(requests, pageBytes, space => judge.Judge(space, setup.Views.Current).HasMajority == true);
+        mover = new Mover(requests, pageBytes, space => judge.Judge(space, setup.Views.Current).HasMajority == true)
+        {
+            KeepsEmptyFor = () => setup.Directory.Revisions.IsEnabled ? setup.Groups.Store.EmptyGroupLifetime : TimeSpan.Zero,
+        };
         Receive<LookAtSpace>(_ => Look());
         Receive<MoverAnswer>(answer =>
         {

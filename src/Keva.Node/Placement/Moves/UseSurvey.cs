@@ -37,6 +37,11 @@ internal sealed class UseSurvey(IReadOnlyActorRegistry actors, ClusterViewHolder
                 + "To create the space anyway, add --force (in HTTP: ?force=true).");
         }
 
+        if (views.Current.CommandVersion >= CommandVersions.OneOrder)
+        {
+            return null;
+        }
+
         var members = views.Current.Members.Where(member => member.Abilities?.HasFlag(NodeAbilities.WatchCount) == true).ToArray();
         var counts = await Task.WhenAll(members.Select(member => AskAsync(member, new CountWatches(prefix), new WatchCount(0))));
         var watched = members.Zip(counts).Where(one => one.Second.Count > 0).Select(one => $"{one.Second.Count} on {one.First.Name}");
@@ -44,8 +49,8 @@ internal sealed class UseSurvey(IReadOnlyActorRegistry actors, ClusterViewHolder
             ? new KevaFailure(
                 KevaError.PreconditionFailed,
                 $"The space would end watches of a shorter prefix, whose programs cannot follow several Raft groups: {places}. Nothing was "
-                + "done. Upgrade their Keva packages, or let them watch with groups=all. To end the watches, add --force (in HTTP: "
-                + "?force=true).")
+                + "done. Run keva cluster upgrade first, or let the programs watch with groups=all. To end the watches, add --force (in "
+                + "HTTP: ?force=true).")
             : null;
     }
 

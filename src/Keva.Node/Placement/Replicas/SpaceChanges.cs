@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using System.Text;
 using Keva.Node.Placement.Repairs;
 using Keva.Node.Routing;
@@ -53,6 +54,17 @@ internal static class SpaceChanges
     /// </summary>
     public static Transaction Drop(Space space, long lastRevision) =>
         new([IfUnchanged(space)], [TransactionStep.DropSpace(space.Prefix, lastRevision), DeleteRefill(space)], []);
+
+    /// <summary>Like the other <c>Drop</c>, for groups with one order of revisions. It tells watches whether they need the group.</summary>
+    /// <param name="unchangedAfter">A revision after which the group has changed no key; null if keys vanish with the group.</param>
+    public static Transaction Drop(Space space, long lastRevision, long? unchangedAfter)
+    {
+        var key = SystemKeys.EmptiedGroup(space.Prefix.Span);
+        var value = new byte[sizeof(long)];
+        BinaryPrimitives.WriteInt64LittleEndian(value, unchangedAfter ?? 0);
+        var drop = Drop(space, lastRevision);
+        return drop with { Then = drop.Then.Add(unchangedAfter is null ? TransactionStep.Delete(key) : TransactionStep.Set(key, value)) };
+    }
 
     /// <summary>
     /// Gives the prefix of a space to a new Raft group, which has one member and waits for its data. The old group is dropped.

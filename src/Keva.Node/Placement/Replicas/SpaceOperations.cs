@@ -71,7 +71,9 @@ internal sealed class SpaceOperations(IKeyValueStore cluster, IKeyValueStore sto
 
         // A move needs a higher command version, so use one only if keys may have to move. Group 0 refuses a space inside another one.
         var isInSpace = directory.Table.Overlapping(prefix).Any(space => space.Name != name || space.IsEnding);
-        var needsMove = movesKeys || replicas != Space.DefaultReplicas || (!isInSpace && !layout.StaysInMain(KeyInterval.OfPrefix(prefix)));
+        var isEmptied = FindExactly(prefix) is { IsEnding: false };
+        var needsMove = movesKeys || isEmptied || replicas != Space.DefaultReplicas
+            || (!isInSpace && !layout.StaysInMain(KeyInterval.OfPrefix(prefix)));
         return await (needsMove ? CreateByMoveAsync(prefix, movesKeys, replicas) : CreateEmptyAsync(prefix));
     }
 
@@ -231,7 +233,9 @@ internal sealed class SpaceOperations(IKeyValueStore cluster, IKeyValueStore sto
         // The last revision of the space is unknown. But group 0 takes over the prefix, and must continue with revisions that are higher
         // than any revision of the space. So group 0's revision jumps far ahead, as it does after a backup is restored.
         var revision = RestoredRevision.After(Math.Max(space.Start.Revision, directory.Revisions.Now), clock.GetUtcNow());
-        var outcome = await cluster.TransactAsync(SpaceChanges.Drop(space, revision));
+        var outcome = await cluster.TransactAsync(directory.Revisions.IsEnabled
+            ? SpaceChanges.Drop(space, revision, unchangedAfter: space.IsPart ? revision : null)
+            : SpaceChanges.Drop(space, revision));
         return outcome.Error ?? WhyUnchanged(outcome);
     }
 

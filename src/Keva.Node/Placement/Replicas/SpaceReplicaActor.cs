@@ -88,7 +88,7 @@ internal sealed class SpaceReplicaActor : ReceiveActor
         Receive<LookAtSpace>(_ => OnLook());
         Receive<ConfigurationInForce>(stewardship.OnConfiguration);
         Receive<MembershipHasEnded>(_ => stewardship.OnMembershipEnded());
-        Receive<WriteOutcome>(outcome => stewardship.OnWritten(Sender, outcome));
+        Receive<WriteOutcome>(outcome => stewardship.OnWritten(Sender, outcome, Volatile.Read(ref moved)));
         Receive<LayoutRead>(stewardship.OnLayoutRead);
         Receive<OrderRead>(stewardship.OnOrderRead);
         Receive<LeadershipRead>(stewardship.OnLeadershipRead);

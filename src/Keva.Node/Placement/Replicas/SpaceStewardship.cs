@@ -130,14 +130,12 @@ internal sealed class SpaceStewardship(
     }
 
     /// <summary>Handles the outcome of a write to the space's own group or to group 0.</summary>
-    public void OnWritten(IActorRef writer, WriteOutcome outcome)
+    public void OnWritten(IActorRef writer, WriteOutcome outcome, SpaceTable own)
     {
         isWaiting = false;
         if (writer.Equals(gateway) && outcome.Error is null && Space.IsEnding)
         {
-            // Leave a gap in the revisions: the space's group refuses requests now, but its keys still expire, and each expiry uses up a
-            // revision.
-            WriteToCluster(SpaceChanges.Drop(Space, outcome.Revision + RevisionsAfterEnd));
+            WriteToCluster(DropAfter(outcome.Revision, own));
         }
     }
 
@@ -170,6 +168,19 @@ internal sealed class SpaceStewardship(
             var isUnchanged = Condition.RevisionIs(SystemKeys.Layout, message.OwnRevision);
             WriteAndForget(new Transaction([isUnchanged], [TransactionStep.Delete(SystemKeys.Layout)], []));
         }
+    }
+
+    private Transaction DropAfter(long end, SpaceTable own)
+    {
+        if (!setup.Directory.Revisions.IsEnabled)
+        {
+            // The group refuses requests now, but its keys still expire, and a node of an older release shows that to watchers.
+            return SpaceChanges.Drop(Space, end + RevisionsAfterEnd);
+        }
+
+        // Keys leave a group only after it has closed them with a layout.
+        var isEmptied = !setup.Directory.Table.Layout.Groups.Contains(Name, StringComparer.Ordinal);
+        return SpaceChanges.Drop(Space, end, isEmptied ? own.LayoutRevision : null);
     }
 
     // The next check repeats the write if it has failed.

@@ -7,6 +7,8 @@ using Keva.Node.Placement.Moves;
 using Keva.Node.Remoting;
 using Keva.Node.Routing;
 using Keva.Node.Routing.Forwarding;
+using Keva.Node.Routing.Merging;
+using Keva.Node.Watching;
 using Keva.Raft;
 using Keva.Raft.Messages;
 using Keva.Store;
@@ -30,6 +32,7 @@ internal sealed class SpacesActor : ReceiveActor, IWithTimers
     private readonly RequestToAll drains = new(GatewayDrained.Instance);
     private SpaceTable table = SpaceTable.Empty;
     private IActorRef? mover;
+    private IActorRef? merges;
     private bool hasSeenSpace;
     private bool isWriting;
 
@@ -45,6 +48,7 @@ internal sealed class SpacesActor : ReceiveActor, IWithTimers
         Receive<ReadOutcome>(OnConfirmation);
         Receive<ConfirmTable>(_ => AskForConfirmation());
         Receive<WriteOutcome>(OnWritten);
+        Receive<object>(request => (merges ??= StartMerges()).Forward(request), request => request is WatchKeys or UnwatchKeys);
         ReceiveFromReplicas();
         ReceiveFromPeers(forwarding);
         ReceiveStop();
@@ -55,6 +59,9 @@ internal sealed class SpacesActor : ReceiveActor, IWithTimers
 
     // If a replica fails, the whole node fails.
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(_ => Directive.Escalate, loggingEnabled: false);
+
+    private IActorRef StartMerges() => Context.ActorOf(
+        ActorProps.Of(() => new WatchMergeActor(setup.Groups, setup.Directory, setup.Cluster, setup.Gateway.LeaderWait)), "merges");
 
     private void ReceiveFromReplicas()
     {

@@ -89,6 +89,7 @@ internal sealed class WatchBacklog(long maxBytes)
         private readonly Channel<KeyChanges> unread;
         private readonly Queue<(KeyChanges Batch, long Number)> held = new();
         private readonly CancellationTokenSource tooSlow = new();
+        private long? writtenThrough;
         private bool isReadingFirst;
         private bool isEnded;
 
@@ -101,6 +102,12 @@ internal sealed class WatchBacklog(long maxBytes)
 
         /// <summary>Cancelled when the watch is ended because its reader is too slow.</summary>
         public CancellationToken TooSlow => tooSlow.Token;
+
+        /// <summary>
+        /// Called once, when the first writer ends the watch, with the last revision that it has written. If the call returns true, the
+        /// queue stays open for another writer.
+        /// </summary>
+        public Func<long, bool>? TryContinue { get; set; }
 
         public long OldestNumber => held.Peek().Number;
 
@@ -181,6 +188,7 @@ internal sealed class WatchBacklog(long maxBytes)
             {
                 lock (queue.backlog.gate)
                 {
+                    queue.writtenThrough = missed.Revision;
                     if (missed.Changes.Count > 0 && !queue.isEnded)
                     {
                         queue.backlog.MakeRoom(missed);
@@ -206,6 +214,7 @@ internal sealed class WatchBacklog(long maxBytes)
                     var isWritten = queue.unread.Writer.TryWrite(item);
                     if (isWritten)
                     {
+                        queue.writtenThrough = Math.Max(queue.writtenThrough ?? 0, item.Revision);
                         queue.Hold(item);
                     }
 
@@ -213,7 +222,19 @@ internal sealed class WatchBacklog(long maxBytes)
                 }
             }
 
-            public override bool TryComplete(Exception? error = null) => queue.unread.Writer.TryComplete(error);
+            public override bool TryComplete(Exception? error = null)
+            {
+                Func<long, bool>? tryContinue;
+                long? revision;
+                lock (queue.backlog.gate)
+                {
+                    tryContinue = queue.isEnded ? null : queue.TryContinue;
+                    revision = queue.writtenThrough;
+                    queue.TryContinue = null;
+                }
+
+                return (revision is not null && tryContinue?.Invoke(revision.Value) == true) || queue.unread.Writer.TryComplete(error);
+            }
 
             public override ValueTask<bool> WaitToWriteAsync(CancellationToken cancellationToken = default) =>
                 queue.unread.Writer.WaitToWriteAsync(cancellationToken);

@@ -42,7 +42,7 @@ internal sealed class ForwarderActor : UntypedActor, IWithTimers
             case Flush:
                 OnFlush();
                 return;
-            case ToGroup { Request: WatchKeys or UnwatchKeys } message:
+            case ToGroup { Request: WatchKeys or UnwatchKeys or AwaitRevision } message:
                 OnWatch(message);
                 break;
             case ToGroup message:

@@ -22,6 +22,9 @@ internal sealed class RemoteWatchesActor : ReceiveActor, IWithTimers
     /// </summary>
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
 
+    // Changes of other groups wait for this answer, so a member that hangs must be noticed sooner.
+    private static readonly TimeSpan TimeoutForRevision = TimeSpan.FromSeconds(1);
+
     private static readonly TimeSpan BetweenTries = TimeSpan.FromMilliseconds(20);
 
     private readonly IActorRef members;
@@ -37,7 +40,8 @@ internal sealed class RemoteWatchesActor : ReceiveActor, IWithTimers
         lastNumber = firstNumber;
         Receive<WatchKeys>(OnWatch);
         Receive<UnwatchKeys>(OnUnwatch);
-        Receive<PageRead>(message => OnPage(message.Watch, message.Page));
+        Receive<AwaitRevision>(OnAwait);
+        Receive<PageRead>(OnPage);
         Receive<TryAgain>(_ => OnTryAgain());
     }
 
@@ -59,6 +63,7 @@ internal sealed class RemoteWatchesActor : ReceiveActor, IWithTimers
             Position = new WatchPosition(message.Since, 0),
             Asker = Sender,
             IsOfKey = message.IsOfKey,
+            FollowsAllGroups = message.FollowsAllGroups,
         };
         watches.Add(message.Watcher, watch);
         Read(watch);
@@ -72,23 +77,47 @@ internal sealed class RemoteWatchesActor : ReceiveActor, IWithTimers
         }
     }
 
+    private void OnAwait(AwaitRevision message)
+    {
+        if (!watches.TryGetValue(message.Watcher, out var watch))
+        {
+            return;
+        }
+
+        watch.Until = message.Revision;
+        if (watch.Request is { Until: 0 } && watch.Asker is null && watch.Position.Since < watch.Until)
+        {
+            // The member would wait seconds for a change. The new request replaces that one.
+            Read(watch);
+        }
+    }
+
     private void Read(Watch watch)
     {
         // The client's watch begins only with the member's first answer. So for the first page, the member must answer at once and not wait
         // for a change.
         var self = Self;
-        var timeout = watch.Asker is null ? Timeout : TimeSpan.Zero;
-        members.Tell(new ReadWatch(watch.Number, watch.Prefix, watch.Position, timeout) { IsOfKey = watch.IsOfKey }, new ReplyRef(
-            ((IInternalActorRef)self).Provider, answer => self.Tell(new PageRead(watch, (WatchPage)answer), ActorRefs.NoSender)));
+        var until = watch.Position.Since < watch.Until ? watch.Until : 0;
+        var timeout = until > 0 ? TimeoutForRevision : Timeout;
+        var request = watch.Request = new ReadWatch(watch.Number, watch.Prefix, watch.Position, watch.Asker is null ? timeout : default)
+        {
+            IsOfKey = watch.IsOfKey,
+            FollowsAllGroups = watch.FollowsAllGroups,
+            Until = until,
+        };
+        members.Tell(request, new ReplyRef(
+            ((IInternalActorRef)self).Provider, answer => self.Tell(new PageRead(watch, request, (WatchPage)answer), ActorRefs.NoSender)));
     }
 
-    private void OnPage(Watch watch, WatchPage page)
+    private void OnPage(PageRead message)
     {
-        if (!watches.ContainsKey(watch.Client))
+        var (watch, request, page) = message;
+        if (!watches.ContainsKey(watch.Client) || !ReferenceEquals(request, watch.Request))
         {
             return;
         }
 
+        watch.Request = null;
         if (page.Error is null)
         {
             watch.Position = watch.Position.After(page);
@@ -152,7 +181,15 @@ internal sealed class RemoteWatchesActor : ReceiveActor, IWithTimers
 
         public bool IsOfKey { get; init; }
 
+        public bool FollowsAllGroups { get; init; }
+
         public WatchPosition Position { get; set; }
+
+        /// <summary>The revision that the client waits for.</summary>
+        public long Until { get; set; }
+
+        /// <summary>The request whose answer counts; null while none is under way.</summary>
+        public ReadWatch? Request { get; set; }
 
         /// <summary>The actor that waits for the watch to begin; null once the watch has begun.</summary>
         public IActorRef? Asker { get; set; }
@@ -161,7 +198,7 @@ internal sealed class RemoteWatchesActor : ReceiveActor, IWithTimers
         public KeyChanges? Unread { get; set; }
     }
 
-    private sealed record PageRead(Watch Watch, WatchPage Page);
+    private sealed record PageRead(Watch Watch, ReadWatch Request, WatchPage Page);
 
     private sealed record TryAgain
     {

@@ -15,6 +15,8 @@ internal static class WatchCodec
             Keys = { Bytes(read.Prefix) },
             Known = read.From.Known,
             IsOfKey = read.IsOfKey,
+            FollowsAllGroups = read.FollowsAllGroups,
+            Revision = read.Until,
             MaxWait = (int)read.MaxWait.TotalMilliseconds,
         };
         if (read.From.Since is { } since)
@@ -26,7 +28,7 @@ internal static class WatchCodec
     }
 
     public static ReadWatch? Decode(Wire.Request wire) =>
-        wire is { Keys: [var prefix], Known: >= 0, MaxWait: >= 0, Since: >= 0 }
+        wire is { Keys: [var prefix], Known: >= 0, MaxWait: >= 0, Since: >= 0, Revision: >= 0 }
             ? new ReadWatch(
                 wire.Watch,
                 prefix.Memory,
@@ -34,6 +36,8 @@ internal static class WatchCodec
                 TimeSpan.FromMilliseconds(wire.MaxWait))
             {
                 IsOfKey = wire.IsOfKey,
+                FollowsAllGroups = wire.FollowsAllGroups,
+                Until = wire.Revision,
             }
             : null;
 

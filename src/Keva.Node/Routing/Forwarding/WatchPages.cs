@@ -16,6 +16,12 @@ internal sealed record ReadWatch(ulong Watch, ReadOnlyMemory<byte> Prefix, Watch
 {
     /// <inheritdoc cref="WatchKeys.IsOfKey"/>
     public bool IsOfKey { get; init; }
+
+    /// <inheritdoc cref="WatchKeys.FollowsAllGroups"/>
+    public bool FollowsAllGroups { get; init; }
+
+    /// <summary>The member answers as soon as it has reached this revision, even without a change; 0 for none.</summary>
+    public long Until { get; init; }
 }
 
 /// <summary>Tells a member that the watch has ended. There is no answer.</summary>

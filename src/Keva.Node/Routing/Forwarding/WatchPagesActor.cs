@@ -51,8 +51,18 @@ internal sealed class WatchPagesActor : ReceiveActor, IWithTimers
         var self = Self;
         var reader = new Waiting(Self, message, Sender, now() + message.MaxWait);
         waiting.Add(message.Watch, reader);
-        gateway.Tell(new WatchKeys(message.Prefix, message.From.Since, reader) { IsOfKey = message.IsOfKey }, new ReplyRef(
+        var watch = new WatchKeys(message.Prefix, message.From.Since, reader)
+        {
+            IsOfKey = message.IsOfKey,
+            FollowsAllGroups = message.FollowsAllGroups,
+        };
+        gateway.Tell(watch, new ReplyRef(
             ((IInternalActorRef)self).Provider, answer => self.Tell(new Begun(reader, (KeysWatched)answer), ActorRefs.NoSender)));
+        if (message.Until > 0)
+        {
+            gateway.Tell(new AwaitRevision(message.Prefix, reader, message.Until), ActorRefs.NoSender);
+        }
+
         if (waiting.Count == 1)
         {
             Timers.StartPeriodicTimer(Look.Instance, Look.Instance, BetweenLooks, BetweenLooks);
@@ -76,7 +86,8 @@ internal sealed class WatchPagesActor : ReceiveActor, IWithTimers
     private void OnChanges(Waiting reader, KeyChanges? changes)
     {
         reader.Latest = changes is null ? reader.Latest : WatchPage.Of(changes, reader.Request.From, maxBytes);
-        if (changes is null || reader.Latest.Changes.Count > 0 || reader.Request.MaxWait == TimeSpan.Zero)
+        var hasReached = reader.Request.Until > 0 && reader.Latest.Revision >= reader.Request.Until;
+        if (changes is null || hasReached || reader.Latest.Changes.Count > 0 || reader.Request.MaxWait == TimeSpan.Zero)
         {
             Answer(reader, reader.Latest);
         }

@@ -72,6 +72,12 @@ internal sealed class WatchEndpoint(KevaHttpOptions options)
         using var tooSlow = CancellationTokenSource.CreateLinkedTokenSource([.. watch.Watches.Select(one => one.Watch.TooSlow)]);
         await using var closing = tooSlow.Token.UnsafeRegister(static slow => ((HttpExchange)slow!).Abort(), exchange);
         var stream = new ServerSentEvents(exchange);
+        if (watch.Ahead is not null)
+        {
+            // A client finds the last event of a revision by its cursor, so the cursor must have its new form before the first event.
+            await stream.SendIdAsync(watch.Cursor);
+        }
+
         while (await TrySendAsync(stream, watch, withPrevious) is { } hasSent && (hasSent || await watch.WaitToReadAsync(exchange.Aborted)))
         {
             // Sending is a method of its own, so that no changes stay in memory during the wait.

@@ -1,0 +1,57 @@
+using Keva.Node.Gateway;
+using Keva.Store;
+
+namespace Keva.Node.Routing;
+
+/// <summary>A revision that several Raft groups have reached.</summary>
+/// <param name="Failures">The groups that have not reached the revision, by their names, each with the reason.</param>
+internal sealed record Moment(long Revision, IReadOnlyDictionary<string, KevaFailure> Failures);
+
+/// <summary>Brings Raft groups to one revision, so that a read can see all of them at that revision.</summary>
+internal sealed class CommonRevision(GroupStores stores, SpaceDirectory directory)
+{
+    /// <summary>
+    /// Finds a revision that includes every write that the groups have acknowledged, and advances the groups to it. No group can change a
+    /// key at or below that revision any more.
+    /// </summary>
+    /// <param name="wanted">The revision that a client has asked for; 0 for now. If the cluster has not reached it, no group moves.</param>
+    public async Task<Moment> ReachAsync(IReadOnlyList<Space?> groups, ReadConsistency consistency, long wanted = 0)
+    {
+        var reads = await ReadAsync(groups, consistency);
+        var revision = wanted > 0 ? wanted : reads.Max(read => read.StoreRevision);
+        var failures = await Task.WhenAll(groups.Zip(reads, async (group, read) =>
+            read.Error ?? (read.StoreRevision < revision && revision <= directory.Revisions.Now
+                ? await stores.AdvanceAsync(group, revision)
+                : null)));
+        return new Moment(
+            revision,
+            groups.Zip(failures).Where(one => one.Second is not null)
+                .ToDictionary(one => one.First?.Name ?? "", one => one.Second!, StringComparer.Ordinal));
+    }
+
+    /// <summary>
+    /// A watch from a revision that the cluster has not reached would stay silent until then. Such a revision comes from another cluster.
+    /// Usually this node has met the revision, and no leader need be asked.
+    /// </summary>
+    public async Task<KevaFailure?> WhyNotReachedAsync(IEnumerable<Space?> groups, long revision)
+    {
+        var clock = directory.Revisions;
+        if (clock.IsInUse ? revision <= clock.Now : revision <= (await stores.ReadRevisionAsync(null, ReadConsistency.Stale)).StoreRevision)
+        {
+            return null;
+        }
+
+        var reads = await ReadAsync([.. groups], ReadConsistency.Linearizable);
+        var latest = reads.Max(read => read.StoreRevision);
+        return revision <= (clock.IsInUse ? clock.Now : latest)
+            ? null
+            : reads.Select(read => read.Error).FirstOrDefault(error => error is not null) ?? WatchRouter.NotReached(revision, latest);
+    }
+
+    private async Task<ReadOutcome[]> ReadAsync(IReadOnlyList<Space?> groups, ReadConsistency consistency)
+    {
+        var reads = await Task.WhenAll(groups.Select(group => stores.ReadRevisionAsync(group, consistency)));
+        directory.Revisions.Meet(reads.Max(read => read.StoreRevision));
+        return reads;
+    }
+}

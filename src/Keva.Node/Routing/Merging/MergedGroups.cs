@@ -1,0 +1,124 @@
+using Akka.Actor;
+using Keva.Node.Base.Dispatch;
+using Keva.Node.Gateway;
+using Keva.Node.Watching;
+using Keva.Store;
+using Keva.Store.Commands;
+
+namespace Keva.Node.Routing.Merging;
+
+/// <summary>A group has answered an <see cref="AdvanceCommand"/>.</summary>
+internal sealed record GroupAdvanced(uint Group, WriteOutcome Outcome);
+
+/// <summary>
+/// Sends the requests of a node's merges to the Raft groups. All merges share the requests that advance a group, so any number of watches
+/// costs a group at most 40 log entries a second.
+/// </summary>
+/// <param name="cluster">The gateway of group 0.</param>
+/// <param name="self">Gets the answers.</param>
+internal sealed class MergedGroups(SpaceDirectory directory, IActorRef cluster, IInternalActorRef self)
+{
+    private static readonly TimeSpan BetweenAdvances = TimeSpan.FromMilliseconds(25);
+
+    // A replica that stops may never answer.
+    private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(1);
+
+    private readonly SortedDictionary<uint, Lag> lags = [];
+
+    public SpaceTable Table => directory.Table;
+
+    /// <summary>When <see cref="SendAdvances"/> has work; null if it has none.</summary>
+    public TimeSpan? NextAdvance => lags.Values.Where(lag => lag.Wanted > lag.Reached).Min(lag => (TimeSpan?)lag.NotBefore);
+
+    /// <summary>Returns null if this node has no route to the group.</summary>
+    public Subscription? Subscribe(WatchMerge merge, GroupStream stream, bool followsAllGroups)
+    {
+        if (GatewayOf(stream.Source) is not { } gateway)
+        {
+            return null;
+        }
+
+        var subscription = new Subscription(merge, stream, gateway, self);
+        gateway.Tell(
+            new WatchKeys(stream.Source.Prefix, stream.Progress, subscription) { FollowsAllGroups = followsAllGroups },
+            new ReplyRef(self.Provider, answer => subscription.OnAnswer((KeysWatched)answer)));
+        return subscription;
+    }
+
+    public static void Unsubscribe(GroupStream stream)
+    {
+        stream.Subscription?.Gateway.Tell(new UnwatchKeys(stream.Source.Prefix, stream.Subscription), ActorRefs.NoSender);
+        stream.Close();
+    }
+
+    /// <summary>Whether this node has got or lost a replica of the group since the subscription began.</summary>
+    public bool HasOtherRoute(Subscription subscription) => !subscription.Gateway.Equals(GatewayOf(subscription.Stream.Source));
+
+    /// <summary>Makes the group reach the revision, and tell the stream.</summary>
+    public void Await(GroupStream stream, Subscription subscription, long revision)
+    {
+        if (stream.Awaited <= stream.Progress)
+        {
+            stream.Awaited = revision;
+            subscription.Gateway.Tell(new AwaitRevision(stream.Source.Prefix, subscription, revision), ActorRefs.NoSender);
+        }
+
+        if (!lags.TryGetValue(stream.Source.Group, out var lag))
+        {
+            lags[stream.Source.Group] = lag = new Lag(stream.Source);
+        }
+
+        lag.Wanted = Math.Max(lag.Wanted, revision);
+    }
+
+    public void SendAdvances(TimeSpan now)
+    {
+        foreach (var (group, lag) in lags.Where(one => one.Value.Wanted > one.Value.Reached && one.Value.NotBefore <= now))
+        {
+            GatewayOf(lag.Source)?.Tell(
+                new ClientWrite(new AdvanceCommand(lag.Wanted), WriteRouting.Forward),
+                new ReplyRef(self.Provider, outcome => self.Tell(new GroupAdvanced(group, (WriteOutcome)outcome), ActorRefs.NoSender)));
+
+            // If the request fails, a merge that still waits asks again.
+            lag.Wanted = 0;
+            lag.SentAt = now;
+            lag.NotBefore = now + AnswerTimeout;
+        }
+    }
+
+    public void OnAdvanced(GroupAdvanced answer)
+    {
+        if (answer.Outcome.Error is null && lags.TryGetValue(answer.Group, out var lag))
+        {
+            lag.Reached = Math.Max(lag.Reached, answer.Outcome.Revision);
+            lag.NotBefore = lag.SentAt + BetweenAdvances;
+        }
+        else if (lags.TryGetValue(answer.Group, out lag))
+        {
+            lag.NotBefore = lag.SentAt + WatchMerge.RetryDelay;
+        }
+    }
+
+    public void ForgetEnded()
+    {
+        foreach (var group in lags.Keys.Where(group => group != 0 && Table.All.All(space => space.Group != group)).ToArray())
+        {
+            lags.Remove(group);
+        }
+    }
+
+    private IActorRef? GatewayOf(WatchSource source) => source.Space is { } space ? directory.Find(space)?.Gateway : cluster;
+
+    private sealed class Lag(WatchSource source)
+    {
+        public WatchSource Source => source;
+
+        public long Wanted { get; set; }
+
+        public long Reached { get; set; }
+
+        public TimeSpan SentAt { get; set; }
+
+        public TimeSpan NotBefore { get; set; }
+    }
+}

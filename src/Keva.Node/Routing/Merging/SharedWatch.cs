@@ -1,0 +1,138 @@
+using System.Threading.Channels;
+using Akka.Actor;
+using Keva.Node.Gateway;
+using Keva.Node.Platform.Memory;
+using Keva.Node.Watching;
+
+namespace Keva.Node.Routing.Merging;
+
+/// <summary>A client's place in a <see cref="SharedWatch"/>.</summary>
+internal sealed class MergeWatcher(ChannelWriter<KeyChanges> channel, TimeSpan arrived)
+{
+    public ChannelWriter<KeyChanges> Channel => channel;
+
+    public TimeSpan Arrived => arrived;
+
+    /// <summary>The client has all changes up to this revision; null if it wants to begin now.</summary>
+    public long? Known { get; set; }
+
+    /// <summary>Waits for <see cref="KeysWatched"/>; null once the watch has begun.</summary>
+    public IActorRef? Asker { get; set; }
+}
+
+/// <summary>The clients that get their changes from one <see cref="WatchMerge"/>.</summary>
+/// <param name="isFromNow">Whether the merge has begun at the present, and not at a past revision.</param>
+/// <param name="onEnded">Called for each client whose watch has ended.</param>
+internal sealed class SharedWatch(WatchMerge merge, bool isFromNow, Action<MergeWatcher> onEnded)
+{
+    // Clients take a longer silence for a node that hangs.
+    private static readonly TimeSpan MaxSilence = TimeSpan.FromSeconds(9);
+
+    // A new position without changes only keeps a client's id within the history.
+    private static readonly TimeSpan BetweenPositions = TimeSpan.FromSeconds(2);
+
+    // After this time, a merge that waits takes no new clients, so that they get its error.
+    private static readonly TimeSpan ShortWait = TimeSpan.FromSeconds(1);
+
+    private readonly List<MergeWatcher> watchers = [];
+    private TimeSpan toldAt;
+    private long toldPosition;
+    private bool hasNewcomers;
+
+    public WatchMerge Merge => merge;
+
+    public IReadOnlyList<MergeWatcher> Watchers => watchers;
+
+    /// <summary>Whether the merge is known to have caught up with the present.</summary>
+    public bool IsAtPresent { get; private set; } = isFromNow;
+
+    public bool CanServe(long? since)
+    {
+        // A merge from now on may still move its beginning.
+        var hasPosition = merge.HasBegun || !IsAtPresent;
+        return !merge.IsPrivate && (since is null ? IsAtPresent : hasPosition && merge.Position <= since);
+    }
+
+    public void Add(MergeWatcher watcher)
+    {
+        watchers.Add(watcher);
+        hasNewcomers |= watcher.Asker is not null;
+    }
+
+    public void Remove(MergeWatcher watcher) => watchers.Remove(watcher);
+
+    /// <summary>Takes the clients of a merge that has come at least as far as this one.</summary>
+    public void TakeOver(SharedWatch ahead)
+    {
+        foreach (var watcher in ahead.watchers)
+        {
+            watcher.Known = Math.Max(watcher.Known ?? 0, ahead.Merge.Position!.Value);
+            Add(watcher);
+        }
+
+        IsAtPresent |= ahead.IsAtPresent;
+        ahead.watchers.Clear();
+    }
+
+    /// <summary>Gives the clients what the merge has for them.</summary>
+    public void Proceed(TimeSpan now)
+    {
+        var next = merge.Proceed(now);
+        if (merge.Failure is { } failure)
+        {
+            End(failure, static _ => true);
+            return;
+        }
+
+        if (merge is not { HasBegun: true, Position: { } position })
+        {
+            return;
+        }
+
+        var isDue = next is { Changes.Count: > 0 } || now - toldAt >= (position > toldPosition ? BetweenPositions : MaxSilence);
+        var admits = hasNewcomers && (next is not null || !(now - merge.WaitsSince >= ShortWait));
+        if (isDue || admits)
+        {
+            Tell(next ?? new KeyChanges([], position), isDue, admits);
+            (toldAt, toldPosition) = isDue ? (now, position) : (toldAt, toldPosition);
+            hasNewcomers &= !admits;
+        }
+    }
+
+    public void End(KevaFailure failure, Predicate<MergeWatcher> isEnded)
+    {
+        foreach (var watcher in watchers.FindAll(isEnded))
+        {
+            watcher.Asker?.Tell(new KeysWatched(null, failure));
+            watcher.Channel.TryComplete();
+            onEnded(watcher);
+        }
+
+        watchers.RemoveAll(isEnded);
+    }
+
+    // Clients share one batch, so that it counts once towards the limit on unread changes.
+    private static KeyChanges UnknownOf(KeyChanges next, long? known) => known > next.Revision
+        || (next.Changes is [var first, ..] && first.Revision <= known)
+            ? new KeyChanges([.. next.Changes.Where(change => change.Revision > known)], Math.Max(next.Revision, known!.Value))
+            : next;
+
+    private void Tell(KeyChanges next, bool tellsBegun, bool admits) => watchers.RemoveAll(watcher =>
+    {
+        if (watcher.Asker is { } asker && admits)
+        {
+            var missed = UnknownOf(next, watcher.Known ??= next.Revision);
+            WatchBacklog.Queue.CountMissed(watcher.Channel, missed);
+            asker.Tell(new KeysWatched(missed, null));
+            watcher.Asker = null;
+        }
+        else if (watcher.Asker is null && tellsBegun && !watcher.Channel.TryWrite(UnknownOf(next, watcher.Known)))
+        {
+            WatchBacklog.Queue.EndAsTooSlow(watcher.Channel);
+            onEnded(watcher);
+            return true;
+        }
+
+        return false;
+    });
+}

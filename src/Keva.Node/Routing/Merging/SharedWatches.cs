@@ -1,0 +1,168 @@
+using System.Threading.Channels;
+using Akka.Actor;
+using Keva.Node.Base.Contracts;
+using Keva.Node.Gateway;
+using Keva.Node.Group.Watching;
+using Keva.Node.Watching;
+
+namespace Keva.Node.Routing.Merging;
+
+/// <summary>A node's watches that no single local replica can serve. The watches of one prefix share one merge.</summary>
+/// <param name="leaderWait">How long a watch waits for its groups before it begins.</param>
+/// <param name="maxBytes">The limit on the changes that wait in all merges together.</param>
+internal sealed class SharedWatches(MergedGroups groups, TimeSpan leaderWait, long maxBytes)
+{
+    // Two merges of one prefix become one when they are this close.
+    private const long CloseRevisions = 100 * RevisionClock.PerMillisecond;
+
+    // A running watch outlasts an election, and a replica that hangs.
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(15);
+
+    private static readonly KevaFailure TooMany = new(
+        KevaError.Busy, $"{KeyWatchActor.MostWatchers} clients watch this node already; watch another node.");
+
+    private static readonly KevaFailure TooLarge = new(
+        KevaError.Busy, "Too many changes wait on this node for a Raft group that lags behind; try again in a moment.");
+
+    private readonly Dictionary<byte[], List<SharedWatch>> byPrefix = new(BytesComparer.Instance);
+    private readonly Dictionary<WatchMerge, (SharedWatch Watch, long Bytes)> byMerge = [];
+    private readonly Dictionary<ChannelWriter<KeyChanges>, (SharedWatch Watch, MergeWatcher Watcher)> byChannel = [];
+    private readonly List<SharedWatch> withNews = [];
+    private long bytes;
+
+    /// <summary>The number of clients.</summary>
+    public int Count => byChannel.Count;
+
+    public void Add(WatchKeys request, IActorRef sender, TimeSpan now)
+    {
+        var watcher = new MergeWatcher(request.Watcher, now) { Known = request.Since, Asker = request.IsContinued ? null : sender };
+        if (Count >= KeyWatchActor.MostWatchers)
+        {
+            watcher.Asker?.Tell(new KeysWatched(null, TooMany));
+            watcher.Channel.TryComplete();
+            return;
+        }
+
+        var prefix = request.Prefix.ToArray();
+        byPrefix.TryAdd(prefix, []);
+        var watch = request.Ahead is null ? byPrefix[prefix].Find(one => one.CanServe(request.Since)) : null;
+        if (watch is null)
+        {
+            var merge = new WatchMerge(groups, prefix, request.Since, request.Ahead);
+            watch = new SharedWatch(merge, isFromNow: request.Since is null, ended => byChannel.Remove(ended.Channel));
+            byPrefix[prefix].Add(watch);
+            byMerge.Add(merge, (watch, 0));
+        }
+
+        watch.Add(watcher);
+        byChannel.Add(request.Watcher, (watch, watcher));
+        withNews.Add(watch);
+    }
+
+    public void Remove(ChannelWriter<KeyChanges> channel)
+    {
+        if (byChannel.Remove(channel, out var place))
+        {
+            place.Watch.Remove(place.Watcher);
+            CloseIfUnused(place.Watch);
+        }
+    }
+
+    public void OnNews(SubscriptionHeard message, TimeSpan now)
+    {
+        if (byMerge.TryGetValue(message.Subscription.Merge, out var shared))
+        {
+            shared.Watch.Merge.OnNews(message.Subscription, message.News, now);
+            withNews.Add(shared.Watch);
+        }
+    }
+
+    /// <summary>Call this regularly, before <see cref="Proceed"/>.</summary>
+    /// <param name="isThorough">Whether to look at all merges, and not only at those that wait.</param>
+    public void Look(TimeSpan now, bool isThorough)
+    {
+        foreach (var (watch, _) in byMerge.Values.Where(one => isThorough || one.Watch.Merge.WaitsSince is not null))
+        {
+            var waited = now - watch.Merge.WaitsSince;
+            if (waited > TimeSpan.Zero && watch.Watchers.Any(HasWaitedEnough))
+            {
+                watch.End(watch.Merge.Obstacle, HasWaitedEnough);
+            }
+
+            if (isThorough)
+            {
+                watch.Merge.Look();
+            }
+
+            withNews.Add(watch);
+
+            bool HasWaitedEnough(MergeWatcher watcher) => watcher.Asker is null ? waited >= MaxWait : now - watcher.Arrived >= leaderWait;
+        }
+    }
+
+    /// <summary>Lets all merges with news go on.</summary>
+    public void Proceed(TimeSpan now)
+    {
+        foreach (var watch in withNews.Distinct().Where(watch => byMerge.ContainsKey(watch.Merge)))
+        {
+            watch.Proceed(now);
+            var held = watch.Merge.Bytes;
+            bytes += held - byMerge[watch.Merge].Bytes;
+            byMerge[watch.Merge] = (watch, held);
+            JoinAnother(watch);
+            CloseIfUnused(watch);
+        }
+
+        withNews.Clear();
+        while (bytes > maxBytes)
+        {
+            End(byMerge.Values.MaxBy(one => one.Bytes).Watch, TooLarge);
+        }
+    }
+
+    public void EndAll(KevaFailure failure) => byMerge.Values.ToList().ForEach(one => End(one.Watch, failure));
+
+    private static bool CanShare(WatchMerge merge) => merge is { HasBegun: true, IsPrivate: false, Failure: null };
+
+    private void JoinAnother(SharedWatch watch)
+    {
+        var others = byPrefix.GetAlternateLookup<ReadOnlySpan<byte>>()[watch.Merge.Prefix.Span];
+        if (others.Count == 1 || !CanShare(watch.Merge) || others.Find(IsJustBehind) is not { } behind)
+        {
+            return;
+        }
+
+        foreach (var watcher in watch.Watchers)
+        {
+            byChannel[watcher.Channel] = (behind, watcher);
+        }
+
+        behind.TakeOver(watch);
+
+        bool IsJustBehind(SharedWatch other) =>
+            other != watch && CanShare(other.Merge) && watch.Merge.Position - other.Merge.Position is >= 0 and <= CloseRevisions;
+    }
+
+    private void End(SharedWatch watch, KevaFailure failure)
+    {
+        watch.End(failure, static _ => true);
+        CloseIfUnused(watch);
+    }
+
+    private void CloseIfUnused(SharedWatch watch)
+    {
+        if (watch.Watchers.Count > 0 || !byMerge.Remove(watch.Merge, out var closed))
+        {
+            return;
+        }
+
+        bytes -= closed.Bytes;
+        watch.Merge.Close();
+        var prefix = watch.Merge.Prefix.ToArray();
+        byPrefix[prefix].Remove(watch);
+        if (byPrefix[prefix].Count == 0)
+        {
+            byPrefix.Remove(prefix);
+        }
+    }
+}

@@ -1,0 +1,225 @@
+using System.Text;
+using Keva.Node.Gateway;
+using Keva.Node.Group.Watching;
+using Keva.Node.Watching;
+using Keva.Store;
+
+namespace Keva.Node.Routing.Merging;
+
+/// <summary>
+/// Merges the changes of a prefix from several Raft groups by their revisions. A change comes out once every group has reached its
+/// revision, so no earlier change can still be on its way.
+/// </summary>
+/// <remarks>
+/// If possible, the merge is <i>narrow</i>: it follows only the groups that have the keys. Such a group refuses if the keys have moved.
+/// The merge then becomes <i>wide</i>, and follows all groups that can have the keys. Each change is in the history of exactly one of them.
+/// A new group begins at the revision at which group 0 founds it, so the merge finds the group in the table before it passes that revision.
+/// </remarks>
+/// <param name="since">The merge begins after this revision; null to begin now.</param>
+/// <param name="ahead">The groups whose changes are wanted only after a later revision.</param>
+internal sealed class WatchMerge(MergedGroups groups, ReadOnlyMemory<byte> prefix, long? since, IReadOnlyDictionary<uint, long>? ahead)
+{
+    public static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(100);
+
+    // Even without changes of its keys, the position must keep up with the busiest group, whose history soon forgets older revisions.
+    private static readonly TimeSpan BetweenCatchUps = TimeSpan.FromSeconds(2);
+
+    private static readonly KevaFailure GroupIsGone = new(
+        KevaError.Compacted,
+        "A space or a part with some of these keys was deleted or rebuilt; list the keys again, and watch from the revision of that list.");
+
+    private readonly List<GroupStream> streams = [];
+    private readonly long? beginning = since;
+    private SpaceTable? table;
+    private bool isNarrow = true;
+    private long? refusedAt;
+    private TimeSpan caughtUpAt;
+    private long goal;
+
+    public ReadOnlyMemory<byte> Prefix => prefix;
+
+    /// <summary>All changes up to this revision have come out; null while a merge from now on looks for its beginning.</summary>
+    public long? Position { get; private set; } = since;
+
+    /// <summary>Whether all groups have answered, and none of them holds the merge at its beginning.</summary>
+    public bool HasBegun { get; private set; }
+
+    /// <summary>Whether some changes after <see cref="Position"/> are left out, so that no other watcher can use this merge.</summary>
+    public bool IsPrivate => ahead?.Values.Any(revision => revision > Position) == true;
+
+    /// <summary>Since when the merge waits for a group; null if it does not.</summary>
+    public TimeSpan? WaitsSince { get; private set; }
+
+    /// <summary>Why the merge cannot go on; null if it can.</summary>
+    public KevaFailure? Failure { get; private set; }
+
+    public long Bytes => streams.Sum(stream => stream.Bytes);
+
+    /// <summary>Names the group for which the merge waits.</summary>
+    public KevaFailure Obstacle
+    {
+        get
+        {
+            var slowest = Running.OrderBy(stream => stream.HasBegun).ThenBy(stream => stream.Progress).First();
+            var reason = slowest.Trouble?.Message.TrimEnd('.') ?? "it does not answer, or has no majority";
+            return new KevaFailure(
+                slowest.Trouble?.Error == KevaError.Busy ? KevaError.Busy : KevaError.NotReady,
+                $"The watch needs {slowest.Source.Description}: {reason}.");
+        }
+    }
+
+    private IEnumerable<GroupStream> Running => streams.Where(stream => !stream.IsFinished);
+
+    public void OnNews(Subscription subscription, KeysWatched news, TimeSpan now)
+    {
+        var stream = subscription.Stream;
+        if (stream.Subscription != subscription)
+        {
+            return;
+        }
+
+        if (news.Missed is { } changes)
+        {
+            stream.Add(changes);
+            return;
+        }
+
+        MergedGroups.Unsubscribe(stream);
+        stream.Trouble = news.Failure;
+        stream.RetryAt = news.Failure is null ? now : now + RetryDelay;
+        if (isNarrow && news.Failure is { IsElsewhere: true } or { Error: KevaError.Compacted })
+        {
+            refusedAt = Position;
+            Restart(narrow: false);
+        }
+        else if (news.Failure is { Error: KevaError.Compacted })
+        {
+            Failure = news.Failure;
+        }
+    }
+
+    /// <summary>Returns the changes that can come out now; null if <see cref="Position"/> stays where it is.</summary>
+    public KeyChanges? Proceed(TimeSpan now)
+    {
+        // Group 0 shows each table before it reports the table's revision. So this table has every group that the streams have passed.
+        FollowTable(groups.Table);
+        if (Failure is not null)
+        {
+            return null;
+        }
+
+        Subscribe(now);
+        var next = HasBegun || Running.All(stream => stream.HasBegun) ? Release(now) : null;
+        var waitsSince = next is null ? WaitsSince ?? now : now;
+        WaitsSince = Running.Any(stream => !stream.HasBegun || stream.Progress < goal) ? waitsSince : null;
+        return next;
+    }
+
+    /// <summary>Call this regularly, before <see cref="Proceed"/>.</summary>
+    public void Look()
+    {
+        foreach (var stream in streams.Where(stream => stream.Subscription is { } present && groups.HasOtherRoute(present)))
+        {
+            MergedGroups.Unsubscribe(stream);
+        }
+
+        // Once the keys have settled, the merge must not depend on groups that have nothing to do with them.
+        if (!isNarrow && HasBegun && Position != refusedAt && table is { } known && WatchSource.Owners(known, prefix) is not null
+            && known.Layout.Pending.All(pending => pending.Keys.Intersect(KeyInterval.OfPrefix(prefix)).IsEmpty))
+        {
+            Restart(narrow: true);
+        }
+    }
+
+    public void Close()
+    {
+        streams.ForEach(MergedGroups.Unsubscribe);
+        streams.Clear();
+    }
+
+    private void Restart(bool narrow)
+    {
+        Close();
+        isNarrow = narrow;
+        table = null;
+
+        // Until all groups have reached the beginning, one of them may still change keys below it.
+        Position = HasBegun ? Position : beginning;
+    }
+
+    private void FollowTable(SpaceTable latest)
+    {
+        if (ReferenceEquals(latest, table))
+        {
+            return;
+        }
+
+        var owners = isNarrow ? WatchSource.Owners(latest, prefix) : null;
+        var sources = owners ?? WatchSource.All(latest, prefix);
+        var areSame = sources.Select(source => source.Group).SequenceEqual(streams.Select(stream => stream.Source.Group));
+        if (isNarrow ? owners is null || !areSame : !HasBegun && !areSame)
+        {
+            Restart(narrow: owners is not null);
+        }
+
+        table = latest;
+        foreach (var ended in Running.Where(stream => sources.All(source => source.Group != stream.Source.Group)))
+        {
+            MergedGroups.Unsubscribe(ended);
+            ended.IsFinished = true;
+            Failure ??= latest.Emptied.ContainsKey(ended.Source.Space!.Name) ? null : GroupIsGone;
+        }
+
+        foreach (var source in sources.Where(source => streams.TrueForAll(stream => stream.Source.Group != source.Group)))
+        {
+            var known = Math.Max(source.FoundedAt, ahead?.GetValueOrDefault(source.Group) ?? 0);
+            streams.Add(new GroupStream(source, Position is { } position ? Math.Max(position, known) : null));
+        }
+
+        Failure ??= !isNarrow && latest.Emptied.Any(group => LacksChangesOf(group.Key, group.Value)) ? GroupIsGone : null;
+    }
+
+    private bool LacksChangesOf(string emptied, long lastChange) => Position < lastChange && (HasBegun || beginning is not null)
+        && MovedKeys.MayHaveKeys(Encoding.UTF8.GetBytes(emptied), prefix.Span)
+        && !streams.Exists(stream => stream.IsFinished && stream.Source.Space!.Name == emptied && stream.Progress >= lastChange);
+
+    private void Subscribe(TimeSpan now)
+    {
+        foreach (var stream in Running.Where(stream => stream.Subscription is null && stream.RetryAt <= now))
+        {
+            stream.Subscription = groups.Subscribe(this, stream, followsAllGroups: !isNarrow);
+            stream.Trouble = stream.Subscription is null ? GroupStores.StillLoading : stream.Trouble;
+        }
+    }
+
+    private KeyChanges? Release(TimeSpan now)
+    {
+        var lowest = Running.Min(stream => stream.Progress!.Value);
+        var highest = streams.Max(stream => stream.Progress!.Value);
+        var position = Position ??= highest;
+        var wasBegun = HasBegun;
+        HasBegun |= lowest == highest || lowest > position;
+        var next = lowest > position || HasBegun != wasBegun ? Take(position, lowest) : null;
+        streams.RemoveAll(stream => stream.IsFinished && stream.Progress <= Position);
+        if (!HasBegun || streams.Exists(stream => stream.HasChanges) || now - caughtUpAt >= BetweenCatchUps)
+        {
+            goal = highest;
+            caughtUpAt = now;
+        }
+
+        foreach (var stream in Running.Where(stream => stream.HasBegun && stream.Progress < goal))
+        {
+            groups.Await(stream, stream.Subscription!, goal);
+        }
+
+        return next;
+    }
+
+    private KeyChanges Take(long after, long through)
+    {
+        var changes = new List<KeyChange>();
+        streams.ForEach(stream => stream.Take(through, changes));
+        Position = through;
+        return new KeyChanges([.. changes.Where(change => change.Revision > after).OrderBy(change => change.Revision)], through);
+    }
+}

@@ -1,0 +1,98 @@
+using Akka.Actor;
+using Keva.Node.Gateway;
+using Keva.Node.Group;
+using Keva.Node.Watching;
+
+namespace Keva.Node.Routing.Merging;
+
+/// <summary>
+/// Runs the node's <see cref="SharedWatches"/>. It takes <see cref="WatchKeys"/> like the gateway of a group that has all keys. Changes
+/// that arrive together leave together.
+/// </summary>
+internal sealed class WatchMergeActor : UntypedActor, IWithTimers
+{
+    private const int LooksPerThoroughLook = 10;
+
+    private static readonly KevaFailure Stopping = new(KevaError.Stopping, "this node is stopping");
+
+    private readonly GroupSetup setup;
+    private readonly MergedGroups groups;
+    private readonly SharedWatches watches;
+    private TimeSpan? advanceAt;
+    private int looks;
+    private bool isFlushScheduled;
+
+    /// <param name="cluster">The gateway of group 0.</param>
+    /// <param name="leaderWait">How long a watch waits for its groups before it begins.</param>
+    public WatchMergeActor(GroupSetup setup, SpaceDirectory directory, IActorRef cluster, TimeSpan leaderWait)
+    {
+        this.setup = setup;
+        groups = new MergedGroups(directory, cluster, (IInternalActorRef)Self);
+        watches = new SharedWatches(groups, leaderWait, setup.Memory.Budgets.UnreadChangeBytes);
+    }
+
+    public ITimerScheduler Timers { get; set; } = null!;
+
+    protected override void OnReceive(object received)
+    {
+        switch (received)
+        {
+            case Flush: OnFlush(); return;
+            case SubscriptionHeard message: watches.OnNews(message, setup.Now()); break;
+            case GroupAdvanced message: groups.OnAdvanced(message); break;
+            case WatchKeys message: watches.Add(message, Sender, setup.Now()); break;
+            case UnwatchKeys message: watches.Remove(message.Watcher); break;
+            case AdvanceIsDue: advanceAt = null; break;
+            case Look: OnLook(); break;
+            default: Unhandled(received); break;
+        }
+
+        if (!isFlushScheduled)
+        {
+            isFlushScheduled = true;
+            Self.Tell(Flush.Instance);
+        }
+    }
+
+    protected override void PostStop() => watches.EndAll(Stopping);
+
+    private void OnLook()
+    {
+        watches.Look(setup.Now(), isThorough: ++looks % LooksPerThoroughLook == 0);
+        groups.ForgetEnded();
+    }
+
+    private void OnFlush()
+    {
+        isFlushScheduled = false;
+        var now = setup.Now();
+        watches.Proceed(now);
+        groups.SendAdvances(now);
+        setup.Statistics?.ShowMergedWatchers(watches.Count);
+        if (groups.NextAdvance is { } due && !(advanceAt <= due))
+        {
+            advanceAt = due;
+            Timers.StartSingleTimer(AdvanceIsDue.Instance, AdvanceIsDue.Instance, due - now);
+        }
+
+        if (watches.Count > 0 && !Timers.IsTimerActive(Look.Instance))
+        {
+            Timers.StartSingleTimer(Look.Instance, Look.Instance, WatchMerge.RetryDelay);
+        }
+    }
+
+    private sealed record Flush
+    {
+        public static readonly Flush Instance = new();
+    }
+
+    private sealed record Look
+    {
+        public static readonly Look Instance = new();
+    }
+
+    private sealed record AdvanceIsDue
+    {
+        public static readonly AdvanceIsDue Instance = new();
+    }
+}

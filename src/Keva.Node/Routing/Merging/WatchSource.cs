@@ -1,0 +1,39 @@
+using Keva.Node.Base.Text;
+using Keva.Node.Group.Watching;
+using Keva.Store;
+
+namespace Keva.Node.Routing.Merging;
+
+/// <summary>A Raft group that a <see cref="WatchMerge"/> must follow.</summary>
+/// <param name="Space">Null for group 0.</param>
+/// <param name="Prefix">The watched keys, as far as this group is asked for them.</param>
+internal sealed record WatchSource(Space? Space, ReadOnlyMemory<byte> Prefix)
+{
+    public uint Group => Space?.Group ?? 0;
+
+    /// <summary>The group has no changes up to this revision. A rebuilt group is different: it lacks changes that its keys had.</summary>
+    public long FoundedAt => Space is { Start: { Index: > 0 } start } ? start.Revision : 0;
+
+    public string Description => Space is null ? "the main Raft group" : NameList.OfSpaces([Space.Name]);
+
+    /// <summary>The groups that have the keys now; null if the keys are spread over several stems.</summary>
+    public static WatchSource[]? Owners(SpaceTable table, ReadOnlyMemory<byte> prefix)
+    {
+        if (table.Layout.OwnerOfAll(prefix) is { } owner)
+        {
+            return [new WatchSource(table.Named(owner), prefix)];
+        }
+
+        var homes = table.Layout.Homes.In(KeyInterval.OfPrefix(prefix)).Select(range => range.Home).Distinct().ToArray();
+        return homes.Any(home => home.IsSpread) ? null : [.. homes.Select(home => table.Named(home.Group)).Select(Within)];
+
+        WatchSource Within(Space? space) => new(space, space?.Prefix.Length > prefix.Length ? space.Prefix : prefix);
+    }
+
+    /// <summary>Group 0, and each group that has the keys, had them, or may get them.</summary>
+    public static WatchSource[] All(SpaceTable table, ReadOnlyMemory<byte> prefix) =>
+    [
+        new WatchSource(Space: null, prefix),
+        .. table.All.Where(space => MovedKeys.MayHaveKeys(space.Prefix.Span, prefix.Span)).Select(space => new WatchSource(space, prefix)),
+    ];
+}

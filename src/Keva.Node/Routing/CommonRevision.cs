@@ -4,8 +4,9 @@ using Keva.Store;
 namespace Keva.Node.Routing;
 
 /// <summary>A revision that several Raft groups have reached.</summary>
-/// <param name="Failures">The groups that have not reached the revision, by their names, each with the reason.</param>
-internal sealed record Moment(long Revision, IReadOnlyDictionary<string, KevaFailure> Failures);
+/// <param name="Groups">The names of the groups that have reached the revision.</param>
+/// <param name="Failures">The names of the other groups, each with the reason.</param>
+internal sealed record Moment(long Revision, IReadOnlySet<string> Groups, IReadOnlyDictionary<string, KevaFailure> Failures);
 
 /// <summary>Brings Raft groups to one revision, so that a read can see all of them at that revision.</summary>
 internal sealed class CommonRevision(GroupStores stores, SpaceDirectory directory)
@@ -23,10 +24,11 @@ internal sealed class CommonRevision(GroupStores stores, SpaceDirectory director
             read.Error ?? (read.StoreRevision < revision && revision <= directory.Revisions.Now
                 ? await stores.AdvanceAsync(group, revision)
                 : null)));
+        var results = groups.Select(group => group?.Name ?? "").Zip(failures).ToArray();
         return new Moment(
             revision,
-            groups.Zip(failures).Where(one => one.Second is not null)
-                .ToDictionary(one => one.First?.Name ?? "", one => one.Second!, StringComparer.Ordinal));
+            results.Where(one => one.Second is null).Select(one => one.First).ToHashSet(StringComparer.Ordinal),
+            results.Where(one => one.Second is not null).ToDictionary(one => one.First, one => one.Second!, StringComparer.Ordinal));
     }
 
     /// <summary>

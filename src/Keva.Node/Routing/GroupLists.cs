@@ -13,25 +13,57 @@ internal sealed class GroupLists(GroupStores stores, SpaceTable table, ReadConsi
     private const int FewestPerPart = 16;
     private const int MaxPageBytes = 4 << 20;
 
+    /// <summary>The revision that all groups have reached; null if each group is read at a moment of its own.</summary>
+    private Moment? Moment { get; init; }
+
+    /// <summary>For groups that share one order of revisions. Only a stale list reads each group at a moment of its own.</summary>
+    public async Task<ListOutcome> ListAtOneRevisionAsync(KeyRange range, CommonRevision common)
+    {
+        var isInOneGroup = table.Layout.OwnerOfAll(range.Prefix) is not null;
+        var isStale = consistency == ReadConsistency.Stale;
+        if (range.Revision == 0 ? isInOneGroup || isStale : isInOneGroup && isStale)
+        {
+            return await ListAsync(range);
+        }
+
+        // The groups of later pages count, too. Otherwise those pages could lack an acknowledged write at this revision.
+        var names = table.Layout.OwnerOfAll(range.Prefix) is { } owner
+            ? [owner]
+            : RangesOf(range).SelectMany(within => within.Home.Groups).Distinct(StringComparer.Ordinal);
+        Space?[] groups = [.. names.Select(table.Named).Distinct().Where(space => isInOneGroup || !IsSkipped(space, range))];
+        var moment = groups.Length == 0 ? null : await common.ReachAsync(groups, consistency, range.Revision);
+        if (moment?.Failures.FirstOrDefault(IsNeeded) is ({ } name, { } failure))
+        {
+            var isNamed = name.Length > 0 && !isInOneGroup && !failure.IsElsewhere;
+            return new ListOutcome { Error = isNamed ? SpacePages.Needing(name, failure) : failure, Served = consistency };
+        }
+
+        var page = await new GroupLists(stores, table, consistency) { Moment = moment }
+            .ListAsync(range with { Revision = moment?.Revision ?? range.Revision });
+        return page.Error is { Error: KevaError.Compacted } && range.Revision == 0
+            ? page with { Error = KevaFailure.Elsewhere }
+            : page with { StoreRevision = moment?.Revision ?? page.StoreRevision };
+
+        bool IsNeeded(KeyValuePair<string, KevaFailure> failed) =>
+            failed.Key.Length == 0 || isInOneGroup || !range.SkipsUnavailable || failed.Value.IsElsewhere;
+    }
+
     public async Task<ListOutcome> ListAsync(KeyRange range)
     {
         var layout = table.Layout;
-        var keys = KeyInterval.OfPrefix(range.Prefix);
         if (layout.OwnerOfAll(range.Prefix) is { } owner)
         {
-            var whole = new HomeRange(keys, layout.Homes.At(range.Prefix.Span));
-            return await stores.ListAsync(table.Named(owner), range with { Within = whole }, consistency);
+            var whole = new HomeRange(KeyInterval.OfPrefix(range.Prefix), layout.Homes.At(range.Prefix.Span));
+            return await AskAsync(table.Named(owner), range with { Within = whole });
         }
 
-        if (range.Revision > 0)
+        if (range.Revision > 0 && Moment is null)
         {
             return new ListOutcome { Error = SpacePages.NoCommonRevision, Served = consistency };
         }
 
-        // A count needs the keys before the page, too. A page behind all keys still needs a revision.
-        var rest = keys.Intersect(KeyInterval.UserKeys with { Start = range.After });
         ListOutcome? page = null;
-        foreach (var within in GroupsWithoutLayout.RangesToList(table, range.WithCount || rest.IsEmpty ? keys : rest))
+        foreach (var within in RangesOf(range))
         {
             if (!range.WithCount && IsBefore(page?.Next, within))
             {
@@ -52,6 +84,31 @@ internal sealed class GroupLists(GroupStores stores, SpaceTable table, ReadConsi
         }
 
         return page!;
+    }
+
+    private IEnumerable<HomeRange> RangesOf(KeyRange range)
+    {
+        // A count needs the keys before the page, too. A page behind all keys still needs a revision.
+        var keys = KeyInterval.OfPrefix(range.Prefix);
+        var rest = keys.Intersect(KeyInterval.UserKeys with { Start = range.After });
+        return GroupsWithoutLayout.RangesToList(table, range.WithCount || rest.IsEmpty ? keys : rest);
+    }
+
+    private bool IsSkipped(Space? space, KeyRange range) => range.SkipsUnavailable && space is not null
+        && (Moment?.Groups.Contains(space.Name) == false
+            || stores.Main.View.JudgeSpaces().Any(one => one.Group == space.Group && one.HasMajority == false));
+
+    // Any replica that has reached the revision has the same keys at that revision, so usually no leader need confirm the read.
+    private async Task<ListOutcome> AskAsync(Space? space, KeyRange range)
+    {
+        var page = await stores.ListAsync(space, range, Moment is null ? consistency : ReadConsistency.Stale);
+        if (Moment is null)
+        {
+            return page;
+        }
+
+        page = page.Error is null ? page : await stores.ListAsync(space, range, ReadConsistency.Linearizable);
+        return page with { Served = consistency, Age = null };
     }
 
     /// <summary>Asks all groups of one range in parallel. Each part is asked for twice its share of the page.</summary>
@@ -83,12 +140,10 @@ internal sealed class GroupLists(GroupStores stores, SpaceTable table, ReadConsi
     {
         var space = table.Named(name);
         var maySkip = range.SkipsUnavailable && space is not null;
-        var page = maySkip && stores.Main.View.JudgeSpaces().Any(one => one.Group == space!.Group && one.HasMajority == false)
-            ? null
-            : await stores.ListAsync(space, range, consistency);
+        var page = IsSkipped(space, range) ? null : await AskAsync(space, range);
         return page switch
         {
-            { Error: null or { IsElsewhere: true } } => page,
+            { Error: null or { IsElsewhere: true } or { Error: KevaError.Compacted } } => page,
             { Error: { } error } when !maySkip => space is null ? page : page with { Error = SpacePages.Needing(name, error) },
             _ => new ListOutcome { Served = consistency, Skipped = [name], Count = range.WithCount ? 0 : null },
         };

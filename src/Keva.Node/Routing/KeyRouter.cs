@@ -111,7 +111,9 @@ internal sealed class KeyRouter(
         {
             if (transaction.IsConditionalRead)
             {
-                return await ConditionalRead.RunAsync(transaction, reads => ReadEachAsync(groups, reads));
+                var each = new GroupReads(stores, groups, reads => TransactAsync(reads with { IsBatch = transaction.IsBatch }));
+                var isAtOneRevision = directory.Revisions.IsEnabled && !transaction.IsBatch;
+                return await ConditionalRead.RunAsync(transaction, reads => each.ReadAsync(reads, isAtOneRevision));
             }
 
             // The keys may have been in one group when the client first sent this transaction.
@@ -270,34 +272,6 @@ internal sealed class KeyRouter(
     private bool IsOutdated(KevaFailure? failure, SpaceTable routedBy) => failure is { IsElsewhere: true }
         || ((failure?.Error == KevaError.Stopping || failure == GroupStores.StillLoading) && !ReferenceEquals(routedBy, directory.Table));
 
-    /// <summary>
-    /// Runs a read-only transaction across several Raft groups. The result is not atomic: each group is read at a different moment.
-    /// </summary>
-    private async Task<WriteOutcome> ReadEachAsync(KeyGroups groups, Transaction transaction)
-    {
-        var records = new KeyValueRecord[transaction.Then.Length];
-        var revision = 0L;
-        var parts = transaction.Then.Select((step, place) => (step, place)).GroupBy(one => groups.Find(one.step.Key)?.Group ?? 0)
-            .Select(group => (Steps: group.ToArray(), Read: TransactAsync(new Transaction([], [.. group.Select(one => one.step)], []))))
-            .ToArray();
-        foreach (var (part, read) in parts)
-        {
-            var outcome = await read;
-            if (outcome.Error is { } failure)
-            {
-                return outcome with { Error = failure with { IsCounted = true } };
-            }
-
-            revision = Math.Max(revision, outcome.Revision);
-            for (var i = 0; i < part.Length; i++)
-            {
-                records[part[i].place] = outcome.Transaction!.Steps[i];
-            }
-        }
-
-        return new WriteOutcome(null, revision, false, default) { Transaction = new TransactionResult(true, records, 0) };
-    }
-
     private async Task<ListOutcome> ListAndCountAsync(KeyRange range, ReadConsistency consistency)
     {
         var listed = await RepeatAsync(() => ListOnceAsync(range, consistency), page => page.Error);
@@ -312,7 +286,10 @@ internal sealed class KeyRouter(
     private async Task<ListOutcome> ListOnceAsync(KeyRange range, ReadConsistency consistency)
     {
         var table = directory.Table;
-        var listed = await new GroupLists(stores, table, consistency).ListAsync(range);
+        var lists = new GroupLists(stores, table, consistency);
+        var listed = await (directory.Revisions.IsInUse
+            ? lists.ListAtOneRevisionAsync(range, new CommonRevision(stores, directory))
+            : lists.ListAsync(range));
         return listed.Error is null && GroupsWithoutLayout.MayHaveMissedSpace(table, directory.Table)
             ? listed with { Error = TransactionRefusals.Elsewhere }
             : listed;

@@ -29,6 +29,9 @@ public sealed record ClientRead(ReadOnlyMemory<byte> Key, ReadConsistency Consis
 /// <summary>A client's atomic read of several keys. The answer is a <see cref="SeveralOutcome"/>.</summary>
 public sealed record ClientReadSeveral(IReadOnlyList<ReadOnlyMemory<byte>> Keys)
 {
+    /// <summary>The revision at which the keys are read; 0 for now.</summary>
+    internal long Revision { get; init; }
+
     /// <summary>The span to which the read belongs; null if it is not traced.</summary>
     public Activity? Trace { get; init; }
 }

@@ -26,6 +26,9 @@ public sealed record ReadKeys(long BatchId, LogIndex NotBefore, IReadOnlyList<Re
     /// <summary>Transactions that only read, for the same revision; null for none.</summary>
     internal IReadOnlyList<RangeTransaction>? Transactions { get; init; }
 
+    /// <summary>The revision at which each key is read, or 0 for the present; null if all are read at the present.</summary>
+    internal IReadOnlyList<long>? Revisions { get; init; }
+
     /// <summary>How far the leader's time is ahead of this node's clock; null if this node does not know it.</summary>
     public TimeSpan? ClockIsBehindBy { get; init; }
 }
@@ -41,6 +44,9 @@ public sealed record KeysRead(long BatchId, IReadOnlyList<KeyValueRecord> Record
 
     /// <summary>The table in the very state that was read. It says whether the group had the keys; null if that is unknown.</summary>
     internal SpaceTable? Spaces { get; init; }
+
+    /// <summary>The positions of the keys that the store does not know at their <see cref="ReadKeys.Revisions"/>.</summary>
+    internal IReadOnlySet<int>? Unknown { get; init; }
 
     /// <summary>The results, in the order of the transactions; null if there were none.</summary>
     internal IReadOnlyList<RangeResult>? Results { get; init; }

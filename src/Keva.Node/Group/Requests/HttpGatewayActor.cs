@@ -305,7 +305,15 @@ public sealed class HttpGatewayActor : UntypedActor, IWithTimers
     }
 
     private void OnKeysRead(KeysRead read) => Answer(reads.OnRead(
-        read.BatchId, read.Records, read.Pages, read.StoreRevision, views.AgeAt(now()), read.ClockIsBehindBy, read.Results, read.Spaces));
+        read.BatchId,
+        read.Records,
+        read.Pages,
+        read.StoreRevision,
+        views.AgeAt(now()),
+        read.ClockIsBehindBy,
+        read.Results,
+        read.Spaces,
+        read.Unknown));
 
     private void OnProposalsRefused(ProposalsRefused message)
     {
@@ -381,6 +389,7 @@ public sealed class HttpGatewayActor : UntypedActor, IWithTimers
             {
                 Ranges = wanted.Ranges,
                 Transactions = wanted.Transactions,
+                Revisions = wanted.Revisions,
                 ClockIsBehindBy = views.LogTimeAt(now()) - wallClock(),
             });
         }

@@ -151,7 +151,8 @@ internal sealed class KeyValueService(IActorRef gateway, ClusterViewHolder views
         using var span = KevaActivity.HasListeners
             ? KevaActivity.Start("get", ActivityKind.Internal, Activity.Current?.Context ?? default)
             : null;
-        var outcome = await AskAsync(new ClientReadSeveral([.. transaction.Then.Select(step => step.Key)]) { Trace = span }, LateSeveral);
+        var read = new ClientReadSeveral([.. transaction.Then.Select(step => step.Key)]) { Revision = transaction.ReadsAt, Trace = span };
+        var outcome = await AskAsync(read, LateSeveral);
         Note(span, outcome.Error);
         return new WriteOutcome(outcome.Error, outcome.StoreRevision, false, default)
         {

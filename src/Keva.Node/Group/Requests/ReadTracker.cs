@@ -17,6 +17,9 @@ internal readonly record struct StoreRead(
     long BatchId, LogIndex NotBefore, IReadOnlyList<ReadOnlyMemory<byte>> Keys, IReadOnlyList<KeyRange>? Ranges, TimeSpan Arrived)
 {
     public IReadOnlyList<RangeTransaction>? Transactions { get; init; }
+
+    /// <inheritdoc cref="Node.State.ReadKeys.Revisions"/>
+    public IReadOnlyList<long>? Revisions { get; init; }
 }
 
 /// <summary>An answer for a client.</summary>
@@ -58,7 +61,7 @@ internal sealed class ReadTracker<TClient>(GatewayOptions options)
     {
         var several = Join(ReadConsistency.Linearizable, read.Trace, now).Several ??= new Several();
         several.Keys.AddRange(read.Keys);
-        several.Clients.Add((client, read.Keys.Count));
+        several.Clients.Add((client, read.Keys.Count, read.Revision));
     }
 
     public void AddListing(ClientListing listing, TClient client, TimeSpan now)
@@ -138,7 +141,8 @@ internal sealed class ReadTracker<TClient>(GatewayOptions options)
         TimeSpan? age,
         TimeSpan clockIsBehindBy = default,
         IReadOnlyList<RangeResult>? results = null,
-        SpaceTable? table = null)
+        SpaceTable? table = null,
+        IReadOnlySet<int>? unknown = null)
     {
         if (!batches.Remove(batchId, out var batch))
         {
@@ -174,7 +178,11 @@ internal sealed class ReadTracker<TClient>(GatewayOptions options)
             answers.Add(new ReadAnswer<TClient>(batch.Clients[i], outcome, null));
         }
 
-        AnswerSeveral(batch, records, revision, spaces, answers);
+        if (batch.Several is not null)
+        {
+            answers.AddRange(AnswerSeveral(batch, records, revision, spaces, unknown));
+        }
+
         for (var i = 0; i < pages?.Count; i++)
         {
             var page = spaces.Contain(batch.Listings!.Ranges[i], pages[i]) ? pages[i] : new ListOutcome { Error = KevaFailure.Elsewhere };
@@ -245,23 +253,20 @@ internal sealed class ReadTracker<TClient>(GatewayOptions options)
         return answers;
     }
 
-    private static void AnswerSeveral(
-        Batch batch, IReadOnlyList<KeyValueRecord> records, long revision, ServedKeys spaces, List<ReadAnswer<TClient>> answers)
+    private static IEnumerable<ReadAnswer<TClient>> AnswerSeveral(
+        Batch batch, IReadOnlyList<KeyValueRecord> records, long present, ServedKeys spaces, IReadOnlySet<int>? unknown)
     {
-        if (batch.Several is { } several)
+        var at = batch.Clients.Count;
+        foreach (var (client, count, revision) in batch.Several!.Clients)
         {
-            var at = batch.Clients.Count;
-            foreach (var (client, count) in several.Clients)
-            {
-                var isElsewhere = several.Keys.Skip(at - batch.Clients.Count).Take(count).Any(key => !spaces.Contain(key.Span));
-                answers.Add(new ReadAnswer<TClient>(
-                    client,
-                    isElsewhere
-                        ? new SeveralOutcome(TransactionRefusals.Elsewhere, [], 0)
-                        : new SeveralOutcome(null, [.. records.Skip(at).Take(count)], revision),
-                    null));
-                at += count;
-            }
+            // If the past is unknown, the router begins again with a later revision.
+            var isElsewhere = batch.Several.Keys.Skip(at - batch.Clients.Count).Take(count).Any(key => !spaces.Contain(key.Span))
+                || unknown?.Overlaps(Enumerable.Range(at, count)) == true;
+            var outcome = isElsewhere
+                ? new SeveralOutcome(TransactionRefusals.Elsewhere, [], 0)
+                : new SeveralOutcome(null, [.. records.Skip(at).Take(count)], revision > 0 ? revision : present);
+            yield return new ReadAnswer<TClient>(client, outcome, null);
+            at += count;
         }
     }
 
@@ -386,7 +391,11 @@ internal sealed class ReadTracker<TClient>(GatewayOptions options)
         public bool Confirmed { get; set; }
 
         public StoreRead ToStoreRead(LogIndex notBefore) =>
-            new(Id, notBefore, AllKeys, Listings?.Ranges, Arrived) { Transactions = Transactions?.Wanted };
+            new(Id, notBefore, AllKeys, Listings?.Ranges, Arrived) { Transactions = Transactions?.Wanted, Revisions = Revisions };
+
+        private long[]? Revisions => Several?.Clients.Exists(one => one.Revision > 0) == true
+            ? [.. new long[Keys.Count], .. Several.Clients.SelectMany(one => Enumerable.Repeat(one.Revision, one.Count))]
+            : null;
     }
 
     private sealed class Transactions
@@ -400,8 +409,8 @@ internal sealed class ReadTracker<TClient>(GatewayOptions options)
     {
         public List<ReadOnlyMemory<byte>> Keys { get; } = [];
 
-        /// <summary>The clients, and the number of keys that each of them wants.</summary>
-        public List<(TClient Client, int Count)> Clients { get; } = [];
+        /// <summary>The clients, how many keys each of them wants, and at which revision; 0 for now.</summary>
+        public List<(TClient Client, int Count, long Revision)> Clients { get; } = [];
     }
 
     private sealed class Listings

@@ -50,6 +50,9 @@ internal sealed class CheckpointHistory(long maxBytes, long maxSavedBytes)
     /// <inheritdoc cref="KeyHistory.Since(long, ReadOnlyMemory{byte})"/>
     public IReadOnlyList<KeyChange>? Since(long revision, ReadOnlyMemory<byte> prefix) => history.Since(revision, prefix);
 
+    /// <summary>The changes in memory. Callers must only read them.</summary>
+    public KeyHistory Recent => history;
+
     /// <summary>Returns the past changes to add to the next checkpoint, and those to remove from it.</summary>
     public HistoryDelta Take()
     {

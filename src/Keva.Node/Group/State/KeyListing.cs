@@ -1,5 +1,6 @@
 using Keva.Node.Gateway;
 using Keva.Node.Group.State;
+using Keva.Node.Group.Watching;
 using Keva.Store;
 using Keva.Store.Ranges;
 
@@ -26,7 +27,7 @@ public static class KeyListing
         PageOf(state, range, clockIsBehindBy, past: null);
 
     /// <summary>Also serves <see cref="KeyRange.Revision"/> and <see cref="KeyRange.WithCount"/>.</summary>
-    internal static ListOutcome Of(StateMachine state, KeyRange range, TimeSpan clockIsBehindBy, ChangesSince history)
+    internal static ListOutcome Of(StateMachine state, KeyRange range, TimeSpan clockIsBehindBy, KeyHistory history)
     {
         var keys = KeyInterval.OfPrefix(range.Prefix);
         keys = range.Within?.Keys.Intersect(keys) ?? keys;
@@ -46,17 +47,26 @@ public static class KeyListing
             return Of(state, range, clockIsBehindBy) with { Count = range.WithCount ? state.CountOf(keys) : null };
         }
 
-        var changes = range.Revision < state.Revision ? history(range.Revision, range.Prefix) : null;
+        var changes = range.Revision < state.Revision ? history.OwnSince(range.Revision, range.Prefix, state.Spaces) : null;
         if (changes is not null && state.Before(keys, changes) is { } past)
         {
+            // Keys that have moved matter only if the page or its count covers them.
             var page = PageOf(state, range, clockIsBehindBy, past);
-            return page with { StoreRevision = range.Revision, Count = range.WithCount ? past.CountOf(keys) : null };
+            if (!history.HaveArrived(range.Revision, range.WithCount ? keys : keys.Intersect(CoveredBy(page, range))))
+            {
+                return page with { StoreRevision = range.Revision, Count = range.WithCount ? past.CountOf(keys) : null };
+            }
+
+            changes = null;
         }
 
         var message = $"This node does not know these keys at revision {range.Revision}; begin the list again, without 'revision'."
             + (changes is null ? "" : " With store.previous-values = on, a node can also list keys that have changed since.");
         return new ListOutcome { Error = new KevaFailure(KevaError.Compacted, message) { Revision = state.Revision } };
     }
+
+    private static KeyInterval CoveredBy(ListOutcome page, KeyRange range) =>
+        new(range.After, page.Next is { } last ? KeyInterval.OfPrefix(last).End : KeyInterval.UserKeys.End);
 
     private static ListOutcome PageOf(StateMachine state, KeyRange range, TimeSpan clockIsBehindBy, RecordOverlay? past)
     {

@@ -405,8 +405,9 @@ public sealed class StoreActor : UntypedActor, IWithTimers
         var behind = ClockIsBehindBy(message);
         reader.Tell(new KeysRead(message.BatchId, records, state.Revision)
         {
-            Pages = message.Ranges is { } ranges ? [.. ranges.Select(range => KeyListing.Of(state, range, behind, changesSince))] : null,
+            Pages = message.Ranges is { } ranges ? [.. ranges.Select(range => KeyListing.Of(state, range, behind, history.Recent))] : null,
             Results = message.Transactions is { } reads ? [.. reads.Select(read => state.Read(read, changesSince))] : null,
+            Unknown = message.Revisions is { } revisions ? PastRecords.Rewind(message.Keys, revisions, records, history.Recent) : null,
             ClockIsBehindBy = behind,
             Spaces = state.Spaces,
         });

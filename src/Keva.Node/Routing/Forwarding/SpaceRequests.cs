@@ -32,8 +32,8 @@ internal static class SpaceRequests
         RequestKind.Of<ClientReadSeveral, SeveralOutcome>(
             3,
             Delivery.Read,
-            read => new() { Keys = { read.Keys.Select(Bytes) } },
-            wire => wire.Keys.All(key => !key.IsEmpty) ? new([.. wire.Keys.Select(key => key.Memory)]) : null,
+            read => new() { Keys = { read.Keys.Select(Bytes) }, Revision = read.Revision },
+            wire => wire.Keys.All(key => !key.IsEmpty) ? new([.. wire.Keys.Select(key => key.Memory)]) { Revision = wire.Revision } : null,
             (outcome, _) => OfSeveral(outcome),
             (read, wire, _) => ToSeveral(read, wire)),
         RequestKind.Of<ClientListing, ListOutcome>(4, Delivery.Read, EncodeListing, DecodeListing, OfList, ToList),
@@ -86,7 +86,7 @@ internal static class SpaceRequests
     }
 
     public static object? Decode(ReadOnlyMemory<byte> bytes) =>
-        Parse(Wire.Request.Parser, bytes) is { Consistency: <= (uint)ReadConsistency.Stale, Term: >= 0 } wire
+        Parse(Wire.Request.Parser, bytes) is { Consistency: <= (uint)ReadConsistency.Stale, Term: >= 0, Revision: >= 0 } wire
             ? ByNumber.GetValueOrDefault(wire.Kind)?.Decode(wire)
             : null;
 
@@ -176,7 +176,7 @@ internal static class SpaceRequests
     };
 
     private static ClientListing? DecodeListing(Wire.Request wire) =>
-        wire is { Keys: [var prefix, var after, var delimiter], Limit: >= 1 and <= KeyRange.MaxLimit, Revision: >= 0 }
+        wire is { Keys: [var prefix, var after, var delimiter], Limit: >= 1 and <= KeyRange.MaxLimit }
         && LayoutCodec.DecodeRange(wire.Within.Memory) is var within && (within is not null || wire.Within.IsEmpty)
             ? new ClientListing(
                 new KeyRange

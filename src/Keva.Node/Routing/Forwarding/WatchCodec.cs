@@ -28,7 +28,7 @@ internal static class WatchCodec
     }
 
     public static ReadWatch? Decode(Wire.Request wire) =>
-        wire is { Keys: [var prefix], Known: >= 0, MaxWait: >= 0, Since: >= 0, Revision: >= 0 }
+        wire is { Keys: [var prefix], Known: >= 0, MaxWait: >= 0, Since: >= 0 }
             ? new ReadWatch(
                 wire.Watch,
                 prefix.Memory,

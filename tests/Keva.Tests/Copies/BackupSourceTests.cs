@@ -1,3 +1,4 @@
+using System.Text;
 using Keva.Node.Copies;
 using Keva.Node.Gateway;
 using Keva.Node.Placement.Backups;
@@ -37,7 +38,7 @@ public sealed class BackupSourceTests
         var opened = new ListedSnapshot(["b/1"], chunk: 1, revision: 4);
         var failure = new KevaFailure(KevaError.NotReady, "no");
         Add("b/", opened);
-        groups.Add(new BackupGroup("c/"u8.ToArray(), _ => Task.FromResult(new BackupOpening(null, failure))));
+        groups.Add(new BackupGroup("c/"u8.ToArray(), (_, _) => Task.FromResult(new BackupOpening(null, failure))));
 
         Assert.Equal(new BackupOpening(null, failure), await OpenAsync());
         Assert.True(opened.Closed.Task.IsCompleted);
@@ -49,7 +50,7 @@ public sealed class BackupSourceTests
         var first = new ListedSnapshot([], chunk: 1, revision: 4);
         var moving = Moving().Closing(new Slice(KeyInterval.UserKeys, Home.Main, Home.Spread(1)));
         layout = moving;
-        groups.Add(new BackupGroup("part:0"u8.ToArray(), _ =>
+        groups.Add(new BackupGroup("part:0"u8.ToArray(), (_, _) =>
         {
             var snapshot = layout == moving ? first : new ListedSnapshot(["a"], chunk: 1, revision: 8);
             layout = layout == moving ? moving.Switched(keys: 1) : layout;
@@ -67,7 +68,7 @@ public sealed class BackupSourceTests
     public async Task A_part_that_does_not_serve_is_named_as_missing_but_never_among_the_spaces()
     {
         layout = Moving();
-        groups.Add(new BackupGroup("part:0"u8.ToArray(), _ => throw new InvalidOperationException()) { IsStopped = true });
+        groups.Add(new BackupGroup("part:0"u8.ToArray(), (_, _) => throw new InvalidOperationException()) { IsStopped = true });
 
         var opening = await OpenAsync(skipsUnavailable: true);
 
@@ -100,5 +101,5 @@ public sealed class BackupSourceTests
     }
 
     private void Add(string prefix, ListedSnapshot snapshot) =>
-        groups.Add(new BackupGroup(System.Text.Encoding.UTF8.GetBytes(prefix), _ => Task.FromResult(new BackupOpening(snapshot, null))));
+        groups.Add(new BackupGroup(Encoding.UTF8.GetBytes(prefix), (_, _) => Task.FromResult(new BackupOpening(snapshot, null))));
 }

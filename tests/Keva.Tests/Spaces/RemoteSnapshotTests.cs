@@ -131,10 +131,10 @@ public sealed class RemoteSnapshotTests : IDisposable
         var number = 0L;
         for (var i = 0; i < SpaceSnapshotsActor.MaxOpen; i++)
         {
-            number = (await member.Ask<SpaceSnapshotState>(OpenSpaceSnapshot.Instance, Deadline)).Number;
+            number = (await member.Ask<SpaceSnapshotState>(new OpenSpaceSnapshot(0), Deadline)).Number;
         }
 
-        Assert.NotNull((await member.Ask<SpaceSnapshotState>(OpenSpaceSnapshot.Instance, Deadline)).Error);
+        Assert.NotNull((await member.Ask<SpaceSnapshotState>(new OpenSpaceSnapshot(0), Deadline)).Error);
         var readable = new List<bool>();
         foreach (var chunk in (long[])[1, 0, 1, 2])
         {
@@ -143,7 +143,7 @@ public sealed class RemoteSnapshotTests : IDisposable
 
         Assert.Equal([false, true, true, false], readable);
         await member.Ask<SpaceSnapshotState>(new CloseSpaceSnapshot(number), Deadline);
-        Assert.Null((await member.Ask<SpaceSnapshotState>(OpenSpaceSnapshot.Instance, Deadline)).Error);
+        Assert.Null((await member.Ask<SpaceSnapshotState>(new OpenSpaceSnapshot(0), Deadline)).Error);
     }
 
     private static Task<ChunkReading> ReadAsync(ICheckpointSnapshot snapshot, long chunk)
@@ -169,7 +169,7 @@ public sealed class RemoteSnapshotTests : IDisposable
     private async Task<ICheckpointSnapshot> OpenAsync()
     {
         var space = ForwarderActor.GatewayOf(forwarder, RemoteSpace.Group);
-        var opening = await RemoteSnapshot.OpenAsync(space, "s/", Deadline, time, CancellationToken.None).WaitAsync(Deadline);
+        var opening = await RemoteSnapshot.OpenAsync(space, "s/", revision: 0, Deadline, time, CancellationToken.None).WaitAsync(Deadline);
         Assert.Null(opening.Failure);
         return opening.Snapshot!;
     }
@@ -181,7 +181,9 @@ public sealed class RemoteSnapshotTests : IDisposable
     {
         var begin = time.GetTimestamp();
         return actors.System.ActorOf(
-            ActorProps.Of(() => new SpaceSnapshotsActor(new NodeId(2), open, () => time.GetElapsedTime(begin), firstNumber)));
+            ActorProps.Of(() => new SpaceSnapshotsActor(new NodeId(2), (_, stop) => open(stop), Now, firstNumber)));
+
+        TimeSpan Now() => time.GetElapsedTime(begin);
     }
 
     /// <summary>Connects the node to these members. Requests and answers travel as bytes.</summary>

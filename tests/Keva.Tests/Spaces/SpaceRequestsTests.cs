@@ -25,7 +25,7 @@ public sealed class SpaceRequestsTests
         new ClientListing(
             new KeyRange { Prefix = Bytes("a"), After = Bytes("ab"), Delimiter = Bytes("/"), Limit = 7, WithValues = true },
             ReadConsistency.Lease),
-        OpenSpaceSnapshot.Instance,
+        new OpenSpaceSnapshot(Revision: 7),
         new KeepSpaceSnapshot(long.MaxValue),
         new ReadSpaceSnapshot(7, 2),
         new CloseSpaceSnapshot(7),

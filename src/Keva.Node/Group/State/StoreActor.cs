@@ -84,6 +84,7 @@ public sealed class StoreActor : UntypedActor, IWithTimers
     private readonly CheckpointHistory history;
     private readonly ChangesSince changesSince;
     private readonly CheckpointWaits waits = new();
+    private readonly List<EarlierRecords> earlier = [];
     private readonly CheckpointLag lag;
     private readonly NodeMemory.Account memory;
     private readonly EvictableCount evictable;
@@ -136,6 +137,8 @@ public sealed class StoreActor : UntypedActor, IWithTimers
 
     private EntryId LastApplied => new(new LogIndex(state.AppliedIndex), new Term(state.AppliedTerm));
 
+    private long MaxEarlierBytes => memory.Node.Budgets.UnreadAnswerBytes / memory.Node.GroupCount;
+
     protected override void OnReceive(object received)
     {
         switch (received)
@@ -148,6 +151,8 @@ public sealed class StoreActor : UntypedActor, IWithTimers
             case LookAtCheckpoint: OnLookAtCheckpoint(); break;
             case CheckpointWritten message: OnCheckpointWritten(message); break;
             case BringCheckpoint: OnBringCheckpoint(); break;
+            case CollectEarlierRecords message: OnCollect(message.Records); break;
+            case ReleaseEarlierRecords message: OnRelease(message.Records); break;
             case PrepareReplacement: OnPrepareReplacement(); break;
             case CheckpointWanted: BeginCheckpointUnlessPostponed(); break;
             case WeighWrites message: OnWeigh(message); break;
@@ -242,6 +247,11 @@ public sealed class StoreActor : UntypedActor, IWithTimers
         {
             publishedRevision = state.Revision;
             history.Add(changes, state.Revision, share);
+            foreach (var records in earlier)
+            {
+                records.Add(changes, MaxEarlierBytes);
+            }
+
             watching.Tell(new KeysChanged(changes, state.Revision)
             {
                 HistoryBytes = history.MaxBytes,
@@ -330,6 +340,7 @@ public sealed class StoreActor : UntypedActor, IWithTimers
             state.KeepPreviousRecords();
         }
 
+        earlier.ForEach(records => records.GiveUp());
         var before = state.TakeChangesBefore();
         publishedRevision = state.Revision;
         history.Begin(state.Revision, before);
@@ -516,6 +527,23 @@ public sealed class StoreActor : UntypedActor, IWithTimers
     {
         waits.Add(state.AppliedIndex, Sender);
         AnswerWaits();
+    }
+
+    private void OnCollect(EarlierRecords records)
+    {
+        if (records.Revision < history.Recent.From)
+        {
+            records.GiveUp();
+        }
+
+        records.Add(history.Recent.After(records.Revision), MaxEarlierBytes);
+        earlier.Add(records);
+    }
+
+    private void OnRelease(EarlierRecords records)
+    {
+        earlier.Remove(records);
+        Sender.Tell(records);
     }
 
     private void AnswerWaits(StorageProblem? problem = null)

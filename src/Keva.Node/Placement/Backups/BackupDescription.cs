@@ -38,6 +38,11 @@ public sealed record BackupDescription(string Cluster, string ClusterId, string 
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal IReadOnlyList<BackupRule>? Rules { get; init; }
 
+    /// <summary>True if the cluster's groups shared one order of revisions, so that a restored cluster must do so, too.</summary>
+    [JsonInclude]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal bool? Ordered { get; init; }
+
     /// <summary>The parts whose keys the backup lacks.</summary>
     internal IEnumerable<string> MissingParts => Parts?.Where(part => part.IsMissing).Select(part => part.Prefix) ?? [];
 
@@ -78,7 +83,7 @@ public sealed record BackupDescription(string Cluster, string ClusterId, string 
         }
     }
 
-    // The highest revision that a backup may contain. No real store reaches it, because each change raises the revision by only one. A
-    // restore raises the revision further, and this limit keeps that addition from overflowing.
+    // The highest revision that a backup may contain. No real store reaches it. A restore raises the revision further, and this limit
+    // keeps that addition from overflowing.
     private const long MaxRevision = long.MaxValue / 4;
 }

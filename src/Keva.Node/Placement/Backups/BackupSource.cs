@@ -1,9 +1,11 @@
 using System.Text;
 using Keva.Api;
 using Keva.Journal.Checkpoints;
+using Keva.Node.Base.Text;
 using Keva.Node.Copies;
 using Keva.Node.Gateway;
 using Keva.Node.Hosting;
+using Keva.Node.Routing;
 using Keva.Store;
 using Keva.Store.Layouts;
 
@@ -17,6 +19,9 @@ internal readonly record struct BackupOpening(ICheckpointSnapshot? Snapshot, Kev
 
     public Layout? Layout { get; init; }
 
+    /// <summary>Whether the cluster's groups share one order of revisions.</summary>
+    public bool IsOrdered { get; init; }
+
     /// <summary>The description of a backup that has the snapshot.</summary>
     public BackupDescription Describe(ClusterView view, DateTimeOffset now)
     {
@@ -26,15 +31,19 @@ internal readonly record struct BackupOpening(ICheckpointSnapshot? Snapshot, Kev
             view.ClusterName, view.ClusterId ?? "", view.SelfName, now.UtcDateTime, revision, NodeVersion.Text)
         {
             Main = new LogEntryModel(applied.Term.Value, applied.Index.Value),
+            Ordered = IsOrdered ? true : null,
         };
         return whole.With(Groups ?? [], Layout);
     }
 }
 
+/// <summary>Opens a snapshot that has all writes that the group acknowledged before the call.</summary>
+/// <param name="revision">A revision that the group has reached, at which the snapshot shows the keys; 0 for any.</param>
+internal delegate Task<BackupOpening> OpenSnapshotAt(long revision, CancellationToken cancellation);
+
 /// <summary>What a backup needs to know about one Raft group.</summary>
 /// <param name="Prefix">The prefix of a space, or the name of a part; empty for group 0.</param>
-/// <param name="OpenAsync">Opens a snapshot that has all writes that the group acknowledged before the call.</param>
-internal sealed record BackupGroup(ReadOnlyMemory<byte> Prefix, Func<CancellationToken, Task<BackupOpening>> OpenAsync)
+internal sealed record BackupGroup(ReadOnlyMemory<byte> Prefix, OpenSnapshotAt OpenAsync)
 {
     public string Name => Encoding.UTF8.GetString(Prefix.Span);
 
@@ -52,7 +61,7 @@ internal sealed record BackupGroup(ReadOnlyMemory<byte> Prefix, Func<Cancellatio
 
 /// <summary>
 /// Opens a snapshot that contains all writes that the cluster has acknowledged. Writes continue meanwhile, and do not change the snapshot.
-/// If the cluster has several Raft groups, each group's data is captured at a different moment.
+/// All Raft groups are shown at one revision, unless each still counts its own revisions.
 /// </summary>
 /// <param name="service">Answers linearizable reads.</param>
 /// <param name="groups">
@@ -79,6 +88,15 @@ internal sealed class BackupSource(
 
     private static readonly KevaFailure KeepsChanging = new(
         KevaError.NotReady, "Keys kept moving between Raft groups while the backup began; try again.");
+
+    /// <summary>Brings the named groups to one revision. Returns null if they share no order of revisions.</summary>
+    public Func<IEnumerable<string>, Task<Moment?>> ReachAsync { get; init; } = static _ => Task.FromResult<Moment?>(null);
+
+    public static KevaFailure Needing(string group, KevaFailure failure) => group.Length == 0 ? failure : failure with
+    {
+        Message = $"The backup failed, because it needs {NameList.OfSpaces([group])}: {failure.Message.TrimEnd('.')}. "
+            + "To back up the rest, add --skip-unavailable (in HTTP: ?skip-unavailable=true).",
+    };
 
     /// <param name="skipsUnavailable">Whether to leave out the spaces and parts that do not serve, instead of failing.</param>
     /// <param name="cancellation">Cancels the opening.</param>
@@ -150,42 +168,54 @@ internal sealed class BackupSource(
     private async Task<BackupOpening> OpenGroupsAsync(Layout? present, bool skipsUnavailable, CancellationToken cancellation)
     {
         var named = present?.Groups.Append("").ToHashSet(StringComparer.Ordinal);
-        var opened = new List<(string Name, ICheckpointSnapshot Snapshot)>();
-        var listed = new List<BackupSpace>();
+        var all = groups().Where(group => named?.Contains(group.Name) != false).ToArray();
+        var asked = all.Where(group => !IsOptional(group) || !(group.IsStopped || group.AwaitsRestore)).ToArray();
+        var moment = asked.Length == 0 ? null : await ReachAsync(asked.Select(group => group.Name));
+        if (asked.FirstOrDefault(group => !IsOptional(group) && moment?.Failures.ContainsKey(group.Name) == true) is { } needed)
+        {
+            return new BackupOpening(null, Needing(needed.Name, moment!.Failures[needed.Name]));
+        }
+
+        // The groups open together, because each must keep the changes since the common revision until it has opened.
+        var openings = all.Select(group => asked.Contains(group) && moment?.Failures.ContainsKey(group.Name) != true
+            ? group.OpenAsync(moment?.Revision ?? 0, cancellation)
+            : Task.FromResult(default(BackupOpening))).ToArray();
+        var whole = default(BackupOpening);
         try
         {
-            foreach (var group in groups().Where(group => named?.Contains(group.Name) != false))
-            {
-                var isOptional = group.AwaitsRestore || (skipsUnavailable && !group.Prefix.IsEmpty);
-                var opening = isOptional && (group.IsStopped || group.AwaitsRestore) ? default : await group.OpenAsync(cancellation);
-                if (opening.Snapshot is { } snapshot)
-                {
-                    opened.Add((group.Name, snapshot));
-                }
-                else if (!isOptional)
-                {
-                    return opening;
-                }
-
-                if (!group.Prefix.IsEmpty)
-                {
-                    var applied = opening.Snapshot?.Metadata.Applied;
-                    listed.Add(BackupSpace.Of(group.Prefix, group.Number, applied) with { Replicas = group.Replicas });
-                }
-            }
-
-            var whole = opened.Count switch
-            {
-                0 => null,
-                1 when present is null => opened[0].Snapshot,
-                _ => new MergedSnapshot([.. opened], present),
-            };
-            opened.Clear();
-            return new BackupOpening(whole, whole is null ? NoData : null) { Groups = listed.Count > 0 ? listed : null, Layout = present };
+            var opened = all.Zip(await Task.WhenAll(openings)).ToArray();
+            return whole = opened.FirstOrDefault(one => one.Second.Snapshot is null && !IsOptional(one.First)) is ({ }, var failed)
+                ? failed
+                : Merge(opened, present) with { IsOrdered = moment is not null };
         }
         finally
         {
-            opened.ForEach(one => one.Snapshot.Dispose());
+            foreach (var opening in openings.Where(opening => whole.Snapshot is null && opening.IsCompletedSuccessfully))
+            {
+                (await opening).Snapshot?.Dispose();
+            }
         }
+
+        bool IsOptional(BackupGroup group) => group.AwaitsRestore || (skipsUnavailable && !group.Prefix.IsEmpty);
+    }
+
+    private static BackupOpening Merge((BackupGroup Group, BackupOpening Opening)[] all, Layout? present)
+    {
+        BackupSpace[] listed =
+        [
+            .. all.Where(one => !one.Group.Prefix.IsEmpty).Select(one =>
+                BackupSpace.Of(one.Group.Prefix, one.Group.Number, one.Opening.Snapshot?.Metadata.Applied) with
+                {
+                    Replicas = one.Group.Replicas,
+                }),
+        ];
+        var opened = all.Where(one => one.Opening.Snapshot is not null).Select(one => (one.Group.Name, one.Opening.Snapshot!)).ToArray();
+        var whole = opened switch
+        {
+            [] => null,
+            [var (_, only)] when present is null => only,
+            _ => new MergedSnapshot(opened, present),
+        };
+        return new BackupOpening(whole, whole is null ? NoData : null) { Groups = listed.Length > 0 ? listed : null, Layout = present };
     }
 }

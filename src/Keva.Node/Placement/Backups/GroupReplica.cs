@@ -1,7 +1,9 @@
 using Akka.Actor;
 using Keva.Journal;
 using Keva.Journal.Checkpoints;
+using Keva.Node.Base.Dispatch;
 using Keva.Node.Gateway;
+using Keva.Node.Group.State;
 using Keva.Node.State;
 
 namespace Keva.Node.Placement.Backups;
@@ -24,7 +26,43 @@ internal sealed record GroupReplica(IKeyValueService Group, IActorRef Store, ICh
     /// Brings the checkpoint up to date with all writes that the group acknowledged before the call, and opens a snapshot of the
     /// checkpoint. Writes continue meanwhile, and do not change the snapshot.
     /// </summary>
-    public async Task<BackupOpening> OpenAsync(CancellationToken cancellation)
+    /// <param name="revision">A revision that the group has reached, at which the snapshot shows the keys; 0 for any.</param>
+    public async Task<BackupOpening> OpenAsync(long revision, CancellationToken cancellation)
+    {
+        if (revision == 0)
+        {
+            return await OpenLatestAsync(cancellation);
+        }
+
+        var earlier = new EarlierRecords(revision);
+        Store.Tell(new CollectEarlierRecords(earlier), ActorRefs.NoSender);
+        BackupOpening opening;
+        Task<EarlierRecords?> release;
+        try
+        {
+            opening = await OpenLatestAsync(cancellation);
+        }
+        finally
+        {
+            release = Store.AskLightly<EarlierRecords?>(new ReleaseEarlierRecords(earlier), MaxPass, inTurn: false, static _ => null);
+        }
+
+        if (opening.Snapshot is not { } snapshot)
+        {
+            return opening;
+        }
+
+        if (await release is { IsComplete: true } && snapshot.Metadata.Revision >= revision)
+        {
+            return new BackupOpening(new RewoundSnapshot(snapshot, earlier), null);
+        }
+
+        snapshot.Dispose();
+        return new BackupOpening(null, new KevaFailure(
+            KevaError.NotReady, $"More keys changed while the backup began than {Group.View.SelfName} can keep; try again."));
+    }
+
+    private async Task<BackupOpening> OpenLatestAsync(CancellationToken cancellation)
     {
         // This is a linearizable read, and the value that it returns does not matter. Once the read is answered, this node has applied all
         // writes that were acknowledged before the read began.

@@ -5,8 +5,8 @@ using Keva.Store.Layouts;
 namespace Keva.Node.Placement.Backups;
 
 /// <summary>
-/// Merges the snapshots of several Raft groups into one, in the order of the keys. Each snapshot was taken at a different moment. The
-/// merged chunks can only be read sequentially. A read completes synchronously if the reads of all groups do.
+/// Merges the snapshots of several Raft groups into one, in the order of the keys. The merged chunks can only be read
+/// sequentially. A read completes synchronously if the reads of all groups do.
 /// </summary>
 /// <param name="groups">The name and the snapshot of each group, group 0 first.</param>
 /// <param name="layout">

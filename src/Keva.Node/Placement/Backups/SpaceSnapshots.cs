@@ -19,7 +19,7 @@ internal sealed class SpaceSnapshots(SpaceDirectory directory, TimeSpan timeout,
     {
         var stopped = view.JudgeSpaces().Where(space => space.HasMajority == false).Select(space => space.Group).ToHashSet();
         var table = directory.Table;
-        return table.All.Select(space => new BackupGroup(space.Prefix, cancellation => OpenAsync(space, cancellation))
+        return table.All.Select(space => new BackupGroup(space.Prefix, (revision, cancellation) => OpenAsync(space, revision, cancellation))
         {
             Number = space.Group,
             Replicas = BackupSpace.ReplicasOf(space),
@@ -28,7 +28,7 @@ internal sealed class SpaceSnapshots(SpaceDirectory directory, TimeSpan timeout,
         });
     }
 
-    private async Task<BackupOpening> OpenAsync(Space space, CancellationToken cancellation)
+    private async Task<BackupOpening> OpenAsync(Space space, long revision, CancellationToken cancellation)
     {
         var name = Encoding.UTF8.GetString(space.Prefix.Span);
         var route = await directory.WaitForRouteAsync(space, timeout, clock);
@@ -36,15 +36,11 @@ internal sealed class SpaceSnapshots(SpaceDirectory directory, TimeSpan timeout,
         {
             null => new BackupOpening(null, new KevaFailure(KevaError.NotReady, "The space has just been created or deleted; try again.")),
             { Replica: { } replica, Gateway: var gateway, Views: var views } => await new GroupReplica(
-                new KeyValueService(gateway, views, timeout), replica.Store, replica.Checkpoints).OpenAsync(cancellation),
-            { Gateway: var members } => await RemoteSnapshot.OpenAsync(members, name, timeout, clock, cancellation),
+                new KeyValueService(gateway, views, timeout), replica.Store, replica.Checkpoints).OpenAsync(revision, cancellation),
+            { Gateway: var members } => await RemoteSnapshot.OpenAsync(members, name, revision, timeout, clock, cancellation),
         };
         return opening.Failure is { } failure
-            ? new BackupOpening(null, failure with
-            {
-                Message = $"The backup failed, because it needs the {(space.IsPart ? "part" : "space")} '{name}': "
-                    + $"{failure.Message.TrimEnd('.')}. To back up the rest, add --skip-unavailable (in HTTP: ?skip-unavailable=true).",
-            })
+            ? new BackupOpening(null, BackupSource.Needing(name, failure))
             : opening;
     }
 }

@@ -33,7 +33,7 @@ internal sealed class SpaceSnapshotsActor : ReceiveActor, IWithTimers
         KevaError.NotFound, "the member no longer has the snapshot; it was restarted, or lost the replica");
 
     private readonly NodeId self;
-    private readonly Func<CancellationToken, Task<BackupOpening>> open;
+    private readonly OpenSnapshotAt open;
     private readonly Func<TimeSpan> now;
     private readonly CancellationTokenSource stopping = new();
     private readonly SortedDictionary<long, Snapshot> snapshots = [];
@@ -45,13 +45,13 @@ internal sealed class SpaceSnapshotsActor : ReceiveActor, IWithTimers
     /// <param name="firstNumber">
     /// A random number. Snapshot numbers must not repeat after a restart, or a reader could mix the chunks of two snapshots.
     /// </param>
-    public SpaceSnapshotsActor(NodeId self, Func<CancellationToken, Task<BackupOpening>> open, Func<TimeSpan> now, long firstNumber)
+    public SpaceSnapshotsActor(NodeId self, OpenSnapshotAt open, Func<TimeSpan> now, long firstNumber)
     {
         this.self = self;
         this.open = open;
         this.now = now;
         lastNumber = firstNumber;
-        Receive<OpenSpaceSnapshot>(_ => OnOpen());
+        Receive<OpenSpaceSnapshot>(message => OnOpen(message.Revision));
         Receive<Opened>(OnOpened);
         Receive<KeepSpaceSnapshot>(OnKeep);
         Receive<ReadSpaceSnapshot>(OnRead);
@@ -72,7 +72,7 @@ internal sealed class SpaceSnapshotsActor : ReceiveActor, IWithTimers
         }
     }
 
-    private void OnOpen()
+    private void OnOpen(long revision)
     {
         if (snapshots.Count == MaxOpen)
         {
@@ -86,15 +86,15 @@ internal sealed class SpaceSnapshotsActor : ReceiveActor, IWithTimers
         }
 
         snapshots.Add(++lastNumber, new Snapshot { LastSign = now(), Asker = Sender });
-        _ = OpenAsync(Self, lastNumber, stopping.Token);
+        _ = OpenAsync(Self, lastNumber, revision, stopping.Token);
     }
 
-    private async Task OpenAsync(IActorRef actor, long number, CancellationToken cancellation)
+    private async Task OpenAsync(IActorRef actor, long number, long revision, CancellationToken cancellation)
     {
         BackupOpening opening;
         try
         {
-            opening = await open(cancellation);
+            opening = await open(revision, cancellation);
         }
         catch (Exception exception)
         {

@@ -90,7 +90,8 @@ internal sealed class SpreadRestore(
         }
 
         var replicas = backup.Groups.Any(group => group.Replicas == Space.ManyReplicas) ? Space.ManyReplicas : Space.DefaultReplicas;
-        return (await layouts.ApplyAsync(table, new WantedLayout(rules, replicas), isDryRun: false)).Failure
+        var wanted = new WantedLayout(rules, replicas) { IsOrdered = backup.Ordered == true };
+        return (await layouts.ApplyAsync(table, wanted, isDryRun: false)).Failure
             ?? (await directory.WaitUntilAsync(IsSettled, SettleTimeout, clock) ? null : NotSettled);
 
         bool IsSettled() => directory.Table.Layout is { IsSettled: true } layout && layout.Rules.IsSameAs(rules);

@@ -38,8 +38,8 @@ internal static class SpaceRequests
             (read, wire, _) => ToSeveral(read, wire)),
         RequestKind.Of<ClientListing, ListOutcome>(4, Delivery.Read, EncodeListing, DecodeListing, OfList, ToList),
         ForStatus(5, AskSpaceStatus.Instance),
-        ForSnapshot(6, _ => 0, _ => OpenSpaceSnapshot.Instance),
-        ForSnapshot(7, keep => keep.Number, number => new KeepSpaceSnapshot(number)),
+        ForSnapshot(6, open => new() { Revision = open.Revision }, wire => new OpenSpaceSnapshot(wire.Revision)),
+        ForSnapshot(7, keep => new() { Snapshot = keep.Number }, wire => new KeepSpaceSnapshot(wire.Snapshot)),
         RequestKind.Of<ReadSpaceSnapshot, SpaceSnapshotChunk>(
             8,
             Delivery.Stream,
@@ -47,7 +47,7 @@ internal static class SpaceRequests
             wire => wire.Chunk >= 0 ? new(wire.Snapshot, wire.Chunk) : null,
             (chunk, _) => SnapshotAnswers.Encode(chunk, OfFailure(chunk.Error)),
             (read, wire, _) => SnapshotAnswers.DecodeChunk(wire, ToFailure(wire), read.Chunk)),
-        ForSnapshot(9, close => close.Number, number => new CloseSpaceSnapshot(number)),
+        ForSnapshot(9, close => new() { Snapshot = close.Number }, wire => new CloseSpaceSnapshot(wire.Snapshot)),
         RequestKind.Of<ReadWatch, WatchPage>(
             10,
             Delivery.Stream,
@@ -124,12 +124,12 @@ internal static class SpaceRequests
         where T : class => RequestKind.Of<T, SpaceStatus>(
             number, Delivery.Survey, _ => new(), _ => request, (status, _) => OfStatus(status), (_, wire, _) => ToStatus(wire));
 
-    private static RequestKind ForSnapshot<T>(uint number, Func<T, long> snapshotOf, Func<long, T> create)
+    private static RequestKind ForSnapshot<T>(uint number, Func<T, Wire.Request> encode, Func<Wire.Request, T> decode)
         where T : class => RequestKind.Of<T, SpaceSnapshotState>(
             number,
             Delivery.Stream,
-            request => new() { Snapshot = snapshotOf(request) },
-            wire => create(wire.Snapshot),
+            encode,
+            decode,
             (state, _) => SnapshotAnswers.Encode(state, OfFailure(state.Error)),
             (_, wire, _) => SnapshotAnswers.DecodeState(wire, ToFailure(wire)));
 

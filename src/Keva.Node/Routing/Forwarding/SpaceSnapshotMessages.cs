@@ -6,10 +6,8 @@ using Keva.Store.Checkpoints;
 namespace Keva.Node.Routing.Forwarding;
 
 /// <summary>Asks a member of a space to open a snapshot of the space. The answer is a <see cref="SpaceSnapshotState"/>.</summary>
-internal sealed record OpenSpaceSnapshot
-{
-    public static readonly OpenSpaceSnapshot Instance = new();
-}
+/// <param name="Revision">The revision at which the snapshot shows the keys; 0 for any.</param>
+internal sealed record OpenSpaceSnapshot(long Revision);
 
 /// <summary>A keep-alive message: tells the member to keep the snapshot open. The answer is a <see cref="SpaceSnapshotState"/>.</summary>
 internal sealed record KeepSpaceSnapshot(long Number);

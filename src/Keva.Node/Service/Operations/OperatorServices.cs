@@ -48,7 +48,10 @@ internal sealed class OperatorServices
         Replicas = new OwnReplicas(groups.Main, Views, Directory, replicas, setup.Statistics.Store, NewestWriteAt);
         Recovery = new SpaceRecovery(groups.Main, Spaces, Directory, actors, clock) { Replicas = replicas };
         Backups = new BackupSource(
-            groups.Main, GroupsOfBackup, () => GroupsWithoutLayout.LayoutToCopy(Directory.Table), new MoveHold(groups.Main).SetAsync);
+            groups.Main, GroupsOfBackup, () => GroupsWithoutLayout.LayoutToCopy(Directory.Table), new MoveHold(groups.Main).SetAsync)
+        {
+            ReachAsync = ReachOneRevisionAsync,
+        };
         Restore = new SpreadRestore(keys, groups, Layouts, Directory, clock);
         MissingKeys = new MissingKeys(keys, Directory, clock);
     }
@@ -83,6 +86,11 @@ internal sealed class OperatorServices
     public MissingKeys MissingKeys { get; }
 
     private DateTimeOffset? NewestWriteAt() => Views.LastContact(setup.Clock) ?? setup.LastWriteBeforeStart;
+
+    private async Task<Moment?> ReachOneRevisionAsync(IEnumerable<string> names) => Directory.Revisions.IsInUse
+        ? await new CommonRevision(groups, Directory)
+            .ReachAsync([.. names.Select(Directory.Table.Named).Distinct()], ReadConsistency.Linearizable)
+        : null;
 
     private IReadOnlyList<BackupGroup> GroupsOfBackup() => setup.Actors.TryGet<StoreActor>(out var state)
         ? [new(default, new GroupReplica(groups.Main, state, setup.Checkpoints).OpenAsync), .. snapshots.GroupsOf(Views.Current)]

@@ -51,8 +51,7 @@ public sealed class ClusterRestore
         this.description = description;
         this.self = self;
         configuration = ClusterConfiguration.OfVoters(
-            [new RaftMember(self.Node, self.Name, AddressUntilStart, HttpAddressUntilStart)],
-            description.Spaces is [_, ..] ? CommandVersions.Of(CommandKind.SpaceTransaction) : CommandVersions.Automatic);
+            [new RaftMember(self.Node, self.Name, AddressUntilStart, HttpAddressUntilStart)], CommandVersionOf(description));
         Revision = RestoredRevision.After(description.Revision, self.Time, description.TakenAt);
     }
 
@@ -101,6 +100,13 @@ public sealed class ClusterRestore
         var first = ClusterConfigurationCodec.Encode(configuration);
         return new NodeIdentity(self.Node, self.Name, self.Cluster.Value, first, IsAdmitted: true);
     }
+
+    private static int CommandVersionOf(BackupDescription backup) => backup switch
+    {
+        { Spaces: [_, ..], Ordered: true } => CommandVersions.OneOrder,
+        { Spaces: [_, ..] } => CommandVersions.Of(CommandKind.SpaceTransaction),
+        _ => CommandVersions.Automatic,
+    };
 
     private async Task WriteCheckpointsAsync(
         INodeFiles files, RestoredSpaces spaces, PrefixFilter without, Action? progress, CancellationToken cancellation)

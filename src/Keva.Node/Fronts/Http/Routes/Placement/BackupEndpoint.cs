@@ -10,7 +10,7 @@ using Microsoft.Extensions.Logging;
 namespace Keva.Node.Fronts.Http.Routes.Placement;
 
 /// <summary>
-/// <c>GET /v1/backup</c>: sends the data of each Raft group as it was at one revision of that group. Records that are valid only in this
+/// <c>GET /v1/backup</c>: sends the data as it was at one revision (see <see cref="BackupSource"/>). Records that are valid only in this
 /// cluster, such as sessions, are left out. The data is in the format of <see cref="BackupFormat"/>. Like snapshots for followers, the
 /// backup is read from the checkpoint. So no request waits for the backup, and only one chunk at a time is in memory.
 /// </summary>

@@ -64,17 +64,15 @@ internal sealed class KeyRouter(
     public Task<KeyWatch> WatchAsync(ReadOnlyMemory<byte> prefix, long? since = null, CancellationToken cancellation = default) =>
         SystemKeys.Contains(prefix.Span)
             ? cluster.WatchAsync(prefix, since, cancellation)
-            : RepeatAsync(
-                async () => directory.Revisions.IsEnabled
-                    ? (await Ordered.WatchAsync(prefix, WatchCursor.At(since), cancellation)).Watches[0].Watch
-                    : await Watches.WatchOneGroupAsync(prefix, since, cancellation),
+            : WatchAsync(
+                async () => (await Ordered.WatchAsync(prefix, WatchCursor.At(since), cancellation)).Watches[0].Watch,
+                () => Watches.WatchOneGroupAsync(prefix, since, cancellation),
                 watch => watch.Error);
 
     Task<MergedWatch> IKeyValueStore.WatchGroupsAsync(ReadOnlyMemory<byte> prefix, WatchCursor? since, CancellationToken cancellation) =>
-        RepeatAsync(
-            () => directory.Revisions.IsEnabled
-                ? Ordered.WatchAsync(prefix, since, cancellation)
-                : Watches.WatchGroupsAsync(prefix, since, cancellation),
+        WatchAsync(
+            () => Ordered.WatchAsync(prefix, since, cancellation),
+            () => Watches.WatchGroupsAsync(prefix, since, cancellation),
             watch => watch.Error);
 
     Task<KeyWatch> IKeyValueStore.WatchKeyAsync(ReadOnlyMemory<byte> key, long since, CancellationToken cancellation) => RepeatAsync(
@@ -84,6 +82,27 @@ internal sealed class KeyRouter(
         watch => watch.Error);
 
     private static WriteOutcome Refused(KevaFailure failure) => new(failure, 0, false, default);
+
+    private async Task<T> WatchAsync<T>(Func<Task<T>> inOneOrder, Func<Task<T>> byGroup, Func<T, KevaFailure?> errorOf)
+    {
+        if (!directory.Revisions.IsEnabled)
+        {
+            var watch = await RepeatAsync(byGroup, errorOf);
+            if (errorOf(watch)?.Error is not (KevaError.BadRequest or KevaError.Compacted) || directory.Table.IsEmpty)
+            {
+                return watch;
+            }
+
+            // Clients take these refusals as final, and this node may be the last to hear of an upgrade.
+            await stores.ReadRevisionAsync(space: null, ReadConsistency.Linearizable);
+            if (!directory.Revisions.IsEnabled)
+            {
+                return watch;
+            }
+        }
+
+        return await RepeatAsync(inOneOrder, errorOf);
+    }
 
     private Task<WriteOutcome> TransactInGroupAsync(Transaction transaction, WriteRouting routing)
     {

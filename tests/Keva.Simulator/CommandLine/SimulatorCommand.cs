@@ -19,6 +19,7 @@ internal static class SimulatorCommand
         var moves = new Option<bool>("--moves") { Description = "Take only seeds in which live keys move between Raft groups." };
         var repairs = new Option<bool>("--repairs") { Description = "Take only seeds with a repair, or with a removal at a bad moment." };
         var caches = new Option<bool>("--caches") { Description = "Take only seeds with a cache and counters on several Raft groups." };
+        var order = new Option<bool>("--order") { Description = "Take only seeds that test the one order of revisions." };
         var ranges = new Option<bool>("--ranges") { Description = "Take only seeds with etcd's transactions and leases." };
         var seed = new Option<int?>("--seed") { Description = "Run this one seed and tell what came of it." };
         var trace = new Option<bool>("--trace") { Description = "With --seed: print every step." };
@@ -45,7 +46,8 @@ internal static class SimulatorCommand
         };
         var root = new RootCommand("Runs whole Keva clusters on one thread from one seed, with everything going wrong that may.")
         {
-            seeds, first, moves, repairs, caches, ranges, seed, trace, threads, stopAfter, situations, planted, only, quick, note, awake,
+            seeds, first, moves, repairs, caches, ranges, order, seed, trace, threads, stopAfter, situations, planted, only, quick, note,
+            awake,
         };
         root.SetAction(result =>
         {
@@ -57,6 +59,7 @@ internal static class SimulatorCommand
             var (from, count) = (result.GetValue(first), result.GetValue(seeds));
             var all = result.GetValue(moves) ? MovePlan.SeedsFrom(from) : Enumerable.Range(from, count);
             all = result.GetValue(repairs) ? LossPlan.SeedsFrom(from) : all;
+            all = result.GetValue(order) ? OrderPlan.SeedsFrom(from) : all;
             all = result.GetValue(ranges) ? RangePlan.SeedsFrom(from) : all;
             int[] chosen = [.. (result.GetValue(caches) ? CachePlan.SeedsFrom(from) : all).Take(count)];
             if (result.GetValue(awake) is { Length: > 0 } names)
@@ -108,7 +111,8 @@ internal static class SimulatorCommand
         });
 
         // Seeds of one kind leave out the situations of the other kinds.
-        var isOneKind = seeds.All(MovePlan.IsOf) || seeds.All(LossPlan.IsOf) || seeds.All(CachePlan.IsOf) || seeds.All(RangePlan.IsOf);
+        var isOneKind = seeds.All(MovePlan.IsOf) || seeds.All(LossPlan.IsOf) || seeds.All(CachePlan.IsOf) || seeds.All(RangePlan.IsOf)
+            || seeds.All(OrderPlan.IsOf);
         var missing = isOneKind ? [] : Report.Missing(totals);
         foreach (var line in totals.Failures.Values.Take(ShownFailures).SelectMany(Report.Failure)
             .Concat(situations || missing.Count > 0 ? Report.Situations(totals) : [])

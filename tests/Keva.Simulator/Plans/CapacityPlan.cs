@@ -12,6 +12,9 @@ internal sealed record CapacityPlan(MemoryBudgets Budgets, int LimitStep)
 {
     private const int ChargePerKey = 100;
 
+    /// <summary>Groups with one order of revisions need some history, whatever the settings say.</summary>
+    public static MemoryBudgets Healed { get; } = MemoryBudgets.Unlimited with { OrderedHistoryBytes = 100_000 };
+
     public static CapacityPlan Draw(Dice dice, WorkloadPlan workload, NodeSettings settings)
     {
         var budgets = MemoryBudgets.Unlimited;

@@ -43,6 +43,23 @@ internal sealed record NetworkPlan
     /// <summary>How often a write breaks a gossip stream.</summary>
     public required double GossipBreakRate { get; init; }
 
+    public static NetworkPlan Lan { get; } = new()
+    {
+        MinimumDelay = TimeSpan.FromMicroseconds(100),
+        MaximumDelay = TimeSpan.FromMicroseconds(400),
+        SpikeRate = 0,
+        MaximumSpike = TimeSpan.Zero,
+        StragglerRate = 0,
+        FirstLossRate = 0,
+        CorruptionRate = 0,
+        DropRate = 0,
+        DuplicateRate = 0,
+        ReorderRate = 0,
+        GossipLossRate = 0,
+        GossipDuplicateRate = 0,
+        GossipBreakRate = 0,
+    };
+
     public static NetworkPlan Draw(Dice dice)
     {
         var isWorseThanTcp = dice.Chance(0.3);

@@ -52,6 +52,12 @@ internal sealed record SimulationPlan
     /// <summary>Null if the run does not use etcd's transactions and leases.</summary>
     public RangePlan? Ranges { get; private init; }
 
+    /// <summary>Null if the run does not concentrate on the one order of revisions.</summary>
+    public OrderPlan? Order { get; private init; }
+
+    /// <summary>Whether the nodes' counters of revisions jump and stand still.</summary>
+    public bool HasWildCounters { get; private init; }
+
     public CapacityPlan Capacity { get; private init; } = new(MemoryBudgets.Unlimited, 0);
 
     /// <summary>How much longer the first node waits for a leader than the others.</summary>
@@ -133,6 +139,26 @@ internal sealed record SimulationPlan
     public SimulationPlan With(LossPlan loss) => WithHealthy(loss.Nodes, loss.MaxAppendBytes) with { Loss = loss };
 
     public SimulationPlan With(RangePlan ranges) => WithHealthy(ranges.Nodes, int.MaxValue) with { Ranges = ranges };
+
+    /// <summary>The order of different keys needs a network that loses nothing, and whose delays vary less than a write takes.</summary>
+    public SimulationPlan With(OrderPlan order) => WithHealthy(order.Nodes, maxAppendBytes: 300) with
+    {
+        Order = order,
+        HasWildCounters = order.HasWildCounters,
+        Network = NetworkPlan.Lan,
+    };
+
+    public SimulationPlan WithOrderDetails(Dice dice)
+    {
+        var lifetime = TimeSpan.FromSeconds(dice.Pick([0, 3, 12]));
+        var history = dice.Pick([2_000, 20_000, 1_000_000]);
+        return this with
+        {
+            HasWildCounters = dice.Chance(0.3),
+            Settings = Settings with { Store = Settings.Store with { EmptyGroupLifetime = lifetime } },
+            Capacity = Capacity with { Budgets = Capacity.Budgets with { OrderedHistoryBytes = history } },
+        };
+    }
 
     public SimulationPlan With(CachePlan cache) => WithHealthy(cache.Nodes, int.MaxValue) with
     {

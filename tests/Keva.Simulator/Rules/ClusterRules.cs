@@ -6,4 +6,7 @@ internal sealed record ClusterRules(
 {
     /// <summary>Null if no keys move in this run.</summary>
     public MoveRules? Moves { get; init; }
+
+    /// <summary>Null if nobody watches several groups in this run.</summary>
+    public OrderRules? Order { get; init; }
 }

@@ -8,10 +8,19 @@ namespace Keva.Simulator.Rules;
 
 /// <summary>Applies the committed commands of all groups to the states that the rules keep, and reports the steps of moves.</summary>
 /// <param name="moves">Null if no keys move in this run.</param>
+/// <param name="order">Null if nobody watches several groups in this run.</param>
 /// <param name="onStep">Called while the step of the node that has committed the entry is checked.</param>
-internal sealed class CommandApplier(MoveRules? moves, Action<MoveStep> onStep)
+internal sealed class CommandApplier(MoveRules? moves, OrderRules? order, Action<MoveStep> onStep)
 {
     public ApplyResult Apply(uint group, StateMachine state, LogEntry entry, List<KeyChange> changes)
+    {
+        var hasEnded = group != 0 && !state.Spaces.IsEmpty;
+        var result = ApplyAndReport(group, state, entry, changes);
+        order?.OnCommitted(group, hasEnded, changes);
+        return result;
+    }
+
+    private ApplyResult ApplyAndReport(uint group, StateMachine state, LogEntry entry, List<KeyChange> changes)
     {
         if (moves is null)
         {

@@ -28,6 +28,8 @@ internal sealed class SpaceRules
     // For each node, the highest index in any log that it has deleted.
     private readonly Dictionary<NodeId, LogIndex> deletedThrough = [];
     private long? revisionOfDrop;
+    private long revisionAtEnd;
+    private bool isDroppedInOrder;
 
     public SpaceRules(Space space, Action<SpaceMoment> onMoment, CommandApplier applier)
     {
@@ -100,8 +102,10 @@ internal sealed class SpaceRules
     }
 
     /// <summary>Group 0 has removed the space from its table, with this revision.</summary>
-    public void OnDropped(long revision)
+    /// <param name="isOrdered">Whether the groups share one order. No node shows a revision of an ended group then.</param>
+    public void OnDropped(long revision, bool isOrdered)
     {
+        isDroppedInOrder = isOrdered;
         Require(HasEnded, "a space ends in its own log first", $"group 0 has dropped group {space.Group}, which has not ended");
         revisionOfDrop = revision;
         CheckRevisions();
@@ -143,6 +147,7 @@ internal sealed class SpaceRules
 
         if (HasEnded && !hadEnded)
         {
+            revisionAtEnd = model.Revision;
             onMoment(SpaceMoment.GroupEnds);
         }
 
@@ -151,7 +156,7 @@ internal sealed class SpaceRules
 
     // Replicas that have not heard of the drop still commit entries, so this is checked again after each entry.
     private void CheckRevisions() => Require(
-        revisionOfDrop is not { } dropped || model.Revision <= dropped,
+        revisionOfDrop is not { } dropped || (isDroppedInOrder ? revisionAtEnd : model.Revision) <= dropped,
         "revisions continue above those of a deleted space",
         $"group {space.Group} has reached revision {model.Revision}, but group 0 continues after {revisionOfDrop}");
 

@@ -4,6 +4,7 @@ using Keva.Raft.Membership;
 using Keva.Simulator.Plans;
 using Keva.Simulator.Workload;
 using Keva.Store;
+using Keva.Store.Commands;
 using static Keva.Simulator.Rules.Rule;
 
 namespace Keva.Simulator.Rules;
@@ -90,7 +91,7 @@ internal sealed class SpaceTableRules(Action<SpaceMoment> onMoment, CommandAppli
 
         foreach (var dropped in table.All.Where(space => state.Spaces.Named(space.Name) is null))
         {
-            groups[new GroupId(dropped.Group)].OnDropped(state.Revision);
+            groups[new GroupId(dropped.Group)].OnDropped(state.Revision, lastMembers.CommandVersion >= CommandVersions.OneOrder);
             onMoment(SpaceMoment.SpaceIsDropped);
         }
 

@@ -2,11 +2,13 @@ using Keva.Linearizability;
 using Keva.Simulator.Caches;
 using Keva.Simulator.Faults;
 using Keva.Simulator.Losses;
+using Keva.Simulator.Orders;
 using Keva.Simulator.Plans;
 using Keva.Simulator.Ranges;
 using Keva.Simulator.Rules;
 using Keva.Simulator.Workload;
 using Keva.Simulator.World;
+using Keva.Store.Commands;
 
 namespace Keva.Simulator.Runs;
 
@@ -67,6 +69,10 @@ internal static class SeedRun
         else if (cluster.Plan.Ranges is { } ranges)
         {
             new RangeRun(cluster, ranges, dice).Run();
+        }
+        else if (cluster.Plan.Order is { } order)
+        {
+            new OrderRun(cluster, order, dice).Run();
         }
         else
         {
@@ -142,11 +148,12 @@ internal static class SeedRun
     {
         // Changes to the table of spaces also use revisions of group 0, so some revisions are missing in the history.
         CheckHistory(cluster.History.Operations, hasAllKeys: cluster.Plan is { HasSpace: false, Moves: null });
+        var hasGaps = cluster.Rules.Raft.Configurations.Committed?.CommandVersion >= CommandVersions.OneOrder;
         foreach (var ofSpace in cluster.Spaces)
         {
             foreach (var (space, operations) in ofSpace.Requests.Histories)
             {
-                CheckHistory(operations, space.Start.Revision, hasAllKeys: !ofSpace.HadBurst(space));
+                CheckHistory(operations, space.Start.Revision, hasAllKeys: !ofSpace.HadBurst(space) && !hasGaps);
             }
         }
     }
@@ -169,6 +176,11 @@ internal static class SeedRun
             new MoveWatcher(cluster, rules, dice.Fork(), prefix).Start();
         }
 
+        foreach (var prefix in new[] { "", MovingKeys.Orders, dice.Pick([MovingKeys.Orders, MovingKeys.Users, .. MovingKeys.Stems]) })
+        {
+            new OrderWatcher(cluster, cluster.Rules.Order!, dice.Fork(), prefix).Start();
+        }
+
         cluster.MoveLatecomers = new MoveLatecomers(cluster, plan, rules, dice.Fork());
         cluster.MoveDrills = new MoveDrills(cluster, admin, dice.Fork());
     }
@@ -187,7 +199,7 @@ internal static class SeedRun
         cluster.Spaces.ForEach(space => space.Start());
         new SpaceWatcher(cluster, dice.Fork()).Start();
 
-        // The other runs keep the rule for removals of the earlier command versions.
+        // The other runs keep the earlier command versions, with their rule for removals, and with revisions for each group.
         if (dice.Chance(0.5))
         {
             var upgradeAt = dice.Spread(TimeSpan.FromSeconds(3), cluster.Plan.Duration);

@@ -63,6 +63,7 @@ internal enum Situation
     PlanChangedInMidMove,
     BatchRefusedForSpreadKeys,
     WatchFollowedItsKeys,
+    WatchOfSeveralGroupsBegun,
     LossInMidMove,
     ClusterRecovered,
     ClusterRestored,

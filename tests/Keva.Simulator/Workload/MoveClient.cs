@@ -51,6 +51,8 @@ internal sealed class MoveClient(SimulatedCluster cluster, MovePlan plan, MoveRu
     public void List(SimulatedMachine machine, string prefix, Action<bool> done) => List(
         machine, new KeyRange { Prefix = Encoding.UTF8.GetBytes(prefix), WithValues = true, Limit = dice.Pick([2, 5, 1000]) }, done);
 
+    private static bool IsOrdered(SimulatedMachine machine) => machine.Process?.Spaces.Revisions.IsEnabled == true;
+
     private static ClientWrite Forwarded(ICommand command) => new(command, WriteRouting.Forward);
 
     private static IEnumerable<long> ValuesOf(ICommand command) => command switch
@@ -130,6 +132,7 @@ internal sealed class MoveClient(SimulatedCluster cluster, MovePlan plan, MoveRu
     private void List(SimulatedMachine machine, KeyRange range, Action<bool> done)
     {
         var began = rules.Now;
+        var isOrdered = IsOrdered(machine);
         Ask(machine, new ClientListing(range, ReadConsistency.Linearizable), reply =>
         {
             if (reply is not ListOutcome { Error: null } page)
@@ -149,12 +152,21 @@ internal sealed class MoveClient(SimulatedCluster cluster, MovePlan plan, MoveRu
             foreach (var key in keys.Where(one => covered.Contains(MovingKeys.Bytes(one))))
             {
                 var listed = page.Keys.FirstOrDefault(one => MovingKeys.IndexOf(one.Key.Span) == key);
-                OnRead(began, key, listed.Value, listed.ModRevision, "list");
+                if (range.Revision == 0)
+                {
+                    OnRead(began, key, listed.Value, listed.ModRevision, "list");
+                }
+
+                if (isOrdered)
+                {
+                    cluster.Rules.Order!.OnSeen(MovingKeys.All[key], page.StoreRevision, listed.ModRevision, "a page");
+                }
             }
 
             if (page.Next is { } next)
             {
-                List(machine, range with { After = next }, done);
+                var keepsRevision = isOrdered && !cluster.IsHealed && (range.Revision > 0 || dice.Chance(0.5));
+                List(machine, range with { After = next, Revision = keepsRevision ? page.StoreRevision : 0 }, done);
             }
             else
             {
@@ -164,7 +176,7 @@ internal sealed class MoveClient(SimulatedCluster cluster, MovePlan plan, MoveRu
     }
 
     private void Write(SimulatedMachine machine, ICommand command, Action<bool> done) =>
-        Send(machine, new Attempt(command, rules.Now, Number: 1), done);
+        Send(machine, new Attempt(command, rules.Now, Number: 1) { IsOrdered = IsOrdered(machine) }, done);
 
     private void Send(SimulatedMachine machine, Attempt attempt, Action<bool> done) => Ask(machine, Forwarded(attempt.Command), reply =>
     {
@@ -226,6 +238,10 @@ internal sealed class MoveClient(SimulatedCluster cluster, MovePlan plan, MoveRu
                 if (step.Kind == StepKind.Get)
                 {
                     OnRead(attempt.Began, key, record.IsNone ? default : record.Value, record.IsNone ? 0 : record.ModRevision, "read");
+                    if (attempt.IsOrdered && transaction.OnlyReads)
+                    {
+                        cluster.Rules.Order!.OnSeen(MovingKeys.All[key], outcome.Revision, record.IsNone ? 0 : record.ModRevision, "a read");
+                    }
                 }
                 else if (step.Kind == StepKind.Delete)
                 {
@@ -270,5 +286,8 @@ internal sealed class MoveClient(SimulatedCluster cluster, MovePlan plan, MoveRu
     }
 
     /// <param name="Began">When the first attempt began (<see cref="MoveRules.Now"/>).</param>
-    private sealed record Attempt(ICommand Command, long Began, int Number);
+    private sealed record Attempt(ICommand Command, long Began, int Number)
+    {
+        public bool IsOrdered { get; init; }
+    }
 }

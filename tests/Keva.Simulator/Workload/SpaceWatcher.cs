@@ -49,6 +49,12 @@ internal sealed class SpaceWatcher(SimulatedCluster cluster, Dice dice)
 
         while (watch.TryRead() is var (part, next, _))
         {
+            if (watch.Watches.Count == 1)
+            {
+                part.Sent = cluster.Rules.Order!.OnWatched("", part.Sent, next, watch.Ahead);
+                continue;
+            }
+
             foreach (var change in next.Changes.Where(change => change.Revision > part.Sent))
             {
                 RulesOf(part).OnHeard(change, positions[part.Group]++);

@@ -55,6 +55,7 @@ internal sealed class SimulatedCluster
         Plan = LossPlan.IsOf(seed) ? Plan.With(LossPlan.Draw(new Dice(seed ^ 0x1055))) : Plan;
         Plan = CachePlan.IsOf(seed) ? Plan.With(CachePlan.Draw(new Dice(seed ^ 0xcac4e))) : Plan;
         Plan = RangePlan.IsOf(seed) ? Plan.With(RangePlan.Draw(new Dice(seed ^ 0xe7cd))) : Plan;
+        Plan = OrderPlan.IsOf(seed) ? Plan.With(OrderPlan.Draw(new Dice(seed ^ 0x0de4))) : Plan.WithOrderDetails(new Dice(seed ^ 0x0de4));
         Trace = new TraceRing(trace);
         Logger = new TraceLogger(line => Trace.Add(World.Now, line));
         TransportLimits = TransportLimits.Of(Plan.Settings.Transport);
@@ -62,7 +63,8 @@ internal sealed class SimulatedCluster
         var (watches, locks) = (new WatchRules(), new LockRules(() => World.Now));
         var moves = Plan.Moves is null ? null : new MoveRules();
         var slices = new SliceRules(RevisionOf);
-        var applier = new CommandApplier(moves, step =>
+        var order = Plan is { HasSpace: false, Moves: null, Order: null } ? null : new OrderRules();
+        var applier = new CommandApplier(moves, order, step =>
         {
             slices.On(step);
             MoveAmbush?.On(step.Moment, stepping!);
@@ -87,7 +89,7 @@ internal sealed class SimulatedCluster
             new StickinessRule(Plan.Settings.Raft.ElectionTimeout),
             new StoreRules(watches, locks, applier)
             {
-                HasNumberedValues = Plan is { Cache: null, Ranges: null },
+                HasNumberedValues = Plan is { Cache: null, Ranges: null, Order: null },
                 OnEnded = key => History.NoteOpen(OperationKind.Delete, key, null, World.Now.Ticks),
                 OnOther = () => History.NoteOpen(OperationKind.Set, "others", History.NextValue(), World.Now.Ticks),
             },
@@ -96,6 +98,7 @@ internal sealed class SimulatedCluster
             new SpaceTableRules(OnSpaceMoment, applier))
         {
             Moves = moves,
+            Order = order,
         };
         Network = new SimulatedNetwork(this, Plan.Network, Dice.Fork());
         Machines = Enumerable.Range(1, Plan.Nodes).Select(number => new SimulatedMachine(number, Plan.Disk, Dice.Fork())).ToArray();
@@ -292,7 +295,7 @@ internal sealed class SimulatedCluster
     public void OnDatagramCorrupted() => Situations.Count(Situation.DatagramCorrupted);
 
     public MemoryBudgets BudgetsOf(SimulatedMachine machine) =>
-        IsHealed ? MemoryBudgets.Unlimited : Plan.Capacity.BudgetsOf(Machines.TakeWhile(other => other != machine).Count());
+        IsHealed ? CapacityPlan.Healed : Plan.Capacity.BudgetsOf(Machines.TakeWhile(other => other != machine).Count());
 
     public void OnRefused(KevaError error) => watch.OnRefused(error);
 

@@ -1,0 +1,101 @@
+using Keva.Api;
+using Keva.Simulator.Actors;
+using Keva.Simulator.Faults;
+using Keva.Simulator.Losses;
+using Keva.Simulator.Plans;
+using Keva.Simulator.Ranges;
+using Keva.Simulator.Rules;
+using Keva.Simulator.Workload;
+using Keva.Simulator.World;
+using Keva.Store;
+using static Keva.Simulator.Rules.Rule;
+
+namespace Keva.Simulator.Orders;
+
+/// <summary>
+/// Spreads keys and brings them back, while nodes crash, stop and pause. Meanwhile clients write pairs of keys, list them, back them up and
+/// watch them. In the end every watcher must have all changes, and the idle cluster must commit nothing.
+/// </summary>
+internal sealed class OrderRun(SimulatedCluster cluster, OrderPlan plan, Dice dice)
+{
+    private static readonly TimeSpan Calming = TimeSpan.FromSeconds(25);
+
+    private readonly OperatorTerminal terminal = new(cluster);
+    private readonly ServiceCaller caller = new(cluster, dice.Fork());
+    private readonly InlineContext context = new(cluster.World);
+    private int running;
+
+    private OrderRules Rules => cluster.Rules.Order!;
+
+    private SingleNodeFaults Faults => new(cluster, terminal, dice);
+
+    private long Commits => cluster.Rules.Spaces.States.Append(cluster.Rules.Store.State).Sum(state => state.AppliedIndex);
+
+    public void Run()
+    {
+        Faults.StartAll();
+        terminal.Await("all nodes are ready", Faults.AreAllReady);
+        cluster.World.AdvanceBy(TimeSpan.FromSeconds(2));
+
+        // The watches begin in a cluster with one group.
+        string[] prefixes = ["", "", PairClients.Prefix, PairClients.Prefix + "a/"];
+        var watchers = prefixes.Select(prefix => new OrderWatcher(cluster, Rules, dice.Fork(), prefix) { MustContinue = true }).ToList();
+        watchers.ForEach(watcher => watcher.Start());
+        var clients = new PairClients(cluster, caller, dice.Fork()) { ChecksRealTime = !plan.HasWildCounters };
+        Enumerable.Range(0, 3).ToList().ForEach(_ => Start(clients.WriteAsync));
+        Start(clients.ReadAsync);
+        Start(clients.BackUpAsync);
+        cluster.World.AdvanceBy(TimeSpan.FromSeconds(2));
+        Require(Spread(), "procedures end", $"the keys cannot be spread");
+        for (var step = 0; step < plan.Steps; step++)
+        {
+            cluster.World.AdvanceBy(dice.Spread(TimeSpan.FromMilliseconds(100), TimeSpan.FromSeconds(3)));
+            dice.Pick<Action>([Faults.DisturbOneNode, Faults.DisturbOneNode, Move])();
+        }
+
+        caller.IsOver = true;
+        terminal.Await("the clients have ended", () => running == 0);
+        Require(clients.Pairs > 0 && clients.Snapshots > 0, "clients are served", $"{clients.Pairs} pairs, {clients.Snapshots} snapshots");
+        CheckEnd(watchers);
+    }
+
+    private void CheckEnd(List<OrderWatcher> watchers)
+    {
+        watchers.ForEach(watcher => watcher.Stays = true);
+        terminal.Await("the move ends", () => cluster.Rules.Spaces.IsMoveOver && !cluster.Rules.Spaces.Table.IsMoveHeld);
+        terminal.Await("the watcher of all keys has the last change", () => watchers[0].Known >= Rules.LastRevision);
+        var lastCommit = (Count: Commits, At: cluster.World.Now);
+        terminal.Await("an idle cluster with watches commits nothing", IsIdle);
+
+        bool IsIdle()
+        {
+            lastCommit = Commits == lastCommit.Count ? lastCommit : (Commits, cluster.World.Now);
+            return cluster.World.Now - lastCommit.At > Calming;
+        }
+    }
+
+    private bool Spread() => terminal.Change(Faults.AnyNode, "spread", async services => (await services.Layouts.SpreadAsync(
+        new SpreadRequest { Prefix = PairClients.Prefix, Parts = dice.Between(1, 4), Together = dice.Pick(["", "", "/"]) })).Failure);
+
+    private void Move() => dice.Pick<Func<bool>>(
+    [
+        Spread,
+        Spread,
+        () => terminal.Change(Faults.AnyNode, "unspread", async services =>
+            (await services.Layouts.UnspreadAsync(PairClients.Prefix, isDryRun: false)).Failure),
+        () => terminal.Change(Faults.AnyNode, "move into a space", services =>
+            services.Layouts.MoveIntoSpaceAsync(PairClients.Prefix, Space.DefaultReplicas)),
+    ])();
+
+    private void Start(Func<Task> client)
+    {
+        running++;
+        cluster.World.Execute(() => context.Run(
+            async () =>
+            {
+                await client();
+                return true;
+            },
+            _ => running--));
+    }
+}

@@ -20,6 +20,7 @@ namespace Keva.Store;
 /// ff 'l'                                                     the group's name and its layout (<see cref="Layouts.LayoutCodec"/>)
 /// ff 'm' | node : uint64                                     a member that is about to leave (<c>LeavingMark</c>)
 /// ff 'k' | name                                              a token, as the gateway writes it; an empty name means tokens are required
+/// ff 'n'                                                     only among changes of keys: stands in a history that would be empty
 /// ff 'o' | prefix                                            a <see cref="SpaceRefill"/>: where the data of a space comes from
 /// ff 'p' | prefix                                            a <see cref="Space"/>; with no prefix: the last group number used, uint32
 /// ff 'r'                                                     the entry from which the cluster was recovered: term, index as int64
@@ -60,6 +61,8 @@ public static class SystemKeys
     internal static readonly ReadOnlyMemory<byte> Sessions = new byte[] { Mark, (byte)'s' };
 
     internal static ReadOnlySpan<byte> HistoryDigest => [Mark, (byte)'g'];
+
+    internal static ReadOnlySpan<byte> NoChange => [Mark, (byte)'n'];
 
     internal static ReadOnlySpan<byte> SliceEvent => [Mark, (byte)'i'];
 

@@ -193,7 +193,7 @@ public sealed class StoreActor : UntypedActor, IWithTimers
                 hasExpired |= result.Kind == CommandKind.EndDue;
                 if (result.Kind == CommandKinds.Advance)
                 {
-                    KeepPastForOtherGroups();
+                    KeepPastForOtherGroups(changes);
                 }
 
                 time.OnApplied(entry.Term.Value, result.Time);
@@ -318,8 +318,14 @@ public sealed class StoreActor : UntypedActor, IWithTimers
     }
 
     // A read of several groups finds each group a little past the common revision, and must undo the latest changes.
-    private void KeepPastForOtherGroups()
+    private void KeepPastForOtherGroups(List<KeyChange> changes)
     {
+        if (history.Recent.Count + changes.Count == 0 && state.Revision > publishedRevision)
+        {
+            // Only a checkpoint with a change says where its history begins. Without one, a restart would refuse all earlier revisions.
+            changes.Add(new KeyChange(KeyChangeKind.Deleted, state.Revision, KeyValueRecord.KeyOnly(SystemKeys.NoChange)));
+        }
+
         state.KeepPreviousRecords();
         history.MaxBytes = Math.Max(setup.HistoryBytes, memory.Node.Budgets.OrderedHistoryBytes);
     }

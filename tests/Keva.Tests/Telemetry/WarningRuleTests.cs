@@ -240,13 +240,13 @@ public sealed class WarningRuleTests
     }
 
     [Theory]
-    [InlineData(9, 9, false)]
+    [InlineData(3, 9, false)]
+    [InlineData(3, 10, true)]
+    [InlineData(3, 6, true)]
     [InlineData(9, 10, false)]
-    [InlineData(9, 11, true)]
-    [InlineData(3, 4, true)]
-    [InlineData(20, 23, false)]
+    [InlineData(1, 4, true)]
     [InlineData(Home.MaxParts, 99, false)]
-    public void More_parts_are_advised_only_if_the_nodes_outnumber_them_by_more_than_15_percent(int parts, int nodes, bool warns)
+    public void More_parts_are_advised_only_if_the_plan_would_add_some(int parts, int nodes, bool warns)
     {
         var rules = new LayoutRules([new LayoutRule("", Home.Spread(parts))]);
         var members = Enumerable.Range(1, nodes).Select(id => Well.View.Members[0] with { Id = new NodeId((ulong)id) });

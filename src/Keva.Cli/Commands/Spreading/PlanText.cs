@@ -22,7 +22,7 @@ internal static class PlanText
 
     public static string OfUnspreading(SpreadPlanModel plan, string prefix) => Join(
         $"{KeysOf(prefix)} will return to the main group.\n{AmountOf(plan)}",
-        "Watches, sessions, prefix deletes, transactions and etcd's clients will work on these keys again.\n"
+        "Sessions, prefix deletes, transactions and etcd's clients will work on these keys again.\n"
         + "Every node will hold a copy of these keys.",
         NodesOf(plan),
         FailuresOf(plan));
@@ -40,7 +40,7 @@ internal static class PlanText
     {
         "asked" => "you asked for it with --keep",
         "leases" => "Akka.NET keeps its leases here",
-        "watches" => "a program watches these keys",
+        "watches" => "a program watches these keys, and a member is down or runs an older release",
         "sessions" => "a program ties these keys to sessions",
         "prefix_deletes" => "a program deletes these keys by prefix",
         "transactions" => "a program uses several of these keys in one transaction",
@@ -58,16 +58,15 @@ internal static class PlanText
 
     private static string LossesOf(string? together) => string.Join(
         '\n',
-        "Each further node adds room. Write throughput rises if hundreds of concurrent callers use the .NET client.",
-        "Single HTTP requests may get slower.",
+        "Each further node adds room. Write throughput rises if there are hundreds of concurrent callers.",
         "For spread keys, you lose:",
         together is null
-            ? "- watches of a prefix, atomic deletes of a prefix, and writing transactions over several keys"
-            : "- watches, atomic prefix deletes and writing transactions over several stems; "
+            ? "- atomic deletes of a prefix, and writing transactions over several keys"
+            : "- atomic prefix deletes and writing transactions over several stems; "
                 + $"a stem ends with the first '{Terminal.OneLine(together)}' after the prefix",
         "- keys that end with a session",
         "- access for etcd's clients",
-        "'keva unspread' brings these features back. But the nodes can never again be downgraded to a release without spreading.");
+        "'keva unspread' brings these features back. But the nodes can never again be downgraded to an older release.");
 
     private static string CountingOf(SpreadPlanModel plan) =>
         $"The nodes have counted for {TimeOf(plan.CountedSeconds)} how programs use the keys. "

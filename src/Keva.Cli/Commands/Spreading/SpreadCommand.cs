@@ -14,8 +14,8 @@ internal static class SpreadCommand
 
     private const string SpreadDescription = """
         Spreads keys evenly over all nodes, while applications keep running. The keys move into several Raft groups, called parts. Spread
-        keys lose prefix watches, sessions, atomic prefix deletes, and transactions over unrelated keys. So the command shows a plan, and
-        asks before it changes anything. The plan keeps the prefixes on which the nodes have seen programs use these features.
+        keys lose sessions, atomic prefix deletes, and transactions that write unrelated keys. So the command shows a plan, and asks before
+        it changes anything. The plan keeps the prefixes on which the nodes have seen programs use these features.
 
         The cluster moves the keys by itself: Ctrl-C only stops the waiting. After you have added nodes, run the command again.
 
@@ -53,7 +53,7 @@ internal static class SpreadCommand
             Description = "keys that are equal up to the first such delimiter after the prefix stay in one part",
         };
         var parts = NumberOption(
-            "--parts", "how many parts there are (default: one for each node)", "from 1 to 64", n => n is > 0 and <= MaxParts);
+            "--parts", "how many parts there are (default: the fewest that fill the nodes evenly)", "from 1 to 64", n => n is > 0 and <= MaxParts);
         var replicas = ReplicasOption("how many nodes hold each part; 5 replicas survive two failures (default: 3)");
         var force = new Option<bool>("--force") { Description = "also spread the prefixes that programs watch or use together" };
         var status = new Option<bool>("--status") { Description = "change nothing; show where the keys are, and how far they have moved" };

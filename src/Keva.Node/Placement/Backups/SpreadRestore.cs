@@ -78,7 +78,8 @@ internal sealed class SpreadRestore(
     private async Task<KevaFailure?> ApplyRulesAsync(BackupDescription backup)
     {
         var table = directory.Table;
-        var rules = RulesOf(backup, Math.Clamp(groups.Main.View.Health.Members.Count, 1, Home.MaxParts));
+        var replicas = backup.Groups.Any(group => group.Replicas == Space.ManyReplicas) ? Space.ManyReplicas : Space.DefaultReplicas;
+        var rules = RulesOf(backup, PartCount.For(groups.Main.View.Health.Members.Count, replicas));
         var spaces = rules.Map.Groups.Union(table.All.Select(space => space.Name), StringComparer.Ordinal)
             .Where(name => name.EndsWith('/'))
             .ToArray();
@@ -89,7 +90,6 @@ internal sealed class SpreadRestore(
                 $"The space '{nested}' would be inside another one. Delete the spaces of this cluster first. Nothing was done.");
         }
 
-        var replicas = backup.Groups.Any(group => group.Replicas == Space.ManyReplicas) ? Space.ManyReplicas : Space.DefaultReplicas;
         var wanted = new WantedLayout(rules, replicas) { IsOrdered = backup.Ordered == true };
         return (await layouts.ApplyAsync(table, wanted, isDryRun: false)).Failure
             ?? (await directory.WaitUntilAsync(IsSettled, SettleTimeout, clock) ? null : NotSettled);

@@ -43,7 +43,8 @@ internal sealed class LayoutOperations(
         var isOrdered = View.HeldBackBy(CommandVersions.OneOrder).Count == 0;
         use = use with { Uses = [.. use.Uses.Where(one => !isOrdered || one.Reason != KeepReason.Watches)] };
         var rules = table.Layout.Rules;
-        var parts = request.Parts ?? Math.Clamp(Math.Max(View.Health.Members.Count, rules.Parts), 1, Home.MaxParts);
+        var replicas = request.Replicas ?? ReplicasOfParts(table);
+        var parts = request.Parts ?? PartCount.For(View.Health.Members.Count, replicas, rules.Parts);
         var together = request.Together ?? rules.All.FirstOrDefault(rule => rule.Prefix == request.Prefix)?.Home.Together ?? "";
         var kept = KeptOf(request, rules, LayoutPlanner.Spread(rules, request.Prefix, together, parts, keep: []), use);
 
@@ -51,7 +52,6 @@ internal sealed class LayoutOperations(
         var wanted = kept.Any(one => one.Prefix == request.Prefix)
             ? rules
             : LayoutPlanner.Spread(rules, request.Prefix, together, parts, kept.Select(one => one.Prefix));
-        var replicas = request.Replicas ?? ReplicasOfParts(table);
         var (plan, failure) = await ApplyAsync(table, new WantedLayout(wanted, replicas) { IsOrdered = isOrdered }, request.IsDryRun);
         var sizes = new MoveEstimate(stores, table, View);
         var measured = new List<KeptModel>();

@@ -1,4 +1,6 @@
+using Keva.Api;
 using Keva.Node.Telemetry.Warnings;
+using Keva.Store;
 using Keva.Store.Layouts;
 
 namespace Keva.Node.Platform.Telemetry.Warnings;
@@ -33,10 +35,6 @@ internal sealed class MoveRule : IWarningRule
 /// <summary>Warns if the cluster has grown so much that its parts no longer divide keys and load evenly.</summary>
 internal sealed class PartsRule : IWarningRule
 {
-    // With ten nodes and nine parts, the fullest node holds at most 10/9 of the mean. Up to this limit, a new part would copy many keys
-    // for a small gain.
-    private const int MaxPercentOfMean = 115;
-
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(1);
 
     private readonly Persistence persistence = new();
@@ -47,11 +45,12 @@ internal sealed class PartsRule : IWarningRule
     {
         var parts = signs.Layout?.Rules.Parts ?? 0;
         var nodes = signs.View.Health.Members.Count;
-        var isUneven = parts is > 0 and < Home.MaxParts && nodes * 100 > parts * MaxPercentOfMean;
+        var replicas = signs.View.JudgeSpaces().FirstOrDefault(space => SpreadModel.IsPart(space.Prefix))?.WantedReplicas;
+        var isUneven = parts > 0 && PartCount.For(nodes, replicas ?? Space.DefaultReplicas, parts) > parts;
         return persistence.Note(isUneven, signs.Now) < Timeout
             ? null
             : new Finding(
-                $"The cluster has {nodes} nodes, but only {parts} parts, so keys and load are uneven.",
+                $"The cluster has {nodes} nodes and {parts} parts, so some nodes hold far more keys than others.",
                 "Repeat your keva spread command. It adds parts, and moves only the keys of the new parts.");
     }
 }

@@ -13,6 +13,8 @@ internal sealed record VerifyOutput(
     long FailedRequests,
     long KeysWithLostWrites,
     long KeysWithWrongAnswers,
+    long CheckedLists,
+    IEnumerable<string> WatchContradictions,
     double LongestPause,
     bool LongestPauseUnfinished,
     int FailureCount,

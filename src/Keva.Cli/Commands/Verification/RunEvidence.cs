@@ -57,11 +57,17 @@ internal sealed record RunEvidence(IReadOnlyList<GroupCounts> Groups)
     /// <summary>The number of keys whose answers violate a guarantee.</summary>
     public long BrokenKeys { get; init; }
 
+    /// <summary>The number of lists that were equal to what a watch had reported up to their revision.</summary>
+    public long EqualLists { get; init; }
+
+    /// <summary>Where a watch has contradicted a list, or itself.</summary>
+    public IReadOnlyList<string> WatchContradictions { get; init; } = [];
+
     public RunVerdict Verdict
     {
         get
         {
-            if (BrokenKeys > 0)
+            if (BrokenKeys > 0 || WatchContradictions.Count > 0)
             {
                 return RunVerdict.Broken;
             }

@@ -71,6 +71,8 @@ internal sealed class VerifyReport(
         FailedRequests: tally.Failed,
         KeysWithLostWrites: tally.KeysWithLostWrites,
         KeysWithWrongAnswers: tally.KeysWithWrongAnswers,
+        CheckedLists: evidence.EqualLists,
+        WatchContradictions: evidence.WatchContradictions,
         LongestPause: Seconds(LongestPause),
         LongestPauseUnfinished: failures.IsLongestUnfinished,
         FailureCount: failures.Count,

@@ -72,6 +72,8 @@ internal sealed class VerifyRun
         display.ShowBeginning(members.Cluster, nodes.Nodes, load, scope);
 
         var began = clock.GetTimestamp();
+        var watching = new KevaClient(connect());
+        WatchCheck[] checks = [.. scope.Groups.Select(group => new WatchCheck(watching, group.Prefix, clock))];
         using (var end = CancellationTokenSource.CreateLinkedTokenSource(stop))
         {
             if (duration is { } time)
@@ -79,7 +81,7 @@ internal sealed class VerifyRun
                 end.CancelAfter(time);
             }
 
-            await WorkAsync(scope.Groups, end);
+            await WorkAsync(scope.Groups, checks, end);
         }
 
         var lasted = clock.GetElapsedTime(began);
@@ -90,8 +92,16 @@ internal sealed class VerifyRun
         display.ShowEnding();
         var unread = await FinishAsync(scope.Groups[0], signals.Token);
         var leftover = await Task.WhenAll(scope.Groups.Select(group => DeleteAsync(group.Prefix, scope.IsSpread, signals.Token)));
-        var evidence = tally.Evidence with { Skipped = scope.Skipped, UnreadMembers = unread };
-        return new VerifyReport(tally, evidence, failures, lasted, [.. LimitsOf(scope), .. leftover.OfType<string>()], display.Time);
+        var evidence = tally.Evidence with
+        {
+            Skipped = scope.Skipped,
+            UnreadMembers = unread,
+            EqualLists = checks.Sum(check => check.EqualLists),
+            WatchContradictions = [.. checks.Select(check => check.Contradiction).OfType<string>()],
+        };
+        var unwatched = checks.Select(check => check.Refusal).OfType<string>().Take(1).Select(why => $"A watch was not verified: {why}");
+        string[] notes = [.. LimitsOf(scope), .. unwatched, .. leftover.OfType<string>()];
+        return new VerifyReport(tally, evidence, failures, lasted, notes, display.Time);
     }
 
     /// <summary>Notes about the parts of the cluster that the run could not reach.</summary>
@@ -123,7 +133,7 @@ internal sealed class VerifyRun
         }
     }
 
-    private async Task WorkAsync(IReadOnlyList<VerifiedGroup> groups, CancellationTokenSource end)
+    private async Task WorkAsync(IReadOnlyList<VerifiedGroup> groups, WatchCheck[] checks, CancellationTokenSource end)
     {
         var stop = end.Token;
         var keysAtOnce = Math.Max(1, load.Clients / ClientsForKey / groups.Count);
@@ -133,7 +143,7 @@ internal sealed class VerifyRun
             .Select(number => new VerifyClient(number, pace, supplies, nodes, judge, tally, clock)
                 .RunAsync(() => Interlocked.Increment(ref lastValue), stop));
         Task[] all = [.. clients, members.RunAsync(stop), judge.RunAsync(stop), display.ShowProgressAsync(tally, stop)];
-        await Task.WhenAll(all.Select(EndAllIfItFailsAsync));
+        await Task.WhenAll(all.Concat(checks.Select(check => check.RunAsync(stop))).Select(EndAllIfItFailsAsync));
         foreach (var key in supplies.SelectMany(keys => keys.TakeRest()))
         {
             judge.Add(key);

@@ -47,6 +47,7 @@ internal sealed class VerifyText(VerifyReport report)
 
         yield return ("writes", Writes(), tally.KeysWithLostWrites > 0 ? TerminalTable.Bad : Style.Plain);
         yield return ("reads", Reads(), evidence.BrokenKeys > 0 ? TerminalTable.Bad : Style.Plain);
+        yield return ("watches", Watches(), evidence.WatchContradictions.Count > 0 ? TerminalTable.Bad : Style.Plain);
         foreach (var (number, line) in Spaces().Index())
         {
             yield return (number == 0 ? "spaces" : "", line, Style.Plain);
@@ -102,6 +103,13 @@ internal sealed class VerifyText(VerifyReport report)
             ? Say($"linearizable: {tally.Reads} reads returned the latest value")
             : Say($"not certain: {tally.Reads} reads were answered");
     }
+
+    private string Watches() => evidence switch
+    {
+        { WatchContradictions: [var first, ..] } => $"BROKEN: {first}",
+        { EqualLists: 0 } => "not checked: no watch has reached the revision of a list",
+        _ => Say($"no gap and no repeat: {evidence.EqualLists} lists were equal to the watched changes"),
+    };
 
     private IEnumerable<string> Spaces()
     {

@@ -24,6 +24,7 @@ public sealed class SpreadExceptionTests(ITestOutputHelper output)
         $"GET {Key}b/x?consistency=lease",
         $"GET {Keys}",
         $"GET {Watch}a/",
+        $"GET {Watch}",
         """POST /v1/locks/@a/lock {"session":"#"}""",
         Txn + """{"then":[{"cmd":"get","key":"@a/x"},{"cmd":"get","key":"@b/x"},{"cmd":"get","key":"@c"}]}""",
         Txn + """{"if":[{"key":"@a/x","val":"1"}],"then":[{"cmd":"set","key":"@a/y","val":"1"}]}""",
@@ -36,7 +37,6 @@ public sealed class SpreadExceptionTests(ITestOutputHelper output)
     [
         Txn + """{"then":[{"cmd":"set","key":"@a/x","val":"5"},{"cmd":"set","key":"@b/x","val":"5"}]}""",
         Txn + """{"if":[{"key":"@c","val":"3"}],"then":[{"cmd":"delete","key":"@a/x"}]}""",
-        $"GET {Watch}",
         $"PUT {Key}a/z?session=# 6",
         $"DELETE {Keys}",
     ];

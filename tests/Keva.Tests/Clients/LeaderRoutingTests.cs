@@ -16,18 +16,19 @@ public sealed class LeaderRoutingTests : IDisposable
     public void Dispose() => nodes.Dispose();
 
     [Fact]
-    public async Task A_client_of_a_plain_cluster_asks_for_no_layout_and_marks_no_batch()
+    public async Task A_client_of_a_plain_cluster_asks_for_no_layout_and_marks_no_batch_of_writes()
     {
         nodes.IsSpread = false;
         await using var keva = await ConnectAsync();
 
         await AtOnceAsync(key => keva.SetAsync(key, "1"));
+        Assert.DoesNotContain(nodes.Requests, seen => seen.IsBatch);
         await AtOnceAsync(key => keva.GetAsync(key));
 
         await keva.SearchForLeaders;
         Assert.Equal(0, nodes.Searches);
         Assert.Contains(nodes.Calls, call => call.Keys.Length > 1);
-        Assert.All(nodes.Requests, seen => Assert.Equal(("door", false), (seen.Host, seen.IsBatch)));
+        Assert.All(nodes.Requests, seen => Assert.Equal("door", seen.Host));
     }
 
     [Fact]
@@ -39,9 +40,9 @@ public sealed class LeaderRoutingTests : IDisposable
         Assert.Equal(Keys, (await AtOnceAsync(key => keva.GetAsync(key))).Select(entry => entry?.Text), StringComparer.Ordinal);
 
         Assert.All(nodes.Calls, call => Assert.All(call.Keys, key => Assert.Equal(HostFor(key), call.Host)));
-        Assert.All(nodes.Calls, call => Assert.Equal(call is { Keys.Length: > 1, Number: not null }, call.IsBatch));
+        Assert.All(nodes.Calls, call => Assert.Equal(call.Keys.Length > 1, call.IsBatch));
         Assert.Equal(2 * Keys.Length, nodes.Calls.Sum(call => call.Keys.Length));
-        var batches = nodes.Calls.Where(call => call.Keys.Length > 1).Select(call => (nodes.GroupOf(call.Keys[0]), call.IsBatch));
+        var batches = nodes.Calls.Where(call => call.Keys.Length > 1).Select(call => (nodes.GroupOf(call.Keys[0]), call.Number is null));
         Assert.Equal(2 * nodes.Leaders.Count, batches.Distinct().Count());
         Assert.Equal(1, nodes.Searches);
     }

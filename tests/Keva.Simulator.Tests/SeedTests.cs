@@ -11,17 +11,19 @@ public sealed class SeedTests(ITestOutputHelper output)
     private const int MoreMoves = 5;
     private const int MoreRepairs = 15;
     private const int WithRanges = 3;
+    private const int WithOneOrder = 4;
 
     [Fact]
     public void Whatever_goes_wrong_no_rule_is_broken_and_every_cluster_recovers()
     {
-        // Few of the first seeds move keys or repair a cluster, and none uses ranges. So some of those follow.
+        // Few of the first seeds move keys or repair a cluster, and none is for ranges or the order. So some of those follow.
         int[] seeds =
         [
             .. Enumerable.Range(1, Seeds),
             .. MovePlan.SeedsFrom(Seeds + 1).Take(MoreMoves),
             .. LossPlan.SeedsFrom(Seeds + 1).Take(MoreRepairs),
             .. RangePlan.SeedsFrom(Seeds + 1).Take(WithRanges),
+            .. OrderPlan.SeedsFrom(Seeds + 1).Take(WithOneOrder),
         ];
         var totals = ParallelRuns.Run(seeds, Environment.ProcessorCount, stopAfter: 5, _ => { });
         foreach (var line in Report.Summary(totals, TimeSpan.FromSeconds(1)).Skip(1).Concat(Report.Situations(totals)))

@@ -1,0 +1,230 @@
+using System.Globalization;
+using System.Net;
+using System.Text.Json;
+using Keva.Benchmarks;
+using Keva.Client;
+using Keva.Cluster.Tests.Capacity;
+using Keva.Cluster.Tests.Harness;
+using Keva.Cluster.Tests.Released;
+using Microsoft.Extensions.Configuration;
+using Xunit.Abstractions;
+
+namespace Keva.Cluster.Tests.Order;
+
+/// <summary>Watches and lists see one store, wherever the keys are.</summary>
+public sealed class OneOrderTests(ITestOutputHelper output)
+{
+    private const string WithoutCursors = "332313e";
+
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
+
+    [FactIfCommit(Releases.Neighbour)]
+    public Task Watches_of_all_keys_miss_and_repeat_nothing_while_the_keys_are_spread_and_brought_back_and_nodes_are_killed() =>
+        SpreadAndBringBackAsync(size: 5, keys: 10_000, Releases.Neighbour);
+
+    [FactIfCommit(WithoutCursors)]
+    [Trait(Tier.Name, Tier.Release)]
+    public Task The_same_holds_for_a_million_keys_on_nine_nodes_and_for_the_client_without_cursors() =>
+        SpreadAndBringBackAsync(size: 9, keys: 1_000_000, Releases.Neighbour, WithoutCursors);
+
+    [Fact]
+    [Trait(Tier.Name, Tier.Release)]
+    public async Task Of_100000_pairs_that_are_written_during_restarts_the_second_write_always_has_the_higher_revision()
+    {
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 6, settings: Elections.Quick);
+        await cluster.Nodes[0].SpreadAsync(parts: 4);
+        await cluster.Nodes[0].WaitForEndOfMoveAsync();
+        await using var writers = new PairWriters(cluster.Nodes, writers: 64, TimeSpan.Zero);
+        for (var round = 0; writers.Count < 100_000; round++)
+        {
+            await writers.WaitForAsync(more: 8_000);
+            await RestartAsync(cluster.Nodes[round % cluster.Nodes.Length]);
+        }
+
+        await writers.StopAndAssertOrderAsync();
+    }
+
+    [FactIfCommit(Releases.Neighbour)]
+    public async Task A_cluster_that_the_last_release_has_spread_gets_one_order_with_its_upgrade_and_its_cursors_go_on()
+    {
+        var older = await ProgramOfAsync(Releases.Neighbour);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: Elections.Quick, program: older);
+        var entry = cluster.Nodes[0];
+        await cluster.CreateSpacesAsync("app/cache/");
+        await entry.DoAsync("spread", "pair/", "--parts", "3", "--yes");
+        await using var client = new KevaClient(entry.Url);
+        await client.SetAsync("app/cache/old", "x");
+        var cursor = await client.GetCursorAsync("app/");
+        string[] missed = ["app/a", "app/cache/b", "app/cache/c", "app/d"];
+        await Task.WhenAll(missed.Select(key => client.SetAsync(key, "x")));
+        await using (var load = new WriteLoad(["pair/load"], cluster.Nodes) { PauseAfterWrite = Pause })
+        {
+            foreach (var node in cluster.Nodes)
+            {
+                await node.StopAsync();
+                node.Program = null;
+                node.Start();
+                await node.WaitUntilReadyAsync();
+            }
+
+            var refusal = await entry.Client.SendAsync(HttpMethod.Get, "/v1/storage/watch?prefix=pair/");
+            Assert.Contains("keva cluster upgrade", refusal.Text, StringComparison.Ordinal);
+            await entry.WaitUntilMembersServeAsync();
+            await entry.DoAsync("cluster", "upgrade");
+            await load.StopAsync();
+            await load.AssertAllThereAsync(entry);
+        }
+
+        await using var resumed = new HandWatcher([entry.Url], "prefix=app/", cursor);
+        await using var all = new HandWatcher([cluster.Nodes[1].Url], "prefix=pair/", await NowAsync(entry));
+        await using var writers = new PairWriters(cluster.Nodes, writers: 2, Pause);
+        await writers.WaitForAsync(more: 20);
+        await writers.StopAndAssertOrderAsync();
+        await Eventually.BecomesTrueAsync(() => !writers.Acknowledged.Except(all.Heard).Any(), "the watch has all pairs");
+        await Eventually.BecomesTrueAsync(() => long.TryParse(resumed.Id, CultureInfo.InvariantCulture, out _), "the cursor becomes a revision");
+        Assert.Equal(missed, resumed.Heard.Select(change => change.Key).Order(StringComparer.Ordinal));
+    }
+
+    [Fact]
+    public async Task A_part_without_a_majority_stops_only_the_watches_and_lists_that_need_it_and_they_name_it()
+    {
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 5, settings: Elections.Quick);
+        await cluster.Nodes[0].WaitUntilMembersServeAsync();
+        await cluster.Nodes[0].DoAsync("spread", "user/", "--parts", "1", "--yes");
+        await cluster.Nodes[0].DoAsync("space", "create", "app/cache/", "--replicas", "5");
+        await cluster.Nodes[0].WaitForWholeSpacesAsync();
+        var lost = (await cluster.ReplicasOfAsync("part:0"))[..2];
+        var witness = cluster.AllBut(lost)[0];
+        await witness.SeeKilledAsync(lost);
+        await witness.WriteToAllAsync(["app/", "app/cache/"]);
+
+        await using var others = new HandWatcher([witness.Url], "prefix=app/", await NowAsync(witness, "app/"));
+        await witness.WriteToAllAsync(["app/", "app/cache/"]);
+        await Eventually.BecomesTrueAsync(() => others.Heard.Length >= 2, "the watch of other keys goes on");
+        foreach (var path in (string[])["/v1/storage/watch", "/v1/storage/keys"])
+        {
+            var refusal = await witness.Client.SendAsync(HttpMethod.Get, path);
+            Assert.Equal(HttpStatusCode.ServiceUnavailable, refusal.Status);
+            Assert.Contains("part:0", refusal.Text, StringComparison.Ordinal);
+        }
+    }
+
+    [Fact]
+    public async Task A_watch_on_one_connection_outlasts_the_spreading_of_its_keys_and_the_end_of_the_parts()
+    {
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1, settings: ["store.empty-group-lifetime=12s"]);
+        var node = cluster.Nodes[0];
+        await using var watcher = new HandWatcher([node.Url], "prefix=", "0");
+        await using var writers = new PairWriters([node], writers: 2, Pause);
+        await Eventually.BecomesTrueAsync(() => watcher.Heard.Length > 0, "the watch has begun");
+
+        await node.DoAsync("spread", "--parts", "3", "--yes");
+        await writers.WaitForAsync(more: 10);
+        await node.DoAsync("unspread", "--yes");
+        await Eventually.BecomesTrueAsync(async () => (await node.SpacesAsync()).Length == 0, "the parts end");
+        await writers.WaitForAsync(more: 10);
+        await writers.StopAndAssertOrderAsync();
+
+        await Eventually.BecomesTrueAsync(() => watcher.Heard.Length >= writers.Count * 2, "the watch has all pairs");
+        Assert.Equal(writers.Acknowledged.Order(), watcher.Heard.Order());
+        Assert.Equal(1, watcher.Streams);
+
+        // With one group, revisions rise by one again.
+        Assert.Equal((await node.Client.SetAsync("a", "1")).Revision + 1, (await node.Client.SetAsync("a", "2")).Revision);
+    }
+
+    private static async Task<string> ProgramOfAsync(string release) =>
+        (await ReleasedBuild.OfAsync(release, Repository.Root, CancellationToken.None)).Program;
+
+    private static async Task<string> NowAsync(NodeUnderTest node, string prefix = "") =>
+        (await node.Client.SendAsync(HttpMethod.Get, $"/v1/storage/keys?limit=1&prefix={prefix}")).Revision
+        .ToString(CultureInfo.InvariantCulture);
+
+    private static async Task RestartAsync(NodeUnderTest node)
+    {
+        await node.KillAsync();
+        node.Start();
+        await node.WaitUntilReadyAsync(SpaceSteps.MaxWait);
+    }
+
+    private static (long Revision, string Key)[] HeardBy(KevaProcess program)
+    {
+        Assert.False(program.HasExited, program.Errors);
+        return
+        [
+            .. program.Output.Split('\n')[..^1].Select(line => JsonSerializer.Deserialize<JsonElement>(line))
+                .Select(change => (change.GetProperty("revision").GetInt64(), change.GetProperty("key").GetString()!)),
+        ];
+    }
+
+    private static async Task<Dictionary<string, long>> ListAsync(KevaClient client) =>
+        await client.ListAsync().ToDictionaryAsync(key => key.Key, key => key.Revision);
+
+    /// <summary>Kills the mover, a part's leader and the watchers' node, one after the other.</summary>
+    private static async Task DisturbAsync(ClusterUnderTest cluster, PairWriters writers)
+    {
+        await RestartAsync(await cluster.LeaderAsync());
+        await writers.WaitForAsync(more: 10);
+        await RestartAsync(cluster[await Eventually.ResultOfAsync(
+            async () => (await cluster.Nodes[0].SpacesAsync()).Where(part => part.TryGetProperty("leader", out _))
+                .Select(part => part.GetProperty("leader").GetString()).FirstOrDefault(),
+            "a part has a leader")]);
+        await writers.WaitForAsync(more: 10);
+        await RestartAsync(cluster.Nodes[0]);
+        await Eventually.BecomesTrueAsync(
+            async () => !await cluster.Nodes[0].IsMovingAsync(), "the keys have moved", 5 * SpaceSteps.MaxWait, Eventually.BetweenPrograms);
+    }
+
+    private async Task SpreadAndBringBackAsync(int size, int keys, params string[] releases)
+    {
+        var programs = await Task.WhenAll(releases.Select(ProgramOfAsync));
+        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: Elections.Quick);
+        var entry = cluster.Nodes[0];
+        string[] urls = [.. cluster.Nodes.Select(node => node.Url)];
+        await BulkLoad.RunAsync([(await cluster.LeaderAsync()).UserPort], connections: 64, keys, new byte[20]);
+        while (cluster.Nodes.Length < size)
+        {
+            var added = cluster.Add($"host{cluster.Nodes.Length + 1}", entry);
+            added.Start();
+            await added.WaitUntilReadyAsync(SpaceSteps.MaxWait);
+        }
+
+        await using var client = new KevaClient(string.Join(',', urls));
+        var since = await NowAsync(entry);
+        var map = await ListAsync(client);
+        await using var byHand = new HandWatcher(urls, "prefix=", since);
+        using var settings = (ConfigurationRoot)new ConfigurationBuilder().AddKeva("settings/", string.Join(',', urls)).Build();
+        string[] watch = ["kv", "watch", "--since", since, "--format", "json", "--address", string.Join(',', urls)];
+        var watchers = Array.ConvertAll(programs, program => KevaProcess.Start(watch, program: program));
+        try
+        {
+            await using var writers = new PairWriters(cluster.Nodes, writers: 4, Pause);
+            await Eventually.BecomesTrueAsync(() => watchers.All(watcher => HeardBy(watcher).Length > 0), "the watches have begun");
+            await entry.WaitUntilMembersServeAsync();
+            var plan = await entry.Client.SendAsync(HttpMethod.Put, "/v1/spread", "{}"u8.ToArray());
+            Assert.True(plan.IsSuccess && !plan.Text.Contains("watches", StringComparison.Ordinal), plan.ToString());
+            await DisturbAsync(cluster, writers);
+            await client.SetAsync("settings/colour", "green");
+            await Eventually.BecomesTrueAsync(() => settings["colour"] == "green", "the settings follow spread keys");
+            await Eventually.BecomesTrueAsync(
+                async () => (await entry.Client.SendAsync(HttpMethod.Delete, "/v1/spread")).IsSuccess, "the keys are wanted back");
+            await DisturbAsync(cluster, writers);
+            await writers.StopAndAssertOrderAsync();
+
+            var last = (await client.SetAsync("last", "x"), "last");
+            await Eventually.BecomesTrueAsync(
+                () => watchers.Select(HeardBy).Append(byHand.Heard).All(heard => heard.Contains(last)), "all watches have the last write");
+            var heard = byHand.Heard;
+            Assert.Equal(heard.Distinct().OrderBy(change => change.Revision), heard);
+            Assert.Empty(writers.Acknowledged.Except(heard));
+            Assert.All(watchers, watcher => Assert.Equal(heard.Order(), HeardBy(watcher).Order()));
+            Array.ForEach(heard, change => map[change.Key] = change.Revision);
+            var stored = await ListAsync(client);
+            Assert.True(stored.Count == map.Count && !stored.Except(map).Any(), "the list and the watch give the keys of the store");
+        }
+        finally
+        {
+            await Task.WhenAll(watchers.Select(watcher => watcher.DisposeAsync().AsTask()));
+        }
+    }
+}

@@ -103,7 +103,7 @@ internal sealed class ScaleScenario(bool isSpread = false) : IScenario
     {
         if (isSpread)
         {
-            await nine.SpaceLeadersAsync(await nine.SpreadAsync(cancellation), cancellation);
+            await nine.SpaceLeadersAsync(await nine.SpreadAsync(parts: null, cancellation), cancellation);
             return [""];
         }
 

@@ -101,13 +101,15 @@ internal sealed class KevaCluster : ServerCluster
     }
 
     /// <summary>Spreads all keys, and returns the names of the parts once the move has ended.</summary>
-    public async Task<string[]> SpreadAsync(CancellationToken cancellation)
+    /// <param name="parts">The number of parts; null to let the plan choose.</param>
+    public async Task<string[]> SpreadAsync(int? parts, CancellationToken cancellation)
     {
+        var request = parts is null ? "{}" : FormattableString.Invariant($$"""{"parts":{{parts}}}""");
         var url = $"{Nodes[0].Url}/v1/spread";
         await WaitForAsync(
             async () =>
             {
-                using var everything = new StringContent("{}", Encoding.UTF8, "application/json");
+                using var everything = new StringContent(request, Encoding.UTF8, "application/json");
                 using var answer = await Client.PutAsync(url, everything, cancellation);
                 return answer.IsSuccessStatusCode ? url : null;
             },
@@ -117,10 +119,10 @@ internal sealed class KevaCluster : ServerCluster
             async () =>
             {
                 using var layout = JsonDocument.Parse(await Client.GetStringAsync(url, cancellation));
-                var parts = Enumerable.Range(0, layout.RootElement.GetProperty("parts").GetInt32())
+                var names = Enumerable.Range(0, layout.RootElement.GetProperty("parts").GetInt32())
                     .Select(number => FormattableString.Invariant($"part:{number}"))
                     .ToArray();
-                return parts.Length == 0 || layout.RootElement.TryGetProperty("move", out _) ? null : parts;
+                return names.Length == 0 || layout.RootElement.TryGetProperty("move", out _) ? null : names;
             },
             $"the keys of {Name} keep moving",
             cancellation);

@@ -86,6 +86,7 @@ internal static class Samples
         }),
         ("ClientRequest", new ClientRequest(5, "question"u8.ToArray())),
         ("ClientAnswer", new ClientAnswer(5, default)),
+        ("RevisionReading", new RevisionReading(500)),
     ];
 
     public static PeerHello HelloOf(RaftMember member) =>

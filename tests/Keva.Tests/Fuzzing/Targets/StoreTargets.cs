@@ -32,7 +32,7 @@ internal static class StoreTargets
             [
                 "CommandCodec.TryReadEnvelope", "CommandCodec.TryReadSet", "CommandCodec.TryReadDelete", "CommandCodec.TryReadTransaction",
                 "CommandCodec.TryReadEndDue", "TransactionCodec.TryRead", "CommandCodec.IsWellFormed", "CommandCodec.ReadRanges",
-                "RangeTransactionCodec.Read",
+                "RangeTransactionCodec.Read", "CommandCodec.ReadAdvance",
             ],
             Tries = 20_000,
         },
@@ -105,6 +105,7 @@ internal static class StoreTargets
         new Transaction([], [TransactionStep.Set("n"u8.ToArray(), "-7"u8.ToArray()), TransactionStep.Increment("n"u8.ToArray(), 1)], [])
             .Encode(new ProposalOrigin(5, 6)),
         new EndDueCommand(5).Encode(default),
+        new AdvanceCommand(500).Encode(default),
         new RangeTransaction(
             [Condition.Compare("a"u8.ToArray(), CompareTarget.Version, CompareOperator.Less, 1)],
             [
@@ -149,6 +150,10 @@ internal static class StoreTargets
         {
             FuzzCheck.That(CommandCodec.TryReadEndDue(envelope.Body, out var due), "what is well-formed can be read");
             again = due.Encode(envelope.Origin);
+        }
+        else if (CommandCodec.ReadAdvance(input) is { } advance)
+        {
+            again = advance.Encode(envelope.Origin);
         }
         else
         {

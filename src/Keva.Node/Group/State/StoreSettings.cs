@@ -25,7 +25,7 @@ public sealed record StoreSettings
     public ImmutableArray<string> EvictPrefixes { get; init; } = [];
 
     /// <summary>How long a part or a space stays after its last keys have left. 0 s to one hour.</summary>
-    internal TimeSpan EmptyGroupLifetime { get; init; }
+    public TimeSpan EmptyGroupLifetime { get; init; }
 
     internal static StoreSettings Bind(SettingsSection section) => new()
     {

@@ -49,7 +49,7 @@ internal sealed class OrderRules
         }
     }
 
-    /// <summary>A watcher that knew all changes up to one revision was told the next ones. Returns the revision that it knows now.</summary>
+    /// <summary>A watcher that knew all changes up to one revision was told the next ones. Returns its new revision.</summary>
     /// <param name="ahead">The groups in which the watcher knew more.</param>
     public long OnWatched(string prefix, long since, KeyChanges next, IReadOnlyDictionary<uint, long>? ahead = null)
     {

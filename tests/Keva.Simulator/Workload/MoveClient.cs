@@ -240,7 +240,8 @@ internal sealed class MoveClient(SimulatedCluster cluster, MovePlan plan, MoveRu
                     OnRead(attempt.Began, key, record.IsNone ? default : record.Value, record.IsNone ? 0 : record.ModRevision, "read");
                     if (attempt.IsOrdered && transaction.OnlyReads)
                     {
-                        cluster.Rules.Order!.OnSeen(MovingKeys.All[key], outcome.Revision, record.IsNone ? 0 : record.ModRevision, "a read");
+                        var changedAt = record.IsNone ? 0 : record.ModRevision;
+                        cluster.Rules.Order!.OnSeen(MovingKeys.All[key], outcome.Revision, changedAt, "a read");
                     }
                 }
                 else if (step.Kind == StepKind.Delete)

@@ -53,7 +53,10 @@ internal static class SpreadCommand
             Description = "keys that are equal up to the first such delimiter after the prefix stay in one part",
         };
         var parts = NumberOption(
-            "--parts", "how many parts there are (default: the fewest that fill the nodes evenly)", "from 1 to 64", n => n is > 0 and <= MaxParts);
+            "--parts",
+            "how many parts there are (default: the fewest that fill the nodes evenly)",
+            "from 1 to 64",
+            n => n is > 0 and <= MaxParts);
         var replicas = ReplicasOption("how many nodes hold each part; 5 replicas survive two failures (default: 3)");
         var force = new Option<bool>("--force") { Description = "also spread the prefixes that programs watch or use together" };
         var status = new Option<bool>("--status") { Description = "change nothing; show where the keys are, and how far they have moved" };

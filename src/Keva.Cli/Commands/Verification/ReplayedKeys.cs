@@ -6,7 +6,8 @@ namespace Keva.Cli.Commands.Verification;
 /// <summary>Applies the changes of a watch to a first list, and compares the result with later lists.</summary>
 internal sealed class ReplayedKeys(KevaPage first)
 {
-    private readonly Dictionary<string, long> revisions = first.Keys.ToDictionary(key => key.Key, key => key.Revision);
+    private readonly Dictionary<string, long> revisions =
+        first.Keys.ToDictionary(key => key.Key, key => key.Revision, StringComparer.Ordinal);
     private readonly Queue<KevaChange> changes = new();
     private readonly Queue<KevaPage> lists = new();
     private long applied;
@@ -51,8 +52,9 @@ internal sealed class ReplayedKeys(KevaPage first)
                 Apply(changes.Dequeue());
             }
 
-            var listed = list.Keys.ToDictionary(key => key.Key, key => key.Revision);
-            var wrong = listed.Keys.Union(revisions.Keys).FirstOrDefault(key => Describe(listed, key) != Describe(revisions, key));
+            var listed = list.Keys.ToDictionary(key => key.Key, key => key.Revision, StringComparer.Ordinal);
+            var wrong = listed.Keys.Union(revisions.Keys, StringComparer.Ordinal)
+                .FirstOrDefault(key => Describe(listed, key) != Describe(revisions, key));
             if (list.Revision < applied)
             {
                 Contradiction = Say($"a list is at revision {list.Revision}, but an earlier list had a change of revision {applied}");

@@ -21,7 +21,9 @@ internal static class MovedKeys
     public static bool Return(in KeyChange change, ReadOnlySpan<byte> prefix) =>
         ReturningWith(change) is { IsEmpty: false } returned && Overlap(prefix, returned.Span);
 
-    /// <summary>Whether the change restores keys, or ends a group of which nobody knows when it last changed keys with the prefix.</summary>
+    /// <summary>
+    /// Whether the change restores keys, or ends a group of which nobody knows when it last changed keys with the prefix.
+    /// </summary>
     public static bool LeavesGap(in KeyChange change, ReadOnlyMemory<byte> prefix, SpaceTable table)
     {
         var key = change.Record.KeySpan;

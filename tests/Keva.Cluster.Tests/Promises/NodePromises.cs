@@ -83,7 +83,18 @@ internal static class NodePromises
     {
         const string Failures = "keva_server_proposals_failed_total";
         var (front, site, large) = (trial.Front, trial.Site, new string('v', Site.MaxBytes / 8));
-        await front.SetAsync(trial.Key, "kept");
+
+        // A replica that lags may report the ballast of the previous trial only now.
+        Exception? first = null;
+        await Eventually.BecomesTrueAsync(
+            async () => (first = await Record.ExceptionAsync(() => front.SetAsync(trial.Key, "kept")))
+                is not DifferenceException { Result: "store_full" },
+            "the store has room");
+        if (first is not null)
+        {
+            throw first;
+        }
+
         var ballast = new List<string>();
         var failures = await site.SumAsync(Failures, ("reason", "store_full"));
 

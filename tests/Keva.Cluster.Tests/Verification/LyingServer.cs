@@ -18,6 +18,8 @@ internal sealed class LyingServer : IAsyncDisposable
     private static readonly string[] OwnHeaders = ["Content-Length", "Transfer-Encoding", "Date", "Server", "Connection", "Keep-Alive"];
 
     private readonly HttpListener listener = new();
+    private readonly CancellationTokenSource ended = new();
+    private readonly HttpClient watches;
     private readonly NodeClient node;
     private readonly Func<InterceptedRequest, Func<Task<Answer>>, Task<Answer>> answer;
     private readonly Task serving;
@@ -28,6 +30,7 @@ internal sealed class LyingServer : IAsyncDisposable
     {
         this.answer = answer;
         node = new NodeClient(behind.Url);
+        watches = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { BaseAddress = new Uri(behind.Url) };
         Url = string.Create(CultureInfo.InvariantCulture, $"http://127.0.0.1:{FreePorts.Next()}");
         listener.Prefixes.Add(Url + "/");
         listener.Start();
@@ -39,8 +42,11 @@ internal sealed class LyingServer : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         listener.Close();
+        await ended.CancelAsync();
         await serving;
         node.Dispose();
+        watches.Dispose();
+        ended.Dispose();
     }
 
     private async Task ServeAsync()
@@ -67,6 +73,12 @@ internal sealed class LyingServer : IAsyncDisposable
             using var body = new MemoryStream();
             await context.Request.InputStream.CopyToAsync(body);
             var request = new InterceptedRequest(context.Request.HttpMethod, context.Request.RawUrl!);
+            if (request.Path.StartsWith("/v1/storage/watch", StringComparison.Ordinal))
+            {
+                await PassOnWatchAsync(request.Path, context.Response);
+                return;
+            }
+
             var given = await answer(
                 request,
                 () => node.SendAsync(
@@ -91,6 +103,28 @@ internal sealed class LyingServer : IAsyncDisposable
         {
             // The client or the node has gone.
             context.Response.Abort();
+        }
+    }
+
+    private async Task PassOnWatchAsync(string path, HttpListenerResponse response)
+    {
+        try
+        {
+            using var given = await watches.GetAsync(path, HttpCompletionOption.ResponseHeadersRead, ended.Token);
+            response.StatusCode = (int)given.StatusCode;
+            response.ContentType = given.Content.Headers.ContentType?.ToString();
+            foreach (var (name, values) in given.Headers.Where(header => header.Key.StartsWith("Keva-", StringComparison.Ordinal)))
+            {
+                response.Headers[name] = values.First();
+            }
+
+            response.SendChunked = true;
+            await given.Content.CopyToAsync(response.OutputStream, ended.Token);
+            response.Close();
+        }
+        catch (OperationCanceledException)
+        {
+            response.Abort();
         }
     }
 }

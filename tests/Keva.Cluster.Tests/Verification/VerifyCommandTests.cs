@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Net;
+using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Keva.Cluster.Tests.Harness;
@@ -103,6 +104,34 @@ public sealed class VerifyCommandTests(ITestOutputHelper output)
         Assert.Contains(
             lost.GetProperty("operations").EnumerateArray(),
             operation => operation.GetProperty("request").GetString() == "set" && operation.GetProperty("node").GetString() == "host1");
+    }
+
+    [FactOnLinux]
+    public async Task A_list_that_contradicts_the_watch_is_found()
+    {
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
+        var lists = 0;
+        await using var liar = new LyingServer(cluster.Nodes[0], async (request, forward) =>
+        {
+            var given = await forward();
+            if (request.Method != "GET" || !request.Path.StartsWith("/v1/storage/keys", StringComparison.Ordinal) || !given.IsSuccess)
+            {
+                return given;
+            }
+
+            Interlocked.Increment(ref lists);
+            var empty = $$"""{"revision":{{given.Json.GetProperty("revision")}},"keys":[],"more":false}""";
+            return given with { Body = Encoding.UTF8.GetBytes(empty) };
+        });
+
+        await using var run = KevaProcess.Start(["verify", "--address", liar.Url]);
+        await Eventually.BecomesTrueAsync(() => lists >= 2, "the command lists its keys");
+        await SaysAsync(run, Enough);
+        run.Send(UnixSignal.Interrupt);
+
+        var end = await run.WaitForEndAsync();
+        Assert.Equal(PromiseBroken, end.ExitCode);
+        Assert.Matches("watches +BROKEN: ", end.Output);
     }
 
     [FactOnLinux]

@@ -190,13 +190,13 @@ public sealed class ConfigurationErrorTests(ITestOutputHelper output)
         using var settings = JsonDocument.Parse(group.Output);
         Assert.Equal(
             [
-                "store.evict-prefixes", "store.history-bytes", "store.max-bytes", "store.max-key-bytes", "store.max-value-bytes",
-                "store.previous-values",
+                "store.empty-group-lifetime", "store.evict-prefixes", "store.history-bytes", "store.max-bytes", "store.max-key-bytes",
+                "store.max-value-bytes", "store.previous-values",
             ],
             settings.RootElement.EnumerateArray().Select(setting => setting.GetProperty("path").GetString()));
         Assert.All(
             settings.RootElement.EnumerateArray(),
-            setting => Assert.Matches("Size, |Values: ", setting.GetProperty("description").GetString()));
+            setting => Assert.Matches("Size, |Time, |Values: ", setting.GetProperty("description").GetString()));
 
         var unknown = await KevaProcess.RunAsync(["config", "show", "raft.election-timeuot"]);
         Assert.Equal(2, unknown.ExitCode);

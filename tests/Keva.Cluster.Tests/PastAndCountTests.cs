@@ -41,7 +41,8 @@ public sealed class PastAndCountTests(ITestOutputHelper output)
         }
 
         Assert.Equal(6, (await ListAsync(node, $"count=true&limit=1")).Json.GetProperty("count").GetInt32());
-        Assert.Equal("bad_request", (await ListAsync(node, $"revision=1")).Code);
+        var first = (await ListAsync(node, $"prefix=s/")).Json.GetProperty("keys")[0].GetProperty("revision").GetInt64();
+        Assert.Equal(4, (await ListAsync(node, $"count=true&revision={first}")).Json.GetProperty("count").GetInt32());
     }
 
     [Fact]

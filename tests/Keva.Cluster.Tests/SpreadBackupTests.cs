@@ -43,7 +43,7 @@ public sealed class SpreadBackupTests(ITestOutputHelper output) : IDisposable
         Assert.Equal(expected, await RecordsOfAsync(await DownloadAsync(cluster.Nodes[1])));
         var groups = await cluster.Nodes[0].SpacesAsync();
         Assert.Contains("shop/", groups.Select(NameOf), StringComparer.Ordinal);
-        Assert.InRange(groups.Count(group => NameOf(group).StartsWith("part:", StringComparison.Ordinal)), 3, 9);
+        Assert.Single(groups, group => NameOf(group).StartsWith("part:", StringComparison.Ordinal));
         Assert.Equal("x", (await cluster.Nodes[2].Client.GetAsync("shop/probe")).Text);
         Assert.InRange((await cluster.Nodes[2].Client.SetAsync("draft", "new")).Revision, 1_000_000_000_000, long.MaxValue);
         var again = await cluster.Nodes[0].OperateAsync("restore", file, "--spread");

@@ -64,9 +64,9 @@ public sealed class SpreadTests(ITestOutputHelper output) : IDisposable
     }
 
     [Fact]
-    public async Task Spread_keys_are_imported_exported_and_verified_and_return_unchanged_while_a_watched_prefix_stays()
+    public async Task Spread_keys_are_imported_exported_and_verified_and_return_unchanged_while_a_watch_follows_them()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: ["store.empty-group-lifetime=2s"]);
         var node = cluster.Nodes[0];
         await node.DoAsync("import", await WriteKeysAsync("user:", 1500));
         await node.DoAsync("kv", "set", "user:brief", "x", "--ttl", "1h");
@@ -77,7 +77,7 @@ public sealed class SpreadTests(ITestOutputHelper output) : IDisposable
 
         var asked = await node.OperateAsync("spread", "--parts", "3");
         Assert.Equal(2, asked.ExitCode);
-        Assert.Matches("app/ .* watches", asked.Output);
+        Assert.DoesNotContain("app/", asked.Output, StringComparison.Ordinal);
         Assert.Equal(0, (await LayoutAsync(node)).Parts);
 
         await node.DoAsync("spread", "--parts", "3", "--yes");

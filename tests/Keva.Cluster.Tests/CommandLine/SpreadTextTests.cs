@@ -27,17 +27,16 @@ public sealed class SpreadTextTests
             About 1,000,000 keys (117.7 MiB) will move.
             The cluster keeps serving meanwhile, and the keys keep their revisions and deadlines.
 
-            Each further node adds room. Write throughput rises if hundreds of concurrent callers use the .NET client.
-            Single HTTP requests may get slower.
+            Each further node adds room. Write throughput rises if there are hundreds of concurrent callers.
             For spread keys, you lose:
-            - watches of a prefix, atomic deletes of a prefix, and writing transactions over several keys
+            - atomic deletes of a prefix, and writing transactions over several keys
             - keys that end with a session
             - access for etcd's clients
-            'keva unspread' brings these features back. But the nodes can never again be downgraded to a release without spreading.
+            'keva unspread' brings these features back. But the nodes can never again be downgraded to an older release.
 
             These prefixes stay in the main group, where everything works as before:
             prefix  keys  size     reason
-            app/    12    1.2 KiB  a program watches these keys
+            app/    12    1.2 KiB  a program watches these keys, and a member is down or runs an older release
 
             The nodes have counted for 60 minutes how programs use the keys. If a program runs less often, name its prefix with --keep.
             The plan lacks the counts of host3.

@@ -81,7 +81,8 @@ public sealed class OneOrderTests(ITestOutputHelper output)
         await writers.WaitForAsync(more: 20);
         await writers.StopAndAssertOrderAsync();
         await Eventually.BecomesTrueAsync(() => !writers.Acknowledged.Except(all.Heard).Any(), "the watch has all pairs");
-        await Eventually.BecomesTrueAsync(() => long.TryParse(resumed.Id, CultureInfo.InvariantCulture, out _), "the cursor becomes a revision");
+        await Eventually.BecomesTrueAsync(
+            () => long.TryParse(resumed.Id, CultureInfo.InvariantCulture, out _), "the cursor becomes a revision");
         Assert.Equal(missed, resumed.Heard.Select(change => change.Key).Order(StringComparer.Ordinal));
     }
 

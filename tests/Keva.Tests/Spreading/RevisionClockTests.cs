@@ -1,0 +1,46 @@
+using Keva.Node.Base.Contracts;
+
+namespace Keva.Tests.Spreading;
+
+public sealed class RevisionClockTests
+{
+    private readonly ManualTime time = new();
+
+    [Fact]
+    public void The_clock_goes_on_from_a_higher_revision_and_ignores_a_lower_one()
+    {
+        var clock = new RevisionClock(time);
+        time.Advance(TimeSpan.FromSeconds(1));
+        Assert.Equal(500_000, clock.Now);
+
+        clock.Meet(7_000_000);
+        clock.Meet(3);
+        time.Advance(TimeSpan.FromMilliseconds(2));
+
+        Assert.Equal(7_001_000, clock.Now);
+    }
+
+    [Fact]
+    public void The_highest_revision_of_concurrent_callers_wins()
+    {
+        var clock = new RevisionClock(time);
+
+        Parallel.For(0, 100_000, revision => clock.Meet(revision));
+
+        Assert.Equal(99_999, clock.Now);
+    }
+
+    [Fact]
+    public void A_busy_node_announces_its_reading_40_times_a_second()
+    {
+        var clock = new RevisionClock(time);
+        var announcements = 0;
+        for (var millisecond = 0; millisecond < 1000; millisecond++)
+        {
+            time.Advance(TimeSpan.FromMilliseconds(1));
+            announcements += clock.TakeAnnouncement(clock.Now) ? 1 : 0;
+        }
+
+        Assert.Equal(40, announcements);
+    }
+}

@@ -12,7 +12,7 @@ internal sealed record SpreadRequest
 
     public IReadOnlyList<string> Keep { get; init; } = [];
 
-    /// <summary>Null means one part for each node, and never fewer parts than there are.</summary>
+    /// <summary>Null means the fewest parts that fill the nodes evenly, but never fewer parts than there are.</summary>
     public int? Parts { get; init; }
 
     /// <summary>Null keeps the number that the parts have.</summary>

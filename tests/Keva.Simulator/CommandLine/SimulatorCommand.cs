@@ -35,7 +35,7 @@ internal static class SimulatorCommand
         };
         var situations = new Option<bool>("--situations") { Description = "Tell how often each rare situation was reached." };
         var planted = new Option<bool>("--planted") { Description = "Plant known bugs, one at a time, and tell which rule catches each." };
-        var only = new Option<string?>("--only") { Description = "With --planted: only bugs whose name contains this." };
+        var only = new Option<string?>("--only") { Description = "With --planted: only bugs of this area, or with this in their name." };
         var quick = new Option<bool>("--quick") { Description = "With --planted: begin with the seed that is known to catch the bug." };
         var note = new Option<bool>("--note") { Description = "With --planted: write the seed that caught each bug into its file." };
         var awake = new Option<string[]>("--awake")

@@ -23,7 +23,7 @@ internal sealed class PlantedRuns(PlantedCopy copy, bool quick, int seeds, Actio
 
     private readonly Dictionary<string, Catching> results = new(StringComparer.Ordinal);
 
-    /// <param name="only">Tests only bugs whose name contains this text; null for all bugs.</param>
+    /// <param name="only">Tests only bugs of this area, or whose name contains this text; null for all bugs.</param>
     /// <param name="quick">Whether to begin with the seed that is known to catch the bug.</param>
     /// <param name="seeds">How many seeds to run until a bug counts as not caught.</param>
     /// <param name="threads">The number of bugs that are tested at the same time.</param>
@@ -35,7 +35,7 @@ internal sealed class PlantedRuns(PlantedCopy copy, bool quick, int seeds, Actio
         var all = BugFileReader.ReadAll(FolderOfBugs(repository));
         var copy = new PlantedCopy(repository);
         copy.Make(all);
-        var bugs = all.Where(bug => only is null || bug.Name.Contains(only, StringComparison.Ordinal)).ToArray();
+        var bugs = all.Where(bug => only is null || bug.Area == only || bug.Name.Contains(only, StringComparison.Ordinal)).ToArray();
         var runs = new PlantedRuns(copy, quick, seeds, onCaught);
         var groups = bugs.GroupBy(bug => string.Concat(bug.SeedOptions), StringComparer.Ordinal);
         return [.. groups.SelectMany(alike => runs.Catch([.. alike], threads))];

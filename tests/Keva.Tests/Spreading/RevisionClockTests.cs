@@ -21,6 +21,16 @@ public sealed class RevisionClockTests
     }
 
     [Fact]
+    public void A_machine_whose_clock_runs_backwards_gives_no_negative_revision()
+    {
+        var clock = new RevisionClock(time);
+
+        time.Skip(TimeSpan.FromSeconds(-3));
+
+        Assert.Equal(0, clock.Now);
+    }
+
+    [Fact]
     public void The_highest_revision_of_concurrent_callers_wins()
     {
         var clock = new RevisionClock(time);

@@ -39,7 +39,8 @@ internal sealed class RevisionClock(TimeProvider clock)
     /// <summary>Whether writes take their revisions from this counter. In a cluster with one group, revisions rise by one.</summary>
     public bool IsInUse => isEnabled && hasGroups;
 
-    public long Now => Volatile.Read(ref offset) + Elapsed;
+    /// <summary>Never negative, even if the machine's clock runs backwards, because no replica could read such a command.</summary>
+    public long Now => Math.Max(0, Volatile.Read(ref offset) + Elapsed);
 
     private long Elapsed => clock.GetElapsedTime(startedAt).Ticks / (TimeSpan.TicksPerMillisecond / PerMillisecond);
 

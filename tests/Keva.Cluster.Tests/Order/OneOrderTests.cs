@@ -134,6 +134,26 @@ public sealed class OneOrderTests(ITestOutputHelper output)
         Assert.Equal((await node.Client.SetAsync("a", "1")).Revision + 1, (await node.Client.SetAsync("a", "2")).Revision);
     }
 
+    [Theory]
+    [InlineData("s/")]
+    [InlineData("s/a")]
+    [InlineData("")]
+    public async Task A_watch_from_before_the_founding_of_a_space_has_the_earlier_changes_of_its_keys(string prefix)
+    {
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
+        var node = cluster.Nodes[0];
+        await node.DoAsync("cluster", "upgrade");
+        var set = (await node.Client.SetAsync("s/a", "in the main group")).Revision;
+        await node.DoAsync("kv", "delete", "s/a");
+        await cluster.CreateSpacesAsync("s/");
+        var last = (await node.Client.SetAsync("s/a", "in the space")).Revision;
+
+        await using var watcher = new HandWatcher([node.Url], $"prefix={prefix}", (set - 1).ToString(CultureInfo.InvariantCulture));
+
+        await Eventually.BecomesTrueAsync(() => watcher.Heard.Contains((last, "s/a")), "the watch has the last change");
+        Assert.Equal([set, set + 1, last], watcher.Heard.Select(change => change.Revision));
+    }
+
     private static async Task<string> ProgramOfAsync(string release) =>
         (await ReleasedBuild.OfAsync(release, Repository.Root, CancellationToken.None)).Program;
 

@@ -172,7 +172,8 @@ internal sealed class WatchMerge(MergedGroups groups, ReadOnlyMemory<byte> prefi
 
         foreach (var source in sources.Where(source => streams.TrueForAll(stream => stream.Source.Group != source.Group)))
         {
-            var known = Math.Max(source.FoundedAt, ahead?.GetValueOrDefault(source.Group) ?? 0);
+            // A narrow merge must not skip the time before a group's founding, because another group had the keys then.
+            var known = Math.Max(isNarrow ? 0 : source.FoundedAt, ahead?.GetValueOrDefault(source.Group) ?? 0);
             streams.Add(new GroupStream(source, Position is { } position ? Math.Max(position, known) : null));
         }
 

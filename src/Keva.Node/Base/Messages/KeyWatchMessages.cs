@@ -41,6 +41,9 @@ public sealed record WatchKeys(ReadOnlyMemory<byte> Prefix, long? Since, Channel
     /// </summary>
     internal bool FollowsAllGroups { get; init; }
 
+    /// <summary>Whether the group gets its keys by a move. Its replica then has no keys until it has applied a layout.</summary>
+    internal bool NeedsLayout { get; init; }
+
     /// <summary>For a watch of several groups: the groups in which the watcher has come further than <see cref="Since"/>.</summary>
     internal IReadOnlyDictionary<uint, long>? Ahead { get; init; }
 

@@ -35,6 +35,7 @@ public sealed class HttpGatewayActor : UntypedActor, IWithTimers
     private readonly GatewayStatistics statistics;
     private readonly ClusterEventLog events;
     private readonly bool isOfSpace;
+    private readonly bool needsLayout;
     private NodeId spaceLeader;
     private IActorRef? consensus;
     private IActorRef? store;
@@ -65,6 +66,7 @@ public sealed class HttpGatewayActor : UntypedActor, IWithTimers
         this.wallClock = wallClock;
         this.statistics = statistics;
         isOfSpace = options.IsOfSpace;
+        needsLayout = options.NeedsLayout;
         events = new ClusterEventLog(wallClock);
         events.OnView(views.Current);
         writes = new WriteTracker<IActorRef>(options, traces);
@@ -219,7 +221,7 @@ public sealed class HttpGatewayActor : UntypedActor, IWithTimers
         }
         else
         {
-            watching!.Forward(message);
+            watching!.Forward(message with { NeedsLayout = needsLayout });
         }
     }
 

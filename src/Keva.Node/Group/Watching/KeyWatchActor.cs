@@ -158,7 +158,8 @@ public sealed class KeyWatchActor : UntypedActor, IWithTimers
             return;
         }
 
-        if (message.FollowsAllGroups ? spaces.IsInRepair : !spaces.ServesWatch(message.Prefix, message.IsOfKey))
+        var hasKeys = !spaces.AwaitsMove(message.NeedsLayout) && spaces.ServesWatch(message.Prefix, message.IsOfKey);
+        if (message.FollowsAllGroups ? spaces.IsInRepair : !hasKeys)
         {
             Sender.Tell(new KeysWatched(null, KevaFailure.Elsewhere));
             return;

@@ -52,7 +52,7 @@ internal sealed class WatchRouter(SpaceDirectory directory, Func<Space?, ValueTa
             return MergedWatch.Refused(refusal);
         }
 
-        var first = await BeginAsync(groups, isInOne ? only : null, prefix, since?.Revision, cancellation);
+        var first = await BeginAsync(groups, isInOne ? only : null, prefix, since?.Revision, cancellation, isOneOfSeveral: !isInOne);
         if (first.Error is null && since?.Spaces.Keys.Except(spaces.Select(space => space.Group)).Any() == true)
         {
             first.Dispose();
@@ -132,11 +132,17 @@ internal sealed class WatchRouter(SpaceDirectory directory, Func<Space?, ValueTa
     {
         // A space that the cursor does not name was created later, so the client needs all its changes.
         var since = cursor?.Spaces.GetValueOrDefault(space.Group, space.Start.Revision);
-        return new GroupWatch(space.Group, await BeginAsync(groups, space, space.Prefix, since, CancellationToken.None), since);
+        var watch = await BeginAsync(groups, space, space.Prefix, since, CancellationToken.None, isOneOfSeveral: true);
+        return new GroupWatch(space.Group, watch, since);
     }
 
     private async Task<KeyWatch> BeginAsync(
-        KeyGroups groups, Space? space, ReadOnlyMemory<byte> prefix, long? since, CancellationToken cancellation)
+        KeyGroups groups,
+        Space? space,
+        ReadOnlyMemory<byte> prefix,
+        long? since,
+        CancellationToken cancellation,
+        bool isOneOfSeveral = false)
     {
         if (await storeOf(space) is not { } store)
         {
@@ -148,7 +154,9 @@ internal sealed class WatchRouter(SpaceDirectory directory, Func<Space?, ValueTa
             return KeyWatch.Refused(IsOutdated(groups, prefix) ? TransactionRefusals.Elsewhere : future);
         }
 
-        var watch = await store.WatchAsync(prefix, since, cancellation);
+        var watch = isOneOfSeveral && store is KeyValueService service
+            ? await service.WatchAsync(watcher => new WatchKeys(prefix, since, watcher) { IsOneOfSeveral = true }, cancellation)
+            : await store.WatchAsync(prefix, since, cancellation);
         if (!IsOutdated(groups, prefix))
         {
             return watch;

@@ -47,6 +47,9 @@ public sealed record WatchKeys(ReadOnlyMemory<byte> Prefix, long? Since, Channel
     /// <summary>For a watch of several groups: the groups in which the watcher has come further than <see cref="Since"/>.</summary>
     internal IReadOnlyDictionary<uint, long>? Ahead { get; init; }
 
+    /// <summary>Whether the client has a further watch in each of the other groups. No merge may continue this one then.</summary>
+    internal bool IsOneOfSeveral { get; init; }
+
     /// <summary>Whether the watcher has begun in one group, and needs no answer. It gets the missed changes through its channel.</summary>
     internal bool IsContinued { get; init; }
 }

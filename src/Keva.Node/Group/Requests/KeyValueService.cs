@@ -99,7 +99,7 @@ internal sealed class KeyValueService(IActorRef gateway, ClusterViewHolder views
         var channel = Backlog.Open(MaxUnread);
         var request = requestFor(channel.Writer);
         IActorRef? successor = null;
-        channel.TryContinue = request.IsOfKey || SystemKeys.Contains(request.Prefix.Span) ? null : TryContinue;
+        channel.TryContinue = request.IsOfKey || request.IsOneOfSeveral || SystemKeys.Contains(request.Prefix.Span) ? null : TryContinue;
         bool TryContinue(long revision)
         {
             successor = FindSuccessor();

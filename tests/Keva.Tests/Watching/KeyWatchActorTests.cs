@@ -43,6 +43,18 @@ public sealed class KeyWatchActorTests
         }
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_replica_that_has_yet_to_get_its_keys_serves_only_a_watcher_that_follows_all_groups(bool followsAll)
+    {
+        var channel = Channel.CreateUnbounded<KeyChanges>();
+
+        Tell(new WatchKeys("a"u8.ToArray(), Since: 5, channel.Writer) { NeedsLayout = true, FollowsAllGroups = followsAll });
+
+        Assert.Equal(!followsAll, answers[^1].Failure is { IsElsewhere: true });
+    }
+
     [Fact]
     public void A_watcher_that_hears_of_no_change_is_woken_each_ten_seconds_if_little_is_written()
     {

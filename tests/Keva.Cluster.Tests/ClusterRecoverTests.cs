@@ -70,6 +70,7 @@ public sealed class ClusterRecoverTests(ITestOutputHelper output)
         wiped.Start();
         NodeUnderTest[] both = [survivor, wiped];
         await both.WaitForMembersAsync(both, voters: 2);
+        await wiped.WaitUntilReadyAsync();
         Assert.Equal("value 0", (await wiped.Client.GetAsync(KeyOf(0))).Text);
     }
 

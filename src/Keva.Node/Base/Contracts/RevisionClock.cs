@@ -5,8 +5,8 @@ namespace Keva.Node.Base.Contracts;
 /// follows monotonic time, and jumps to any higher revision that the node meets. Any thread may use this class.
 /// </summary>
 /// <remarks>
-/// A wrong counter can give a later write a lower revision than an earlier write in another group. It cannot lose a change, and it cannot
-/// disturb the order within a group.
+/// A counter that lags can give a later write a lower revision than an earlier write in another group. It cannot lose a change, and it
+/// cannot disturb the order within a group.
 /// </remarks>
 internal sealed class RevisionClock(TimeProvider clock)
 {

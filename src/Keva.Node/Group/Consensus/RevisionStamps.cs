@@ -9,7 +9,7 @@ namespace Keva.Node.Group.Consensus;
 
 /// <summary>
 /// Gives each batch of a leader its place in the order of all Raft groups. The leader tells the other nodes of that place while it
-/// replicates the batch. So a write that begins after the batch's answers gets a higher revision on any node.
+/// replicates the batch. So a write that begins after the batch's answers gets a higher revision, unless that message is late.
 /// </summary>
 internal sealed class RevisionStamps(
     RevisionClock clock, IReadOnlyDictionary<NodeId, PeerConnected> connected, Action<NodeId, RaftMessage> send)

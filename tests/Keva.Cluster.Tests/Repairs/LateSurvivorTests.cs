@@ -89,7 +89,7 @@ public sealed class LateSurvivorTests(ITestOutputHelper output)
         // With a key of its own, the survivor cannot join through gossip.
         slow.Seeds = [first.PeerAddress];
         slow.Start($"gossip.encrypt-key={Convert.ToBase64String(new byte[32])}");
-        await slow.WaitForLogAsync("none of");
+        await slow.WaitUntilLiveAsync();
         var repair = await first.OperateAsync("cluster", "repair", "--yes");
 
         Assert.Contains($"hear from {slow.Name}", repair.Output, StringComparison.Ordinal);

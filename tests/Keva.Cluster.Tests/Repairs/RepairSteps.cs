@@ -64,6 +64,10 @@ internal static partial class RepairSteps
     public static async Task<string> ReadWhenServedAsync(this NodeUnderTest node, string key) => (await Eventually.ResultOfAsync(
         async () => await node.Client.GetAsync(key) is { IsSuccess: true } answer ? answer : null, $"{key} serves")).Text;
 
+    /// <summary>Waits until the node answers on its HTTP port, even if it is not ready.</summary>
+    public static Task WaitUntilLiveAsync(this NodeUnderTest node) =>
+        Eventually.BecomesTrueAsync(() => IsLiveAsync(node), $"{node.Name} answers");
+
     private static async Task TakeAsync(Match step, NodeUnderTest node)
     {
         if (step.Groups["verb"].Value == "stop")
@@ -74,7 +78,7 @@ internal static partial class RepairSteps
 
         node.Seeds = step.Groups["seed"] is { Success: true } seed ? [seed.Value] : [];
         node.Start();
-        await Eventually.BecomesTrueAsync(() => IsLiveAsync(node), $"{node.Name} answers");
+        await node.WaitUntilLiveAsync();
     }
 
     private static async Task<bool> IsLiveAsync(NodeUnderTest node)

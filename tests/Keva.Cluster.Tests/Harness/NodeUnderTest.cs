@@ -154,8 +154,9 @@ internal sealed class NodeUnderTest(string name, string? configFile, string dire
         }
     }
 
-    public Task WaitForLogAsync(string text, TimeSpan? deadline = null) =>
-        Eventually.BecomesTrueAsync(() => Log.Contains(text, StringComparison.Ordinal), $"{Name} logs '{text}'", deadline);
+    /// <summary>Waits for a line of the present process. A line from before a restart says nothing about that process.</summary>
+    public Task WaitForLogAsync(string text, TimeSpan? deadline = null) => Eventually.BecomesTrueAsync(
+        () => (Process.Errors + Process.Output).Contains(text, StringComparison.Ordinal), $"{Name} logs '{text}'", deadline);
 
     public async ValueTask DisposeAsync()
     {

@@ -37,7 +37,11 @@ public sealed record CommitNotice(Term Term, LogIndex CommitIndex) : RaftMessage
 /// the leader's.
 /// </summary>
 public sealed record HeartbeatRequest(Term Term, LogIndex CommitIndex, long Round, StateHashMark StateHash)
-    : RaftMessage(Term);
+    : RaftMessage(Term)
+{
+    /// <summary>The sender's <see cref="RevisionReading"/>; 0 for none.</summary>
+    internal long Reading { get; init; }
+}
 
 /// <summary>
 /// The answer to a <see cref="HeartbeatRequest"/>. <paramref name="CanPersist"/> is false while the sender's disk accepts no writes: such a
@@ -47,7 +51,11 @@ public sealed record HeartbeatRequest(Term Term, LogIndex CommitIndex, long Roun
 /// </summary>
 public sealed record HeartbeatResponse(
     Term Term, long Round, LogIndex AppliedIndex, StateHashMark StateHash, bool CanPersist, TimeSpan LeaseTime)
-    : RaftMessage(Term);
+    : RaftMessage(Term)
+{
+    /// <inheritdoc cref="HeartbeatRequest.Reading"/>
+    internal long Reading { get; init; }
+}
 
 /// <summary>
 /// The hash of the state machine directly after it has applied the entry at <paramref name="Index"/>. All servers

@@ -1,4 +1,5 @@
 using Keva.Api;
+using Keva.Node.Base.Contracts;
 using Keva.Simulator.Actors;
 using Keva.Simulator.Faults;
 using Keva.Simulator.Losses;
@@ -66,6 +67,9 @@ internal sealed class OrderRun(SimulatedCluster cluster, OrderPlan plan, Dice di
         terminal.Await("the watcher of all keys has the last change", () => watchers[0].Known >= Rules.LastRevision);
         var lastCommit = (Count: Commits, At: cluster.World.Now);
         terminal.Await("an idle cluster with watches commits nothing", IsIdle);
+        var readings = cluster.Running.Select(process => process.Spaces.Revisions.Now).ToArray();
+        var apart = (readings.Max() - readings.Min()) / RevisionClock.PerMillisecond;
+        Require(plan.HasWildCounters || apart < 5, "one order: idle counters stay together", $"they are {apart} ms apart");
 
         bool IsIdle()
         {

@@ -79,9 +79,9 @@ public sealed class RaftActor : UntypedActor, IWithTimers
             IsLastChoice = health.IsClockOff,
             HoldsReads = () => admission!.IsExpiring,
         };
-        ports = new RaftActorPorts(collaborators, Self, OnChangeEnded);
-        stamps = new RevisionStamps(setup.Revisions, connected, (peer, reading) => ports.Send(peer, setup.Group, reading));
+        stamps = new RevisionStamps(setup.Revisions, connected, (peer, reading) => ports!.Send(peer, setup.Group, reading));
         stamps.Recover(core.Log);
+        ports = new RaftActorPorts(collaborators, Self, OnChangeEnded) { Complete = stamps.WithReading };
         driver = new RaftDriver(setup.Group, options, core, ports.AsPorts(), server.Reset)
         {
             PrefaceOf = stamps.PrefaceOf,

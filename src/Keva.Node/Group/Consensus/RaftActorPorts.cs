@@ -21,6 +21,9 @@ internal sealed class RaftActorPorts(RaftCollaborators actors, IActorRef self, A
     /// <summary>For each node that can be reached, the actor that sends messages to it.</summary>
     public IReadOnlyDictionary<NodeId, IActorRef> Peers { get; set; } = new Dictionary<NodeId, IActorRef>();
 
+    /// <summary>Adds to a message what Raft does not know of.</summary>
+    public Func<RaftMessage, RaftMessage> Complete { get; init; } = static message => message;
+
     public RaftPorts AsPorts() => new(this, this, this, this, this, this);
 
     public void Write(JournalWrite write) => actors.Journal.Tell(new PersistWrite(write), self);
@@ -32,7 +35,7 @@ internal sealed class RaftActorPorts(RaftCollaborators actors, IActorRef self, A
     {
         if (Peers.TryGetValue(to, out var peer))
         {
-            peer.Tell(new SendToPeer(to, group, message), self);
+            peer.Tell(new SendToPeer(to, group, Complete(message)), self);
         }
     }
 

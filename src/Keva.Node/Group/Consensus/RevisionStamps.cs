@@ -27,6 +27,14 @@ internal sealed class RevisionStamps(
         }
     }
 
+    /// <summary>Adds the reading to a heartbeat, so that the counters do not drift apart while nobody writes.</summary>
+    public RaftMessage WithReading(RaftMessage message) => message switch
+    {
+        HeartbeatRequest heartbeat when clock.IsInUse => heartbeat with { Reading = clock.Now },
+        HeartbeatResponse heartbeat when clock.IsInUse => heartbeat with { Reading = clock.Now },
+        _ => message,
+    };
+
     /// <summary>The other node may have restarted, or missed a reading.</summary>
     public void OnConnected(PeerConnected peer)
     {

@@ -97,6 +97,11 @@ public sealed class InboundPeers(ILogger logger, TimeProvider clock) : IInboundP
 
     public void OnMessage(NodeId from, GroupId group, RaftMessage message)
     {
+        if (ReadingOf(message) is > 0 and var reading)
+        {
+            Revisions?.Meet(reading);
+        }
+
         if (message is ClientRequest request)
         {
             requests.Tell(new RequestReceived(from, group, request), ActorRefs.NoSender);
@@ -105,11 +110,7 @@ public sealed class InboundPeers(ILogger logger, TimeProvider clock) : IInboundP
         {
             answers.Tell(new AnswerReceived(from, group, answer), ActorRefs.NoSender);
         }
-        else if (message is RevisionReading reading)
-        {
-            Revisions?.Meet(reading.Revision);
-        }
-        else if (groups.TryGetValue(group, out var consensus))
+        else if (message is not RevisionReading && groups.TryGetValue(group, out var consensus))
         {
             consensus.Tell(new PeerMessageReceived(from, message), ActorRefs.NoSender);
         }
@@ -127,6 +128,14 @@ public sealed class InboundPeers(ILogger logger, TimeProvider clock) : IInboundP
             rejections.Add(remoteEndPoint, reason);
         }
     }
+
+    private static long ReadingOf(RaftMessage message) => message switch
+    {
+        RevisionReading reading => reading.Revision,
+        HeartbeatRequest heartbeat => heartbeat.Reading,
+        HeartbeatResponse heartbeat => heartbeat.Reading,
+        _ => 0,
+    };
 
     private sealed record Known(ClusterConfiguration? Configuration, FrozenDictionary<NodeId, string> Connected);
 }

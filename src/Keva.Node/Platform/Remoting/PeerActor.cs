@@ -104,9 +104,8 @@ public sealed class PeerActor : UntypedActor, IWithTimers
         }
     }
 
-    // A reading comes with writes, so it often shares a bundle with them.
     private static bool IsBulk(RaftMessage message) => message is AppendEntriesRequest or InstallSnapshotRequest or ForwardProposals
-        or ForwardBarrier or ClientRequest or ClientAnswer or RevisionReading;
+        or ForwardBarrier or ClientRequest or ClientAnswer;
 
     private void OnSend(SendToPeer message)
     {

@@ -1,5 +1,4 @@
 using Keva.Raft.Messages;
-using Keva.Store.Commands;
 
 namespace Keva.Node.Platform.Remoting.Codec;
 
@@ -35,11 +34,7 @@ internal static class ClientCodec
 
     public static Wire.RevisionReading ToWire(RevisionReading message) => new() { Revision = message.Revision };
 
-    public static RevisionReading FromWire(Wire.RevisionReading wire, ref FieldChecks checks)
-    {
-        checks.Require(wire.Revision is >= 0 and <= AdvanceCommand.MaxRevision / 2, "no store has this revision");
-        return new RevisionReading(wire.Revision);
-    }
+    public static RevisionReading FromWire(Wire.RevisionReading wire, ref FieldChecks checks) => new(checks.Reading(wire.Revision));
 
     public static (Wire.ClientRequest Head, ReadOnlyMemory<byte> Tail) ToWire(ClientRequest message) =>
         (new Wire.ClientRequest { Number = message.Number }, message.Content);

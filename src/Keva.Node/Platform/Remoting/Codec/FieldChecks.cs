@@ -2,6 +2,7 @@ using Keva.Node.Base.Text;
 using Keva.Raft;
 using Keva.Raft.Membership;
 using Keva.Raft.Messages;
+using Keva.Store.Commands;
 
 namespace Keva.Node.Platform.Remoting.Codec;
 
@@ -51,6 +52,13 @@ internal struct FieldChecks
         }
 
         return TimeSpan.FromMicroseconds(microseconds);
+    }
+
+    /// <summary>Checks the reading of a revision clock. The clock must be able to run on from there.</summary>
+    public long Reading(long value)
+    {
+        Require(value is >= 0 and <= AdvanceCommand.MaxRevision / 2, "no store has this revision");
+        return value;
     }
 
     public LogIndex Index(long value, string name) => new(Number(value, name));

@@ -15,13 +15,17 @@ internal static class ReplicationCodec
         HashIndex = message.StateHash.Index.Value,
         HashHigh = (ulong)(message.StateHash.Hash >> 64),
         HashLow = (ulong)message.StateHash.Hash,
+        Reading = message.Reading,
     };
 
     public static HeartbeatRequest FromWire(Wire.HeartbeatRequest wire, ref FieldChecks checks) => new(
         checks.PositiveTerm(wire.Term),
         checks.Index(wire.CommitIndex, "the commit index"),
         checks.Number(wire.Round, "the round"),
-        checks.StateHash(wire.HashIndex, wire.HashHigh, wire.HashLow));
+        checks.StateHash(wire.HashIndex, wire.HashHigh, wire.HashLow))
+    {
+        Reading = checks.Reading(wire.Reading),
+    };
 
     public static Wire.HeartbeatResponse ToWire(HeartbeatResponse message) => new()
     {
@@ -33,6 +37,7 @@ internal static class ReplicationCodec
         HashLow = (ulong)message.StateHash.Hash,
         CanPersist = message.CanPersist,
         LeaseTime = message.LeaseTime.Ticks / TimeSpan.TicksPerMicrosecond,
+        Reading = message.Reading,
     };
 
     public static HeartbeatResponse FromWire(Wire.HeartbeatResponse wire, ref FieldChecks checks) => new(
@@ -41,7 +46,10 @@ internal static class ReplicationCodec
         checks.Index(wire.AppliedIndex, "the applied index"),
         checks.StateHash(wire.HashIndex, wire.HashHigh, wire.HashLow),
         wire.CanPersist,
-        checks.Duration(wire.LeaseTime, "the lease time"));
+        checks.Duration(wire.LeaseTime, "the lease time"))
+    {
+        Reading = checks.Reading(wire.Reading),
+    };
 
     public static Wire.CommitNotice ToWire(CommitNotice message) => new()
     {

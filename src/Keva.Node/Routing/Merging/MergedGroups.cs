@@ -16,7 +16,7 @@ internal sealed record GroupAdvanced(uint Group, WriteOutcome Outcome);
 /// </summary>
 /// <param name="cluster">The gateway of group 0.</param>
 /// <param name="self">Gets the answers.</param>
-internal sealed class MergedGroups(SpaceDirectory directory, IActorRef cluster, IInternalActorRef self)
+internal sealed class MergedGroups(SpaceDirectory directory, IActorRef cluster, IInternalActorRef self, MergeMailbox mailbox)
 {
     private static readonly TimeSpan BetweenAdvances = TimeSpan.FromMilliseconds(25);
 
@@ -38,7 +38,7 @@ internal sealed class MergedGroups(SpaceDirectory directory, IActorRef cluster, 
             return null;
         }
 
-        var subscription = new Subscription(merge, stream, gateway, self);
+        var subscription = new Subscription(merge, stream, gateway, mailbox);
         gateway.Tell(
             new WatchKeys(stream.Source.Prefix, stream.Progress, subscription) { FollowsAllGroups = followsAllGroups },
             new ReplyRef(self.Provider, answer => subscription.OnAnswer((KeysWatched)answer)));

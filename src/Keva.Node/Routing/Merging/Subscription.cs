@@ -6,8 +6,8 @@ namespace Keva.Node.Routing.Merging;
 
 /// <summary>A watch that a <see cref="WatchMerge"/> has in one group. It turns what the group writes into messages.</summary>
 /// <param name="gateway">The actor that serves the watch.</param>
-/// <param name="receiver">Gets <see cref="SubscriptionHeard"/>.</param>
-internal sealed class Subscription(WatchMerge merge, GroupStream stream, IActorRef gateway, IActorRef receiver) : ChannelWriter<KeyChanges>
+internal sealed class Subscription(WatchMerge merge, GroupStream stream, IActorRef gateway, MergeMailbox mailbox)
+    : ChannelWriter<KeyChanges>
 {
     public WatchMerge Merge => merge;
 
@@ -15,10 +15,16 @@ internal sealed class Subscription(WatchMerge merge, GroupStream stream, IActorR
 
     public IActorRef Gateway => gateway;
 
-    public void OnAnswer(KeysWatched answer) => receiver.Tell(new SubscriptionHeard(this, answer), ActorRefs.NoSender);
+    public void OnAnswer(KeysWatched answer) => mailbox.Add(this, answer);
 
+    /// <summary>After a refusal, a remote group waits. A local group ends the watch, and the merge reads on from its history.</summary>
     public override bool TryWrite(KeyChanges item)
     {
+        if (mailbox.IsFull)
+        {
+            return false;
+        }
+
         OnAnswer(new KeysWatched(item, null));
         return true;
     }
@@ -33,4 +39,4 @@ internal sealed class Subscription(WatchMerge merge, GroupStream stream, IActorR
 }
 
 /// <param name="News">Changes, or a refusal, or neither if the group has ended the watch.</param>
-internal sealed record SubscriptionHeard(Subscription Subscription, KeysWatched News);
+internal sealed record SubscriptionHeard(Subscription Subscription, KeysWatched News, long Bytes);

@@ -16,6 +16,7 @@ internal sealed class WatchMergeActor : UntypedActor, IWithTimers
     private static readonly KevaFailure Stopping = new(KevaError.Stopping, "this node is stopping");
 
     private readonly GroupSetup setup;
+    private readonly MergeMailbox mailbox;
     private readonly MergedGroups groups;
     private readonly SharedWatches watches;
     private TimeSpan? advanceAt;
@@ -27,7 +28,8 @@ internal sealed class WatchMergeActor : UntypedActor, IWithTimers
     public WatchMergeActor(GroupSetup setup, SpaceDirectory directory, IActorRef cluster, TimeSpan leaderWait)
     {
         this.setup = setup;
-        groups = new MergedGroups(directory, cluster, (IInternalActorRef)Self);
+        mailbox = new MergeMailbox(Self, setup.Memory.Budgets.UnreadChangeBytes);
+        groups = new MergedGroups(directory, cluster, (IInternalActorRef)Self, mailbox);
         watches = new SharedWatches(groups, leaderWait, setup.Memory.Budgets.UnreadChangeBytes);
     }
 
@@ -38,7 +40,7 @@ internal sealed class WatchMergeActor : UntypedActor, IWithTimers
         switch (received)
         {
             case Flush: OnFlush(); return;
-            case SubscriptionHeard message: watches.OnNews(message, setup.Now()); break;
+            case SubscriptionHeard message: OnNews(message); break;
             case GroupAdvanced message: groups.OnAdvanced(message); break;
             case WatchKeys message: watches.Add(message, Sender, setup.Now()); break;
             case UnwatchKeys message: watches.Remove(message.Watcher); break;
@@ -55,6 +57,12 @@ internal sealed class WatchMergeActor : UntypedActor, IWithTimers
     }
 
     protected override void PostStop() => watches.EndAll(Stopping);
+
+    private void OnNews(SubscriptionHeard message)
+    {
+        mailbox.OnTaken(message);
+        watches.OnNews(message, setup.Now());
+    }
 
     private void OnLook()
     {

@@ -1,0 +1,22 @@
+using Akka.Actor;
+using Keva.Node.Watching;
+
+namespace Keva.Node.Routing.Merging;
+
+/// <summary>Counts the changes that the groups have sent to the merges' actor, and that it has not taken. Any thread may use it.</summary>
+internal sealed class MergeMailbox(IActorRef actor, long maxBytes)
+{
+    private long bytes;
+
+    /// <summary>Whether the groups must send no further changes. An empty mailbox takes a batch of any size.</summary>
+    public bool IsFull => Volatile.Read(ref bytes) > maxBytes;
+
+    public void Add(Subscription subscription, KeysWatched news)
+    {
+        var size = news.Missed?.Changes.Sum(static change => (long)change.Bytes) ?? 0;
+        Interlocked.Add(ref bytes, size);
+        actor.Tell(new SubscriptionHeard(subscription, news, size), ActorRefs.NoSender);
+    }
+
+    public void OnTaken(SubscriptionHeard message) => Interlocked.Add(ref bytes, -message.Bytes);
+}

@@ -2,6 +2,7 @@ using System.Net;
 using System.Security.Cryptography;
 using Keva.Cluster.Tests.Capacity;
 using Keva.Cluster.Tests.Harness;
+using Keva.Cluster.Tests.Order;
 using Keva.Tests.Telemetry;
 using Xunit.Abstractions;
 
@@ -79,6 +80,23 @@ public sealed class DiskFullTests(ITestOutputHelper output)
         disk.MakeSpace();
         await cramped.WaitForLogAsync("The journal takes writes again");
         await scenario.AssertNothingIsWrongAsync();
+    }
+
+    [FactIfMayMount]
+    public async Task On_a_full_disk_spread_keys_can_be_listed_and_watched()
+    {
+        using var disk = new SmallDisk(DiskMebibytes);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1, Settings, _ => Path.Combine(disk.Path, "data"));
+        var node = cluster.Nodes[0];
+        await node.DoAsync("spread", "--parts", "3", "--yes");
+        await node.DoAsync("kv", "set", "a/old", "x");
+        disk.Fill();
+        Assert.Equal("disk_full", (await FillUntilRefusedAsync(node, [])).Code);
+
+        await using var watcher = await HandWatcher.FromNowAsync([node], "a/");
+        await node.DoAsync("kv", "delete", "a/old");
+
+        await Eventually.BecomesTrueAsync(() => watcher.Heard is [(_, "a/old")], "the watch has the deletion");
     }
 
     [FactIfMayMount]

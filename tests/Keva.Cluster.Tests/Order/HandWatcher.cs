@@ -1,7 +1,9 @@
 using System.Collections.Concurrent;
+using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 using System.Text.Json;
+using Keva.Cluster.Tests.Harness;
 
 namespace Keva.Cluster.Tests.Order;
 
@@ -30,6 +32,14 @@ internal sealed class HandWatcher : IAsyncDisposable
 
     /// <summary>Throws if a node has refused the watch for good.</summary>
     public (long Revision, string Key)[] Heard => running.IsFaulted ? throw running.Exception.InnerException! : [.. heard];
+
+    /// <summary>Lists the prefix, and watches from the revision of that list.</summary>
+    public static async Task<HandWatcher> FromNowAsync(NodeUnderTest[] nodes, string prefix)
+    {
+        var list = await nodes[0].Client.SendAsync(HttpMethod.Get, $"/v1/storage/keys?limit=1&prefix={prefix}");
+        Assert.True(list.IsSuccess, list.ToString());
+        return new([.. nodes.Select(node => node.Url)], $"prefix={prefix}", list.Revision.ToString(CultureInfo.InvariantCulture));
+    }
 
     public async ValueTask DisposeAsync()
     {

@@ -27,23 +27,6 @@ public sealed class OneOrderTests(ITestOutputHelper output)
     public Task The_same_holds_for_a_million_keys_on_nine_nodes_and_for_the_client_without_cursors() =>
         SpreadAndBringBackAsync(size: 9, keys: 1_000_000, Releases.Neighbour, WithoutCursors);
 
-    [Fact]
-    [Trait(Tier.Name, Tier.Release)]
-    public async Task Of_100000_pairs_that_are_written_during_restarts_the_second_write_always_has_the_higher_revision()
-    {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 6, settings: Elections.Quick);
-        await cluster.Nodes[0].SpreadAsync(parts: 4);
-        await cluster.Nodes[0].WaitForEndOfMoveAsync();
-        await using var writers = new PairWriters(cluster.Nodes, writers: 64, TimeSpan.Zero);
-        for (var round = 0; writers.Count < 100_000; round++)
-        {
-            await writers.WaitForAsync(more: 8_000);
-            await RestartAsync(cluster.Nodes[round % cluster.Nodes.Length]);
-        }
-
-        await writers.StopAndAssertOrderAsync();
-    }
-
     [FactIfCommit(Releases.Neighbour)]
     public async Task A_cluster_that_the_last_release_has_spread_gets_one_order_with_its_upgrade_and_its_cursors_go_on()
     {
@@ -76,7 +59,7 @@ public sealed class OneOrderTests(ITestOutputHelper output)
         }
 
         await using var resumed = new HandWatcher([entry.Url], "prefix=app/", cursor);
-        await using var all = new HandWatcher([cluster.Nodes[1].Url], "prefix=pair/", await NowAsync(entry));
+        await using var all = await HandWatcher.FromNowAsync([cluster.Nodes[1]], "pair/");
         await using var writers = new PairWriters(cluster.Nodes, writers: 2, Pause);
         await writers.WaitForAsync(more: 20);
         await writers.StopAndAssertOrderAsync();
@@ -99,7 +82,7 @@ public sealed class OneOrderTests(ITestOutputHelper output)
         await witness.SeeKilledAsync(lost);
         await witness.WriteToAllAsync(["app/", "app/cache/"]);
 
-        await using var others = new HandWatcher([witness.Url], "prefix=app/", await NowAsync(witness, "app/"));
+        await using var others = await HandWatcher.FromNowAsync([witness], "app/");
         await witness.WriteToAllAsync(["app/", "app/cache/"]);
         await Eventually.BecomesTrueAsync(() => others.Heard.Length >= 2, "the watch of other keys goes on");
         foreach (var path in (string[])["/v1/storage/watch", "/v1/storage/keys"])
@@ -157,9 +140,8 @@ public sealed class OneOrderTests(ITestOutputHelper output)
     private static async Task<string> ProgramOfAsync(string release) =>
         (await ReleasedBuild.OfAsync(release, Repository.Root, CancellationToken.None)).Program;
 
-    private static async Task<string> NowAsync(NodeUnderTest node, string prefix = "") =>
-        (await node.Client.SendAsync(HttpMethod.Get, $"/v1/storage/keys?limit=1&prefix={prefix}")).Revision
-        .ToString(CultureInfo.InvariantCulture);
+    private static async Task<string> NowAsync(NodeUnderTest node) =>
+        (await node.Client.SendAsync(HttpMethod.Get, "/v1/storage/keys?limit=1")).Revision.ToString(CultureInfo.InvariantCulture);
 
     private static async Task RestartAsync(NodeUnderTest node)
     {

@@ -19,6 +19,10 @@ internal sealed class PairWriters : IAsyncDisposable
 
     public IEnumerable<(long Revision, string Key)> Acknowledged => pairs.SelectMany(pair => new[] { pair.First, pair.Second });
 
+    /// <summary>A writer sets the second key only after the first, so no moment of the store has the second key alone.</summary>
+    public static void AssertNoSecondAlone(HashSet<string> keys) => Assert.DoesNotContain(
+        keys, key => key.EndsWith("/second", StringComparison.Ordinal) && !keys.Contains(key[..^"second".Length] + "first"));
+
     public Task WaitForAsync(int more)
     {
         var wanted = Count + more;

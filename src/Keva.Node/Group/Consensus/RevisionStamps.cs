@@ -27,11 +27,13 @@ internal sealed class RevisionStamps(
         }
     }
 
-    /// <summary>Adds the reading to a heartbeat, so that the counters do not drift apart while nobody writes.</summary>
+    /// <summary>
+    /// Adds the reading to a heartbeat. So the counters do not drift apart while nobody writes, and agree when a second group is founded.
+    /// </summary>
     public RaftMessage WithReading(RaftMessage message) => message switch
     {
-        HeartbeatRequest heartbeat when clock.IsInUse => heartbeat with { Reading = clock.Now },
-        HeartbeatResponse heartbeat when clock.IsInUse => heartbeat with { Reading = clock.Now },
+        HeartbeatRequest heartbeat when clock.IsEnabled => heartbeat with { Reading = clock.Now },
+        HeartbeatResponse heartbeat when clock.IsEnabled => heartbeat with { Reading = clock.Now },
         _ => message,
     };
 

@@ -67,9 +67,11 @@ internal sealed class OrderRun(SimulatedCluster cluster, OrderPlan plan, Dice di
         terminal.Await("the watcher of all keys has the last change", () => watchers[0].Known >= Rules.LastRevision);
         var lastCommit = (Count: Commits, At: cluster.World.Now);
         terminal.Await("an idle cluster with watches commits nothing", IsIdle);
+
+        // A reading passes the leader: two idle heartbeats of 175 ms at 1 % drift, and two messages. Without readings, 250 ms would add up.
         var readings = cluster.Running.Select(process => process.Spaces.Revisions.Now).ToArray();
         var apart = (readings.Max() - readings.Min()) / RevisionClock.PerMillisecond;
-        Require(plan.HasWildCounters || apart < 5, "one order: idle counters stay together", $"they are {apart} ms apart");
+        Require(plan.HasWildCounters || apart < 10, "one order: idle counters stay together", $"they are {apart} ms apart");
 
         bool IsIdle()
         {

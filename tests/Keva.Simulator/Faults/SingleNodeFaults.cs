@@ -12,7 +12,12 @@ internal sealed class SingleNodeFaults(SimulatedCluster cluster, OperatorTermina
 
     public void StartAll()
     {
-        cluster.Network.Calm();
+        // The order in time is checked on the plan's own network, whose delays are shorter than those of a calmed one.
+        if (cluster.Plan.Order is not { HasWildCounters: false })
+        {
+            cluster.Network.Calm();
+        }
+
         foreach (var machine in cluster.Machines)
         {
             machine.MendDisk();

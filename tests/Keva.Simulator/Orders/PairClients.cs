@@ -79,9 +79,11 @@ internal sealed class PairClients(SimulatedCluster cluster, ServiceCaller caller
     {
         var before = highest;
         var isDeletion = dice.Chance(0.2);
+        await caller.TravelAsync();
         var outcome = await caller.CallAsync(
             services => isDeletion ? services.Keys.DeleteAsync(Bytes(key)) : services.Keys.SetAsync(Bytes(key), new byte[20]),
             new WriteOutcome(NoAnswer, 0, false, default));
+        await caller.TravelAsync();
         if (outcome.Error is not null || (isDeletion && !outcome.Existed))
         {
             return false;

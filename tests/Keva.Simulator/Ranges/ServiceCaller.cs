@@ -32,10 +32,15 @@ internal sealed class ServiceCaller(SimulatedCluster cluster, Dice dice)
     public Task<LeaseOutcome> UseLeasesAsync(Func<LeaseService, Task<LeaseOutcome>> call) =>
         CallAsync(services => call(services.Leases), new LeaseOutcome(NoAnswer));
 
-    public Task PauseAsync(TimeSpan longest)
+    public Task PauseAsync(TimeSpan longest) => WaitAsync(dice.Between(TimeSpan.Zero, longest));
+
+    /// <summary>Waits as long as a message takes between a client and a node.</summary>
+    public Task TravelAsync() => WaitAsync(cluster.Network.DrawDelay());
+
+    private Task WaitAsync(TimeSpan time)
     {
         var over = new TaskCompletionSource();
-        cluster.After(dice.Between(TimeSpan.Zero, longest), over.SetResult);
+        cluster.After(time, over.SetResult);
         return over.Task;
     }
 }

@@ -166,6 +166,12 @@ internal sealed class ClusterUnderTest : IAsyncDisposable
             var created = await Nodes[0].Client.SendAsync(HttpMethod.Put, $"/v1/spaces/{prefix}");
             Assert.True(created.IsSuccess, created.Text);
         }
+
+        // A space serves before its last replica has started. A test that kills nodes then could lose all replicas.
+        if (Nodes.Length > 1)
+        {
+            await Task.WhenAll(Running.Select(node => node.WaitUntilOwnReplicasServeAsync()));
+        }
     }
 
     public NodeUnderTest[] AllBut(params NodeUnderTest[] nodes) => Nodes.Except(nodes).ToArray();

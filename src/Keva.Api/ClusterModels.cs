@@ -21,7 +21,15 @@ internal sealed record ClusterModel(
     IReadOnlyList<ClusterMemberModel> Members,
     HealthModel? Health)
 {
+    /// <summary>The <see cref="NotReadyReason"/> of a node that has no log.</summary>
+    public const string AwaitsAdmission = "the node waits until the leader adds it to the cluster";
+
     public ClusterMemberModel? Find(string? name) => Members.FirstOrDefault(member => member.Name == name);
+
+    /// <summary>Whether the answering node has the member's name, but not its data.</summary>
+    /// <remarks>A new node lists itself only a moment after its start. Until then, only its reason shows that it has no log.</remarks>
+    public bool HasLostDirectoryOf(ClusterMemberModel member) => Node == member.Name
+        && (Find(Node) is { } self ? self.Id != member.Id : member.IsVoter && NotReadyReason == AwaitsAdmission);
 }
 
 /// <summary>A member of the cluster. A value is null if the answering node does not know it, or has an older release.</summary>

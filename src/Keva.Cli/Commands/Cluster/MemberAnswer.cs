@@ -41,7 +41,7 @@ internal static class MemberSurvey
             using var connection = new NodeConnection(address, Timeout);
             var client = new ClusterClient(connection);
             var picture = await client.GetAsync(cancellation);
-            if (picture.Find(picture.Node) is { } self && self.Name == member.Name && self.Id != member.Id)
+            if (picture.HasLostDirectoryOf(member))
             {
                 return Silent("its node runs, but has lost its directory");
             }

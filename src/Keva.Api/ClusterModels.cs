@@ -27,7 +27,7 @@ internal sealed record ClusterModel(
     public ClusterMemberModel? Find(string? name) => Members.FirstOrDefault(member => member.Name == name);
 
     /// <summary>Whether the answering node has the member's name, but not its data.</summary>
-    /// <remarks>A new node lists itself only a moment after its start. Until then, only its reason shows that it has no log.</remarks>
+    /// <remarks>Right after its start, a new node does not list itself. Its reason for not being ready then decides.</remarks>
     public bool HasLostDirectoryOf(ClusterMemberModel member) => Node == member.Name
         && (Find(Node) is { } self ? self.Id != member.Id : member.IsVoter && NotReadyReason == AwaitsAdmission);
 }

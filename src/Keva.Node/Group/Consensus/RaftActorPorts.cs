@@ -21,7 +21,7 @@ internal sealed class RaftActorPorts(RaftCollaborators actors, IActorRef self, A
     /// <summary>For each node that can be reached, the actor that sends messages to it.</summary>
     public IReadOnlyDictionary<NodeId, IActorRef> Peers { get; set; } = new Dictionary<NodeId, IActorRef>();
 
-    /// <summary>Adds to a message what Raft does not know of.</summary>
+    /// <summary>Called for each outgoing message. It adds the reading of the revision clock to heartbeats.</summary>
     public Func<RaftMessage, RaftMessage> Complete { get; init; } = static message => message;
 
     public RaftPorts AsPorts() => new(this, this, this, this, this, this);

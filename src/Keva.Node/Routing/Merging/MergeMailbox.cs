@@ -3,7 +3,7 @@ using Keva.Node.Watching;
 
 namespace Keva.Node.Routing.Merging;
 
-/// <summary>Counts the changes that the groups have sent to the merges' actor, and that it has not taken. Any thread may use it.</summary>
+/// <summary>Counts the bytes of the changes that wait in the mailbox of <see cref="WatchMergeActor"/>. Safe for any thread.</summary>
 internal sealed class MergeMailbox(IActorRef actor, long maxBytes)
 {
     private long bytes;

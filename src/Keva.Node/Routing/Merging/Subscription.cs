@@ -17,7 +17,10 @@ internal sealed class Subscription(WatchMerge merge, GroupStream stream, IActorR
 
     public void OnAnswer(KeysWatched answer) => mailbox.Add(this, answer);
 
-    /// <summary>After a refusal, a remote group waits. A local group ends the watch, and the merge reads on from its history.</summary>
+    /// <summary>
+    /// Returns false while the mailbox is full. The reader of a remote group then tries again later. A local group ends the watch, and the
+    /// merge subscribes again to get the changes from the group's history.
+    /// </summary>
     public override bool TryWrite(KeyChanges item)
     {
         if (mailbox.IsFull)

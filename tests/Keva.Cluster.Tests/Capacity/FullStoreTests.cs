@@ -98,6 +98,22 @@ public sealed class FullStoreTests(ITestOutputHelper output)
         await cluster.WaitForEqualStatesAsync();
     }
 
+    [Theory]
+    [InlineData("data/")]
+    [InlineData("data/00000001")]
+    public async Task A_cache_makes_room_right_after_the_store_was_full_of_other_keys(string deletedPrefix)
+    {
+        const int Large = 65_536;
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1, [Limited, "store.evict-prefixes=bulk/"]);
+        var node = cluster.Nodes[0];
+        await Filling.UntilRefusedAsync([node], "data/", Large, connections: 1);
+        Assert.True((await node.DeletePrefixAsync(deletedPrefix)).IsSuccess);
+
+        await BulkLoad.RunAsync([node.UserPort], connections: 4, 2 * Limit / Large, Filling.ValueOf(Large));
+
+        Assert.InRange(await node.MetricAsync("keva_store_evicted_keys_total"), Limit / Large, 2 * Limit / Large);
+    }
+
     [Fact]
     public async Task Deletions_with_an_idempotency_key_make_room_and_are_still_applied_only_once()
     {

@@ -22,6 +22,7 @@ public sealed class WriteGateTests : IGatedLog
     private WeighWrites? asked;
     private DiskRoom disks;
     private bool mayEvict;
+    private LogIndex? foundNothingAt;
     private bool isExpiring;
     private TimeSpan now;
     private ulong lastNumber;
@@ -38,6 +39,8 @@ public sealed class WriteGateTests : IGatedLog
     MemberCapacity IGatedLog.Fullest => new(new NodeId(1), memory.Node.Capacity);
 
     bool IGatedLog.MayEvict => mayEvict;
+
+    LogIndex? IGatedLog.FoundNothingToEvictAt => foundNothingAt;
 
     bool IGatedLog.IsExpiring => isExpiring;
 
@@ -119,6 +122,23 @@ public sealed class WriteGateTests : IGatedLog
         mayEvict = true;
 
         Assert.Equal(ProposalRefusal.Busy, Try(Set("new", 5000)));
+    }
+
+    [Fact]
+    public void The_store_is_full_only_if_a_search_after_its_last_growth_has_found_nothing_to_evict()
+    {
+        Preload(Limit - 8000);
+        foundNothingAt = new LogIndex(store.State.AppliedIndex);
+        Assert.Null(Try(Set("first", 5000)));
+
+        Submit(Set("second", 5000));
+        Settle();
+        Assert.Single(outcomes);
+        Assert.True(gate.Shortfall > 0);
+
+        foundNothingAt = new LogIndex(store.State.AppliedIndex);
+        Settle();
+        Assert.Equal([(1, null), (2, ProposalRefusal.StoreFull)], outcomes);
     }
 
     [Fact]

@@ -11,22 +11,25 @@ internal sealed class EvictionPace
     private bool isSearching;
     private bool isProposed;
     private LogIndex lastProposed;
-    private TimeSpan notBefore;
+    private LogIndex searchedAt;
+    private TimeSpan? lastAnswer;
 
-    /// <summary>Whether the last search has found no key to evict.</summary>
-    public bool IsExhausted { get; private set; }
+    /// <summary>If the last search has found no key to evict: the entry that was applied when the search began. Otherwise null.</summary>
+    public LogIndex? FoundNothingAt { get; private set; }
 
     /// <summary>Returns how many bytes to evict now; 0 for none. After any other result, call <see cref="OnFound"/>.</summary>
     /// <param name="voters">Knows how much room the voters need.</param>
     /// <param name="shortfall">How many bytes a waiting write lacks.</param>
     public long Next(CapacityWatch voters, long shortfall, LogIndex applied, TimeSpan now)
     {
-        if (isSearching || isProposed || applied < lastProposed || now < notBefore)
+        var pause = FoundNothingAt is not null && shortfall == 0 ? AfterFindingNothing : BetweenRounds;
+        if (isSearching || isProposed || applied < lastProposed || now - lastAnswer < pause)
         {
             return 0;
         }
 
-        IsExhausted = false;
+        FoundNothingAt = null;
+        searchedAt = applied;
         var bytes = voters.BytesToEvict(shortfall);
         isSearching = bytes > 0;
         return bytes;
@@ -36,8 +39,8 @@ internal sealed class EvictionPace
     {
         isSearching = false;
         isProposed = hasVictims;
-        IsExhausted = !hasVictims;
-        notBefore = now + (hasVictims ? BetweenRounds : AfterFindingNothing);
+        FoundNothingAt = hasVictims ? null : searchedAt;
+        lastAnswer = now;
     }
 
     /// <summary>Call this after the deletions have entered the log.</summary>

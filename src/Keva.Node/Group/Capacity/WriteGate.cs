@@ -36,6 +36,9 @@ internal interface IGatedLog
     /// <summary>Whether evicting keys may make room soon.</summary>
     bool MayEvict { get; }
 
+    /// <inheritdoc cref="EvictionPace.FoundNothingAt"/>
+    LogIndex? FoundNothingToEvictAt { get; }
+
     /// <summary>Whether records that are overdue must be removed before the next write.</summary>
     bool IsExpiring { get; }
 
@@ -72,6 +75,7 @@ internal sealed class WriteGate(IGatedLog log, NodeMemory.Account memory)
     private readonly Queue<(LogIndex Last, long Bytes)> reservations = new();
     private Waiting[]? beingWeighed;
     private long reservedSinceFlush;
+    private LogIndex lastGrowth;
 
     // The group's lowest use since the store became full; null while the store has room.
     private long? useWhenFull;
@@ -128,10 +132,15 @@ internal sealed class WriteGate(IGatedLog log, NodeMemory.Account memory)
         {
             reservations.Enqueue((last, reservedSinceFlush));
             reservedSinceFlush = 0;
+            lastGrowth = last;
         }
 
         Release(leads ? applied : new LogIndex(long.MaxValue));
-        useWhenFull = leads ? useWhenFull : null;
+        if (!leads)
+        {
+            useWhenFull = null;
+            lastGrowth = LogIndex.Zero;
+        }
     }
 
     /// <summary>The use of the group now includes the entries up to this index.</summary>
@@ -294,13 +303,13 @@ internal sealed class WriteGate(IGatedLog log, NodeMemory.Account memory)
         }
 
         var fullest = log.Fullest.Capacity;
-        var mayGetRoom = log.MayEvict && growth.Data > 0 && growth.Total <= fullest.MaxBytes / 2;
-        var waitsForEviction = mayWait && mayGetRoom;
+        var deservesEviction = growth.Data > 0 && growth.Total <= fullest.MaxBytes / 2;
+        var leavesHeadroom = mayWait && deservesEviction && log.MayEvict;
 
         // No other group evicts until the node is nearly full. Until then, a large write may use the headroom. Otherwise this group would
         // have to make room by itself, perhaps with keys that should stay longest.
         var mayUseHeadroom = growth.Total > HeadroomOf(fullest) && fullest.BytesAbove(EvictionFloor.BeginsAt) <= 0;
-        var room = fullest.Room - (waitsForEviction && !mayUseHeadroom ? HeadroomOf(fullest) : 0);
+        var room = fullest.Room - (leavesHeadroom && !mayUseHeadroom ? HeadroomOf(fullest) : 0);
         if (growth.Total <= room - memory.Node.ReservedBytes)
         {
             useWhenFull = null;
@@ -322,10 +331,16 @@ internal sealed class WriteGate(IGatedLog log, NodeMemory.Account memory)
             return mayWait ? Verdict.Wait : Verdict.Busy;
         }
 
-        if (!waitsForEviction)
+        // Writes that came after a search in vain may have brought keys to evict.
+        if (!deservesEviction || !(log.MayEvict || log.FoundNothingToEvictAt < lastGrowth))
+        {
+            return Verdict.StoreFull;
+        }
+
+        if (!mayWait)
         {
             // Clients give up after "full", and try again after "busy".
-            return mayGetRoom ? Verdict.Busy : Verdict.StoreFull;
+            return Verdict.Busy;
         }
 
         Shortfall = growth.Total - room;

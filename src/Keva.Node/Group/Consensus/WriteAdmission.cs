@@ -78,7 +78,9 @@ internal sealed class WriteAdmission : IGatedLog
 
     public MemberCapacity Fullest => Capacity.Fullest;
 
-    public bool MayEvict => CanEvict && !eviction.IsExhausted;
+    public bool MayEvict => CanEvict && eviction.FoundNothingAt is null;
+
+    public LogIndex? FoundNothingToEvictAt => CanEvict ? eviction.FoundNothingAt : null;
 
     private RaftCore Core => driver.Core;
 

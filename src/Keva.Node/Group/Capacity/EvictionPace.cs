@@ -14,7 +14,7 @@ internal sealed class EvictionPace
     private LogIndex searchedAt;
     private TimeSpan? lastAnswer;
 
-    /// <summary>If the last search has found no key to evict: the entry that was applied when the search began. Otherwise null.</summary>
+    /// <summary>The applied index at which the last search began, if that search found no key to evict. Otherwise null.</summary>
     public LogIndex? FoundNothingAt { get; private set; }
 
     /// <summary>Returns how many bytes to evict now; 0 for none. After any other result, call <see cref="OnFound"/>.</summary>

@@ -331,7 +331,7 @@ internal sealed class WriteGate(IGatedLog log, NodeMemory.Account memory)
             return mayWait ? Verdict.Wait : Verdict.Busy;
         }
 
-        // Writes that came after a search in vain may have brought keys to evict.
+        // If the last search found nothing to evict, later writes may have added such keys. Then the leader must search again.
         if (!deservesEviction || !(log.MayEvict || log.FoundNothingToEvictAt < lastGrowth))
         {
             return Verdict.StoreFull;

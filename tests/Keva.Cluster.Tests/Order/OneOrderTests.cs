@@ -15,6 +15,7 @@ namespace Keva.Cluster.Tests.Order;
 public sealed class OneOrderTests(ITestOutputHelper output)
 {
     private const string WithoutCursors = "332313e";
+    private const string WithoutOneOrder = "3c5bb33";
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
 
@@ -25,12 +26,13 @@ public sealed class OneOrderTests(ITestOutputHelper output)
     [FactIfCommit(WithoutCursors)]
     [Trait(Tier.Name, Tier.Release)]
     public Task The_same_holds_for_a_million_keys_on_nine_nodes_and_for_the_client_without_cursors() =>
-        SpreadAndBringBackAsync(size: 9, keys: 1_000_000, Releases.Neighbour, WithoutCursors);
+        SpreadAndBringBackAsync(size: 9, keys: 1_000_000, Releases.Neighbour, WithoutOneOrder, WithoutCursors);
 
-    [FactIfCommit(Releases.Neighbour)]
-    public async Task A_cluster_that_the_last_release_has_spread_gets_one_order_with_its_upgrade_and_its_cursors_go_on()
+    [FactIfCommit(WithoutOneOrder)]
+    [Trait(Tier.Name, Tier.Release)]
+    public async Task A_cluster_that_an_older_release_has_spread_gets_one_order_with_its_upgrade_and_its_cursors_go_on()
     {
-        var older = await ProgramOfAsync(Releases.Neighbour);
+        var older = await ProgramOfAsync(WithoutOneOrder);
         await using var cluster = await ClusterUnderTest.StartAsync(output, settings: Elections.Quick, program: older);
         var entry = cluster.Nodes[0];
         await cluster.CreateSpacesAsync("app/cache/");

@@ -14,8 +14,9 @@ namespace Keva.Cluster.Tests.Released;
 /// <param name="KeysInBackup">The same at the time of the backup.</param>
 /// <param name="Lease">The lease of <see cref="ReleasedMove.LeasedKey"/>.</param>
 /// <param name="Obstacle">The lease of a key that has yet to move. The move cannot end before this lease is revoked.</param>
+/// <param name="Compacted">The revision of etcd's <c>Compact</c>; 0 if the release ignored that call.</param>
 internal sealed record AcknowledgedInMove(
-    IReadOnlyList<ExpectedKey> Keys, IReadOnlyList<ExpectedKey> KeysInBackup, long Lease, long Obstacle);
+    IReadOnlyList<ExpectedKey> Keys, IReadOnlyList<ExpectedKey> KeysInBackup, long Lease, long Obstacle, long Compacted = 0);
 
 /// <summary>
 /// The working directories of three nodes that were killed while keys moved, and a backup from earlier in that move. The cluster has spread
@@ -99,11 +100,27 @@ internal sealed class ReleasedMove
         await IncrementAllAsync();
         await SetAsync("user/000", "after the backup");
         await DeleteAsync(BulkKey(1));
+        var compacted = await PutIfRangeIsEmptyAsync(etcd, "compared");
+        await etcd.Keys.CompactAsync(new CompactionRequest { Revision = compacted });
         var moved = await KeysMovedAsync();
         await etcd.Leases.LeaseRevokeAsync(new LeaseRevokeRequest { ID = firstObstacle });
         await Eventually.BecomesTrueAsync(async () => await KeysMovedAsync() > moved, "the move goes on");
         await Task.WhenAll(cluster.Nodes.Select(node => node.KillAsync()));
-        return new AcknowledgedInMove([.. keys.Values], keysInBackup, lease, lastObstacle);
+        return new AcknowledgedInMove([.. keys.Values], keysInBackup, lease, lastObstacle, compacted);
+    }
+
+    /// <summary>A comparison over a range has its own kind of command. Returns the revision of the write.</summary>
+    private async Task<long> PutIfRangeIsEmptyAsync(EtcdConnection etcd, string key)
+    {
+        var name = EtcdConnection.Bytes(key);
+        var answer = await etcd.Keys.TxnAsync(new TxnRequest
+        {
+            Compare = { new Compare { Key = name, RangeEnd = EtcdConnection.Bytes(key + "~"), Version = 0 } },
+            Success = { new RequestOp { RequestPut = new PutRequest { Key = name, Value = name } } },
+        });
+        Assert.True(answer.Succeeded);
+        keys[key] = new ExpectedKey(key, name.ToByteArray(), answer.Header.Revision);
+        return answer.Header.Revision;
     }
 
     private static async Task<long> PutWithLeaseAsync(EtcdConnection etcd, string key)

@@ -1,5 +1,6 @@
 using System.Text;
 using Etcdserverpb;
+using Grpc.Core;
 using Keva.Cluster.Tests.Etcd;
 using Keva.Cluster.Tests.Harness;
 using Xunit.Abstractions;
@@ -35,6 +36,12 @@ public sealed class ReleasedMoveTests(ITestOutputHelper output) : IDisposable
         await AssertAllIsThereAsync(node, acknowledged.Keys);
 
         using var etcd = new EtcdConnection(node.EtcdAddress);
+        if (acknowledged.Compacted > 0)
+        {
+            var again = etcd.Keys.CompactAsync(new CompactionRequest { Revision = acknowledged.Compacted });
+            Assert.Equal(StatusCode.OutOfRange, (await EtcdConnection.RefusalOfAsync(again)).StatusCode);
+        }
+
         var lease = await etcd.Leases.LeaseTimeToLiveAsync(new LeaseTimeToLiveRequest { ID = acknowledged.Lease, Keys = true });
         Assert.Equal((ReleasedMove.LeaseSeconds, ReleasedMove.LeasedKey), (lease.GrantedTTL, Assert.Single(lease.Keys).ToStringUtf8()));
         await etcd.Leases.LeaseRevokeAsync(new LeaseRevokeRequest { ID = acknowledged.Obstacle });

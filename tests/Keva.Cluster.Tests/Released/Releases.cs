@@ -8,7 +8,7 @@ namespace Keva.Cluster.Tests.Released;
 internal static class Releases
 {
     /// <summary>The last release. Its nodes run in one cluster with today's.</summary>
-    public const string Neighbour = "3c5bb33";
+    public const string Neighbour = "b57aa71";
 
     /// <summary>A directory to write the lists and the data of today's program to, for a release that is being made.</summary>
     public const string WriteVariable = "KEVA_WRITE_RELEASED";

@@ -9,6 +9,8 @@ namespace Keva.Cluster.Tests.Repairs;
 /// <summary>A removal takes no group's majority, and its answer is true.</summary>
 public sealed class TrueRemovalTests(ITestOutputHelper output)
 {
+    private const string WithoutPossibleVoters = "3c5bb33";
+
     [Fact]
     public async Task A_removal_that_waits_in_the_log_of_a_leader_without_a_majority_is_not_called_refused()
     {
@@ -67,9 +69,16 @@ public sealed class TrueRemovalTests(ITestOutputHelper output)
     }
 
     [FactIfCommit(Releases.Neighbour)]
-    public async Task Beside_the_previous_release_a_removal_moves_replicas_and_spares_a_node_that_a_space_needs()
+    public Task Beside_the_previous_release_a_removal_moves_replicas_and_spares_a_node_that_a_space_needs() =>
+        RemoveBesideAsync(Releases.Neighbour);
+
+    [FactIfCommit(WithoutPossibleVoters)]
+    [Trait(Tier.Name, Tier.Release)]
+    public Task A_removal_does_the_same_beside_a_release_that_records_no_possible_voters() => RemoveBesideAsync(WithoutPossibleVoters);
+
+    private async Task RemoveBesideAsync(string release)
     {
-        var before = await ReleasedBuild.OfAsync(Releases.Neighbour, Repository.Root, CancellationToken.None);
+        var before = await ReleasedBuild.OfAsync(release, Repository.Root, CancellationToken.None);
         await using var cluster = new ClusterUnderTest(output, size: 6, settings: Elections.Quick);
         var nodes = cluster.Nodes;
         nodes[1].Program = before.Program;

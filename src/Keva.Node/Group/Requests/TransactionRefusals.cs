@@ -20,7 +20,7 @@ internal static class TransactionRefusals
 
     public static KevaFailure TooManySessions { get; } = new(
         KevaError.Busy,
-        $"The cluster has {StoreLimits.MostSessions} sessions and leases already. For more, all members must be running release 1.0.0 or "
+        $"The cluster has {StoreLimits.MostSessions} sessions and leases already. For more, all members must be running release 0.5 or "
         + "later; nothing was done.");
 
     public static KevaFailure SpaceOverlaps { get; } =

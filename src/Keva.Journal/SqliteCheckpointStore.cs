@@ -213,6 +213,9 @@ public sealed class SqliteCheckpointStore : ICheckpointStore
             File.Move(completePath, path, overwrite: true);
             DirectorySync.Flush(directory);
             file = CheckpointFile.OpenForWriting(path);
+
+            // The new log's name must be durable, too. SQLite synchronises the directory, but ignores a failure.
+            DirectorySync.Flush(directory);
             incoming = null;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)

@@ -1,3 +1,6 @@
+using Keva.Journal.Storage;
+using Microsoft.Win32.SafeHandles;
+
 namespace Keva.Cli.Files;
 
 /// <summary>
@@ -84,22 +87,54 @@ internal sealed class NewFile : IDisposable
         return !content.HasPassed;
     }
 
-    /// <summary>Moves the temporary file to its final path. Call this when everything is written.</summary>
+    /// <summary>Makes the file durable at its final path. Call this when everything is written.</summary>
+    /// <exception cref="IOException">The disk is full or failed. The path has the whole older file, or the whole new one.</exception>
     public void Complete()
+    {
+        FlushContent();
+        MoveIntoPlace();
+        FlushName();
+    }
+
+    /// <summary>The first step of <see cref="Complete"/>. It leaves the older file in place.</summary>
+    public void FlushContent()
+    {
+        if (access is not null)
+        {
+            GiveAccess(place + Suffix, access);
+        }
+
+        content.Synchronise();
+        content.Dispose();
+    }
+
+    /// <summary>The second step of <see cref="Complete"/>.</summary>
+    public void MoveIntoPlace()
     {
         if (place is not null)
         {
-            content.Synchronise();
-            content.Dispose();
-            if (access is not null)
-            {
-                GiveAccess(place + Suffix, access);
-            }
-
             File.Move(place + Suffix, place, overwrite: true);
         }
 
         isInPlace = true;
+    }
+
+    /// <summary>The last step of <see cref="Complete"/>.</summary>
+    public void FlushName()
+    {
+        if (place is null)
+        {
+            return;
+        }
+
+        try
+        {
+            DirectorySync.FlushNameIfSupported(place);
+        }
+        catch (IOException exception)
+        {
+            throw new IOException($"{place} was written, but a power failure could undo that: {exception.Message}", exception);
+        }
     }
 
     public void Dispose()
@@ -213,7 +248,14 @@ internal sealed class NewFile : IDisposable
         {
             if (target is FileStream { CanSeek: true } file)
             {
-                file.Flush(flushToDisk: true);
+                file.Flush();
+                FileSync.FlushIfSupported(file.SafeFileHandle, file.Name);
+            }
+            else if (target == StandardStreams.Output && OperatingSystem.IsLinux())
+            {
+                // The shell may have redirected the output to a file.
+                using var output = new SafeFileHandle(1, ownsHandle: false);
+                FileSync.FlushIfSupported(output, "the standard output");
             }
 
             unsynchronised = 0;

@@ -1,4 +1,5 @@
 using System.Text;
+using Keva.Journal.Storage;
 using Keva.Node.Base.Security;
 
 namespace Keva.Cli;
@@ -16,7 +17,9 @@ internal sealed class TokenFile(string path) : IDisposable
     public void Write(string token)
     {
         stream.Write(Encoding.ASCII.GetBytes(token + "\n"));
-        stream.Flush(flushToDisk: true);
+        stream.Flush();
+        FileSync.FlushIfSupported(stream.SafeFileHandle, path);
+        DirectorySync.FlushNameIfSupported(path);
         isWritten = true;
     }
 

@@ -125,7 +125,7 @@ public sealed class WorkingDirectory : IDisposable
     /// The encoded Raft configuration with which the cluster was formed; empty on a node that joins.
     /// </param>
     /// <param name="clusterName">The cluster's name.</param>
-    /// <exception cref="IOException">The identity could not be written. Nothing has changed.</exception>
+    /// <exception cref="IOException">The write failed. The disk has the old identity or the new one.</exception>
     public void Form(ulong cluster, ReadOnlyMemory<byte> firstConfiguration, string? clusterName = null)
     {
         Invariant.Check(cluster != 0, "a cluster's id is not zero");
@@ -146,7 +146,7 @@ public sealed class WorkingDirectory : IDisposable
     /// </summary>
     /// <param name="cluster">The new cluster's id. It must be an id that no cluster has had before.</param>
     /// <param name="firstConfiguration">The encoded Raft configuration with which the new cluster begins.</param>
-    /// <exception cref="IOException">The identity could not be written. Nothing has changed.</exception>
+    /// <exception cref="IOException">The write failed. The disk has the old identity or the new one.</exception>
     public void FoundAnew(ulong cluster, ReadOnlyMemory<byte> firstConfiguration)
     {
         Invariant.Check(cluster != 0, "a cluster's id is not zero");
@@ -156,12 +156,12 @@ public sealed class WorkingDirectory : IDisposable
     }
 
     /// <summary>Durably records that the node leaves its cluster, and will ask to join the given one under its present id.</summary>
-    /// <exception cref="IOException">The identity could not be written. Nothing has changed.</exception>
+    /// <exception cref="IOException">The write failed. The disk has the old identity or the new one.</exception>
     internal void JoinAnew(ulong cluster) =>
         Save(Identity with { Cluster = cluster, FirstConfiguration = ReadOnlyMemory<byte>.Empty, IsAdmitted = false });
 
     /// <summary>Durably records whether the node is a member of its cluster. False means that the node has to rejoin the cluster.</summary>
-    /// <exception cref="IOException">The identity could not be written. Nothing has changed.</exception>
+    /// <exception cref="IOException">The write failed. The disk has the old identity or the new one.</exception>
     public void SetAdmitted(bool isAdmitted)
     {
         Invariant.Check(Identity.IsFormed, "a node is admitted to the cluster that it belongs to");
@@ -171,7 +171,7 @@ public sealed class WorkingDirectory : IDisposable
     /// <summary>
     /// Durably records the election timeout on which a leader's lease may depend (see <see cref="NodeIdentity.ElectionTimeout"/>).
     /// </summary>
-    /// <exception cref="IOException">The identity could not be written. Nothing has changed.</exception>
+    /// <exception cref="IOException">The write failed. The disk has the old identity or the new one.</exception>
     public void SetElectionTimeout(TimeSpan timeout) => Save(Identity with { ElectionTimeout = timeout });
 
     /// <summary>Releases the lock on the directory.</summary>
@@ -188,8 +188,10 @@ public sealed class WorkingDirectory : IDisposable
             Invariant.Check(!newId.IsNone, "a new node has an id");
             directory.Identity = new NodeIdentity(newId, name, Cluster: 0, ReadOnlyMemory<byte>.Empty) { Journal = journal };
             directory.RequireNoData();
-            AtomicFile.Write(identityPath, NodeIdentityFile.Encode(directory.Identity).Span);
+
+            // The identity comes last, so that the next start repeats both steps after a failure.
             DirectorySync.Flush(Path.GetDirectoryName(path) ?? path);
+            AtomicFile.Write(identityPath, NodeIdentityFile.Encode(directory.Identity).Span);
             return directory;
         }
 
@@ -201,17 +203,7 @@ public sealed class WorkingDirectory : IDisposable
     }
 
     /// <summary>Creates the directory if it does not exist. On Unix, only the user who runs this process can access it.</summary>
-    public static void Create(string path)
-    {
-        if (OperatingSystem.IsWindows())
-        {
-            Directory.CreateDirectory(path);
-        }
-        else
-        {
-            Directory.CreateDirectory(path, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
-        }
-    }
+    public static void Create(string path) => DirectorySync.Create(path, isPrivate: true);
 
     private static WorkingDirectory Locked(string fullPath, Action before, Func<DirectoryLock, WorkingDirectory> open)
     {

@@ -94,7 +94,7 @@ internal sealed class CheckpointFile : IDisposable
         if (File.Exists(filePath))
         {
             using var handle = File.OpenHandle(filePath, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite);
-            RandomAccess.FlushToDisk(handle);
+            FileSync.Flush(handle, filePath);
         }
     }
 

@@ -267,9 +267,9 @@ internal sealed class JournalFile : IJournalStorage
                 RandomAccess.Write(handle, zeros, offset);
             }
 
-            RandomAccess.FlushToDisk(handle);
+            FileSync.Flush(handle, walPath);
         }
-        catch (IOException)
+        catch (IOException e) when (SqliteFailure.TranslateWrite(walPath, e, "preallocation").Problem.IsTransient)
         {
             // The journal works without the preallocation, only slower. If the disk is full, the first write will report it.
             RandomAccess.SetLength(handle, 0);

@@ -3,14 +3,25 @@ namespace Keva.Journal.Storage;
 /// <summary>Replaces a small file atomically: after a crash, the file has either its old content or the new one.</summary>
 internal static class AtomicFile
 {
-    /// <exception cref="IOException">The disk is full or failed. The file still has its old content.</exception>
-    public static void Write(string path, ReadOnlySpan<byte> content)
+    /// <summary>The suffix of the temporary file, which may remain after a failure or a crash.</summary>
+    public const string Suffix = ".new";
+
+    /// <param name="isSecret">Whether only the owner may read the file on Unix.</param>
+    /// <exception cref="IOException">The disk is full or failed. The file has its old content or the new one.</exception>
+    public static void Write(string path, ReadOnlySpan<byte> content, bool isSecret = false)
     {
-        var temporary = path + ".new";
-        using (var handle = File.OpenHandle(temporary, FileMode.Create, FileAccess.Write))
+        var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write, BufferSize = 0 };
+        if (isSecret && !OperatingSystem.IsWindows())
         {
-            RandomAccess.Write(handle, content, 0);
-            RandomAccess.FlushToDisk(handle);
+            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+        }
+
+        var temporary = path + Suffix;
+        File.Delete(temporary);
+        using (var file = new FileStream(temporary, options))
+        {
+            file.Write(content);
+            FileSync.Flush(file.SafeFileHandle, temporary);
         }
 
         File.Move(temporary, path, overwrite: true);

@@ -1,4 +1,3 @@
-using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
 
 namespace Keva.Journal.Storage;
@@ -9,40 +8,22 @@ namespace Keva.Journal.Storage;
 /// </summary>
 internal sealed class DataSync : IDisposable
 {
-    private const int Interrupted = 4; // EINTR
     private readonly SafeFileHandle file;
+    private readonly string path;
 
-    private DataSync(SafeFileHandle file) => this.file = file;
+    private DataSync(SafeFileHandle file, string path)
+    {
+        this.file = file;
+        this.path = path;
+    }
 
     /// <exception cref="IOException">The file does not exist or cannot be opened.</exception>
     public static DataSync Open(string path) =>
-        new(File.OpenHandle(path, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete));
+        new(File.OpenHandle(path, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete), path);
 
     /// <summary>Returns when everything that was written to the file before this call is on the disk.</summary>
     /// <exception cref="IOException">The disk failed, and nobody knows what it contains.</exception>
-    public void Flush()
-    {
-        if (!OperatingSystem.IsLinux())
-        {
-            RandomAccess.FlushToDisk(file);
-            if (OperatingSystem.IsWindows())
-            {
-                return;
-            }
-
-            // On macOS, also call fsync(2). FlushToDisk asks the file system to flush the disk's own cache. If the file system cannot do
-            // that, FlushToDisk does nothing and reports no error.
-        }
-
-        while ((OperatingSystem.IsLinux() ? fdatasync(file) : fsync(file)) != 0)
-        {
-            var error = Marshal.GetLastPInvokeError();
-            if (error != Interrupted)
-            {
-                throw new IOException(Marshal.GetPInvokeErrorMessage(error), error);
-            }
-        }
-    }
+    public void Flush() => FileSync.Flush(file, path, isDataOnly: true);
 
     public void Dispose() => file.Dispose();
 
@@ -69,14 +50,6 @@ internal sealed class DataSync : IDisposable
             offset += length;
         }
 
-        RandomAccess.FlushToDisk(left);
+        FileSync.Flush(left, path);
     }
-
-    [DllImport("libc", SetLastError = true)]
-    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
-    private static extern int fdatasync(SafeFileHandle file);
-
-    [DllImport("libc", SetLastError = true)]
-    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
-    private static extern int fsync(SafeFileHandle file);
 }

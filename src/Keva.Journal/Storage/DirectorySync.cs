@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Microsoft.Win32.SafeHandles;
 
 namespace Keva.Journal.Storage;
 
@@ -8,6 +9,8 @@ namespace Keva.Journal.Storage;
 /// </summary>
 internal static class DirectorySync
 {
+    private const int AccessDenied = 13; // EACCES
+
     /// <exception cref="IOException">The disk failed.</exception>
     public static void Flush(string directory)
     {
@@ -22,34 +25,58 @@ internal static class DirectorySync
         var descriptor = open(directory, readOnly);
         if (descriptor < 0)
         {
-            throw Failure(directory);
+            throw FileSync.LastFailure(directory);
         }
 
+        using var handle = new SafeFileHandle(descriptor, ownsHandle: true);
+        FileSync.Flush(handle, directory);
+    }
+
+    /// <summary>
+    /// Makes the name of a file or directory durable, outside of a node's working directory. There, the user may lack the right to read
+    /// the parent directory, and some network file systems cannot synchronise directories. In these cases, the method does nothing.
+    /// </summary>
+    /// <exception cref="IOException">The disk failed.</exception>
+    public static void FlushNameIfSupported(string path)
+    {
         try
         {
-            if (fsync(descriptor) != 0)
-            {
-                throw Failure(directory);
-            }
+            Flush(Path.GetDirectoryName(Path.GetFullPath(path))!);
         }
-        finally
+        catch (IOException exception) when (exception.HResult == AccessDenied || FileSync.IsUnsupported(exception))
         {
-            _ = close(descriptor);
+            // The file system writes the name in its own time.
         }
     }
 
-    private static IOException Failure(string directory) =>
-        new($"{directory}: cannot synchronise the directory. {Marshal.GetLastPInvokeErrorMessage()}");
+    /// <summary>Creates a directory and its missing parents, and makes their names durable.</summary>
+    /// <param name="isPrivate">Whether only the owner may access a new directory on Unix.</param>
+    public static void Create(string path, bool isPrivate = false)
+    {
+        var directory = Path.TrimEndingDirectorySeparator(Path.GetFullPath(path));
+        if (Directory.Exists(directory))
+        {
+            return;
+        }
+
+        if (Path.GetDirectoryName(directory) is { } parent)
+        {
+            Create(parent);
+        }
+
+        if (isPrivate && !OperatingSystem.IsWindows())
+        {
+            Directory.CreateDirectory(directory, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
+        }
+        else
+        {
+            Directory.CreateDirectory(directory);
+        }
+
+        FlushNameIfSupported(directory);
+    }
 
     [DllImport("libc", SetLastError = true, CharSet = CharSet.Ansi, BestFitMapping = false, ThrowOnUnmappableChar = true)]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
     private static extern int open([MarshalAs(UnmanagedType.LPUTF8Str)] string path, int flags);
-
-    [DllImport("libc", SetLastError = true)]
-    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
-    private static extern int fsync(int descriptor);
-
-    [DllImport("libc", SetLastError = true)]
-    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
-    private static extern int close(int descriptor);
 }

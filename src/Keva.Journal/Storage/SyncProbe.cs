@@ -31,7 +31,7 @@ public static class SyncProbe
             {
                 var started = Stopwatch.GetTimestamp();
                 file.Write(block);
-                file.Flush(flushToDisk: true);
+                FileSync.Flush(file.SafeFileHandle, path);
                 times.Add(Stopwatch.GetElapsedTime(started));
             }
         }

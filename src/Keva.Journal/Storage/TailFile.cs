@@ -26,11 +26,16 @@ public sealed class TailFile : IDisposable
     private const int InitialSize = 4096;
     private static readonly byte[] Header = Encoding.ASCII.GetBytes("Keva tail  1\r\n\0\0");
     private readonly SafeFileHandle file;
+    private readonly string path;
     private readonly Dictionary<GroupId, long> slots = [];
     private readonly SortedDictionary<GroupId, long> acknowledged = [];
     private long nextSlot = Header.Length;
 
-    private TailFile(SafeFileHandle file) => this.file = file;
+    private TailFile(SafeFileHandle file, string path)
+    {
+        this.file = file;
+        this.path = path;
+    }
 
     /// <summary>For each group, the sequence number of the last event that the journal is known to have acknowledged as durable.</summary>
     public IReadOnlyDictionary<GroupId, long> Acknowledged => acknowledged;
@@ -39,7 +44,7 @@ public sealed class TailFile : IDisposable
     public static TailFile Open(string path)
     {
         var handle = File.OpenHandle(path, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.ReadWrite);
-        var tail = new TailFile(handle);
+        var tail = new TailFile(handle, path);
         try
         {
             tail.Read();
@@ -82,7 +87,7 @@ public sealed class TailFile : IDisposable
         {
             // A slot with the sequence number 0 counts as empty.
             Write(slots[group], group, sequence: 0);
-            RandomAccess.FlushToDisk(file);
+            FileSync.Flush(file, path);
         }
     }
 
@@ -107,7 +112,7 @@ public sealed class TailFile : IDisposable
         {
             // If the process ends here, the zeros stay. They do no harm, because they are not valid slots.
             RandomAccess.Write(file, new byte[InitialSize], length);
-            RandomAccess.FlushToDisk(file);
+            FileSync.Flush(file, path);
         }
         finally
         {
@@ -126,7 +131,7 @@ public sealed class TailFile : IDisposable
             bytes.AsSpan().Clear();
             Header.CopyTo(bytes, 0);
             RandomAccess.Write(file, bytes, 0);
-            RandomAccess.FlushToDisk(file);
+            FileSync.Flush(file, path);
             return;
         }
 

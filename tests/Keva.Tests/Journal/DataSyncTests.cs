@@ -49,6 +49,6 @@ public sealed class DataSyncTests
         // A file that is not backed by a disk cannot be synced.
         using var sync = DataSync.Open("/dev/null");
 
-        Assert.Equal("Invalid argument", Assert.Throws<IOException>(sync.Flush).Message);
+        Assert.Equal("cannot synchronise /dev/null with the disk: Invalid argument", Assert.Throws<IOException>(sync.Flush).Message);
     }
 }

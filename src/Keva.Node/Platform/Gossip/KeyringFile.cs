@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using Keva.Node.Base.Security;
+using Keva.Journal.Storage;
 using Keva.Serf;
 
 namespace Keva.Node.Gossip;
@@ -18,12 +18,13 @@ public sealed class KeyringFile : IGossipKeys
 
     private readonly string path;
     private readonly Lock gate = new();
-    private long lastSave;
+    private volatile Keyring latest;
 
     private KeyringFile(string path, Keyring initial)
     {
         this.path = path;
         Initial = initial;
+        latest = initial;
     }
 
     public Keyring Initial { get; }
@@ -47,8 +48,8 @@ public sealed class KeyringFile : IGossipKeys
 
     public void Save(Keyring keyring, Action<string?> saved)
     {
-        var save = Interlocked.Increment(ref lastSave);
-        ThreadPool.QueueUserWorkItem(_ => saved(Write(keyring, save)));
+        latest = keyring;
+        ThreadPool.QueueUserWorkItem(_ => saved(WriteLatest()));
     }
 
     private static Keyring Read(string file)
@@ -78,27 +79,15 @@ public sealed class KeyringFile : IGossipKeys
             + "copy it from another node, or delete it to begin with gossip.encrypt-key");
     }
 
-    private string? Write(Keyring keyring, long save)
+    // Saves may run in any order, so each one writes the latest keyring.
+    private string? WriteLatest()
     {
         lock (gate)
         {
-            if (save != Interlocked.Read(ref lastSave))
-            {
-                // A newer keyring is waiting to be saved. Skip this save; the newer save reports its own result.
-                return null;
-            }
-
             try
             {
-                var temporary = path + ".new";
-                File.Delete(temporary);
-                using (var file = PrivateFile.Create(temporary))
-                {
-                    JsonSerializer.Serialize(file, keyring.Keys.Select(Convert.ToBase64String).ToArray(), KeyringJson.Default.StringArray);
-                    file.Flush(flushToDisk: true);
-                }
-
-                File.Move(temporary, path, overwrite: true);
+                var keys = latest.Keys.Select(Convert.ToBase64String).ToArray();
+                AtomicFile.Write(path, JsonSerializer.SerializeToUtf8Bytes(keys, KeyringJson.Default.StringArray), isSecret: true);
                 return null;
             }
             catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)

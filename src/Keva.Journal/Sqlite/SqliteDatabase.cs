@@ -52,7 +52,13 @@ internal sealed class SqliteDatabase : IDisposable
     public string QueryText(string sql)
     {
         using var statement = Prepare(sql);
-        return statement.Step() ? statement.Text(0) : throw Failure(raw.SQLITE_ERROR, sql);
+        var text = statement.Step() ? statement.Text(0) : throw Failure(raw.SQLITE_ERROR, sql);
+        while (statement.Step())
+        {
+            // A pragma commits its change after its last row. Disposing the statement earlier would hide a failure of that commit.
+        }
+
+        return text;
     }
 
     public SqliteStatement Prepare(string sql)

@@ -40,6 +40,8 @@ public sealed class RestoringDirectory : IDisposable
 
     internal string CheckpointPathOf(GroupId space) => Path.Combine(DirectoryPath, WorkingDirectory.CheckpointNameOf(space));
 
+    private string IdentityPath => Path.Combine(DirectoryPath, "node.json");
+
     private string MarkPath => MarkPathIn(DirectoryPath);
 
     /// <summary>Creates the directory if needed, and marks it as unfinished. Deletes what an interrupted restore has left there.</summary>
@@ -83,10 +85,10 @@ public sealed class RestoringDirectory : IDisposable
     public void Complete(NodeIdentity identity)
     {
         Invariant.Check(identity.IsFormed, "a node with data belongs to a cluster");
-        AtomicFile.Write(Path.Combine(DirectoryPath, "node.json"), NodeIdentityFile.Encode(identity).Span);
+        AtomicFile.Write(IdentityPath, NodeIdentityFile.Encode(identity).Span);
         File.Delete(MarkPath);
-        isComplete = true;
         DirectorySync.Flush(DirectoryPath);
+        isComplete = true;
     }
 
     /// <summary>Releases the directory. If the restore is not complete, deletes everything that the restore has created.</summary>
@@ -123,7 +125,7 @@ public sealed class RestoringDirectory : IDisposable
         var isUnfinished = File.Exists(MarkPathIn(path));
         var found = Directory.EnumerateFileSystemEntries(path)
             .Select(entry => Path.GetFileName(entry))
-            .FirstOrDefault(name => !(isUnfinished ? IsOwn(name) : LockNames.Contains(name, StringComparer.Ordinal)));
+            .FirstOrDefault(name => !(isUnfinished ? IsOwn(name) : PrecedesMark(name)));
         if (found is not null)
         {
             throw new WorkingDirectoryException(
@@ -131,6 +133,9 @@ public sealed class RestoringDirectory : IDisposable
                 + "A backup can only be restored into a new or an empty directory, so that nothing is lost. Use another one.");
         }
     }
+
+    private static bool PrecedesMark(string name) =>
+        name is MarkName + AtomicFile.Suffix || LockNames.Contains(name, StringComparer.Ordinal);
 
     private static bool IsOwn(string name) => OwnBeginnings.Any(beginning => name.StartsWith(beginning, StringComparison.Ordinal));
 
@@ -151,6 +156,8 @@ public sealed class RestoringDirectory : IDisposable
     {
         try
         {
+            // If the last step has failed, the marker file is gone. No node starts from data without an identity, so delete that first.
+            File.Delete(IdentityPath);
             DeleteContent();
             DirectorySync.Flush(DirectoryPath);
             File.Delete(MarkPath);
@@ -166,7 +173,7 @@ public sealed class RestoringDirectory : IDisposable
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // The marker file remains, so the directory still counts as unfinished.
+            // The caller reports the failure that has ended the restore.
         }
     }
 }

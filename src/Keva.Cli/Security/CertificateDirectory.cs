@@ -4,6 +4,7 @@ using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using Keva.Cli.Files;
+using Keva.Journal.Storage;
 using Keva.Node.Base.Security;
 
 namespace Keva.Cli;
@@ -57,7 +58,7 @@ internal sealed class CertificateDirectory(string path, TimeProvider clock)
     public IReadOnlyList<MadeCertificate> Make(
         IReadOnlyList<(string Identity, IReadOnlyList<string> Addresses)> nodes, TimeSpan validity, string settingsFolder)
     {
-        Directory.CreateDirectory(path);
+        DirectorySync.Create(path);
         using var authority = OpenAuthority();
         var made = nodes.Select(node => Make(authority, node.Identity, node.Addresses, validity)).ToList();
         WriteSettings(settingsFolder);
@@ -82,8 +83,7 @@ internal sealed class CertificateDirectory(string path, TimeProvider clock)
                 string.Create(System.Globalization.CultureInfo.InvariantCulture, $"Keva authority of {now:yyyy-MM-dd HH:mm:ss}"),
                 now,
                 AuthorityValidity);
-            Write(AuthorityKeyFile, issued.Key, isSecret: true);
-            Write(AuthorityFile, issued.Certificate);
+            WritePair(AuthorityKeyFile, issued.Key, AuthorityFile, issued.Certificate);
         }
 
         var authority = CertificateAuthority.Open(PemFile.Read("the authority", AuthorityFile), PemFile.Read("its key", AuthorityKeyFile));
@@ -97,8 +97,7 @@ internal sealed class CertificateDirectory(string path, TimeProvider clock)
         var file = Path.Combine(path, identity + ".pem");
         IEnumerable<string> names = [identity, .. addresses.Count > 0 ? addresses : FormerNames(file), .. ThisMachine];
         var issued = authority.Issue([.. names.Distinct(StringComparer.OrdinalIgnoreCase)], clock.GetUtcNow(), validity);
-        Write(Path.Combine(path, identity + ".key"), issued.Key, isSecret: true);
-        Write(file, issued.Certificate);
+        WritePair(Path.Combine(path, identity + ".key"), issued.Key, file, issued.Certificate);
         using var certificate = X509Certificate2.CreateFromPem(issued.Certificate);
         return new MadeCertificate(
             identity, file, PeerTrust.NamesOf(certificate), new DateTimeOffset(certificate.NotAfter.ToUniversalTime(), TimeSpan.Zero));
@@ -111,7 +110,7 @@ internal sealed class CertificateDirectory(string path, TimeProvider clock)
     {
         if (!File.Exists(GossipKeyFile))
         {
-            Write(GossipKeyFile, Convert.ToBase64String(RandomNumberGenerator.GetBytes(GossipKeyBytes)) + "\n", isSecret: true);
+            WriteSecret(GossipKeyFile, Convert.ToBase64String(RandomNumberGenerator.GetBytes(GossipKeyBytes)) + "\n");
         }
 
         var folder = Path.IsPathRooted(path) ? path : Path.GetRelativePath(settingsFolder, path);
@@ -124,7 +123,7 @@ internal sealed class CertificateDirectory(string path, TimeProvider clock)
             gossip_key = {Quoted(File.ReadAllText(GossipKeyFile).Trim())}
 
             """;
-        Write(SettingsFile, settings, isSecret: true);
+        WriteSecret(SettingsFile, settings);
     }
 
     // JSON's escape sequences are also valid in TOML.
@@ -132,13 +131,53 @@ internal sealed class CertificateDirectory(string path, TimeProvider clock)
         ? $"\"{JsonEncodedText.Encode(text, JavaScriptEncoder.UnsafeRelaxedJsonEscaping)}\""
         : $"'{text}'";
 
-    /// <summary>
-    /// Replaces a file atomically, so that readers see either the old or the new content. A file with a secret is readable only by its
-    /// owner from the moment it is created.
-    /// </summary>
-    private static void Write(string file, string text, bool isSecret = false)
+    /// <summary>Replaces a key and its certificate. If the disk fails, the two files still belong together.</summary>
+    private static void WritePair(string keyFile, string key, string certificateFile, string certificate)
     {
-        using var written = NewFile.Create(file, isSecret);
+        var formerKey = File.Exists(keyFile) ? File.ReadAllText(keyFile) : null;
+        using var newKey = NewFile.Create(keyFile);
+        using var newCertificate = NewFile.Create(certificateFile, isSecret: false);
+        newKey.Content.Write(Encoding.UTF8.GetBytes(key));
+        newCertificate.Content.Write(Encoding.UTF8.GetBytes(certificate));
+        newKey.FlushContent();
+        newCertificate.FlushContent();
+        newKey.MoveIntoPlace();
+        try
+        {
+            newCertificate.MoveIntoPlace();
+        }
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
+        {
+            RestoreKey(keyFile, formerKey);
+            throw;
+        }
+
+        newKey.FlushName();
+        newCertificate.FlushName();
+    }
+
+    private static void RestoreKey(string file, string? formerKey)
+    {
+        if (formerKey is null)
+        {
+            File.Delete(file);
+            return;
+        }
+
+        try
+        {
+            WriteSecret(file, formerKey);
+        }
+        catch (IOException exception)
+        {
+            throw new IOException($"{file} may no longer match its certificate, so run the command again: {exception.Message}", exception);
+        }
+    }
+
+    /// <summary>Replaces a file atomically. The file is readable only by its owner from the moment it is created.</summary>
+    private static void WriteSecret(string file, string text)
+    {
+        using var written = NewFile.Create(file);
         written.Content.Write(Encoding.UTF8.GetBytes(text));
         written.Complete();
     }

@@ -192,6 +192,8 @@ internal readonly struct TransactionRun(RecordTable table, Transaction transacti
                 return DropSpace(step, out result);
             case StepKind.ChangeLayout:
                 return Layouts.Execute(LayoutCodec.Decode(step.Value)).HasChanged;
+            case StepKind.Compact:
+                return Compact(step);
             case StepKind.Join:
                 result = PlaceOf(step);
                 if (!result.IsNone)
@@ -225,6 +227,13 @@ internal readonly struct TransactionRun(RecordTable table, Transaction transacti
         {
             Layouts.Adopt("", layout.WithSpace(space.Name));
         }
+    }
+
+    // The record gets the store's present revision. But no record may have revision 0, so an empty store takes its first revision.
+    private bool Compact(in TransactionStep step)
+    {
+        table.Set(SystemKeys.Floor.Span, step.Value.Span, default, Math.Max(1, revision - 1), out _);
+        return revision == 1;
     }
 
     private KeyValueRecord Increment(in TransactionStep step)

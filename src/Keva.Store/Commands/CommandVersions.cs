@@ -31,11 +31,14 @@ public static class CommandVersions
     /// <summary>The opt-in version that has <see cref="AdvanceCommand"/>, so that all Raft groups share one order of revisions.</summary>
     internal const int OneOrder = 12;
 
+    /// <summary>The opt-in version that has <see cref="StepKind.Compact"/>, so that etcd's compaction takes no revision.</summary>
+    internal const int Compaction = 13;
+
     // From version 4 on, each version reserves one kind of command: a transaction whose CommandKind is the version plus this offset.
     private const int KindOffset = 2;
 
     /// <summary>The highest version that this release can read.</summary>
-    public static int Latest { get; } = Math.Max(OneOrder, StepForm.All.Max(step => step.Version));
+    public static int Latest { get; } = StepForm.All.Max(step => step.Version);
 
     /// <summary>
     /// The version to which a cluster moves automatically once all its members can read it. A cluster moves to a later version only when

@@ -54,6 +54,11 @@ public enum StepKind : byte
     /// otherwise keeps the refusal as the answer. The step's value is the hash of that transaction. Only nodes use it.
     /// </summary>
     Refuse = 13,
+
+    /// <summary>
+    /// Sets the oldest revision that etcd's clients may read to the step's value. The store's revision does not change. Only nodes use it.
+    /// </summary>
+    Compact = 14,
 }
 
 /// <summary>
@@ -83,6 +88,7 @@ public sealed record StepForm(StepKind Kind, int Version)
         new(StepKind.Increment, Version: 7) { Answer = StepAnswer.Value, IsOptIn = true },
         new(StepKind.ChangeLayout, CommandVersions.Layouts) { Target = StepTarget.Space, IsOptIn = true },
         new(StepKind.Refuse, CommandVersions.Layouts) { IsOptIn = true },
+        new(StepKind.Compact, CommandVersions.Compaction) { IsOptIn = true },
     ];
 
     public StepTarget Target { get; private init; } = StepTarget.Key;

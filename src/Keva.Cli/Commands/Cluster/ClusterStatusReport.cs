@@ -7,7 +7,6 @@ using Keva.Node.Base.Text;
 using Keva.Node.Fronts.Http.Routes.Cluster;
 using Keva.Node.Hosting;
 using Keva.Node.Platform.Telemetry.Warnings;
-using Keva.Store.Commands;
 
 namespace Keva.Cli.Commands.Cluster;
 
@@ -42,6 +41,8 @@ internal sealed record NodeWarning(string Node, string Code, DateTime? Since, st
 /// </summary>
 internal sealed class ClusterStatusReport
 {
+    private const int OneOrderVersion = 12;
+
     private readonly ClusterModel basis;
     private readonly HealthAdvice advice;
 
@@ -182,7 +183,7 @@ internal sealed class ClusterStatusReport
         }
     }
 
-    private bool WaitsForUpgrade => Overall.Spaces.Count > 0 && !(basis.CommandVersion >= CommandVersions.Latest)
+    private bool WaitsForUpgrade => Overall.Spaces.Count > 0 && !(basis.CommandVersion >= OneOrderVersion)
         && !advice.Problems.Any() && Members.All(member => member.Version == NodeVersion.Text);
 
     public StatusOutput ToOutput() => new(

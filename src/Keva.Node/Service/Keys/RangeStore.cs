@@ -57,7 +57,7 @@ internal sealed class RangeStore(KeyValueService cluster, RequestRules rules, Cl
 
     public async Task<RangeOutcome> CompactAsync(long revision)
     {
-        var outcome = await cluster.TransactAsync(Floor.RaiseTo(Math.Max(revision, 1)));
+        var outcome = await cluster.TransactAsync(Floor.RaiseTo(Math.Max(revision, 1), cluster.View.CommandVersion));
         return new RangeOutcome(outcome.Error ?? (outcome.Transaction!.Succeeded ? Compacted : null), Revision: outcome.Revision);
     }
 

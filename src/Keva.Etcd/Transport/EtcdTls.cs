@@ -19,15 +19,23 @@ internal static class EtcdTls
     public static UserTls Create(FrontSetup node, CertificateStore certificates) => new(
         certificates, (connection, reason) => node.Connections.Refuse(connection.RemoteEndPoint, reason), () => node.Services.View.SelfName)
     {
-        BeforeHandshake = options =>
+        BeforeHandshake = (connection, options) =>
         {
             options.ApplicationProtocols = [SslApplicationProtocol.Http2, SslApplicationProtocol.Http11];
             options.ClientCertificateRequired = true;
             options.AllowTlsResume = false;
             options.CertificateChainPolicy = AuthorityTrust.PolicyFor(certificates.Current.Authorities);
             options.CertificateChainPolicy.ApplicationPolicy.Add(new Oid(ClientAuthentication));
-            options.RemoteCertificateValidationCallback =
-                (_, certificate, chain, errors) => certificate is null || PeerTrust.WhyUntrusted(certificate, chain, errors) is null;
+            options.RemoteCertificateValidationCallback = (_, certificate, chain, errors) =>
+            {
+                var isTrusted = PeerTrust.WhyUntrusted(certificate, chain, errors) is null;
+                if (isTrusted)
+                {
+                    connection.Features.Set(new ClientAuthority(certificates.Lifetimes.RemovalOf(chain!)));
+                }
+
+                return isTrusted || certificate is null;
+            };
         },
         AfterHandshake = (connection, stream) => connection.Features.Set(NameIn(stream.RemoteCertificate as X509Certificate2)),
     };

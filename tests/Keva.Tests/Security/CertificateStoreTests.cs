@@ -1,3 +1,5 @@
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
 using Keva.Node.Base.Security;
 using Keva.Node.Configuration;
 
@@ -76,6 +78,38 @@ public sealed class CertificateStoreTests : IDisposable
         File.WriteAllText(CertificateFile, good);
         store.Look();
         Assert.Null(store.Problem);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Connections_outlive_the_renewal_of_their_authority_but_not_its_removal(bool isOwnCertificateMissing)
+    {
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        var own = File.ReadAllText(folder.Ca);
+        var other = TestAuthority.CreateRoot("Other", key: key);
+        void AlsoTrust(TestAuthority authority)
+        {
+            File.WriteAllText(folder.Ca, own + authority.Export().Certificate);
+            store.Look();
+        }
+
+        AlsoTrust(other);
+        using var peer = other.Issue("host2");
+        using var chain = new X509Chain { ChainPolicy = store.Current.Policy() };
+        Assert.True(chain.Build(peer));
+        var removed = store.Lifetimes.RemovalOf(chain);
+        if (isOwnCertificateMissing)
+        {
+            File.Delete(CertificateFile);
+        }
+
+        AlsoTrust(TestAuthority.CreateRoot("Other", key: key));
+        Assert.False(removed.IsCancellationRequested);
+
+        AlsoTrust(TestAuthority.CreateRoot("Other"));
+        Assert.True(removed.IsCancellationRequested);
+        Assert.True(store.Lifetimes.RemovalOf(chain).IsCancellationRequested, "a handshake that began before the removal ends, too");
     }
 
     [Fact]

@@ -8,7 +8,7 @@ namespace Keva.Node.Base.Security;
 /// <summary>
 /// The node's certificate. This class reads the certificate again when its files change. A renewal writes the files one after the other, so
 /// they may not match for a moment. As long as the files cannot be used, the previous certificate stays in use. Connections that are
-/// already open are not affected by a new certificate. <see cref="Current"/> and <see cref="Problem"/> are thread-safe.
+/// already open end only if their authority is removed. Any thread may read the properties.
 /// </summary>
 internal sealed class CertificateStore : IDisposable
 {
@@ -30,11 +30,14 @@ internal sealed class CertificateStore : IDisposable
         this.settings = settings;
         inForce = Read();
         current = Parse(inForce);
+        Lifetimes.Update(current.Authorities);
     }
 
     public TlsMode Mode => settings.Mode;
 
     public NodeCertificate Current => current;
+
+    public AuthorityLifetimes Lifetimes { get; } = new();
 
     /// <summary>Why the present files cannot be used; null if they are valid and the node uses them.</summary>
     public string? Problem => problem;
@@ -55,17 +58,12 @@ internal sealed class CertificateStore : IDisposable
         string? found = null;
         try
         {
-            var files = Read();
-            if (files.Zip(inForce).Any(pair => IsChanged(pair.First, pair.Second)))
-            {
-                current = Parse(files);
-                LogChanges(from: inForce, to: files);
-                inForce = files;
-            }
+            Use(Read());
         }
         catch (IOException exception)
         {
             found = exception.Message;
+            ReloadAuthorities();
         }
 
         // A file may be only half written now, so report a problem only after two checks in a row have found it.
@@ -94,6 +92,34 @@ internal sealed class CertificateStore : IDisposable
         }
     }
 
+    /// <exception cref="IOException">The files cannot be used.</exception>
+    private void Use(PemFile[] files)
+    {
+        if (!files.Zip(inForce).Any(pair => IsChanged(pair.First, pair.Second)))
+        {
+            return;
+        }
+
+        var next = Parse(files);
+        Lifetimes.Update(next.Authorities);
+        current = next;
+        LogChanges(from: inForce, to: files);
+        inForce = files;
+    }
+
+    // A failed renewal must not keep a removed authority trusted.
+    private void ReloadAuthorities()
+    {
+        try
+        {
+            Use([inForce[0], inForce[1], ReadAuthorities()]);
+        }
+        catch (IOException)
+        {
+            // The caller already reports that the files cannot be used.
+        }
+    }
+
     private void LogChanges(PemFile[] from, PemFile[] to)
     {
         if (IsChanged(from[0], to[0]) || IsChanged(from[1], to[1]))
@@ -118,8 +144,10 @@ internal sealed class CertificateStore : IDisposable
     [
         PemFile.Read("security.certificate", settings.Certificate),
         PemFile.Read("security.key", settings.Key),
-        PemFile.Read("security.ca", settings.Ca),
+        ReadAuthorities(),
     ];
+
+    private PemFile ReadAuthorities() => PemFile.Read("security.ca", settings.Ca);
 
     private static NodeCertificate Parse(PemFile[] files) => NodeCertificate.Of(files[0], files[1], files[2]);
 }

@@ -15,6 +15,9 @@ using Microsoft.AspNetCore.Http.Features;
 
 namespace Keva.Node.Fronts.Http.Connections;
 
+/// <summary>A feature of a connection whose client has shown a certificate. The connection ends if the authority is removed.</summary>
+internal sealed record ClientAuthority(CancellationToken Removed);
+
 /// <summary>
 /// Handles TLS on the connections of users, before HTTP uses them. While the cluster is migrating to TLS, also accepts connections without
 /// TLS. Users need no certificate.
@@ -33,7 +36,7 @@ internal sealed class UserTls(CertificateStore certificates, Action<ConnectionCo
     private static readonly TimeSpan FarewellTimeout = TimeSpan.FromSeconds(1);
 
     /// <summary>Changes the options of each handshake, for a port that needs other protocols or the clients' certificates.</summary>
-    public Action<SslServerAuthenticationOptions>? BeforeHandshake { get; init; }
+    public Action<ConnectionContext, SslServerAuthenticationOptions>? BeforeHandshake { get; init; }
 
     public Action<ConnectionContext, SslStream>? AfterHandshake { get; init; }
 
@@ -88,7 +91,7 @@ internal sealed class UserTls(CertificateStore certificates, Action<ConnectionCo
         var clear = connection.Transport;
         await using var stream = new SslStream(
             new UserSocketStream(clear.Input, connection.Features.GetRequiredFeature<IConnectionSocketFeature>().Socket));
-        if (await WhyNoTlsAsync(stream, deadline) is { } problem)
+        if (await WhyNoTlsAsync(connection, stream, deadline) is { } problem)
         {
             refuse(connection, problem);
             return;
@@ -100,6 +103,8 @@ internal sealed class UserTls(CertificateStore certificates, Action<ConnectionCo
         AfterHandshake?.Invoke(connection, stream);
         try
         {
+            var authorityRemoved = connection.Features.Get<ClientAuthority>()?.Removed ?? CancellationToken.None;
+            await using var removal = authorityRemoved.Register(connection.Abort);
             await next(connection);
         }
         finally
@@ -111,7 +116,7 @@ internal sealed class UserTls(CertificateStore certificates, Action<ConnectionCo
         }
     }
 
-    private async Task<string?> WhyNoTlsAsync(SslStream stream, CancellationTokenSource deadline)
+    private async Task<string?> WhyNoTlsAsync(ConnectionContext connection, SslStream stream, CancellationTokenSource deadline)
     {
         try
         {
@@ -121,7 +126,7 @@ internal sealed class UserTls(CertificateStore certificates, Action<ConnectionCo
                 EnabledSslProtocols = SslProtocols.Tls12 | SslProtocols.Tls13,
                 ApplicationProtocols = [SslApplicationProtocol.Http11],
             };
-            BeforeHandshake?.Invoke(options);
+            BeforeHandshake?.Invoke(connection, options);
             await stream.AuthenticateAsServerAsync(options, deadline.Token);
 
             // The handshake is complete, so the connection may now stay open as long as the client likes.

@@ -16,6 +16,9 @@ namespace Keva.Node.Platform.Remoting.Tcp;
 /// </param>
 internal sealed class PeerChannel(Socket socket, Stream? secured = null) : IDisposable
 {
+    /// <summary>Closes the socket if this node stops trusting the other side's authority. Owned by the channel.</summary>
+    public CancellationTokenRegistration OnAuthorityRemoved { get; init; }
+
     /// <summary>Why this node refuses to exchange greetings with the other side; null if it does not refuse.</summary>
     public string? WhyRefused { get; init; }
 
@@ -62,6 +65,7 @@ internal sealed class PeerChannel(Socket socket, Stream? secured = null) : IDisp
     /// <summary>Call this only when nobody reads or writes any more.</summary>
     public void Dispose()
     {
+        OnAuthorityRemoved.Unregister();
         socket.Dispose();
         Input.Dispose();
     }

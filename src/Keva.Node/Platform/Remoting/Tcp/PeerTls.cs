@@ -65,17 +65,18 @@ internal sealed class PeerTls(CertificateStore certificates)
             },
             cancellation));
 
-    private static async Task<PeerChannel> SecureAsync(Socket socket, Func<SslStream, Judgement, Task> authenticate)
+    private async Task<PeerChannel> SecureAsync(Socket socket, Func<SslStream, Judgement, Task> authenticate)
     {
         var stream = new SslStream(new NetworkStream(socket, ownsSocket: false));
         try
         {
-            var judgement = new Judgement();
+            var judgement = new Judgement(certificates.Lifetimes);
             await authenticate(stream, judgement);
             return new PeerChannel(socket, stream)
             {
                 WhyRefused = judgement.Problem,
                 Certificate = stream.RemoteCertificate as X509Certificate2,
+                OnAuthorityRemoved = judgement.AuthorityRemoved.Register(socket.Dispose),
             };
         }
         catch
@@ -85,13 +86,16 @@ internal sealed class PeerTls(CertificateStore certificates)
         }
     }
 
-    private sealed class Judgement
+    private sealed class Judgement(AuthorityLifetimes lifetimes)
     {
         public string? Problem { get; private set; } = "it shows no certificate";
+
+        public CancellationToken AuthorityRemoved { get; private set; }
 
         public bool Judge(object sender, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors)
         {
             Problem = PeerTrust.WhyUntrusted(certificate, chain, errors);
+            AuthorityRemoved = Problem is null ? lifetimes.RemovalOf(chain!) : CancellationToken.None;
             return true;
         }
     }

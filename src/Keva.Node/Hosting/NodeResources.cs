@@ -134,7 +134,12 @@ internal sealed class NodeResources : IAsyncDisposable
     {
         network.Listen(settings.PeerEndpoint.Host, settings.PeerEndpoint.Port, Telemetry.Watching(Inbound));
         gossipNetwork.Bind(network.LocalEndPoints);
-        foundation.Certificates?.Watch(TimeProvider.System, logger);
+        if (foundation.Certificates is { } certificates)
+        {
+            certificates.RequiredName = () => Views.Current.IsAlone ? null : settings.Identity;
+            certificates.Watch(TimeProvider.System, logger);
+        }
+
         var open = await Task.Run(() =>
             SecurityWatch.FindOpen(network.LocalEndPoints, settings.HttpEndpoint, settings.Http.ListenEverywhere));
         Telemetry.Watch(new SecurityWatch(foundation.Certificates, open));

@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Keva.Node.Base.Security;
 using Keva.Node.Configuration;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Keva.Tests.Security;
 
@@ -110,6 +111,47 @@ public sealed class CertificateStoreTests : IDisposable
         AlsoTrust(TestAuthority.CreateRoot("Other"));
         Assert.True(removed.IsCancellationRequested);
         Assert.True(store.Lifetimes.RemovalOf(chain).IsCancellationRequested, "a handshake that began before the removal ends, too");
+    }
+
+    [Theory]
+    [InlineData("host1", 100, "and not now")]
+    [InlineData("host1", -1, "and not now")]
+    [InlineData("host2", 0, "not its own")]
+    public void A_certificate_that_other_nodes_would_refuse_does_not_replace_a_good_one(string node, int ageInDays, string reason)
+    {
+        var before = store.Current;
+        store.RequiredName = () => "host1";
+        folder.Issue(node, "host1", TimeSpan.FromDays(ageInDays));
+
+        store.Look();
+        store.Look();
+
+        Assert.Same(before, store.Current);
+        Assert.Contains(reason, store.Problem, StringComparison.Ordinal);
+        Assert.False(store.IsUsable);
+    }
+
+    [Fact]
+    public void A_future_certificate_is_usable_from_its_beginning_until_its_end()
+    {
+        var before = store.Current;
+        var time = new ManualTime();
+        time.Advance(TimeProvider.System.GetUtcNow() - time.GetUtcNow());
+        store.Watch(time, NullLogger.Instance);
+
+        // Stop the timer, which would read the files thousands of times in a simulated day.
+        store.Dispose();
+        folder.Issue("host1", age: TimeSpan.FromDays(-1));
+        store.Look();
+        Assert.Same(before, store.Current);
+
+        time.Advance(TimeSpan.FromDays(1));
+        store.Look();
+        Assert.NotSame(before, store.Current);
+        Assert.True(store.IsUsable);
+
+        time.Advance(TimeSpan.FromDays(100));
+        Assert.False(store.IsUsable);
     }
 
     [Fact]

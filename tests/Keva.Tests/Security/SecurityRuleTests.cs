@@ -28,6 +28,10 @@ public sealed class SecurityRuleTests
     }
 
     [Fact]
+    public void A_node_warns_of_a_certificate_that_is_not_valid_yet() => Assert.NotNull(new CertificateEndRule().Judge(
+        With(new SecuritySigns(OpenAt: null, IsInTransition: false, (Now.AddDays(1), Now.AddYears(1)), CertificateProblem: null))));
+
+    [Fact]
     public void A_node_that_others_reach_without_TLS_is_told()
     {
         var rule = new OpenNodeRule();

@@ -19,6 +19,7 @@ internal sealed class CertificateStore : IDisposable
     private PemFile[] inForce;
     private string? lastProblem;
     private ILogger logger = NullLogger.Instance;
+    private TimeProvider time = TimeProvider.System;
     private ITimer? timer;
     private bool isDisposed;
     private volatile NodeCertificate current;
@@ -42,12 +43,19 @@ internal sealed class CertificateStore : IDisposable
     /// <summary>Why the present files cannot be used; null if they are valid and the node uses them.</summary>
     public string? Problem => problem;
 
+    /// <summary>Whether the node can open new connections now, and could do so after a restart.</summary>
+    public bool IsUsable => problem is null && current.ValidateTime(time.GetUtcNow()) is null;
+
+    /// <summary>Returns the name that other nodes expect in the certificate; null while the cluster has no other node.</summary>
+    public Func<string?> RequiredName { get; set; } = static () => null;
+
     /// <summary>Starts to check the files every few seconds, and logs each change.</summary>
     public void Watch(TimeProvider clock, ILogger log)
     {
         lock (gate)
         {
             logger = log;
+            time = clock;
             timer = isDisposed ? null : clock.CreateTimer(_ => OnRing(), state: null, Interval, Timeout.InfiniteTimeSpan);
         }
     }
@@ -101,10 +109,29 @@ internal sealed class CertificateStore : IDisposable
         }
 
         var next = Parse(files);
+        if (ValidateRenewal(next) is { } reason)
+        {
+            throw files[0].Problem(reason);
+        }
+
         Lifetimes.Update(next.Authorities);
         current = next;
         LogChanges(from: inForce, to: files);
         inForce = files;
+    }
+
+    // A defect that the certificate in use has, too, is no reason to refuse the files: they may remove an authority.
+    private string? ValidateRenewal(NodeCertificate next)
+    {
+        var now = time.GetUtcNow();
+        if (current.ValidateTime(now) is null && next.ValidateTime(now) is { } reason)
+        {
+            return reason;
+        }
+
+        return RequiredName() is { } name && PeerTrust.WhyNot(current.Certificate, name) is null
+            ? PeerTrust.WhyNot(next.Certificate, name)
+            : null;
     }
 
     // A failed renewal must not keep a removed authority trusted.

@@ -32,8 +32,14 @@ internal sealed class NodeCertificate
     /// </summary>
     public DateTime Ends { get; private init; }
 
-    /// <summary>When the node's own certificate becomes valid (UTC).</summary>
-    public DateTime Begins => Certificate.NotBefore.ToUniversalTime();
+    /// <summary>When all certificates of the chain have become valid (UTC).</summary>
+    public DateTime Begins { get; private init; }
+
+    /// <summary>Returns null if the chain is valid at this time, and the reason otherwise.</summary>
+    public string? ValidateTime(DateTimeOffset now) => now.UtcDateTime >= Begins && now.UtcDateTime <= Ends
+        ? null
+        : $"it is valid from {CertificateText.TimeOf(Begins)} to {CertificateText.TimeOf(Ends)}, "
+            + "and not now: other nodes and users refuse it";
 
     /// <exception cref="TlsFileException">One of the files cannot be used, or they do not belong together.</exception>
     public static NodeCertificate Of(PemFile certificate, PemFile key, PemFile ca)
@@ -68,8 +74,11 @@ internal sealed class NodeCertificate
             throw certificate.Problem($"other nodes would refuse it: {PeerTrust.Describe(chain, $"in {ca.Path}")}");
         }
 
-        var read =
-            new NodeCertificate(own, between, trusted) { Ends = path.Min(element => element.Certificate.NotAfter.ToUniversalTime()) };
+        var read = new NodeCertificate(own, between, trusted)
+        {
+            Begins = path.Max(element => element.Certificate.NotBefore.ToUniversalTime()),
+            Ends = path.Min(element => element.Certificate.NotAfter.ToUniversalTime()),
+        };
         return TrialHandshake.FindProblem(read.Context) is { } problem
             ? throw certificate.Problem($"TLS is not possible with it: {problem}")
             : read;

@@ -38,7 +38,7 @@ internal static class CertificateCheck
         try
         {
             using var store = new CertificateStore(settings.Security);
-            return FindProblem(store.Current, settings, clock.GetUtcNow().UtcDateTime) is { } problem
+            return FindProblem(store.Current, settings, clock.GetUtcNow()) is { } problem
                 ? $"security.certificate: {settings.Security.Certificate}: {problem}"
                 : null;
         }
@@ -48,12 +48,11 @@ internal static class CertificateCheck
         }
     }
 
-    private static string? FindProblem(NodeCertificate certificate, NodeSettings settings, DateTime now)
+    private static string? FindProblem(NodeCertificate certificate, NodeSettings settings, DateTimeOffset now)
     {
-        if (now < certificate.Begins || now > certificate.Ends)
+        if (certificate.ValidateTime(now) is { } problem)
         {
-            return $"it is valid from {CertificateText.TimeOf(certificate.Begins)} to {CertificateText.TimeOf(certificate.Ends)}, "
-                + "and not now: other nodes and users refuse it";
+            return problem;
         }
 
         // In a single-node cluster, only clients see the certificate, and clients do not require it to contain the node's name.

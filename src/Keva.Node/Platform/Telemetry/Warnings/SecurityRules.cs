@@ -89,7 +89,7 @@ internal sealed class OpenNodeRule : IWarningRule
     };
 }
 
-/// <summary>Warns if the node's certificate has expired or will expire soon.</summary>
+/// <summary>Warns if the node's certificate is not valid yet, has expired, or will expire soon.</summary>
 internal sealed class CertificateEndRule : IWarningRule
 {
     private static readonly TimeSpan Early = TimeSpan.FromDays(30);
@@ -104,6 +104,13 @@ internal sealed class CertificateEndRule : IWarningRule
         if (signs.Security?.Certificate is not var (begins, ends))
         {
             return null;
+        }
+
+        if (signs.WallClock.UtcDateTime < begins)
+        {
+            return new Finding(
+                $"The certificate of this node is valid only from {CertificateText.TimeOf(begins)}: other nodes and users refuse it.",
+                "Check the clocks of this machine and of the machine that made the certificate.");
         }
 
         var left = ends - signs.WallClock.UtcDateTime;
@@ -127,6 +134,6 @@ internal sealed class CertificateFileRule : IWarningRule
     public Finding? Judge(VitalSigns signs) => signs.Security?.CertificateProblem is { } problem
         ? new Finding(
             $"The node keeps using its last certificate, because it cannot use the present files: {problem}",
-            "The node could not restart with these files. Correct them, and the node loads them by itself.")
+            "The node could not serve after a restart with these files. Correct them, and the node loads them by itself.")
         : null;
 }

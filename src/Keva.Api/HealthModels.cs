@@ -9,6 +9,7 @@ namespace Keva.Api;
 /// <param name="MayStop">The members that can be stopped, one at a time, without interrupting writes.</param>
 /// <param name="BrokenLinks">Pairs of members that cannot reach each other.</param>
 /// <param name="Spaces">Null for a space, for a cluster without spaces, and if the node has an older release.</param>
+/// <param name="CertificateUnusable">True if the answering node has an unusable certificate; otherwise null.</param>
 internal sealed record HealthModel(
     [property: JsonIgnore(Condition = JsonIgnoreCondition.Never)] string? JudgedBy,
     int Voters,
@@ -21,7 +22,8 @@ internal sealed record HealthModel(
     string Sentence,
     IReadOnlyList<string> Problems,
     IReadOnlyList<string> ToDo,
-    SpaceSummary? Spaces = null);
+    SpaceSummary? Spaces = null,
+    bool? CertificateUnusable = null);
 
 /// <summary>The answer to <c>GET /health/live</c> and <c>GET /health/ready</c>.</summary>
 internal sealed record ProbeModel(string Status);

@@ -137,6 +137,7 @@ internal sealed class NodeResources : IAsyncDisposable
         if (foundation.Certificates is { } certificates)
         {
             certificates.RequiredName = () => Views.Current.IsAlone ? null : settings.Identity;
+            Views.HasUnusableCertificate = () => !certificates.IsUsable;
             certificates.Watch(TimeProvider.System, logger);
         }
 

@@ -39,6 +39,24 @@ public sealed class ClusterStatusReportTests
         Assert.Contains("\"survives\": 0", JsonOf(unknown), StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void One_unusable_certificate_makes_every_stop_unsafe(bool isOfOlderRelease)
+    {
+        var own = Judged("host3", "host2");
+        var answer = isOfOlderRelease
+            ? Answer("host3", own) with { Warnings = [new WarningModel("certificate_unusable", Since: null, "", Hint: null)] }
+            : Answer("host3", own with { Health = own.Health! with { CertificateUnusable = true } });
+
+        var report = ReportOf(Picture("host2", "host1"), [.. Answers("host1", "host2"), answer]);
+
+        Assert.False(report.IsHealthy);
+        Assert.Empty(report.MayStop);
+        Assert.Contains("host3", report.Advice.First(), StringComparison.Ordinal);
+        Assert.DoesNotContain(report.Advice, step => step.StartsWith("safe", StringComparison.Ordinal));
+    }
+
     [Fact]
     public void A_failure_says_what_to_do_and_what_not()
     {

@@ -48,6 +48,21 @@ public sealed class CertificateChangeTests(ITestOutputHelper output) : IAsyncLif
         Assert.Contains("events", await newWatch.ReadLineAsync().WaitAsync(Eventually.Deadline), StringComparison.Ordinal);
     }
 
+    [FactOnLinux]
+    [Trait(Tier.Name, Tier.Release)]
+    public async Task A_follower_with_another_nodes_certificate_on_disk_keeps_serving_and_status_lets_no_node_stop()
+    {
+        await RunAsync("keva cluster transfer host1");
+
+        await RunAsync("cp new/host3.pem certs/host2.pem; cp new/host3.key certs/host2.key");
+
+        await WaitForStatusAsync(
+            status => MayStop(status) is [] && status.GetProperty("quorum").GetProperty("survives").GetInt32() == 1,
+            "all nodes serve, but none may stop");
+        await RunAsync("cp new/host2.* certs/");
+        await WaitForStatusAsync(status => MayStop(status).Length == 3, "any node may stop again");
+    }
+
     private static string[] MayStop(JsonElement status) => [.. ToldAdvice.TextsOf(status, "may_stop")];
 
     private async Task<StreamReader> WatchAsync(HttpClient client)

@@ -1,5 +1,7 @@
 using System.Net;
 using System.Text;
+using System.Text.Json;
+using Keva.Api;
 using Keva.Client;
 
 namespace Keva.Tests.Security;
@@ -84,6 +86,30 @@ public sealed class SecuredClusterTests : IDisposable
 
         Assert.True(load.Failures == 0, $"{load.Failures} attempts failed:\n{string.Join('\n', cluster.Log.All)}");
         Assert.False(cluster.Log.Has("host", "Lost "), "no connection between nodes ended");
+    }
+
+    [Fact]
+    public async Task A_node_with_an_expired_certificate_calls_no_stop_safe()
+    {
+        certificates.Issue("host1", age: TimeSpan.FromDays(100));
+        await using var cluster = new SecuredCluster();
+
+        // In this step to TLS, the nodes connect although the certificate has expired.
+        await cluster.StartAllAsync(name => certificates.SettingsOf(name, "accept"));
+        using var http = SecuredCluster.ClientTrusting(certificates.Ca);
+        HealthModel health = null!;
+        await cluster.EventuallyAsync(
+            async () =>
+            {
+                var answer = await http.GetStringAsync(new Uri($"http://{cluster.AuthorityOf("host1")}/v1/cluster"));
+                health = JsonSerializer.Deserialize(answer, ApiJson.Default.ClusterModel)!.Health!;
+                return health.Survives == 1;
+            },
+            "all nodes serve");
+
+        Assert.True(health.CertificateUnusable);
+        Assert.Empty(health.MayStop);
+        Assert.DoesNotContain(health.ToDo, step => step.StartsWith("safe", StringComparison.Ordinal));
     }
 
     [Fact]

@@ -13,6 +13,7 @@ namespace Keva.Cli.Commands.Cluster;
 internal static class SurveyedHealth
 {
     private const string DiskFull = "disk_full";
+    private const string CertificateUnusable = "certificate_unusable";
 
     /// <param name="basis">The cluster as the leader sees it; if the leader does not answer, as another node sees it.</param>
     /// <param name="pictures">The cluster as each answering member sees it.</param>
@@ -35,6 +36,7 @@ internal static class SurveyedHealth
             return new MemberHealth(new NodeId((ulong)i + 1), member.Name, member.KevaAddress, part, Combine(told, answer, hasLeader))
             {
                 Answered = answer?.Picture is not null,
+                HasUnusableCertificate = answer is not null && HasUnusableCertificate(answer),
             };
         }).ToArray();
         var links = (judged?.Health?.BrokenLinks ?? [])
@@ -43,6 +45,10 @@ internal static class SurveyedHealth
             .Select(ends => BrokenLink.Between(ends[0].Id, ends[1].Id));
         return new ClusterHealth(members, [.. links], hasLeader);
     }
+
+    // Nodes of older releases only warn.
+    private static bool HasUnusableCertificate(MemberAnswer answer) =>
+        answer.Picture?.Health?.CertificateUnusable ?? answer.Warnings.Any(warning => warning.Code == CertificateUnusable);
 
     // Leaders of older releases report only whether a member is connected. Everything else comes from the members' own answers.
     private static MemberStanding OfOlderRelease(ClusterMemberModel member) => member.IsUp ? MemberStanding.Serves : MemberStanding.Silent;

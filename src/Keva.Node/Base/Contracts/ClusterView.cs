@@ -129,6 +129,9 @@ public sealed record ClusterView(
     /// <summary>Whether the table of spaces marks the member as about to leave.</summary>
     internal Func<NodeId, bool> IsLeaving { get; init; } = static _ => false;
 
+    /// <summary>This node's <see cref="MemberHealth.HasUnusableCertificate"/> at the time of the call.</summary>
+    internal Func<bool> HasUnusableCertificate { get; init; } = static () => false;
+
     /// <summary>The size of each Raft group of the cluster, as far as the leader knows.</summary>
     internal IReadOnlyList<GroupSize> GroupSizes { get; init; } = [];
 
@@ -161,7 +164,8 @@ public sealed record ClusterView(
     internal OverallHealth JudgeAll(IReadOnlyList<SpaceHealth> spaces)
     {
         var leaving = Members.Where(member => IsLeaving(member.Id)).Select(member => member.Name);
-        return new OverallHealth(Health, SpaceSummaries.Of(spaces) with { Leaving = [.. leaving] });
+        var main = HasUnusableCertificate() ? Health.WithUnusableCertificate(Self) : Health;
+        return new OverallHealth(main, SpaceSummaries.Of(spaces) with { Leaving = [.. leaving] });
     }
 
     /// <summary>Whether the node is in the Raft configuration. A node that only asks to join is not.</summary>

@@ -31,7 +31,14 @@ public sealed class ClusterViewHolder(ClusterView initial)
     public void Publish(ViewPublished view)
     {
         wasReady |= view.View.IsReady;
-        view = SpaceJudge is { } judge ? view with { View = view.View with { SpaceJudge = judge, IsLeaving = IsLeaving } } : view;
+        if (SpaceJudge is { } judge)
+        {
+            view = view with
+            {
+                View = view.View with { SpaceJudge = judge, IsLeaving = IsLeaving, HasUnusableCertificate = HasUnusableCertificate },
+            };
+        }
+
         latest = view.View is { IsReady: false, NotReadyReason: { } reason } && Isolation is not null
             ? view with { View = view.View with { NotReadyReason = $"{reason}; {Isolation}" } }
             : view;
@@ -42,6 +49,9 @@ public sealed class ClusterViewHolder(ClusterView initial)
 
     /// <inheritdoc cref="ClusterView.IsLeaving"/>
     internal Func<NodeId, bool> IsLeaving { get; set; } = static _ => false;
+
+    /// <inheritdoc cref="ClusterView.HasUnusableCertificate"/>
+    internal Func<bool> HasUnusableCertificate { get; set; } = static () => false;
 
     /// <summary>Why other nodes cannot reach this one; null if they can.</summary>
     public string? Isolation { get; private set; }

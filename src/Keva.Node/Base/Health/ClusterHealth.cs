@@ -64,9 +64,13 @@ internal sealed class ClusterHealth(IReadOnlyList<MemberHealth> members, IReadOn
 
     /// <summary>
     /// The members that an operator can safely stop. The cluster keeps accepting writes if any one of them stops, but not necessarily if
-    /// several stop.
+    /// several stop. Empty while a certificate is unusable, because a restarted node needs new connections to all members.
     /// </summary>
-    public IEnumerable<MemberHealth> MayStop => HasMajority == true ? members.Where(member => GoesOnWithout(member.Id)) : [];
+    public IEnumerable<MemberHealth> MayStop =>
+        HasMajority == true && UnusableCertificates is [] ? members.Where(member => GoesOnWithout(member.Id)) : [];
+
+    /// <summary>The names of the members that are known to have an unusable certificate.</summary>
+    public string[] UnusableCertificates => [.. members.Where(member => member.HasUnusableCertificate).Select(member => member.Name)];
 
     /// <summary>Whether the cluster will certainly accept writes after this member has stopped.</summary>
     public bool GoesOnWithout(NodeId stopped) => GoesOnWithout([stopped]);
@@ -82,6 +86,12 @@ internal sealed class ClusterHealth(IReadOnlyList<MemberHealth> members, IReadOn
     /// <summary>The health of the cluster after the member is removed from it.</summary>
     public ClusterHealth Without(NodeId removed) =>
         new([.. members.Where(member => member.Id != removed)], brokenLinks, hasLeader) { Judge = Judge };
+
+    public ClusterHealth WithUnusableCertificate(NodeId owner)
+    {
+        var marked = members.Select(member => member.Id == owner ? member with { HasUnusableCertificate = true } : member);
+        return new ClusterHealth([.. marked], brokenLinks, hasLeader) { Judge = Judge };
+    }
 
     public override string ToString()
     {

@@ -36,6 +36,7 @@ internal sealed class HealthAdvice(OverallHealth overall)
         .. health.Members.Where(member => member is { IsVoter: true, Standing: not MemberStanding.Serves })
             .Select(member => member.Problem),
         .. health.BrokenLinks.Select(link => $"{NameOf(link.One)} and {NameOf(link.Other)} do not reach each other"),
+        .. health.UnusableCertificates.Select(name => $"{name} has an unusable certificate"),
         .. SpaceAdvice.ProblemsOf(spaces),
     ];
 
@@ -52,7 +53,9 @@ internal sealed class HealthAdvice(OverallHealth overall)
                 return [];
             }
 
-            return health.HasLeader ? [.. Remedies(), WhatMayStop()] : [.. DiskRemedies(), .. WaysToALeader()];
+            return health.HasLeader
+                ? [.. CertificateRemedies(), .. Remedies(), WhatMayStop()]
+                : [.. CertificateRemedies(), .. DiskRemedies(), .. WaysToALeader()];
         }
     }
 
@@ -82,7 +85,7 @@ internal sealed class HealthAdvice(OverallHealth overall)
 
     private string WhatMayStop() => health switch
     {
-        { HasMajority: not true } => "until then, stop no node",
+        { HasMajority: not true } or { UnusableCertificates: not [] } => "until then, stop no node",
         _ when overall.Spare > 0 && !Problems.Any() => $"safe: stopping any {Count(overall.Spare)} at a time",
         { Spare: 0 } when !Problems.Any() =>
             $"any failure stops writes: add nodes until there are {FewestThatSurviveOne} voters "
@@ -155,6 +158,14 @@ internal sealed class HealthAdvice(OverallHealth overall)
     ];
 
     private static bool IsRunning(MemberHealth member) => member.Standing != MemberStanding.Silent;
+
+    private IEnumerable<string> CertificateRemedies()
+    {
+        if (health.UnusableCertificates is { Length: > 0 } owners)
+        {
+            yield return $"give {List(owners)} valid files for TLS (keva config check), or nodes cannot reconnect after a restart";
+        }
+    }
 
     private IEnumerable<string> DiskRemedies()
     {

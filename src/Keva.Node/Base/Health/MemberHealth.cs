@@ -17,6 +17,12 @@ internal sealed record MemberHealth(NodeId Id, string Name, string Address, Voti
     /// </summary>
     public bool? Answered { get; init; }
 
+    /// <summary>
+    /// Whether the member's certificate is not valid now, or its files for TLS cannot be used. The member may still serve over its open
+    /// connections. A node knows this only of itself.
+    /// </summary>
+    public bool HasUnusableCertificate { get; init; }
+
     public bool IsVoter => Part != VotingPart.None;
 
     /// <summary>Why the member does not count as healthy, for people.</summary>

@@ -60,7 +60,7 @@ internal sealed record VitalSigns(
     /// <summary>Null if no keys were ever moved.</summary>
     public Layout? Layout { get; init; }
 
-    public OverallHealth Health => new(View.Health, SpaceSummaries.Of(Spaces));
+    public OverallHealth Health => View.JudgeAll(Spaces);
 
     /// <summary>The node's use and limit; null before they are known.</summary>
     public NodeCapacity? Capacity { get; init; }

@@ -44,7 +44,10 @@ function isNewer(picture, other) {
 function judgingPicture(all) {
   const judged = all.filter((picture) => picture.health?.judged_by);
   const own = (picture) => Number(picture.node === picture.health.judged_by);
-  return judged.sort((a, b) => b.term - a.term || own(b) - own(a))[0];
+
+  // Only a node itself knows that its certificate is unusable, and that a restart is therefore unsafe.
+  const unusable = (picture) => Number(picture.health.certificate_unusable === true);
+  return judged.sort((a, b) => b.term - a.term || unusable(b) - unusable(a) || own(b) - own(a))[0];
 }
 
 function memberOf(member, pictures, leading, judging, commitIndex) {

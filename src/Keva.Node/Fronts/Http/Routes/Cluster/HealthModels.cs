@@ -17,6 +17,7 @@ internal static class HealthModels
             Problems = [.. advice.Problems],
             ToDo = [.. advice.ToDo],
             Spaces = overall.Spaces.Count > 0 ? overall.Spaces : null,
+            CertificateUnusable = overall.Main.UnusableCertificates is [] ? null : true,
         };
     }
 

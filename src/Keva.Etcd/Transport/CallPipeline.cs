@@ -61,7 +61,14 @@ internal sealed class CallPipeline(FrontSetup node, Admission admission, AnswerB
             }
             else
             {
-                await method.ServeAsync(exchange, await ReadRequestAsync(exchange, MaxBytesOf(method)));
+                var request = await ReadRequestAsync(exchange, MaxBytesOf(method));
+                if (exchange.Revoked.IsCancellationRequested)
+                {
+                    // The client's rights have changed while its request arrived.
+                    await admission.AdmitAsync(exchange);
+                }
+
+                await method.ServeAsync(exchange, request);
             }
         }
         catch (RpcException refusal)

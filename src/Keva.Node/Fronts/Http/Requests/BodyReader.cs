@@ -36,6 +36,9 @@ internal static class BodyReader
 
     private static readonly KevaFailure Broken = new(KevaError.BadRequest, "The body is malformed or was cut off; nothing was done.");
 
+    private static readonly KevaFailure Revoked = new(
+        KevaError.Unauthenticated, "The token was revoked or expired while the body arrived; nothing was done.");
+
     /// <summary>Reads the body of <paramref name="exchange"/>, up to <paramref name="limit"/> bytes.</summary>
     /// <param name="tooLarge">The error for a longer body.</param>
     public static ValueTask<BodyOutcome> ReadAsync(HttpExchange exchange, int limit, KevaFailure tooLarge)
@@ -72,6 +75,11 @@ internal static class BodyReader
         }
     }
 
+    // The token was checked before the body, which a client can delay. Anonymous rights are exempt: they also count as revoked when they
+    // only shrink, and the remaining rights may cover this request.
+    private static BodyOutcome Accept(HttpExchange exchange, byte[] body) =>
+        exchange.Token is { IsAnonymous: false, Revoked.IsCancellationRequested: true } ? Revoked : new BodyOutcome(body, null);
+
     private static void CloseIfLong(HttpExchange exchange, long length)
     {
         if (length > SkippedBytes)
@@ -97,7 +105,7 @@ internal static class BodyReader
                 if (result.IsCompleted)
                 {
                     Invariant.Check(filled == length, "the server delivers Content-Length bytes or throws");
-                    return new BodyOutcome(bytes, null);
+                    return Accept(exchange, bytes);
                 }
             }
         }
@@ -146,7 +154,7 @@ internal static class BodyReader
                 reader.AdvanceTo(result.Buffer.End);
                 if (result.IsCompleted)
                 {
-                    return new BodyOutcome(buffer.AsSpan(0, filled).ToArray(), null);
+                    return Accept(exchange, buffer.AsSpan(0, filled).ToArray());
                 }
             }
         }

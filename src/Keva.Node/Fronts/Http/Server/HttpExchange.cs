@@ -119,8 +119,11 @@ public sealed class HttpExchange
     /// <summary>
     /// For a body that may be gigabytes long: the client may take any time, as long as it sends 64 KiB a second on average.
     /// </summary>
-    internal void AllowSlowBody() =>
+    internal void AllowSlowBody()
+    {
+        GoWhenRevoked();
         features.Get<IHttpMinRequestBodyDataRateFeature>()?.MinDataRate = new MinDataRate(64 * 1024, TimeSpan.FromSeconds(30));
+    }
 
     internal void Begin(IFeatureCollection features)
     {

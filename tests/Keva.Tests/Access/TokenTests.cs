@@ -75,6 +75,8 @@ public sealed class TokenTests(GuardedNode node) : IClassFixture<GuardedNode>
         // If the other tokens are lost, an operator who can write to the node's directory can enable the bootstrap token again.
         await File.WriteAllTextAsync(Path.Combine(node.Alone.Directory, AccessFiles.AgainFile), "");
         using var mistake = await node.CreateAsync(bootstrap, "rescue", ["amdin"]);
+        using var sameName = await node.CreateAsync(bootstrap, "admin", ["admin"]);
+        Assert.Equal(HttpStatusCode.PreconditionFailed, sameName.StatusCode);
         using var rescue = await node.CreateAsync(bootstrap, "rescue", ["admin"]);
         Assert.Equal(HttpStatusCode.BadRequest, mistake.StatusCode);
         using var more = await node.CreateAsync(bootstrap, "more", ["admin"]);

@@ -100,6 +100,18 @@ internal sealed class AccessFiles : IAccessMemory
         }
     }
 
+    public void RestoreFounderWish()
+    {
+        try
+        {
+            File.WriteAllBytes(againPath, []);
+        }
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
+        {
+            // The next refusal tells the operator to create the file.
+        }
+    }
+
     private (bool IsThere, long Revision) ReadMark()
     {
         if (!File.Exists(markPath))

@@ -277,4 +277,7 @@ internal interface IAccessMemory
     /// Returns <see cref="IsFounderWanted"/>, and resets it, because the operator's permission holds for one admin token only.
     /// </summary>
     bool TryTakeFounderWish();
+
+    /// <summary>Undoes <see cref="TryTakeFounderWish"/>, because the operator has not received a token.</summary>
+    void RestoreFounderWish();
 }

@@ -49,6 +49,14 @@ internal sealed class TokenService(IKeyValueStore store, TokenBook book, IAccess
             return (null, refusal);
         }
 
+        // Use one list for this check and for the transaction's condition, so that each permission yields only one token.
+        var tokens = book.Current;
+        var replacesLostAdmin = creator is null && tokens.HasAdmin;
+        if (replacesLostAdmin && !memory.TryTakeFounderWish())
+        {
+            return (null, AnotherIsAdmin);
+        }
+
         var secret = TokenSecret.Create();
         var token = new AccessToken(
             wanted.Name, TokenSecret.HashOf(secret), new AccessRights(wanted.Allow), clock.GetUtcNow(), creator?.Name, EndsAt: null);
@@ -58,13 +66,19 @@ internal sealed class TokenService(IKeyValueStore store, TokenBook book, IAccess
         if (creator is null)
         {
             // If two clients create the first token at the same time, this condition lets only one client succeed.
-            var isFirst = Condition.RevisionIs(SystemKeys.Tokens, book.Current.MarkRevision);
+            var isFirst = Condition.RevisionIs(SystemKeys.Tokens, tokens.MarkRevision);
             creation = new Transaction([.. creation.If, isFirst], [step, AnonymousStepFor(wanted.Anonymous)], []);
         }
 
         var outcome = await store.TransactAsync(creation);
         if (outcome.Error is not null || !outcome.Transaction!.Succeeded)
         {
+            if (replacesLostAdmin)
+            {
+                // Even if the outcome is unknown, nobody learns the secret.
+                memory.RestoreFounderWish();
+            }
+
             return (null, outcome.Error ?? new KevaFailure(
                 KevaError.PreconditionFailed,
                 $"There is a token '{token.Name}' already, or somebody created the first token at the same moment. "
@@ -184,13 +198,7 @@ internal sealed class TokenService(IKeyValueStore store, TokenBook book, IAccess
             return Invalid("The first token needs the right 'admin': without it, nobody could create another token.");
         }
 
-        if (wanted.Anonymous is { } rights && WhyNotAnonymous(rights) is { } refusal)
-        {
-            return refusal;
-        }
-
-        // Check this last, because the check uses up the operator's permission to create one more admin token.
-        return book.Current.HasAdmin && !memory.TryTakeFounderWish() ? AnotherIsAdmin : null;
+        return wanted.Anonymous is { } rights ? WhyNotAnonymous(rights) : null;
     }
 
     /// <param name="rights">The new rights; empty for none, null to keep the present ones.</param>

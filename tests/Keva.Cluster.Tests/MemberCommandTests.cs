@@ -20,6 +20,8 @@ public sealed class MemberCommandTests(ITestOutputHelper output)
         // Send the command to a node that is neither the old nor the new leader.
         Assert.Equal($"{named.Name} leads", await DoneAsync(other, "transfer", named.Name));
         Assert.Equal(named, await cluster.LeaderAsync());
+        Assert.Equal($"{named.Name} leads", await DoneAsync(named, "transfer", named.Name));
+        Assert.Equal($"{named.Name} leads", await DoneAsync(other, "transfer", named.Name));
         await DoneAsync(other, "transfer");
         Assert.NotEqual(named, await cluster.LeaderAsync());
 

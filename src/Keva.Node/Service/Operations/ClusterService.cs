@@ -55,6 +55,12 @@ internal sealed class ClusterService(
             return new KevaFailure(KevaError.BadRequest, $"'{member}' cannot lead: it {reason}.");
         }
 
+        var isLeader = view.Leader == view.Self;
+        if (isLeader && found?.Id == view.Self)
+        {
+            return null;
+        }
+
         if (!actors.TryGet<RaftActor>(out var consensus))
         {
             return NotInCluster;
@@ -64,7 +70,7 @@ internal sealed class ClusterService(
         {
             null => NoAnswer,
             { IsUnderWay: true } => null,
-            _ => new KevaFailure(KevaError.NoLeader, "There is no leader, or no other member that could lead."),
+            _ => new KevaFailure(KevaError.NoLeader, isLeader ? "No other member could take over the lead." : "There is no leader."),
         };
     }
 

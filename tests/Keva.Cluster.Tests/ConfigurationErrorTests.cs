@@ -156,6 +156,7 @@ public sealed class ConfigurationErrorTests(ITestOutputHelper output)
         var check = await KevaProcess.RunAsync(["config", "check", .. options]);
         Assert.Equal(0, check.ExitCode);
         Assert.Contains("good", check.Output, StringComparison.Ordinal);
+        Assert.DoesNotContain("--config-file", check.Output, StringComparison.Ordinal);
 
         var show = await KevaProcess.RunAsync(["config", "show", .. options, "--set", "raft.election-timeout=800ms"]);
         Assert.Equal(0, show.ExitCode);
@@ -175,6 +176,31 @@ public sealed class ConfigurationErrorTests(ITestOutputHelper output)
         Assert.Equal(2, bad.ExitCode);
         Assert.Empty(bad.Output);
         Assert.NotEmpty(bad.ErrorLines);
+    }
+
+    [Fact]
+    public async Task Config_check_says_that_it_has_read_no_file()
+    {
+        var check = await KevaProcess.RunAsync("config", "check", "--hocon", "wan");
+
+        Assert.Equal((0, ""), (check.ExitCode, check.Errors));
+        Assert.Contains("--config-file", check.Output, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("store.evict-prefixes", "cache/,tmp/*")]
+    [InlineData("raft.election-timeout", "2m")]
+    [InlineData("akka.cluster.downing-provider-class", "Own")]
+    public async Task Config_check_warns_once_of_a_setting_that_each_node_would_warn_of(string setting, string value)
+    {
+        var file = Repository.PathOf("keva.toml");
+
+        var check = await KevaProcess.RunAsync("config", "check", "--config-file", file, "--set", $"{setting}={value}", "--format", "json");
+
+        Assert.True(check.ExitCode == 0, check.Errors);
+        Assert.Contains(setting, Assert.Single(check.ErrorLines), StringComparison.Ordinal);
+        var result = JsonElement.Parse(check.Output);
+        Assert.Equal((1, file), (result.GetProperty("warnings").GetArrayLength(), result.GetProperty("files")[0].GetString()));
     }
 
     [Fact]

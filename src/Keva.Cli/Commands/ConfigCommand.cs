@@ -24,7 +24,7 @@ internal static class ConfigCommand
 
     private const string CheckDescription = """
         Checks the settings and the certificate files, and prints all mistakes. Pass the same options as to 'keva start'.
-        Exits with 2 if there is a mistake.
+        Exits with 2 if there is a mistake. Warnings about doubtful settings do not change the exit code.
 
         Example:
           keva config check --config-file ./keva.toml --node-identity host1
@@ -92,28 +92,33 @@ internal static class ConfigCommand
         var check = new Command("check", CheckDescription);
         options.AddTo(check);
         format.AddTo(check);
-        check.SetAction(parsed =>
-        {
-            var start = options.Read(parsed);
-            var problems = SettingsLoader.Check(start);
-            problems = problems.Length > 0 ? problems : CertificateCheck.Run(SettingsLoader.LoadEach(start), TimeProvider.System);
-            foreach (var problem in problems)
-            {
-                Terminal.Error(problem.ToString());
-            }
-
-            var output = format.Read(parsed);
-            if (problems.Length == 0 || output.IsJson)
-            {
-                output.Show(
-                    new ConfigCheckOutput(Valid: problems.Length == 0, problems.Select(problem => problem.ToString())),
-                    CliJson.Default.ConfigCheckOutput,
-                    "The configuration is good.");
-            }
-
-            return problems.Length == 0 ? ExitCode.Ok : ExitCode.Usage;
-        });
+        check.SetAction(parsed => Check(options.Read(parsed), format.Read(parsed)));
         return check;
+    }
+
+    private static int Check(StartOptions start, CommandOutput output)
+    {
+        var mistakes = SettingsLoader.Check(start);
+        var nodes = mistakes.IsEmpty ? SettingsLoader.LoadEach(start) : [];
+        string[] problems = [.. mistakes.Concat(CertificateCheck.Run(nodes, TimeProvider.System)).Select(problem => problem.ToString())];
+        string[] warnings = [.. nodes.SelectMany(node => SettingsWarnings.Find(node.Settings!)).Distinct(StringComparer.Ordinal)];
+        foreach (var line in problems.Concat(warnings.Select(warning => $"warning: {warning}")))
+        {
+            Terminal.Error(line);
+        }
+
+        if (problems is [] || output.IsJson)
+        {
+            var hocon = start.Hocon.Where(name => !BuiltInConfiguration.TryGetProfile(name, out _));
+            string[] files = start.ConfigFile is { } toml ? [toml, .. hocon] : [.. hocon];
+            var verdict = warnings is [] ? "The configuration is good." : "The configuration is valid, but has warnings.";
+            output.Show(
+                new ConfigCheckOutput(Valid: problems is [], problems, warnings, files),
+                CliJson.Default.ConfigCheckOutput,
+                files is [] ? $"{verdict}\nNo configuration file was read. To check one, add --config-file keva.toml." : verdict);
+        }
+
+        return problems is [] ? ExitCode.Ok : ExitCode.Usage;
     }
 
     private static bool IsNamedBy(EffectiveValue value, string name) =>

@@ -6,7 +6,7 @@ namespace Keva.Cli.Outputs;
 internal sealed record SettingOutput(string Path, string Value, string Origin, string Description);
 
 /// <summary><c>keva config check</c>.</summary>
-internal sealed record ConfigCheckOutput(bool Valid, IEnumerable<string> Problems);
+internal sealed record ConfigCheckOutput(bool Valid, IEnumerable<string> Problems, IEnumerable<string> Warnings, IEnumerable<string> Files);
 
 /// <summary><c>keva cert</c>.</summary>
 internal sealed record CertificatesOutput(string Authority, string Settings, IEnumerable<CertificateOutput> Certificates);

@@ -5,6 +5,9 @@ namespace Keva.Node.Base;
 /// <summary>All lines that a node logs about itself. Event ids are stable.</summary>
 internal static partial class NodeLog
 {
+    public const string LongElectionAdvice = "the cluster takes no writes for that long when its leader fails. "
+        + "To set milliseconds, give the unit: a wait_time without a unit in keva.toml counts seconds";
+
     [LoggerMessage(
         100,
         LogLevel.Information,
@@ -32,11 +35,7 @@ internal static partial class NodeLog
     [LoggerMessage(107, LogLevel.Error, "Actor {Path} failed")]
     public static partial void ActorFailed(ILogger logger, string path, Exception? cause);
 
-    [LoggerMessage(
-        108,
-        LogLevel.Warning,
-        "raft.election-timeout is {Timeout}: the cluster takes no writes for that long when its leader fails. "
-        + "To set milliseconds, give the unit: a wait_time without a unit in keva.toml counts seconds")]
+    [LoggerMessage(108, LogLevel.Warning, "raft.election-timeout is {Timeout}: " + LongElectionAdvice)]
     public static partial void LongElectionTimeout(ILogger logger, string timeout);
 
     [LoggerMessage(109, LogLevel.Warning, "{Place}: {Setting} has no effect. {Instead}")]

@@ -56,7 +56,8 @@ internal static class IgnoredAkkaSettings
     /// <summary>Whether Keva replaces the feature that the setting controls.</summary>
     public static bool IsReplaced(string path) => InsteadOf(path) is not null;
 
-    private static string? InsteadOf(string path) =>
+    /// <summary>Says what replaces the setting; null if nothing does.</summary>
+    public static string? InsteadOf(string path) =>
         Replaced.FirstOrDefault(entry => path == entry.Path || path.StartsWith(entry.Path + ".", StringComparison.Ordinal)).Instead;
 
     private static bool IsInForce(string path, Config given, Config inForce) =>

@@ -10,14 +10,18 @@ internal sealed class EvictPrefixRule : IWarningRule
 {
     public string Code => "evict_prefixes";
 
+    public static Finding? FindSuspect(IEnumerable<byte[]> prefixes) => prefixes.FirstOrDefault(EvictPrefixCheck.IsSuspect) is { } suspect
+        ? new Finding(
+            $"store.evict-prefixes has the prefix <{Encoding.UTF8.GetString(suspect)}>, which only matches keys that begin with "
+            + "exactly these characters.",
+            "Write the prefixes without stars, quotes and spaces, and with commas between them, as in cache/,tmp/")
+        : null;
+
     public Finding? Judge(VitalSigns signs)
     {
-        if (signs.EvictPrefixes.FirstOrDefault(EvictPrefixCheck.IsSuspect) is { } suspect)
+        if (FindSuspect(signs.EvictPrefixes) is { } finding)
         {
-            return new Finding(
-                $"store.evict-prefixes has the prefix <{Encoding.UTF8.GetString(suspect)}>, which only matches keys that begin with "
-                + "exactly these characters.",
-                "Write the prefixes without stars, quotes and spaces, and with commas between them, as in cache/,tmp/");
+            return finding;
         }
 
         return signs.View.Members.Where(member => member.EvictsOtherKeys).Select(member => member.Name).ToArray() is [_, ..] others

@@ -15,9 +15,9 @@ public sealed class CounterTests(ITestOutputHelper output)
     public Task Sixty_four_clients_add_a_thousand_each_while_the_leader_is_killed() => CountAsync(clients: 64, increments: 1000);
 
     [Fact]
-    public async Task The_first_increment_needs_all_members_and_later_ones_work_in_every_group_and_through_every_node()
+    public async Task Without_an_upgrade_the_first_increment_needs_all_members_and_later_ones_work_everywhere()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 4, settings: Elections.Quick);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 4, settings: [.. Elections.Quick, NotUpgraded.Setting]);
         await cluster.CreateSpacesAsync("calls/");
         var (asked, down) = (cluster["host1"], cluster["host4"]);
         await down.KillAsync();
@@ -50,7 +50,6 @@ public sealed class CounterTests(ITestOutputHelper output)
     private async Task CountAsync(int clients, int increments)
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, settings: Elections.Quick);
-        await cluster.Nodes[0].DoAsync("cluster", "upgrade");
         var (leader, third) = (await cluster.LeaderAsync(), new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
 
         var counting = Task.WhenAll(Enumerable.Range(0, clients).Select(async number =>

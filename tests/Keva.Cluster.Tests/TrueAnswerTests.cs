@@ -31,7 +31,7 @@ public sealed class TrueAnswerTests(ITestOutputHelper output)
     [Fact]
     public async Task A_transaction_that_only_reads_leaves_the_command_version_alone()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1, [NotUpgraded.Setting]);
         var client = cluster.Nodes[0].Client;
         await client.SetAsync("k", "v");
         var before = await VersionAsync();

@@ -10,8 +10,8 @@ public static class CommandVersions
     /// <summary>The version that every release can read.</summary>
     public const int First = 1;
 
-    /// <summary>The highest version with which a cluster is formed, so that a new cluster can go back to the previous release.</summary>
-    internal const int OfNewCluster = 6;
+    /// <summary>The lowest version that an operator may choose for a new cluster. Releases 0.3 to 0.5 form every cluster at it.</summary>
+    internal const int MinOfNewCluster = 6;
 
     /// <summary>The opt-in version that has <see cref="ConditionKind.Compare"/>.</summary>
     internal const int Comparisons = 8;

@@ -19,6 +19,7 @@ internal sealed class NodeUnderTest(string name, string? configFile, string dire
     private readonly StringBuilder earlierLogs = new();
     private readonly StringBuilder earlierOutput = new();
     private KevaProcess? process;
+    private bool hasStarted;
     private NodeClient? client;
 
     public string Name { get; } = name;
@@ -69,6 +70,9 @@ internal sealed class NodeUnderTest(string name, string? configFile, string dire
 
     public void Start(params string[] moreSettings)
     {
+        // Only a founder needs the command version, and a restart may run an older release that refuses the setting.
+        var own = hasStarted ? settings.Where(setting => setting != NotUpgraded.Setting) : settings;
+        hasStarted = true;
         KeepLogs();
         string[] place = ConfigFile is { } file
             ? ["--config-file", file]
@@ -78,7 +82,7 @@ internal sealed class NodeUnderTest(string name, string? configFile, string dire
         process = KevaProcess.Start(
             [
                 "start", "--node-identity", Name, "--working-directory", DataDirectory, .. place, .. seeds, .. etcd,
-                .. SmallFiles.Concat(settings).Concat(moreSettings).SelectMany(setting => new[] { "--set", setting }),
+                .. SmallFiles.Concat(own).Concat(moreSettings).SelectMany(setting => new[] { "--set", setting }),
             ],
             openFiles: OpenFiles,
             environment: Environment,

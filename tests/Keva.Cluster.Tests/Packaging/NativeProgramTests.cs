@@ -63,7 +63,8 @@ public sealed class NativeProgramTests(ITestOutputHelper output) : IDisposable
     {
         var released = await ReleasedBuild.OfAsync(Releases.Neighbour, Repository.Root, CancellationToken.None);
         string[] programs = [Native, KevaProcess.OrdinaryPath, released.Program];
-        await using var scenario = await FaultScenario.StartAsync(output, settings: ["journal.checkpoint-interval=1s"], program: Native);
+        await using var scenario = await FaultScenario.StartAsync(
+            output, settings: [NotUpgraded.Setting, "journal.checkpoint-interval=1s"], program: Native);
         var (cluster, nodes) = (scenario.Cluster, scenario.Cluster.Nodes);
 
         // Each build gets the directory of another build, and leads the other two.

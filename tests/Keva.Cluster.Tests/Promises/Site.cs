@@ -53,7 +53,6 @@ internal sealed class Site(ITestOutputHelper output, Layout layout) : IAsyncDisp
         await EmbedAsync(cluster.Add("embedded", Entry));
         await Eventually.BecomesTrueAsync(async () => (await Entry.Client.ClusterAsync()).Members.Count == 4, "all nodes are members");
         await Entry.WaitUntilMembersServeAsync();
-        await Entry.DoAsync("cluster", "upgrade");
         if (layout is Layout.Space or Layout.Remote)
         {
             foreach (var root in Roots)

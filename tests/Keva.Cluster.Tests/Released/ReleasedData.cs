@@ -54,7 +54,7 @@ internal static class ReleasedData
     public static async Task LeaveAsync(ITestOutputHelper output, string archive)
     {
         await using var cluster = await ClusterUnderTest.StartAsync(
-            output, settings: [.. Elections.Quick, "journal.checkpoint-interval=200ms"]);
+            output, settings: [.. Elections.Quick, NotUpgraded.Setting, "journal.checkpoint-interval=200ms"]);
         var node = cluster.Nodes[0];
         await cluster.CreateSpacesAsync([DeletedSpace, .. Spaces.Select(Uri.EscapeDataString)]);
         Assert.True((await node.Client.SetAsync(DeletedSpace + "key", "value")).IsSuccess);

@@ -6,7 +6,7 @@ using Xunit.Abstractions;
 namespace Keva.Cluster.Tests.Released;
 
 /// <summary>
-/// The released requests that work differently if their keys are in spaces. docs/GROWING.md has the same list.
+/// The released requests that work differently if their keys are in spaces, in a cluster that was not upgraded.
 /// <see cref="SpaceAnswerTests"/> compares whole answers inside one space, and checks which leader they name.
 /// </summary>
 public sealed class SpaceExceptionTests(ITestOutputHelper output)
@@ -46,7 +46,7 @@ public sealed class SpaceExceptionTests(ITestOutputHelper output)
     [Fact]
     public async Task With_spaces_only_revisions_and_requests_that_need_several_groups_or_a_session_differ()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1, [NotUpgraded.Setting]);
         await cluster.CreateSpacesAsync("spaces/a/", "spaces/b/");
         var node = cluster.Nodes[0];
         using var requests = await WrittenRequests.OpenAsync(node);

@@ -14,16 +14,27 @@ public sealed class SpaceUpgradeTests(ITestOutputHelper output)
     [FactIfCommit(Releases.Neighbour)]
     public Task The_status_lets_a_rolling_upgrade_of_five_spaces_go_on_and_no_write_is_lost() => UpgradeAsync(Releases.Neighbour, count: 5);
 
+    [FactIfCommit(Releases.Neighbour)]
+    [Trait(Tier.Name, Tier.Release)]
+    public Task A_cluster_with_spread_keys_and_one_order_is_upgraded_in_the_same_way() =>
+        UpgradeAsync(Releases.Neighbour, count: 2, spread: "users/");
+
     [FactIfCommit(FirstWithSpaces)]
     [Trait(Tier.Name, Tier.Release)]
     public Task Twenty_spaces_of_the_first_release_with_spaces_are_upgraded_in_the_same_way() => UpgradeAsync(FirstWithSpaces, count: 20);
 
-    private async Task UpgradeAsync(string release, int count)
+    private async Task UpgradeAsync(string release, int count, string? spread = null)
     {
         string[] spaces = [.. Enumerable.Range(1, count).Select(number => $"s{number:d2}/")];
         var older = (await ReleasedBuild.OfAsync(release, Repository.Root, CancellationToken.None)).Program;
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 5, program: older);
         await cluster.CreateSpacesAsync(spaces);
+        if (spread is not null)
+        {
+            await cluster.Nodes[0].DoAsync("spread", spread, "--parts", "3", "--yes");
+            spaces = [.. spaces, spread];
+        }
+
         await using var load = new WriteLoad([.. spaces.Select(space => $"{space}load")], cluster.Nodes)
         {
             PauseAfterWrite = TimeSpan.FromMilliseconds(250),

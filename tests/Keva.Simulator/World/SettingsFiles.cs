@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Keva.Node.Configuration;
 using Keva.Raft.Membership;
+using Keva.Store.Commands;
 
 namespace Keva.Simulator.World;
 
@@ -28,6 +29,7 @@ internal sealed class SettingsFiles(SimulatedCluster cluster)
             HttpEndpoint = new HostAndPort(machine.Name, HttpPort),
             InitialMembers = mustJoin ? [] : FoundersNow(),
             JoinAddresses = mustJoin ? [(cluster.JoinTarget ?? SomebodyElse(machine)).PeerAddress] : [],
+            Clustering = plan.Settings.Clustering with { CommandVersion = VersionWantedBy(machine) },
             Raft = plan.Settings.Raft with
             {
                 SnapshotChunkBytes = plan.Settings.Raft.SnapshotChunkBytes + (machine.Number * plan.ChunkBytesStep),
@@ -35,6 +37,14 @@ internal sealed class SettingsFiles(SimulatedCluster cluster)
             },
         };
     }
+
+    // Of five seeds, two have a new cluster, one has founders that disagree, and two have a cluster that was never upgraded.
+    private int VersionWantedBy(SimulatedMachine machine) => (cluster.Seed % 5) switch
+    {
+        0 or 1 => CommandVersions.Latest,
+        2 when machine.Number > 1 => CommandVersions.Latest,
+        _ => CommandVersions.MinOfNewCluster,
+    };
 
     // When operators move a node, they write its new address into the files of nodes that start later.
     private ImmutableArray<InitialMember> FoundersNow() =>

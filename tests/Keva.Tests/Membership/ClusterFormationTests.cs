@@ -22,6 +22,29 @@ public sealed class ClusterFormationTests
         Assert.Equal(new NodeId(1), Assert.Single(formation.Formed!.Configuration.Voters));
     }
 
+    [Theory]
+    [InlineData(12, 12, 12)]
+    [InlineData(12, 9, 9)]
+    [InlineData(99, 99, 12)]
+    [InlineData(12, null, 6)]
+    [InlineData(5, null, 5)]
+    public void All_founders_form_the_cluster_at_the_lowest_wanted_command_version(int thirdReads, int? thirdWants, int expected)
+    {
+        PeerHello[] founders =
+        [
+            New("host1", 1) with { CommandVersion = 12, WantedCommandVersion = 12 },
+            New("host2", 2) with { CommandVersion = 12, WantedCommandVersion = 12 },
+            New("host3", 3) with { CommandVersion = thirdReads, WantedCommandVersion = thirdWants },
+        ];
+
+        Assert.All(founders, self =>
+        {
+            var formation = new ClusterFormation(self, Listed);
+            Array.ForEach(founders, other => formation.OnMet(other));
+            Assert.Equal(expected, formation.Formed!.Configuration.CommandVersion);
+        });
+    }
+
     [Fact]
     public void Nothing_is_formed_before_every_listed_node_was_met()
     {

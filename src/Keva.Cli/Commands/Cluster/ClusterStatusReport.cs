@@ -41,8 +41,6 @@ internal sealed record NodeWarning(string Node, string Code, DateTime? Since, st
 /// </summary>
 internal sealed class ClusterStatusReport
 {
-    private const int OneOrderVersion = 12;
-
     private readonly ClusterModel basis;
     private readonly HealthAdvice advice;
 
@@ -170,10 +168,9 @@ internal sealed class ClusterStatusReport
                     + "until then, the cluster refuses conditional writes and transactions";
             }
 
-            if (WaitsForUpgrade)
+            if (CanUpgrade && basis.CommandVersion is { } version && UpgradeAdvice.For(version) is { } upgrade)
             {
-                yield return "once you need no way back to an older release, run keva cluster upgrade: "
-                    + "until then, each Raft group counts its own revisions, and one without a leader can block every removal";
+                yield return upgrade;
             }
 
             if (TlsProgress.Advise([.. Members.Select(member => (member.Name, member.Tls))]) is { } next)
@@ -183,8 +180,7 @@ internal sealed class ClusterStatusReport
         }
     }
 
-    private bool WaitsForUpgrade => Overall.Spaces.Count > 0 && !(basis.CommandVersion >= OneOrderVersion)
-        && !advice.Problems.Any() && Members.All(member => member.Version == NodeVersion.Text);
+    private bool CanUpgrade => !advice.Problems.Any() && Members.All(member => member.Version == NodeVersion.Text);
 
     public StatusOutput ToOutput() => new(
         Cluster: Seen.Cluster,

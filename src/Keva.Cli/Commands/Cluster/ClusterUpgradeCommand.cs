@@ -11,7 +11,8 @@ internal static class ClusterUpgradeCommand
         Enables all features of this release, such as counters. The command raises the command version, which is the format of the Raft
         log. Afterwards, no node can go back to an older release. All members must be running.
 
-        Without this command, the first use of such a feature raises the version, and fails if a member is down at that moment.
+        A new cluster has all features already. For a cluster that an older release has formed, 'keva cluster status' lists what this
+        command would add.
 
         Example:
           keva cluster upgrade

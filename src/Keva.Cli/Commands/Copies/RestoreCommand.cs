@@ -7,6 +7,7 @@ using Keva.Node.Hosting;
 using Keva.Node.Offline;
 using Keva.Node.Remoting;
 using Keva.Raft;
+using Keva.Store.Commands;
 
 namespace Keva.Cli.Commands.Copies;
 
@@ -77,8 +78,9 @@ internal static class RestoreCommand
             Description = "accept a backup that lacks parts; with --space: give up a surviving replica that may be newer than the backup",
         };
         var missing = new Option<bool>("--missing") { Description = "write only the keys that the running cluster lacks" };
+        var version = CommandVersionOption(directory);
         var node = new NodeOptions(printsNothing: true);
-        var restore = new Command("restore", Description) { file, directory, identity, without, space, spread, missing, yes };
+        var restore = new Command("restore", Description) { file, directory, identity, without, version, space, spread, missing, yes };
         node.AddTo(restore);
         restore.SetAction((parsed, cancellation) =>
         {
@@ -96,7 +98,8 @@ internal static class RestoreCommand
                 (null, var group, false) when parsed.GetValue(missing) && leftOut is [] => node.RunAsync(
                     parsed, (connection, _) => MissingKeysRestore.RunAsync(connection, path, group, cancellation)),
                 _ when parsed.GetValue(missing) => Task.FromResult(RefuseTarget()),
-                ({ } target, null, false) => RunAsync(path, target, parsed.GetRequiredValue(identity), leftOut, force, cancellation),
+                ({ } target, null, false) => RunAsync(
+                    path, target, parsed.GetRequiredValue(identity), leftOut, parsed.GetValue(version), force, cancellation),
                 (null, { } prefix, false) when leftOut is [] => node.RunAsync(
                     parsed, (connection, _) => new SpaceRestore(connection, path, prefix, force).RunAsync(cancellation)),
                 (null, null, true) when leftOut is [] => node.RunAsync(
@@ -105,6 +108,30 @@ internal static class RestoreCommand
             };
         });
         return restore;
+    }
+
+    private static Option<int?> CommandVersionOption(Option directory)
+    {
+        var version = new Option<int?>("--command-version")
+        {
+            HelpName = "number",
+            Description = "give the new cluster a lower command version than the latest, so that an older release can run it",
+        };
+        version.CustomParser = given =>
+        {
+            var (min, max) = (ClusterRestore.MinCommandVersion, CommandVersions.Latest);
+            if (!int.TryParse(given.Tokens[^1].Value, CultureInfo.InvariantCulture, out var number) || number < min || number > max)
+            {
+                given.AddError(string.Create(CultureInfo.InvariantCulture, $"--command-version must be a number from {min} to {max}"));
+            }
+            else if (given.GetResult(directory) is null)
+            {
+                given.AddError("--command-version needs --working-directory, because a running cluster keeps its version");
+            }
+
+            return number;
+        };
+        return version;
     }
 
     private static int RefuseTarget()
@@ -128,7 +155,7 @@ internal static class RestoreCommand
     }
 
     private static async Task<int> RunAsync(
-        string path, string directory, string identity, string[] without, bool force, CancellationToken cancellation)
+        string path, string directory, string identity, string[] without, int? version, bool force, CancellationToken cancellation)
     {
         if (NodeName.ProblemWith(identity) is { } problem)
         {
@@ -151,7 +178,7 @@ internal static class RestoreCommand
             CheckParts(description, BackupFile.NameOf(path), force);
             var node = new RestoredNode(
                 identity, new NodeId(RandomIdentity.Draw()), new ClusterId(RandomIdentity.Draw()), TimeProvider.System.GetUtcNow());
-            var restore = new ClusterRestore(reader, description, node) { Without = without };
+            var restore = new ClusterRestore(reader, description, node, version ?? CommandVersions.Latest) { Without = without };
             using (var progress = new ProgressLine())
             {
                 await restore.RunAsync(directory, () => progress.Show(() => BackupFile.ProgressOf(reader, stream)), stop.Token);

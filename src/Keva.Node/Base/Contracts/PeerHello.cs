@@ -126,6 +126,9 @@ public sealed record PeerHello(
     /// <summary>The latest version of log commands that the node can read.</summary>
     public int CommandVersion { get; init; } = CommandVersions.First;
 
+    /// <summary>The command version at which the node wants to form a new cluster; null if the node's release announces none.</summary>
+    internal int? WantedCommandVersion { get; init; }
+
     /// <summary>While the node belongs to no cluster, identifies the nodes with which it will form one.</summary>
     public FounderSet FounderSet { get; init; }
 

@@ -20,5 +20,6 @@ internal static class MembershipOptionsFrom
     {
         AdoptsClusterName = settings.AdoptsClusterName,
         EtcdUrl = settings.EtcdUrl,
+        WantedCommandVersion = settings.Clustering.CommandVersion,
     };
 }

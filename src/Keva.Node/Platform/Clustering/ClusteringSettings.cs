@@ -1,4 +1,5 @@
 using Keva.Node.Base.Configuration.Layers;
+using Keva.Store.Commands;
 
 namespace Keva.Node.Clustering;
 
@@ -8,5 +9,12 @@ public sealed record ClusteringSettings
     /// <summary>How long a node may be unreachable before the other nodes consider its application's actors dead. 5 s to 1 h.</summary>
     public required TimeSpan DownAfter { get; init; }
 
-    internal static ClusteringSettings Bind(SettingsSection section) => new() { DownAfter = section.Duration("down-after", "5s", "1h") };
+    /// <summary>The command version at which this node wants to form a new cluster. An existing cluster keeps its version.</summary>
+    public int CommandVersion { get; init; } = CommandVersions.Latest;
+
+    internal static ClusteringSettings Bind(SettingsSection section) => new()
+    {
+        DownAfter = section.Duration("down-after", "5s", "1h"),
+        CommandVersion = (int)section.VersionOrLatest("command-version", CommandVersions.MinOfNewCluster, CommandVersions.Latest),
+    };
 }

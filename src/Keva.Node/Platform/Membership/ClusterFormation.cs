@@ -122,6 +122,10 @@ public sealed class ClusterFormation
         return new ClusterId(id == 0 ? 1 : id);
     }
 
+    // Each founder computes the first configuration alone. So beside a founder of an older release, all must get that founder's result.
+    private static int VersionWantedBy(PeerHello founder) =>
+        founder.WantedCommandVersion ?? Math.Min(CommandVersions.MinOfNewCluster, founder.CommandVersion);
+
     private bool OnMetMember(PeerHello remote)
     {
         // Start as a founder only if the greeting carries the cluster's first configuration, and that configuration contains this node.
@@ -158,7 +162,7 @@ public sealed class ClusterFormation
             Obstacle = null;
             var configuration = ClusterConfiguration.OfVoters(
                 met.Values.Select(hello => new RaftMember(hello.Node, hello.Name, hello.PeerAddress, hello.HttpAddress)),
-                Math.Min(CommandVersions.OfNewCluster, met.Values.Min(hello => hello.CommandVersion)));
+                met.Values.Min(VersionWantedBy));
             Formed = new FormedCluster(IdOf(self.ClusterName, configuration), configuration);
         }
     }

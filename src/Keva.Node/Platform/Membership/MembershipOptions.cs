@@ -3,6 +3,7 @@ using Keva.Node.Configuration;
 using Keva.Node.Hosting;
 using Keva.Node.Remoting;
 using Keva.Node.Security.Tls;
+using Keva.Store.Commands;
 
 namespace Keva.Node.Membership;
 
@@ -37,4 +38,7 @@ public sealed record MembershipOptions(
 
     /// <summary>The URL at which the node serves etcd's protocol; empty if it does not.</summary>
     internal string EtcdUrl { get; init; } = "";
+
+    /// <summary>The command version at which the node wants to form a new cluster.</summary>
+    internal int WantedCommandVersion { get; init; } = CommandVersions.Latest;
 }

@@ -22,6 +22,7 @@ internal static class NodeGreeting
             ClusterConfigurationCodec.TryDecode(identity.FirstConfiguration.Span, out var configuration) ? configuration : null)
         {
             CommandVersion = CommandVersions.Latest,
+            WantedCommandVersion = options.WantedCommandVersion,
             Tls = options.Tls,
             Abilities = OwnAbilities.All,
         };

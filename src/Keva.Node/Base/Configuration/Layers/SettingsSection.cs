@@ -101,6 +101,15 @@ internal sealed class SettingsSection(SettingsBinder binder, string name)
             : count;
     }
 
+    /// <summary>Reads the number of a version, or the word "latest".</summary>
+    public long VersionOrLatest(string key, long min, long latest) => Take(key) switch
+    {
+        { NotSimple: null, Text: "latest" } => latest,
+        var value when value.NotSimple is not null || !NumberText.TryParse<long>(value.Text, NumberStyles.AllowLeadingSign, out _) =>
+            Refuse(value, "must be latest, or a whole number", latest),
+        _ => Count(key, min, latest),
+    };
+
     public double Fraction(string key, double min, double max)
     {
         const NumberStyles Style = NumberStyles.AllowLeadingSign | NumberStyles.AllowDecimalPoint;

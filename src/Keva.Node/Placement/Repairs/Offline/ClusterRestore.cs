@@ -29,6 +29,8 @@ public sealed record RestoredNode(string Name, NodeId Node, ClusterId Cluster, D
 /// </summary>
 public sealed class ClusterRestore
 {
+    internal const int MinCommandVersion = CommandVersions.MinOfNewCluster;
+
     // The restored state counts as the state after log entry 1. No node of the new cluster ever has an entry with this index in its log.
     private static readonly EntryId First = new(new LogIndex(1), new Term(1));
 
@@ -46,12 +48,25 @@ public sealed class ClusterRestore
     /// <param name="description">The description of the backup.</param>
     /// <param name="self">The identity of the new node.</param>
     public ClusterRestore(BackupReader backup, BackupDescription description, RestoredNode self)
+        : this(backup, description, self, CommandVersions.Latest)
     {
+    }
+
+    /// <exception cref="BackupException">The backup needs a higher command version.</exception>
+    internal ClusterRestore(BackupReader backup, BackupDescription description, RestoredNode self, int commandVersion)
+    {
+        if (description is { Spaces: [_, ..], Ordered: true } && commandVersion < CommandVersions.OneOrder)
+        {
+            throw new BackupException(
+                $"the backup's spaces share one order of revisions, which needs command version {CommandVersions.OneOrder} or higher. "
+                + "Nothing was restored");
+        }
+
         this.backup = backup;
         this.description = description;
         this.self = self;
         configuration = ClusterConfiguration.OfVoters(
-            [new RaftMember(self.Node, self.Name, AddressUntilStart, HttpAddressUntilStart)], CommandVersionOf(description));
+            [new RaftMember(self.Node, self.Name, AddressUntilStart, HttpAddressUntilStart)], commandVersion);
         Revision = RestoredRevision.After(description.Revision, self.Time, description.TakenAt);
     }
 
@@ -100,13 +115,6 @@ public sealed class ClusterRestore
         var first = ClusterConfigurationCodec.Encode(configuration);
         return new NodeIdentity(self.Node, self.Name, self.Cluster.Value, first, IsAdmitted: true);
     }
-
-    private static int CommandVersionOf(BackupDescription backup) => backup switch
-    {
-        { Spaces: [_, ..], Ordered: true } => CommandVersions.OneOrder,
-        { Spaces: [_, ..] } => CommandVersions.Of(CommandKind.SpaceTransaction),
-        _ => CommandVersions.Automatic,
-    };
 
     private async Task WriteCheckpointsAsync(
         INodeFiles files, RestoredSpaces spaces, PrefixFilter without, Action? progress, CancellationToken cancellation)

@@ -33,6 +33,7 @@ internal static class GreetingCodec
             Lane = (Wire.Lane)(lane + 1),
             FounderSet = hello.FounderSet.Value,
             CommandVersion = hello.CommandVersion == CommandVersions.First ? 0 : (uint)hello.CommandVersion,
+            WantedCommandVersion = (uint)(hello.WantedCommandVersion ?? 0),
             Tls = (uint)hello.Tls,
             Abilities = (ulong)hello.Abilities,
         };
@@ -70,6 +71,7 @@ internal static class GreetingCodec
         checks.Require(NodeName.ProblemWith(wire.Name) is null, $"the node name must be {NodeName.Rule}");
         checks.Require(wire.NodeId != 0, "the node id is missing");
         checks.Require(wire.CommandVersion <= ushort.MaxValue, "the version of commands is out of range");
+        checks.Require(wire.WantedCommandVersion <= wire.CommandVersion, "the node wants a command version that it cannot read");
         checks.Require(wire.Lane is Wire.Lane.Control or Wire.Lane.Bulk or Wire.Lane.Actors, "the lane is missing or unknown");
         var configuration = wire.HasFirstConfiguration ? checks.Configuration(wire.FirstConfiguration.Span) : null;
         if (checks.Problem is not null)
@@ -92,6 +94,7 @@ internal static class GreetingCodec
         {
             FounderSet = new FounderSet(wire.FounderSet),
             CommandVersion = Math.Max(CommandVersions.First, (int)wire.CommandVersion),
+            WantedCommandVersion = wire.WantedCommandVersion == 0 ? null : (int)wire.WantedCommandVersion,
 
             // A later release may have more TLS modes. Treat them as Required, because they are at least as strict.
             Tls = (TlsMode)Math.Min(wire.Tls, (uint)TlsMode.Required),

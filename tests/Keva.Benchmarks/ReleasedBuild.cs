@@ -82,12 +82,13 @@ internal static class ReleasedBuild
             var program = Path.Combine(sources, "published");
 
             // Ignore warnings, because a later SDK may report new ones. Leave no process of the build running, because
-            // it would disturb the measurement.
+            // it would disturb the measurement. Tests measure nothing meanwhile, so they share the warm compiler of scripts/test.
+            var servers = Environment.GetEnvironmentVariable("KEVA_SHARE_COMPILER") is "1" ? "-nodeReuse:false" : "--disable-build-servers";
             await ProgramOutput.OfAsync(
                 "dotnet",
                 [
                     "publish", Path.Combine(sources, Project), "-c", "Release", "-p:AheadOfTime=true",
-                    "-o", program, "--nologo", "-v", "quiet", "--disable-build-servers",
+                    "-o", program, "--nologo", "-v", "quiet", servers,
                     "-p:TreatWarningsAsErrors=false", "-p:RunAnalyzers=false", "--artifacts-path", Path.Combine(sources, "built"),
                 ],
                 cancellation);

@@ -1,4 +1,4 @@
-# The report at the end of scripts/test. Reads the file "stages" and the TRX files of a run. Exits with 1 if the run has failed.
+# The report at the end of scripts/test. Reads the file "result" and the TRX files of each stage. Exits with 1 if the run has failed.
 # Variables: tier, and the run's duration in seconds.
 
 function attribute(name,    text) {
@@ -23,9 +23,14 @@ function minutes(time) {
 
 FILENAME !~ /\.trx$/ {
   split($0, stage, "\t")
-  stages = stages sprintf("%s  %s%s\n", minutes(stage[2]), stage[1], stage[3] == "ok" ? "" : ": FAILED")
+  earlier = stage[4] > 0 ? " (earlier failures on this commit: " stage[4] ")" : ""
+  stages = stages sprintf("%s  %s%s%s\n", minutes(stage[2]), stage[1], stage[3] == "ok" ? "" : ": FAILED", earlier)
   failedStages += stage[3] != "ok"
   next
+}
+
+FNR == 1 {
+  trxFiles++
 }
 
 /<UnitTestResult / {
@@ -76,8 +81,10 @@ END {
     }
   }
 
-  printf "\nThe stages:\n%s%s  in all\n\n%s%s", stages, minutes(seconds), listed["skipped"], listed["failed"]
-  noneRan = count["passed"] + count["failed"] == 0
+  printf "\nThe stages:\n%s%s  this run in all\n\n%s%s", stages, minutes(seconds), listed["skipped"], listed["failed"]
+
+  # The simulator's own runs write no TRX file.
+  noneRan = trxFiles > 0 && count["passed"] + count["failed"] == 0
   wrongSkips = tier != "quick" && count["skipped"] > 0
   if (noneRan) {
     print "No test was run."

@@ -6,6 +6,7 @@ namespace Keva.Cluster.Tests;
 /// <summary>
 /// The nodes' actor systems form exactly one cluster, whichever node starts it, even after nodes move or lose their data.
 /// </summary>
+[Trait(Builds.Name, Builds.Both)]
 public sealed class ActorClusterTests(ITestOutputHelper output)
 {
     [Fact]

@@ -9,6 +9,7 @@ using Xunit.Abstractions;
 namespace Keva.Cluster.Tests;
 
 /// <summary><c>keva backup</c> and <c>keva restore</c>: backs up a running cluster and creates a second cluster from the backup.</summary>
+[Trait(Builds.Name, Builds.Both)]
 public sealed class BackupTests(ITestOutputHelper output) : IDisposable
 {
     private const int Pairs = 20;

@@ -9,6 +9,7 @@ namespace Keva.Cluster.Tests;
 /// A node whose clock is an hour off. Keys expire by the leader's time, so every node must use that time to report a key's remaining time
 /// to live.
 /// </summary>
+[Trait(Builds.Name, Builds.Both)]
 public sealed class ClockTests(ITestOutputHelper output)
 {
     private const int TimeToLive = 600;

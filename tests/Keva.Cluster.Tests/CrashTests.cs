@@ -5,6 +5,7 @@ using Xunit.Abstractions;
 namespace Keva.Cluster.Tests;
 
 /// <summary>Nodes that die as by <c>kill -9</c> and are started again, while clients work.</summary>
+[Trait(Builds.Name, Builds.Both)]
 public sealed class CrashTests(ITestOutputHelper output)
 {
     // Retain few log entries, so that a node that was down needs a snapshot.

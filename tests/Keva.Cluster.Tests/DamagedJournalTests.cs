@@ -7,6 +7,7 @@ namespace Keva.Cluster.Tests;
 /// One node's journal is corrupted while clients work. That node must not take part in elections with an incomplete journal. The other
 /// nodes continue without it.
 /// </summary>
+[Trait(Builds.Name, Builds.Both)]
 public sealed class DamagedJournalTests(ITestOutputHelper output)
 {
     [Fact]

@@ -6,6 +6,7 @@ using Xunit.Abstractions;
 namespace Keva.Cluster.Tests;
 
 /// <summary><c>keva dev</c>, as a new user runs it after cloning the repository.</summary>
+[Trait(Builds.Name, Builds.Both)]
 public sealed class DevCommandTests(ITestOutputHelper output) : IDisposable
 {
     private static readonly TimeSpan StartLimit = TimeLimit.OfSeconds(10);

@@ -9,6 +9,7 @@ using Xunit.Abstractions;
 namespace Keva.Cluster.Tests;
 
 /// <summary>Disks that fill up and later have free space again.</summary>
+[Trait(Builds.Name, Builds.Both)]
 public sealed class DiskFullTests(ITestOutputHelper output)
 {
     // Room for the journal and the checkpoint of what is written until the disk is full, and for the journal's reserve.

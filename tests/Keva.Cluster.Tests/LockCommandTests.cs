@@ -7,6 +7,7 @@ using Xunit.Abstractions;
 namespace Keva.Cluster.Tests;
 
 /// <summary><c>keva lock</c> runs a program while it holds a lock.</summary>
+[Trait(Builds.Name, Builds.Both)]
 public sealed class LockCommandTests(ITestOutputHelper output)
 {
     [FactOnLinux]

@@ -4,6 +4,7 @@ using Xunit.Abstractions;
 namespace Keva.Cluster.Tests;
 
 /// <summary>The signals that operators and scripts send to a node.</summary>
+[Trait(Builds.Name, Builds.Both)]
 public sealed class SignalTests(ITestOutputHelper output)
 {
     [Fact]

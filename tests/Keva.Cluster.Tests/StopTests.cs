@@ -5,6 +5,7 @@ using Xunit.Abstractions;
 namespace Keva.Cluster.Tests;
 
 /// <summary>Nodes that are told to stop.</summary>
+[Trait(Builds.Name, Builds.Both)]
 public sealed class StopTests(ITestOutputHelper output)
 {
     private static readonly TimeSpan StopLimit = TimeLimit.OfSeconds(5);

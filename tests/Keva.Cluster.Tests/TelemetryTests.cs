@@ -8,6 +8,7 @@ using Xunit.Abstractions;
 namespace Keva.Cluster.Tests;
 
 /// <summary>The telemetry of real node processes.</summary>
+[Trait(Builds.Name, Builds.Both)]
 public sealed class TelemetryTests(ITestOutputHelper output)
 {
     private const string Requests = "keva_http_request_duration_seconds";

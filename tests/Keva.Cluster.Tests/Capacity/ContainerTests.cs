@@ -9,6 +9,7 @@ namespace Keva.Cluster.Tests.Capacity;
 [Collection(nameof(WholeMachine))]
 [Trait(Tier.Name, Tier.Release)]
 [SupportedOSPlatform("linux")]
+[Trait(Builds.Name, Builds.Both)]
 public sealed class ContainerTests(ITestOutputHelper output) : IDisposable
 {
     private const int ValueBytes = 4096;

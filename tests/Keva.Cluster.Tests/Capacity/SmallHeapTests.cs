@@ -9,6 +9,7 @@ namespace Keva.Cluster.Tests.Capacity;
 
 /// <summary>Nodes with the heap that .NET chooses in a container of 512 MiB, and loads that would need far more.</summary>
 [Collection(nameof(WholeMachine))]
+[Trait(Builds.Name, Builds.Both)]
 public sealed class SmallHeapTests(ITestOutputHelper output)
 {
     private const string WithoutLimit = "332313e";

@@ -4,6 +4,7 @@ using Xunit.Abstractions;
 namespace Keva.Cluster.Tests.Released;
 
 /// <summary>The current build can still open the data that each release wrote.</summary>
+[Trait(Builds.Name, Builds.Both)]
 public sealed class ReleasedDataTests(ITestOutputHelper output)
 {
     /// <summary>All releases, and the one that is being made.</summary>

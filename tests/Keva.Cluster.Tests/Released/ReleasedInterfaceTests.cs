@@ -5,6 +5,7 @@ using Xunit.Abstractions;
 namespace Keva.Cluster.Tests.Released;
 
 /// <summary>Programs and scripts written against a release keep working.</summary>
+[Trait(Builds.Name, Builds.Both)]
 public sealed class ReleasedInterfaceTests(ITestOutputHelper output)
 {
     private const string Values = "setting-values.txt";

@@ -3,6 +3,7 @@ using Keva.Cluster.Tests.Harness;
 namespace Keva.Cluster.Tests.Security;
 
 /// <summary><c>keva cert create</c> and <c>--ca</c>, as an operator uses them.</summary>
+[Trait(Builds.Name, Builds.Both)]
 public sealed class CertCommandTests : IDisposable
 {
     private readonly TemporaryDirectory directory = new();

@@ -63,7 +63,7 @@ public sealed class ForwardingTests(ITestOutputHelper output)
     [Fact]
     public async Task Watches_and_settings_follow_a_new_space_below_their_prefix_or_its_creation_is_refused()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 4, settings: LongTimeouts);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 4, settings: [.. LongTimeouts, NotUpgraded.Setting]);
         var (first, last) = (cluster.Nodes[0], cluster.Nodes[^1]);
         await using var keva = new KevaClient(last.Url);
         await using var changes = keva.WatchFromAsync("app/", await keva.GetCursorAsync("app/")).GetAsyncEnumerator();

@@ -59,7 +59,7 @@ public sealed partial class SpaceAnswerTests(ITestOutputHelper output)
     [Fact]
     public async Task Every_kind_of_request_gets_the_same_answer_in_a_space_through_every_node()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 4);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 4, settings: [NotUpgraded.Setting]);
         var first = cluster.Nodes[0].Client;
         var expected = await AnswersAsync(cluster, first, "plain/");
         Assert.DoesNotContain(expected, answer => answer.Contains("bad_request", StringComparison.Ordinal));

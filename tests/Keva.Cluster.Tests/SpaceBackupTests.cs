@@ -12,12 +12,13 @@ public sealed class SpaceBackupTests(ITestOutputHelper output) : IDisposable
 
     public void Dispose() => place.Dispose();
 
-    [Fact]
-    public async Task A_backup_from_any_node_restores_all_keys_of_all_spaces()
+    [Theory]
+    [ClassData(typeof(NewAndNotUpgraded))]
+    public async Task A_backup_from_any_node_restores_all_keys_of_all_spaces(string version)
     {
         string[] expected;
         string[] files;
-        await using (var cluster = await ClusterUnderTest.StartAsync(output, size: 5))
+        await using (var cluster = await ClusterUnderTest.StartAsync(output, size: 5, settings: [version]))
         {
             foreach (var space in Spaces)
             {

@@ -37,10 +37,11 @@ public sealed class SpaceRebuildTests(ITestOutputHelper output) : IDisposable
         Assert.Equal(2, lies);
     }
 
-    [Fact]
-    public async Task A_space_is_rebuilt_only_after_its_nodes_are_removed_and_they_cannot_bring_the_old_group_back()
+    [Theory]
+    [ClassData(typeof(NewAndNotUpgraded))]
+    public async Task A_space_is_rebuilt_only_after_its_nodes_are_removed_and_they_cannot_bring_the_old_group_back(string version)
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 5, settings: Elections.Quick);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 5, settings: [.. Elections.Quick, version]);
         var (survivor, lost, other) = await BreakAsync(cluster);
         var before = (await survivor.Client.SendAsync(HttpMethod.Get, "/v1/storage/key/a/1?consistency=stale")).TaggedRevision;
 

@@ -64,7 +64,7 @@ public sealed class SpaceRecoverTests(ITestOutputHelper output) : IDisposable
     [Fact]
     public async Task A_space_that_has_lost_its_majority_is_restored_from_its_survivor_while_the_cluster_goes_on()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 5, settings: Elections.Quick);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 5, settings: [.. Elections.Quick, NotUpgraded.Setting]);
         var members = (await CreateSpaceAsync(cluster.Nodes[0], "a/")).Select(name => cluster[name]).ToArray();
         var (survivor, lost) = (members[0], members[1..]);
         await survivor.WaitUntilOwnReplicasServeAsync();

@@ -11,10 +11,11 @@ public sealed class SpaceRestoreTests(ITestOutputHelper output) : IDisposable
 
     public void Dispose() => place.Dispose();
 
-    [Fact]
-    public async Task The_keys_of_one_space_return_with_their_revisions_and_times_to_live_and_those_of_others_do_not()
+    [Theory]
+    [ClassData(typeof(NewAndNotUpgraded))]
+    public async Task The_keys_of_one_space_return_with_their_revisions_and_times_to_live_and_those_of_others_do_not(string version)
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1, settings: [version]);
         var node = cluster.Nodes[0];
         string[] keys = ["cache/a", "cache/ключ", "cached", "other"];
         foreach (var key in keys)

@@ -18,7 +18,7 @@ public sealed class SpaceTests(ITestOutputHelper output)
     [Trait(Tier.Name, Tier.Timed)]
     public async Task Any_of_six_nodes_serves_a_space_on_three_of_them_whatever_happens_to_its_members()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 6, settings: Elections.Quick);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 6, settings: [.. Elections.Quick, NotUpgraded.Setting]);
         var guest = cluster.Nodes[^1];
         var created = await guest.Client.SendAsync(HttpMethod.Put, "/v1/spaces/cache/");
         Assert.True(created.IsSuccess, created.Text);
@@ -150,10 +150,11 @@ public sealed class SpaceTests(ITestOutputHelper output)
         Assert.Equal("outside", (await one.Client.GetAsync("cache/x")).Text);
     }
 
-    [Fact]
-    public async Task A_space_that_has_lost_most_of_its_nodes_for_good_can_be_deleted_and_created_again()
+    [Theory]
+    [ClassData(typeof(NewAndNotUpgraded))]
+    public async Task A_space_that_has_lost_most_of_its_nodes_for_good_can_be_deleted_and_created_again(string version)
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 5, settings: Elections.Quick);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 5, settings: [.. Elections.Quick, version]);
         var created = await cluster.Nodes[0].OperateAsync("space", "create", "cache/");
         Assert.True(created.ExitCode == 0, created.Errors);
         var written = await cluster.Nodes[0].Client.SetAsync("cache/x", "old");

@@ -11,10 +11,12 @@ namespace Keva.Cluster.Tests;
 /// <summary>Watches on keys of a space, through a node that has no replica of the space.</summary>
 public sealed class SpaceWatchTests(ITestOutputHelper output)
 {
-    [Fact]
-    public async Task A_watch_through_a_node_without_a_replica_misses_and_repeats_nothing_while_replicas_are_killed_and_stopped()
+    [Theory]
+    [ClassData(typeof(NewAndNotUpgraded))]
+    public async Task A_watch_through_a_node_without_a_replica_misses_and_repeats_nothing_while_replicas_are_killed_and_stopped(
+        string version)
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 4, settings: Elections.Quick);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 4, settings: [.. Elections.Quick, version]);
         var guest = await CreateSpaceAsync(cluster);
         var written = 0;
         await WriteAsync();
@@ -61,10 +63,11 @@ public sealed class SpaceWatchTests(ITestOutputHelper output)
         }
     }
 
-    [Fact]
-    public async Task A_watch_goes_on_when_its_keys_get_a_space_and_says_so_when_they_lose_it()
+    [Theory]
+    [ClassData(typeof(NewAndNotUpgraded))]
+    public async Task A_watch_goes_on_when_its_keys_get_a_space_and_says_so_when_they_lose_it(string version)
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: [version]);
         await using var client = new KevaClient(cluster.Nodes[0].Url);
 
         // Disposing of the client ends the watch. Disposing of an enumerator that still waits would throw, and hide why the test failed.

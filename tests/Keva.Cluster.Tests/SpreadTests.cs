@@ -66,7 +66,8 @@ public sealed class SpreadTests(ITestOutputHelper output) : IDisposable
     [Fact]
     public async Task Spread_keys_are_imported_exported_and_verified_and_return_unchanged_while_a_watch_follows_them()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: ["store.empty-group-lifetime=2s"]);
+        await using var cluster = await ClusterUnderTest.StartAsync(
+            output, settings: ["store.empty-group-lifetime=2s", NotUpgraded.Setting]);
         var node = cluster.Nodes[0];
         await node.DoAsync("import", await WriteKeysAsync("user:", 1500));
         await node.DoAsync("kv", "set", "user:brief", "x", "--ttl", "1h");
@@ -126,10 +127,11 @@ public sealed class SpreadTests(ITestOutputHelper output) : IDisposable
         Assert.False(read.Json.GetProperty("succeeded").GetBoolean());
     }
 
-    [Fact]
-    public async Task A_space_is_made_from_live_keys_and_they_keep_their_revisions()
+    [Theory]
+    [ClassData(typeof(NewAndNotUpgraded))]
+    public async Task A_space_is_made_from_live_keys_and_they_keep_their_revisions(string version)
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: [version]);
         var node = cluster.Nodes[0];
         await node.DoAsync("import", await WriteKeysAsync("shop/", 1500));
         var before = await ListAsync(node, "shop/");

@@ -14,7 +14,7 @@ public sealed class TrueRemovalTests(ITestOutputHelper output)
     [Fact]
     public async Task A_removal_that_waits_in_the_log_of_a_leader_without_a_majority_is_not_called_refused()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 4, settings: Elections.Quick);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 4, settings: [.. Elections.Quick, NotUpgraded.Setting]);
         var leader = await cluster.LeaderAsync();
         await leader.WaitUntilMembersServeAsync();
         var others = cluster.AllBut(leader);

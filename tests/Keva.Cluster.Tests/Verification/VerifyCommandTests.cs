@@ -282,7 +282,7 @@ public sealed class VerifyCommandTests(ITestOutputHelper output)
     [FactOnLinux]
     public async Task Only_the_chosen_spaces_are_checked_and_their_keys_stay_as_they_were()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1, [NotUpgraded.Setting]);
         var node = cluster.Nodes[0];
         foreach (var space in new[] { "app/", "cache/" })
         {

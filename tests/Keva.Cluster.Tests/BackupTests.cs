@@ -22,7 +22,6 @@ public sealed class BackupTests(ITestOutputHelper output) : IDisposable
     public void Dispose() => place.Dispose();
 
     [Fact]
-    [Trait(Tier.Name, Tier.Quick)]
     public async Task A_backup_from_a_busy_follower_is_of_one_revision_and_a_new_cluster_has_all_of_it_and_takes_nothing_old_for_its_own()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output);

@@ -13,7 +13,20 @@ public sealed class SeedTests(ITestOutputHelper output)
     private const int WithRanges = 3;
     private const int WithOneOrder = 4;
 
+    // The quick tier has time for only a few seeds.
     [Fact]
+    public void The_first_seeds_of_each_kind_break_no_rule() => AssertNoRuleIsBroken(
+    [
+        MovePlan.SeedsFrom(1).First(),
+        LossPlan.SeedsFrom(1).First(),
+        CachePlan.SeedsFrom(1).First(),
+        RangePlan.SeedsFrom(1).First(),
+        OrderPlan.SeedsFrom(1).First(),
+        .. Enumerable.Range(1, 5),
+    ]);
+
+    [Fact]
+    [Trait(Tier.Name, Tier.All)]
     public void Whatever_goes_wrong_no_rule_is_broken_and_every_cluster_recovers()
     {
         // Few of the first seeds move keys or repair a cluster, and none is for ranges or the order. So some of those follow.
@@ -41,9 +54,12 @@ public sealed class SeedTests(ITestOutputHelper output)
 
     // In this seed, a follower needs seconds to catch up after a snapshot, while clients write to it.
     [Fact]
-    public void A_follower_that_lags_by_seconds_refuses_writes_instead_of_letting_them_time_out()
+    [Trait(Tier.Name, Tier.All)]
+    public void A_follower_that_lags_by_seconds_refuses_writes_instead_of_letting_them_time_out() => AssertNoRuleIsBroken([700380]);
+
+    private static void AssertNoRuleIsBroken(int[] seeds)
     {
-        var totals = ParallelRuns.Run([700380], 1, stopAfter: 1, _ => { });
+        var totals = ParallelRuns.Run(seeds, Environment.ProcessorCount, stopAfter: 1, _ => { });
 
         Assert.True(totals.Failures.Count == 0, string.Join('\n', totals.Failures.Values.SelectMany(Report.Failure)));
     }

@@ -52,6 +52,7 @@ public sealed class SqlJournalTests : IDisposable
     }
 
     [Fact]
+    [Trait(Tier.Name, Tier.All)]
     public void What_is_trimmed_leaves_the_database_little_by_little()
     {
         harness.OpenAndRecover(Group);

@@ -17,6 +17,7 @@ public sealed class LayerTests
     private static readonly Lazy<IReadOnlySet<FileReference>> References = new(() => FileReferences.Between(Sources()));
 
     [Fact]
+    [Trait(Tier.Name, Tier.All)]
     public void Each_folder_uses_only_folders_below_it()
     {
         var upwards = References.Value
@@ -55,6 +56,7 @@ public sealed class LayerTests
     }
 
     [Fact]
+    [Trait(Tier.Name, Tier.All)]
     public void No_circle_of_files_is_so_large_that_none_of_them_can_be_read_alone()
     {
         var circle = FileReferences.LargestCircle(References.Value);
@@ -63,6 +65,7 @@ public sealed class LayerTests
     }
 
     [Fact]
+    [Trait(Tier.Name, Tier.All)]
     public void References_are_found_where_a_type_is_declared()
     {
         var references = FileReferences.Between(

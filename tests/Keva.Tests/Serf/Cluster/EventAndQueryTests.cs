@@ -107,6 +107,7 @@ public sealed class EventAndQueryTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait(Tier.Name, Tier.All)]
     public void Relayed_answers_come_through_where_direct_ones_are_lost_and_count_once()
     {
         // Each run has ten nodes. About 30% of direct answers are lost, but only 1% of answers that are relayed five times.

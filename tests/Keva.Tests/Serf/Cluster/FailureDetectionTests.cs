@@ -86,6 +86,7 @@ public sealed class FailureDetectionTests(ITestOutputHelper output)
     [Theory]
     [InlineData(3)]
     [InlineData(5)]
+    [Trait(Tier.Name, Tier.All)]
     public void With_a_twentieth_of_the_datagrams_lost_nobody_stays_failed(int count)
     {
         for (var seed = 1; seed <= Seeds / 4; seed++)

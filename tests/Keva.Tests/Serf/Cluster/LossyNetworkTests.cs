@@ -16,6 +16,7 @@ public sealed class LossyNetworkTests(ITestOutputHelper output)
     private static readonly TimeSpan LongestDoubt = TimeSpan.FromMinutes(3);
 
     [Fact]
+    [Trait(Tier.Name, Tier.All)]
     public void With_five_percent_loss_nobody_stays_failed_who_is_not()
     {
         var minutes = int.TryParse(Environment.GetEnvironmentVariable("KEVA_GOSSIP_MINUTES"), CultureInfo.InvariantCulture, out var set)

@@ -12,10 +12,10 @@ jobs:
   build:
     runs-on: ubuntu-latest
     timeout-minutes: 60
-    # A native program needs the glibc that it was linked with, or a later one. This image has 2.34, the oldest that the manual promises.
-    container: almalinux:9
+    # Linked here, the native program needs only glibc 2.34, and runs on every x86-64 processor. scripts/release checks both.
+    container: debian:12
     steps:
-      - run: dnf install -y binutils findutils gcc git-core gzip libicu make tar
+      - run: apt-get update && apt-get install -y --no-install-recommends build-essential ca-certificates curl git libicu72 xz-utils
       - uses: actions/checkout@v4
         with:
           persist-credentials: false

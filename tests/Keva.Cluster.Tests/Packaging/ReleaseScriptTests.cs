@@ -13,7 +13,7 @@ public sealed class ReleaseScriptTests : IDisposable
         fake scripts/publish <<'END'
           mkdir "${!#}" && cd "${!#}"
           case $* in
-            --native*) printf '#!/bin/sh\n' > keva; chmod +x keva; touch keva.dbg library.so ;;
+            --native*) printf '#!/bin/sh\n' > keva; chmod +x keva; touch keva.dbg $SHARED_LIBRARY ;;
             *win-x64*) touch keva.exe; exit "${WINDOWS_EXIT_CODE:-0}" ;;
             *) touch keva; chmod +x keva ;;
           esac
@@ -24,6 +24,7 @@ public sealed class ReleaseScriptTests : IDisposable
           touch "$2/keva.nupkg"
         END
         fake ../fakes/objdump <<< 'printf "    0x0d696914 0x00 02 GLIBC_%s\n" 2.4 "${NEEDED_GLIBC:-2.34}" 2.17'
+        fake ../fakes/readelf <<< 'echo "      Properties: x86 ISA needed: x86-64-baseline${NEEDED_LEVEL:+, $NEEDED_LEVEL}"'
         fake ../fakes/uname <<< 'echo Linux x86_64'
         PATH=$PWD/../fakes:$PATH
         last_release 1.2.0
@@ -52,7 +53,7 @@ public sealed class ReleaseScriptTests : IDisposable
                 "keva.nupkg: OK",
             ],
             (await repository.LinesOfAsync("cd ../files; LC_ALL=C sha256sum -c SHA256SUMS")).Order(StringComparer.Ordinal));
-        Assert.Equal(["644 LICENSE", "755 keva", "644 keva.service", "644 library.so"], await FilesOfAsync("keva-1.2.0-linux-x64"));
+        Assert.Equal(["644 LICENSE", "755 keva", "644 keva.service"], await FilesOfAsync("keva-1.2.0-linux-x64"));
         Assert.Equal(["644 LICENSE", "644 keva.dbg"], await FilesOfAsync("keva-1.2.0-linux-x64-symbols"));
         Assert.Equal(["644 LICENSE", "755 keva"], await FilesOfAsync("keva-1.2.0-osx-arm64"));
         await using var windows = await ZipFile.OpenReadAsync(repository.PathBeside("files/keva-1.2.0-win-x64.zip"));
@@ -88,6 +89,14 @@ public sealed class ReleaseScriptTests : IDisposable
     [FactIfCommit("HEAD")]
     public Task A_native_program_that_needs_a_later_glibc_than_promised_is_refused() =>
         AssertRefusedAsync("NEEDED_GLIBC=2.38 scripts/release ../files", naming: "glibc 2.38");
+
+    [FactIfCommit("HEAD")]
+    public Task A_native_program_that_needs_a_later_processor_is_refused() =>
+        AssertRefusedAsync("NEEDED_LEVEL=x86-64-v2 scripts/release ../files", naming: "x86-64-v2");
+
+    [FactIfCommit("HEAD")]
+    public Task A_native_program_without_SQLite_is_refused() =>
+        AssertRefusedAsync("SHARED_LIBRARY=libe_sqlite3.so scripts/release ../files", naming: "SQLite");
 
     [FactIfCommit("HEAD")]
     public Task A_directory_with_files_is_refused() => AssertRefusedAsync("scripts/release ../fakes", naming: "not empty");

@@ -1,5 +1,7 @@
+using Google.Protobuf;
 using Grpc.Core;
 using Keva.Etcd.Wire;
+using Keva.Node.Service.Locks;
 using Keva.Store;
 using Keva.Store.Ranges;
 using static Keva.Etcd.Calls.EtcdErrors;
@@ -12,6 +14,7 @@ internal static class ElectionCalls
     private const int DefaultLeaseSeconds = 60;
 
     // Clients compare the whole text of these errors.
+    private static readonly Status Expired = new(StatusCode.Unknown, "mutex: session is expired");
     private static readonly Status NotLeader = new(StatusCode.Unknown, "election: not leader");
     private static readonly Status NoLeader = new(StatusCode.Unknown, "election: no leader");
     private static readonly Status NoClaimGiven = new(StatusCode.Unknown, "\"leader\" field must be provided");
@@ -33,7 +36,14 @@ internal static class ElectionCalls
             lease = (await LeaseCalls.GrantAsync(call, new GrantRequest { TTL = DefaultLeaseSeconds })).ID;
         }
 
-        var (revision, claim) = await new ClaimQueue(call, request.Name.Memory).WinAsync(lease, request.Value.Memory);
+        var queue = new ClaimQueue(call.Services, request.Name.Memory);
+        var (error, claim) = await queue.JoinAsync(lease, request.Value.Memory, call.Ended);
+        ThrowIf(error);
+
+        // A waiting call counts towards no memory budget, so it must not keep the value.
+        request.Value = ByteString.Empty;
+        call.ReleaseAll();
+        var revision = await WaitAsync(call, queue, claim);
         return new CampaignAnswer
         {
             Header = call.HeaderAt(revision),
@@ -58,7 +68,7 @@ internal static class ElectionCalls
 
     public static async Task<LeaderAnswer> LeaderAsync(EtcdCall call, ElectionName request)
     {
-        var (revision, leader) = await new ClaimQueue(call, request.Name.Memory).FirstAsync();
+        var (revision, leader) = await ReadLeaderAsync(call, new ClaimQueue(call.Services, request.Name.Memory));
         ThrowIf(leader.IsNone, NoLeader);
         return new LeaderAnswer { Header = call.HeaderAt(revision), Kv = Answers.EntryOf(leader) };
     }
@@ -67,25 +77,32 @@ internal static class ElectionCalls
     public static async Task ObserveAsync(EtcdCall call, CallStream<ElectionName, LeaderAnswer> stream)
     {
         var request = await stream.Requests.FirstOrDefaultAsync(stream.Ended) ?? new ElectionName();
-        var claims = new ClaimQueue(call, request.Name.Memory);
+        var queue = new ClaimQueue(call.Services, request.Name.Memory);
         var reported = 0L;
         while (true)
         {
             stream.Ended.ThrowIfCancellationRequested();
-            var (revision, leader) = await claims.FirstAsync();
+            var (revision, leaderKey) = await ReportLeaderAsync();
+            call.ReleaseAll();
+            ThrowIf(await queue.FollowAsync(leaderKey, revision, WantsMoreAsync, stream.Ended));
+
+            async Task<bool> WantsMoreAsync(KeyChange change)
+            {
+                var isProclamation = leaderKey.Length > 0 && change.Kind == KeyChangeKind.Set;
+                await (isProclamation ? ReportAsync(change.Record, change.Revision) : Task.CompletedTask);
+                return isProclamation;
+            }
+        }
+
+        async Task<(long Revision, byte[] Key)> ReportLeaderAsync()
+        {
+            var (revision, leader) = await ReadLeaderAsync(call, queue);
             if (!leader.IsNone && leader.ModRevision != reported)
             {
                 await ReportAsync(leader, revision);
             }
 
-            await claims.FollowAsync(leader, revision, WantsMoreAsync, stream.Ended);
-
-            async Task<bool> WantsMoreAsync(KeyChange change)
-            {
-                var isProclamation = !leader.IsNone && change.Kind == KeyChangeKind.Set;
-                await (isProclamation ? ReportAsync(change.Record, change.Revision) : Task.CompletedTask);
-                return isProclamation;
-            }
+            return (revision, leader.IsNone ? [] : leader.Key.ToArray());
         }
 
         Task ReportAsync(KeyValueRecord claim, long revision)
@@ -94,6 +111,29 @@ internal static class ElectionCalls
             var answer = new LeaderAnswer { Header = call.HeaderAt(revision), Kv = Answers.EntryOf(claim) };
             return call.SendEventsAsync(claim.ContentSize, () => stream.SendAsync(answer), stream.Ended);
         }
+    }
+
+    /// <summary>After <c>Unavailable</c>, the client repeats its call at another node. So the claim then keeps its place.</summary>
+    private static async Task<long> WaitAsync(EtcdCall call, ClaimQueue queue, QueuedClaim claim)
+    {
+        try
+        {
+            var (error, _, revision) = await queue.WaitAsync(claim, call.Ended);
+            ThrowIf(error == ClaimQueue.Gone, Expired);
+            ThrowIf(error);
+            return revision;
+        }
+        catch (Exception exception) when (call.IsAbandoned() || exception is RpcException { StatusCode: StatusCode.ResourceExhausted })
+        {
+            await queue.WithdrawAsync(claim);
+            throw;
+        }
+    }
+
+    private static async Task<(long Revision, KeyValueRecord Claim)> ReadLeaderAsync(EtcdCall call, ClaimQueue queue)
+    {
+        var (header, result) = await call.RunAsync(queue.ReadOldest);
+        return (header.Revision, result.Steps[0].Records is [var claim] ? claim : default);
     }
 
     private static Claim ClaimOf(LeadersRequest request)

@@ -226,6 +226,24 @@ public sealed class EtcdClientTests(EtcdClientTests.OneNode shared) : IClassFixt
     }
 
     [Fact]
+    public async Task A_repeated_call_keeps_the_place_of_a_waiting_claim_and_removes_it_when_the_client_gives_up()
+    {
+        var locks = new V3Lockpb.Lock.LockClient(etcd.Calls);
+        var lease = await etcd.GrantAsync();
+        var key = FormattableString.Invariant($"again/{lease:x}");
+        await etcd.PutAsync("again/holder");
+        var place = (await etcd.PutAsync(key, lease: lease)).Header.Revision;
+
+        using (locks.LockAsync(new() { Name = Bytes("again"), Lease = lease }))
+        {
+            await Eventually.BecomesTrueAsync(async () => (await etcd.GetAsync(key)).Kvs[0].Version == 2, "the call waits");
+            Assert.Equal(place, (await etcd.GetAsync(key)).Kvs[0].CreateRevision);
+        }
+
+        await WaitForKeysAsync("again", 1);
+    }
+
+    [Fact]
     public async Task A_page_of_another_site_cannot_write() => Assert.Equal(
         HttpStatusCode.Forbidden,
         (await gateway.SendAsync(HttpMethod.Post, "/v3/kv/put", """{"key":"YQ=="}"""u8.ToArray(), header: ("Origin", "http://a.example")))

@@ -9,7 +9,7 @@ using static Keva.Simulator.Rules.Rule;
 
 namespace Keva.Simulator.Ranges;
 
-/// <summary>Uses etcd's transactions and leases while one node after the other crashes, stops, pauses or is cut off.</summary>
+/// <summary>Uses etcd's transactions, leases and locks while one node after the other crashes, stops, pauses or is cut off.</summary>
 internal sealed class RangeRun(SimulatedCluster cluster, RangePlan plan, Dice dice)
 {
     private readonly OperatorTerminal terminal = new(cluster);
@@ -30,6 +30,9 @@ internal sealed class RangeRun(SimulatedCluster cluster, RangePlan plan, Dice di
         var holders = Enumerable.Range(0, 2).Select(_ => new LeaseHolder(cluster, caller, dice.Fork())).ToList();
         Enumerable.Range(0, 3).ToList().ForEach(_ => Start(bank.RunClientAsync));
         holders.ForEach(holder => Start(holder.RunAsync));
+        var calls = new LateCalls(cluster, dice.Fork());
+        List<LockContest> contests = [new(caller, calls, LockContest.ClaimAsync), new(caller, calls, LockContest.LockAsync)];
+        contests.Concat(contests).ToList().ForEach(contest => Start(contest.RunClientAsync));
         for (var fault = 0; fault < plan.Faults; fault++)
         {
             cluster.World.AdvanceBy(dice.Between(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(3)));
@@ -39,6 +42,7 @@ internal sealed class RangeRun(SimulatedCluster cluster, RangePlan plan, Dice di
         caller.IsOver = true;
         terminal.Await("the clients have ended", () => running == 0);
         Require(bank.Transfers > 0 && holders.Exists(holder => holder.Renewals > 0), "clients are served", $"{bank.Transfers} transfers");
+        Require(contests.TrueForAll(contest => contest.Wins > 0), "clients are served", $"no client has got one of the locks");
 
         // An election gives each lease its whole time again.
         cluster.World.AdvanceBy(TimeSpan.FromSeconds(15));

@@ -94,7 +94,9 @@ internal sealed class ClaimQueue(Services services, ReadOnlyMemory<byte> name)
         ReadOnlyMemory<byte> key, long since, Func<KeyChange, Task<bool>> wantsMore, CancellationToken cancellation)
     {
         var wanted = key.IsEmpty ? keys : KeyInterval.OfKey(key);
-        using var watch = await services.Ranges.WatchAsync(wanted, since, cancellation);
+
+        // The node's own store answers at once. Waiting for it with a token would need the thread pool, which the simulator lacks.
+        using var watch = await services.Ranges.WatchAsync(wanted, since, CancellationToken.None);
         var follows = await ReportAsync(watch.Missed);
         watch.ForgetMissed();
         while (follows && await watch.Changes.WaitToReadAsync(cancellation))

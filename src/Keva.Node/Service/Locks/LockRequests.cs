@@ -104,7 +104,8 @@ internal sealed class LockRequests(TimeProvider clock)
 
         while (clock.GetElapsedTime(began) < MaxTrying)
         {
-            await Task.Delay(Pause, clock, Stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(Pause, clock, Stopping)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
             lock (gate)
             {
                 if (Stopping.IsCancellationRequested || leftBehind.GetValueOrDefault(who) != leave)

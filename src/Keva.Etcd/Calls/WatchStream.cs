@@ -115,6 +115,8 @@ internal sealed class WatchStream : IDisposable
         }
 
         long? since = request.StartRevision > 0 ? request.StartRevision - 1 : null;
+        var (error, _, floor) = await call.Services.Ranges.GetFloorAsync();
+        ThrowIf(error);
         var source = await call.Services.Ranges.WatchAsync(keys, since, stream.Ended);
         if (source.Error is { Error: not KevaError.Compacted } failure)
         {
@@ -124,7 +126,7 @@ internal sealed class WatchStream : IDisposable
             return;
         }
 
-        var watch = new Watch(IdFor(request), source, new WatchFilter(request, keys, since ?? source.Missed.Revision));
+        var watch = new Watch(IdFor(request), source, new WatchFilter(request, keys, since ?? source.Missed.Revision, floor));
         watches.Add(watch.Id, watch);
         var header = since is null ? call.HeaderAt(watch.Filter.Since) : call.Header();
         await stream.SendAsync(new WatchAnswer { Header = header, WatchId = watch.Id, Created = true });

@@ -33,13 +33,13 @@ internal sealed class RangeStore(KeyValueService cluster, RequestRules rules, Cl
 
     public async Task<KeyWatch> WatchAsync(KeyInterval keys, long? since, CancellationToken cancellation)
     {
-        var record = await ReadFloorAsync();
-        if ((rules.CheckInterval(keys) ?? record.Error) is { } failure)
+        var floor = await GetFloorAsync();
+        if ((rules.CheckInterval(keys) ?? floor.Error) is { } failure)
         {
             return KeyWatch.Refused(failure);
         }
 
-        if (Floor.In(record.Value.Span) - 1 is var lowest && since < lowest)
+        if (floor.Revision - 1 is var lowest && since < lowest)
         {
             return KeyWatch.Refused(Compacted with { Revision = lowest });
         }
@@ -62,10 +62,14 @@ internal sealed class RangeStore(KeyValueService cluster, RequestRules rules, Cl
     }
 
     public async Task<RangeOutcome> GetWatchProgressAsync() =>
-        (await ReadFloorAsync()).Error is { } failure ? new RangeOutcome(failure) : await cluster.AskWatchProgressAsync();
+        (await GetFloorAsync()).Error is { } failure ? new RangeOutcome(failure) : await cluster.AskWatchProgressAsync();
 
     // This read also waits for the watches. The store answers a write before it passes the changes on to them, but a read only afterwards.
-    private Task<ReadOutcome> ReadFloorAsync() => cluster.GetAsync(SystemKeys.Floor, ReadConsistency.Stale);
+    public async Task<RangeOutcome> GetFloorAsync()
+    {
+        var record = await cluster.GetAsync(SystemKeys.Floor, ReadConsistency.Stale);
+        return new RangeOutcome(record.Error, Revision: Floor.In(record.Value.Span));
+    }
 
     private async Task<RangeOutcome> WriteAsync(RangeTransaction transaction)
     {

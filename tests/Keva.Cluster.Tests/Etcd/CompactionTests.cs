@@ -1,0 +1,23 @@
+using Keva.Cluster.Tests.Harness;
+using Xunit.Abstractions;
+using static Keva.Cluster.Tests.Etcd.EtcdConnection;
+
+namespace Keva.Cluster.Tests.Etcd;
+
+public sealed class CompactionTests(ITestOutputHelper output)
+{
+    [Fact]
+    public async Task A_watch_from_the_compacted_revision_gets_previous_values_only_for_later_events()
+    {
+        await using var cluster = await StartClusterAsync(output, size: 1);
+        using var etcd = new EtcdConnection(cluster.Nodes[0].EtcdAddress);
+        await etcd.PutAsync("k", "1");
+        var floor = (await etcd.PutAsync("k", "2")).Header.Revision;
+        await etcd.Keys.CompactAsync(new() { Revision = floor });
+
+        using var watch = await etcd.WatchAsync("k", start: floor, previous: true);
+
+        var events = await watch.EventsThroughAsync((await etcd.PutAsync("k", "3")).Header.Revision);
+        Assert.Equal([null, "2"], events.Select(change => change.PrevKv?.Value.ToStringUtf8()));
+    }
+}

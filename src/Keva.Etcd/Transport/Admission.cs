@@ -4,7 +4,6 @@ using Keva.Node.Base.Security;
 using Keva.Node.Gateway;
 using Keva.Node.Hosting;
 using Keva.Node.Service.Access;
-using Keva.Store.Commands;
 using static Keva.Etcd.Calls.EtcdErrors;
 
 namespace Keva.Etcd.Transport;
@@ -20,11 +19,8 @@ internal sealed class Admission(FrontSetup node)
     /// <summary>Why the node serves no calls yet; null once it does.</summary>
     public KevaFailure? WhyClosed => opened.Task.IsCompleted ? null : whyClosed;
 
-    /// <summary>
-    /// Waits until the node has caught up, and raises the cluster's command version. That takes a write, so even an empty store has a
-    /// revision above 0, as Kubernetes requires.
-    /// </summary>
-    /// <param name="report">Called with each new reason for which the version cannot be raised.</param>
+    /// <summary>Waits until the node has caught up, and prepares the cluster for etcd's clients.</summary>
+    /// <param name="report">Called with each new reason for which that fails.</param>
     public async Task OpenAsync(Action<string> report, CancellationToken stopping)
     {
         for (; !stopping.IsCancellationRequested; await Task.Delay(BetweenLooks, TimeProvider.System, CancellationToken.None))
@@ -34,7 +30,7 @@ internal sealed class Admission(FrontSetup node)
                 continue;
             }
 
-            if (await node.Services.Operations.Upgrade.RaiseAsync(CommandVersions.Ranges) is not { } failure)
+            if (await node.Services.Ranges.OpenAsync() is not { } failure)
             {
                 opened.SetResult();
                 return;

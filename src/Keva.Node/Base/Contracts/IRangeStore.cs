@@ -9,6 +9,12 @@ namespace Keva.Node.Base.Contracts;
 /// <summary>The requests for intervals of keys. They need one order of revisions, so they refuse the keys of spaces.</summary>
 internal interface IRangeStore
 {
+    /// <summary>
+    /// Call this before all other methods. Raises the cluster's command version if necessary, and gives an empty store a revision above 0,
+    /// as Kubernetes requires.
+    /// </summary>
+    Task<KevaFailure?> OpenAsync();
+
     /// <param name="consistency">Counts only if the transaction cannot write.</param>
     Task<RangeOutcome> RunAsync(RangeTransaction transaction, ReadConsistency consistency = ReadConsistency.Linearizable);
 

@@ -11,6 +11,8 @@ namespace Keva.Node.Service.Access;
 /// <summary>Like <see cref="GuardedStore"/>, for intervals of keys. One right of the token must cover the whole interval.</summary>
 internal sealed class GuardedRanges(IRangeStore store, AccessToken token) : IRangeStore
 {
+    public Task<KevaFailure?> OpenAsync() => store.OpenAsync();
+
     public async Task<RangeOutcome> RunAsync(RangeTransaction transaction, ReadConsistency consistency = ReadConsistency.Linearizable)
     {
         // Check all branches, because only the store can tell whether the conditions hold.

@@ -10,16 +10,24 @@ using Keva.Store.Ranges;
 
 namespace Keva.Node.Service.Keys;
 
-/// <summary>
-/// Checks the requests for intervals of keys, and passes them to group 0. The caller must first raise the cluster's command version to
-/// <see cref="CommandVersions.Ranges"/>.
-/// </summary>
+/// <summary>Checks the requests for intervals of keys, and passes them to group 0.</summary>
 internal sealed class RangeStore(KeyValueService cluster, RequestRules rules, ClusterUpgrade upgrade, Func<SpaceTable> spaces)
     : IRangeStore
 {
     private static readonly RangeResult OfPlainPut = new(true, [new RangeStepResult([])]);
 
     private static readonly KevaFailure Compacted = new(KevaError.Compacted, "A client has compacted this revision.");
+
+    public async Task<KevaFailure?> OpenAsync()
+    {
+        if (await upgrade.RaiseAsync(CommandVersions.Ranges) is { } failure)
+        {
+            return failure;
+        }
+
+        var read = await cluster.GetAsync(SystemKeys.Floor, ReadConsistency.Stale);
+        return read is { Error: null, StoreRevision: 0 } ? (await cluster.TransactAsync(Floor.Creation)).Error : read.Error;
+    }
 
     public Task<RangeOutcome> RunAsync(RangeTransaction transaction, ReadConsistency consistency = ReadConsistency.Linearizable)
     {

@@ -6,11 +6,12 @@ using Keva.Etcd.Calls;
 namespace Keva.Etcd.Transport;
 
 /// <summary>Unpacks compressed requests. Their length does not tell how much memory they need, so the result has a limit, too.</summary>
+/// <remarks>Only the runtime option <c>UseStrictValidation</c>, which Keva.Cli.csproj sets, detects input that is cut short.</remarks>
 internal sealed class Gzip(int maxBytes) : ICompressionProvider
 {
     public const string Name = "gzip";
 
-    private static readonly Status Damaged = EtcdErrors.Invalid("The request is marked as compressed, but it is not gzip.");
+    private static readonly Status Damaged = EtcdErrors.Invalid("The request is marked as compressed, but it is not a whole gzip stream.");
 
     public string EncodingName => Name;
 

@@ -1,7 +1,9 @@
+using System.IO.Compression;
 using System.Net;
 using System.Text;
 using dotnet_etcd;
 using Etcdserverpb;
+using Google.Protobuf;
 using Grpc.Core;
 using Keva.Cluster.Tests.Harness;
 using Xunit.Abstractions;
@@ -243,6 +245,25 @@ public sealed class EtcdClientTests(EtcdClientTests.OneNode shared) : IClassFixt
         await WaitForKeysAsync("again", 1);
     }
 
+    [Theory]
+    [InlineData("/etcdserverpb.KV/Put", "0a03637574120576616c7565")]
+    [InlineData("/etcdserverpb.Lease/LeaseKeepAlive", "0807")]
+    public async Task The_port_refuses_a_gzip_stream_that_is_cut_short_at_any_byte(string path, string message)
+    {
+        using var packed = new MemoryStream();
+        await using (var gzip = new GZipStream(packed, CompressionLevel.NoCompression))
+        {
+            await gzip.WriteAsync(Convert.FromHexString(message));
+        }
+
+        var whole = packed.ToArray();
+        for (var length = 1; length <= whole.Length; length++)
+        {
+            var status = await CallAsync(path, whole[..length], ("grpc-encoding", "gzip"), isCompressed: true);
+            Assert.Equal(length < whole.Length ? StatusCode.InvalidArgument : StatusCode.OK, status);
+        }
+    }
+
     [Fact]
     public async Task A_page_of_another_site_cannot_write() => Assert.Equal(
         HttpStatusCode.Forbidden,
@@ -267,6 +288,23 @@ public sealed class EtcdClientTests(EtcdClientTests.OneNode shared) : IClassFixt
 
     private Task WaitForKeysAsync(string name, int count) => Eventually.BecomesTrueAsync(
         async () => (await etcd.GetAsync($"{name}/", $"{name}0")).Count == count, $"the lock has {count} claims");
+
+    /// <summary>Sends a short message of gRPC without a client's help. Returns the status.</summary>
+    private async Task<StatusCode> CallAsync(string path, byte[] message, (string Name, string Value) header, bool isCompressed = false)
+    {
+        using var http = new HttpClient { Timeout = Eventually.Deadline };
+        using var request = new HttpRequestMessage(HttpMethod.Post, $"http://{node.EtcdAddress}{path}")
+        {
+            Version = HttpVersion.Version20,
+            VersionPolicy = HttpVersionPolicy.RequestVersionExact,
+            Headers = { { header.Name, header.Value } },
+            Content = new ByteArrayContent([Convert.ToByte(isCompressed), 0, 0, 0, checked((byte)message.Length), .. message]),
+        };
+        request.Content.Headers.ContentType = new("application/grpc");
+        using var response = await http.SendAsync(request);
+        var status = response.Headers.Concat(response.TrailingHeaders).Single(one => one.Key == "grpc-status");
+        return Enum.Parse<StatusCode>(status.Value.Single());
+    }
 
     private Task<Answer> PostAsync(string path, string body) => gateway.SendAsync(HttpMethod.Post, path, Encoding.UTF8.GetBytes(body));
 

@@ -49,7 +49,7 @@ internal sealed class EtcdCall(FrontSetup node, AnswerBudget budget, int cost, A
     /// <summary>Cancelled when a call that waits must end.</summary>
     public CancellationToken Ended { get; set; }
 
-    /// <summary>Whether the call has ended because its client has left.</summary>
+    /// <summary>Whether the call has ended because its client has left, or its deadline has passed.</summary>
     public Func<bool> IsAbandoned { get; set; } = static () => false;
 
     private long LargestRecord => (long)node.Http.MaxKeyBytes + node.Http.MaxValueBytes + RangeSelection.BytesPerRecord;

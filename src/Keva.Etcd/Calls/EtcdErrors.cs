@@ -27,6 +27,7 @@ internal static class EtcdErrors
     public static readonly Status Busy = Defined(StatusCode.ResourceExhausted, "too many requests");
     public static readonly Status NoLeader = Defined(StatusCode.Unavailable, "no leader");
     public static readonly Status Stopping = Defined(StatusCode.Unavailable, "server stopped");
+    public static readonly Status DeadlineExceeded = new(StatusCode.DeadlineExceeded, "context deadline exceeded");
 
     public static Status Of(KevaFailure failure) => failure.Error switch
     {
@@ -62,6 +63,7 @@ internal static class EtcdErrors
         StatusCode.Cancelled => StatusCodes.Status499ClientClosedRequest,
         StatusCode.Unimplemented => StatusCodes.Status501NotImplemented,
         StatusCode.Unavailable => StatusCodes.Status503ServiceUnavailable,
+        StatusCode.DeadlineExceeded => StatusCodes.Status504GatewayTimeout,
         _ => StatusCodes.Status500InternalServerError,
     };
 

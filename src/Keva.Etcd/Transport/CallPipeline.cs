@@ -133,7 +133,7 @@ internal sealed class CallPipeline(FrontSetup node, Admission admission, AnswerB
         await grpc(exchange.Http);
         var status = exchange.GrpcStatus;
         var isAbandoned = status is { StatusCode: StatusCode.Unknown, DebugException: { } exception } && !Report(exchange, exception);
-        exchange.Count(isAbandoned || status.StatusCode == StatusCode.DeadlineExceeded ? StatusCode.Cancelled : status.StatusCode);
+        exchange.Count(isAbandoned ? StatusCode.Cancelled : status.StatusCode);
     }
 
     private Task ServePageAsync(Exchange exchange)

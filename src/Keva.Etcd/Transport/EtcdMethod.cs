@@ -79,7 +79,7 @@ internal sealed class UnaryMethod<TRequest, TAnswer>(
     private Task<TAnswer> WaitAsync(Exchange exchange, TRequest request) => WithinLifetimeAsync(exchange, lifetime =>
     {
         exchange.Call.Ended = lifetime.Ended;
-        exchange.Call.IsAbandoned = () => lifetime.Reason?.StatusCode == StatusCode.Cancelled;
+        exchange.Call.IsAbandoned = () => lifetime.Reason?.StatusCode is StatusCode.Cancelled or StatusCode.DeadlineExceeded;
         return handle(exchange.Call, request);
     });
 }

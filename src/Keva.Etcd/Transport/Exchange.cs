@@ -75,7 +75,9 @@ internal sealed class Exchange : IDisposable
         {
             isCounted = true;
             var route = Method?.GrpcPath ?? RequestMetrics.NoRoute;
-            var status = EtcdErrors.HttpStatusOf(code);
+
+            // The client has chosen its deadline, so a timeout is no error of the node.
+            var status = EtcdErrors.HttpStatusOf(code == StatusCode.DeadlineExceeded ? StatusCode.Cancelled : code);
             Call.Node.Metrics?.Answered(Http.Request.Method, route, status, began);
             if (trace is not null)
             {

@@ -3,7 +3,9 @@ using Keva.Etcd.Calls;
 
 namespace Keva.Etcd.Transport;
 
-/// <summary>Ends a stream when its client leaves, its token is revoked, the node stops, or a leader that it requires is missing.</summary>
+/// <summary>
+/// Ends a stream when its client leaves, its deadline passes, its token is revoked, the node stops, or a required leader is missing.
+/// </summary>
 internal sealed class StreamLifetime : IAsyncDisposable
 {
     // An ordinary election is over before the node has missed a leader this many times in a row.
@@ -13,6 +15,7 @@ internal sealed class StreamLifetime : IAsyncDisposable
 
     private readonly Exchange exchange;
     private readonly CancellationTokenSource ended = new();
+    private readonly CancellationTokenSource deadline;
     private readonly CancellationTokenRegistration[] causes;
     private readonly ITimer timer;
     private object? reason;
@@ -23,8 +26,10 @@ internal sealed class StreamLifetime : IAsyncDisposable
         this.exchange = exchange;
         var period = exchange.RequiresLeader ? BetweenLooks : Timeout.InfiniteTimeSpan;
         timer = TimeProvider.System.CreateTimer(_ => Look(), state: null, period, period);
+        deadline = new CancellationTokenSource(GrpcTimeout.Parse(exchange.Http.Request.Headers.GrpcTimeout.ToString()));
         causes =
         [
+            deadline.Token.Register(() => End(EtcdErrors.DeadlineExceeded)),
             exchange.Http.RequestAborted.Register(() => End(Status.DefaultCancelled)),
             exchange.Stopping.Register(() => End(EtcdErrors.Stopping)),
             exchange.Revoked.Register(() => End(EtcdErrors.WrongToken)),
@@ -51,13 +56,14 @@ internal sealed class StreamLifetime : IAsyncDisposable
             await cause.DisposeAsync();
         }
 
+        deadline.Dispose();
         await timer.DisposeAsync();
     }
 
     private void Look()
     {
         looksWithoutLeader = exchange.Call.Node.Services.View.Leader.IsNone ? looksWithoutLeader + 1 : 0;
-        if (Reason is not null)
+        if (Reason is not null && exchange.Method!.IsStream)
         {
             // The stream is still sending to a client that does not read.
             exchange.Abort();

@@ -264,6 +264,31 @@ public sealed class EtcdClientTests(EtcdClientTests.OneNode shared) : IClassFixt
         }
     }
 
+    [Theory]
+    [InlineData("/v3lockpb.Lock/Lock", "200m")]
+    [InlineData("/v3electionpb.Election/Campaign", "200000u")]
+    public async Task A_waiting_call_ends_at_its_deadline_and_leaves_no_claim(string path, string timeout)
+    {
+        await etcd.PutAsync("timed/holder");
+        var request = new V3Lockpb.LockRequest { Name = Bytes("timed"), Lease = await etcd.GrantAsync() };
+
+        Assert.Equal(StatusCode.DeadlineExceeded, await CallAsync(path, request.ToByteArray(), ("grpc-timeout", timeout)));
+
+        Assert.Equal(1, (await etcd.GetAsync("timed/", "timed0")).Count);
+    }
+
+    [Theory]
+    [InlineData("99999999H")]
+    [InlineData("999999999H")]
+    [InlineData("-5S")]
+    [InlineData("5")]
+    public async Task A_call_ignores_an_invalid_or_endless_timeout(string timeout)
+    {
+        var request = new V3Lockpb.LockRequest { Name = Bytes(timeout) };
+
+        Assert.Equal(StatusCode.OK, await CallAsync("/v3lockpb.Lock/Lock", request.ToByteArray(), ("grpc-timeout", timeout)));
+    }
+
     [Fact]
     public async Task A_page_of_another_site_cannot_write() => Assert.Equal(
         HttpStatusCode.Forbidden,

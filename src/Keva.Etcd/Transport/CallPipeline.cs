@@ -61,14 +61,8 @@ internal sealed class CallPipeline(FrontSetup node, Admission admission, AnswerB
             }
             else
             {
-                var request = await ReadRequestAsync(exchange, MaxBytesOf(method));
-                if (exchange.Revoked.IsCancellationRequested)
-                {
-                    // The client's rights have changed while its request arrived.
-                    await admission.AdmitAsync(exchange);
-                }
-
-                await method.ServeAsync(exchange, request);
+                // A variable would keep the request in memory for as long as the call waits.
+                await method.ServeAsync(exchange, await ReadAndReadmitAsync(exchange, method));
             }
         }
         catch (RpcException refusal)
@@ -118,6 +112,18 @@ internal sealed class CallPipeline(FrontSetup node, Admission admission, AnswerB
                 return whole;
             }
         }
+    }
+
+    private async ValueTask<ReadOnlyMemory<byte>> ReadAndReadmitAsync(Exchange exchange, EtcdMethod method)
+    {
+        var request = await ReadRequestAsync(exchange, MaxBytesOf(method));
+        if (exchange.Revoked.IsCancellationRequested)
+        {
+            // The client's rights have changed while its request arrived.
+            await admission.AdmitAsync(exchange);
+        }
+
+        return request;
     }
 
     private int MaxBytesOf(EtcdMethod method) => method switch

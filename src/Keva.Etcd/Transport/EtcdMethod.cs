@@ -62,18 +62,21 @@ internal sealed class UnaryMethod<TRequest, TAnswer>(
     /// <summary>Whether the call may wait for a long time. It then ends for the same reasons as a stream.</summary>
     public bool Waits { get; init; }
 
-    public override async Task ServeAsync(Exchange exchange, ReadOnlyMemory<byte> body)
-    {
-        var request = exchange.IsGrpc ? BinaryMessages<TRequest>.Parse(new ReadOnlySequence<byte>(body)) : OneIn(body);
-        var answer = await (Waits ? WaitAsync(exchange, request) : handle(exchange.Call, request));
-        await (exchange.IsGrpc ? GrpcFrames.SendAsync(exchange, answer) : exchange.SendJsonAsync(JsonMessages.Format(answer)));
-    }
+    // Not async: a call that waits must not keep its body in memory.
+    public override Task ServeAsync(Exchange exchange, ReadOnlyMemory<byte> body) =>
+        AnswerAsync(exchange, exchange.IsGrpc ? BinaryMessages<TRequest>.Parse(new ReadOnlySequence<byte>(body)) : OneIn(body));
 
     private static TRequest OneIn(ReadOnlyMemory<byte> json)
     {
         var requests = JsonMessages.Parse<TRequest>(json);
         EtcdErrors.ThrowIf(requests.Count > 1, EtcdErrors.Invalid("The body has more than one JSON object."));
         return requests is [var request] ? request : new TRequest();
+    }
+
+    private async Task AnswerAsync(Exchange exchange, TRequest request)
+    {
+        var answer = await (Waits ? WaitAsync(exchange, request) : handle(exchange.Call, request));
+        await (exchange.IsGrpc ? GrpcFrames.SendAsync(exchange, answer) : exchange.SendJsonAsync(JsonMessages.Format(answer)));
     }
 
     private Task<TAnswer> WaitAsync(Exchange exchange, TRequest request) => WithinLifetimeAsync(exchange, lifetime =>

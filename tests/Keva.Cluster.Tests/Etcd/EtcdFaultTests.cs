@@ -115,6 +115,29 @@ public sealed class EtcdFaultTests(ITestOutputHelper output)
         Array.ForEach(stalled, one => one.Dispose());
     }
 
+    [Fact]
+    [Trait(Tier.Name, Tier.Release)]
+    public async Task A_small_node_serves_waiting_campaigns_whose_values_together_exceed_its_heap()
+    {
+        await using var cluster = await StartSmallNodeAsync();
+        using var etcd = new EtcdConnection(cluster.Nodes[0].EtcdAddress);
+        var election = new V3Electionpb.Election.ElectionClient(etcd.Calls);
+        var value = Bytes(new string('x', 1_000_000));
+        var lease = await etcd.GrantAsync();
+        await etcd.PutAsync("vote/leader");
+        using var claims = await etcd.WatchAsync("vote/", "vote0");
+        var campaigns = new List<Task<V3Electionpb.CampaignResponse>>();
+
+        while (campaigns.Count < 400)
+        {
+            campaigns.Add(election.CampaignAsync(new() { Name = Bytes("vote"), Lease = lease, Value = value }).ResponseAsync);
+            await await Task.WhenAny(claims.NextAsync(), campaigns[^1]);
+        }
+
+        await etcd.DeleteAsync("vote/leader");
+        Assert.All(await Task.WhenAll(campaigns).WaitAsync(Eventually.Deadline), won => Assert.Equal(lease, won.Leader.Lease));
+    }
+
     [FactIfCommit(Former)]
     [Trait(Tier.Name, Tier.Release)]
     public async Task The_port_names_an_older_member_and_opens_once_that_member_is_upgraded()

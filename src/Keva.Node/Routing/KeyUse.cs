@@ -14,6 +14,7 @@ internal enum KeepReason
     Sessions = 3,
     PrefixDeletes = 4,
     Transactions = 5,
+    Etcd = 6,
 }
 
 internal sealed record KeptPrefix(string Prefix, KeepReason Reason);

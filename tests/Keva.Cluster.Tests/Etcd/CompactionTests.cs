@@ -1,3 +1,4 @@
+using Grpc.Core;
 using Keva.Cluster.Tests.Harness;
 using Xunit.Abstractions;
 using static Keva.Cluster.Tests.Etcd.EtcdConnection;
@@ -19,5 +20,21 @@ public sealed class CompactionTests(ITestOutputHelper output)
 
         var events = await watch.EventsThroughAsync((await etcd.PutAsync("k", "3")).Header.Revision);
         Assert.Equal([null, "2"], events.Select(change => change.PrevKv?.Value.ToStringUtf8()));
+    }
+
+    [Fact]
+    public async Task Spreading_all_keys_keeps_the_keys_for_compactions_and_health_checks()
+    {
+        await using var cluster = await StartClusterAsync(output, size: 1);
+        using var etcd = new EtcdConnection(cluster.Nodes[0].EtcdAddress);
+
+        await cluster.Nodes[0].DoAsync("spread", "--keep", "/registry/", "--parts", "2", "--force", "--yes");
+
+        Assert.Empty((await etcd.GetAsync("health")).Kvs);
+        using var watch = await etcd.WatchAsync("compact_rev_key");
+        var revision = (await etcd.PutAsync("compact_rev_key")).Header.Revision;
+        Assert.Single(await watch.EventsThroughAsync(revision));
+        await etcd.Keys.CompactAsync(new() { Revision = revision });
+        Assert.Equal(StatusCode.InvalidArgument, (await RefusalOfAsync(etcd.GetAsync("other"))).StatusCode);
     }
 }

@@ -40,6 +40,7 @@ internal static class PlanText
     {
         "asked" => "you asked for it with --keep",
         "leases" => "Akka.NET keeps its leases here",
+        "etcd" => "etcdctl or Kubernetes uses this key",
         "watches" => "a program watches these keys, and a member is down or runs an older release",
         "sessions" => "a program ties these keys to sessions",
         "prefix_deletes" => "a program deletes these keys by prefix",

@@ -18,6 +18,9 @@ internal sealed class LayoutOperations(
 {
     private const string Leases = "akka-lease/";
 
+    // Beside their own prefixes, etcdctl reads the first key as its health check, and Kubernetes notes its compactions in the second.
+    private static readonly KeptPrefix[] EtcdKeys = [new("health", KeepReason.Etcd), new("compact_rev_key", KeepReason.Etcd)];
+
     private static readonly KevaFailure HasEtcdClients = new(
         KevaError.PreconditionFailed,
         "The cluster serves etcd's clients, and they would lose the spread keys and every range that overlaps them. Nothing was done. "
@@ -158,8 +161,9 @@ internal sealed class LayoutOperations(
             // A use of keys that are spread already was refused, and a space inside the prefix does not move.
             .Where(one => one.Prefix.StartsWith(request.Prefix, StringComparison.Ordinal)
                 && before.RuleOf(one.Prefix)?.Home.IsSpread != true && after.RuleOf(one.Prefix)?.Home.IsSpread == true);
+        var forEtcd = use.ServesEtcd && request.Prefix.Length == 0 ? EtcdKeys : [];
         var kept = new List<KeptPrefix>();
-        foreach (var one in request.Keep.Select(prefix => new KeptPrefix(prefix, KeepReason.Asked)).Concat(used)
+        foreach (var one in request.Keep.Select(prefix => new KeptPrefix(prefix, KeepReason.Asked)).Concat(used).Concat(forEtcd)
             .OrderBy(one => one.Prefix, StringComparer.Ordinal))
         {
             if (kept.Count == 0 || !one.Prefix.StartsWith(kept[^1].Prefix, StringComparison.Ordinal))

@@ -40,6 +40,10 @@ internal sealed class Exchange : IDisposable
         Method = (IsGrpc ? MethodTable.ByGrpcPath : MethodTable.ByJsonPath).GetValueOrDefault(http.Request.Path.Value ?? "");
         Call = new EtcdCall(node, budget, IsGrpc ? CostOfGrpc : CostOfJson, Abort) { SendsPieces = IsGrpc };
         trace = KevaActivity.HasListeners ? RequestTrace.Begin(http.Request.Method, http.Request.Headers) : null;
+
+        // Hide the timeout from the gRPC library, which would complete the answer while a stream is still writing to it.
+        Timeout = GrpcTimeout.Parse(http.Request.Headers.GrpcTimeout.ToString());
+        http.Request.Headers.GrpcTimeout = default;
         http.Features.Set(this);
         node.Metrics?.Began();
     }
@@ -52,6 +56,9 @@ internal sealed class Exchange : IDisposable
     public EtcdMethod? Method { get; }
 
     public bool IsGrpc { get; }
+
+    /// <summary>How long the client lets a stream or a waiting call last.</summary>
+    public TimeSpan Timeout { get; }
 
     /// <summary>Cancelled when the node stops.</summary>
     public CancellationToken Stopping { get; }

@@ -26,7 +26,7 @@ internal sealed class StreamLifetime : IAsyncDisposable
         this.exchange = exchange;
         var period = exchange.RequiresLeader ? BetweenLooks : Timeout.InfiniteTimeSpan;
         timer = TimeProvider.System.CreateTimer(_ => Look(), state: null, period, period);
-        deadline = new CancellationTokenSource(GrpcTimeout.Parse(exchange.Http.Request.Headers.GrpcTimeout.ToString()));
+        deadline = new CancellationTokenSource(exchange.Timeout);
         causes =
         [
             deadline.Token.Register(() => End(EtcdErrors.DeadlineExceeded)),

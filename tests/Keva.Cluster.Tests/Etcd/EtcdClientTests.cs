@@ -289,6 +289,20 @@ public sealed class EtcdClientTests(EtcdClientTests.OneNode shared) : IClassFixt
         Assert.Equal(StatusCode.OK, await CallAsync("/v3lockpb.Lock/Lock", request.ToByteArray(), ("grpc-timeout", timeout)));
     }
 
+    [Theory]
+    [InlineData("/etcdserverpb.Lease/LeaseKeepAlive", "0807")]
+    [InlineData("/etcdserverpb.Watch/Watch", "1a00")]
+    public async Task A_stream_whose_deadline_passes_between_its_answers_logs_no_error(string path, string message)
+    {
+        foreach (var timeout in (string[])["1m", "2m", "4m", "8m", "16m"])
+        {
+            var status = await CallAsync(path, Convert.FromHexString(message), ("grpc-timeout", timeout), times: 2000);
+            Assert.True(status is StatusCode.DeadlineExceeded or StatusCode.OK, status.ToString());
+        }
+
+        Assert.DoesNotContain("Exception", node.Log, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task A_page_of_another_site_cannot_write() => Assert.Equal(
         HttpStatusCode.Forbidden,
@@ -315,15 +329,17 @@ public sealed class EtcdClientTests(EtcdClientTests.OneNode shared) : IClassFixt
         async () => (await etcd.GetAsync($"{name}/", $"{name}0")).Count == count, $"the lock has {count} claims");
 
     /// <summary>Sends a short message of gRPC without a client's help. Returns the status.</summary>
-    private async Task<StatusCode> CallAsync(string path, byte[] message, (string Name, string Value) header, bool isCompressed = false)
+    private async Task<StatusCode> CallAsync(
+        string path, byte[] message, (string Name, string Value) header, bool isCompressed = false, int times = 1)
     {
+        byte[] frame = [Convert.ToByte(isCompressed), 0, 0, 0, checked((byte)message.Length), .. message];
         using var http = new HttpClient { Timeout = Eventually.Deadline };
         using var request = new HttpRequestMessage(HttpMethod.Post, $"http://{node.EtcdAddress}{path}")
         {
             Version = HttpVersion.Version20,
             VersionPolicy = HttpVersionPolicy.RequestVersionExact,
             Headers = { { header.Name, header.Value } },
-            Content = new ByteArrayContent([Convert.ToByte(isCompressed), 0, 0, 0, checked((byte)message.Length), .. message]),
+            Content = new ByteArrayContent([.. Enumerable.Repeat(frame, times).SelectMany(bytes => bytes)]),
         };
         request.Content.Headers.ContentType = new("application/grpc");
         using var response = await http.SendAsync(request);

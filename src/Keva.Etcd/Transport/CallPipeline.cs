@@ -144,7 +144,9 @@ internal sealed class CallPipeline(FrontSetup node, Admission admission, AnswerB
 
     private Task ServePageAsync(Exchange exchange)
     {
-        var reason = node.Services.View.NotReadyReason ?? admission.WhyClosed?.Message;
+        // Liveness probes ask for a serializable check. A node must pass it without a leader, because a restart would not help.
+        var isLiveness = exchange.Http.Request.Path == "/health" && exchange.Http.Request.Query["serializable"] == "true";
+        var reason = isLiveness ? null : node.Services.View.NotReadyReason ?? admission.WhyClosed?.Message;
         var status = reason is null ? StatusCode.OK : StatusCode.Unavailable;
         switch (exchange.Http.Request.Path.Value)
         {

@@ -58,6 +58,9 @@ public sealed class EtcdFaultTests(ITestOutputHelper output)
         cluster.Nodes[2].Pause();
         Assert.Equal("etcdserver: no leader", (await RefusalOfAsync(watch.NextAsync())).Detail);
         Assert.Single((await first.Keys.RangeAsync(new() { Key = Bytes("held"), Serializable = true })).Kvs);
+        using var probes = new NodeClient($"http://{cluster.Nodes[0].EtcdAddress}");
+        Assert.False((await probes.SendAsync(HttpMethod.Get, "/health?serializable=false")).IsSuccess);
+        Assert.True((await probes.SendAsync(HttpMethod.Get, "/health?exclude=NOSPACE&serializable=true")).IsSuccess);
     }
 
     [Fact]

@@ -8,9 +8,23 @@ namespace Keva.Cluster.Tests.Etcd;
 public sealed class CompactionTests(ITestOutputHelper output)
 {
     [Fact]
-    public async Task A_watch_from_the_compacted_revision_gets_previous_values_only_for_later_events()
+    public async Task A_new_store_has_a_revision_and_a_compaction_takes_none()
     {
         await using var cluster = await StartClusterAsync(output, size: 1);
+        using var etcd = new EtcdConnection(cluster.Nodes[0].EtcdAddress);
+        Assert.Equal(1, (await etcd.GetAsync("k")).Header.Revision);
+        await etcd.PutAsync("k");
+
+        await etcd.Keys.CompactAsync(new() { Revision = 2 });
+
+        Assert.Equal(StatusCode.OutOfRange, (await RefusalOfAsync(etcd.GetAsync("k", revision: 1))).StatusCode);
+        Assert.Equal(3, (await etcd.PutAsync("k")).Header.Revision);
+    }
+
+    [Fact]
+    public async Task A_watch_from_the_compacted_revision_gets_previous_values_only_for_later_events()
+    {
+        await using var cluster = await StartClusterAsync(output, size: 1, [NotUpgraded.Setting]);
         using var etcd = new EtcdConnection(cluster.Nodes[0].EtcdAddress);
         await etcd.PutAsync("k", "1");
         var floor = (await etcd.PutAsync("k", "2")).Header.Revision;
@@ -25,7 +39,7 @@ public sealed class CompactionTests(ITestOutputHelper output)
     [Fact]
     public async Task Spreading_all_keys_keeps_the_keys_for_compactions_and_health_checks()
     {
-        await using var cluster = await StartClusterAsync(output, size: 1);
+        await using var cluster = await StartClusterAsync(output, size: 1, [NotUpgraded.Setting]);
         using var etcd = new EtcdConnection(cluster.Nodes[0].EtcdAddress);
 
         await cluster.Nodes[0].DoAsync("spread", "--keep", "/registry/", "--parts", "2", "--force", "--yes");
@@ -36,5 +50,9 @@ public sealed class CompactionTests(ITestOutputHelper output)
         Assert.Single(await watch.EventsThroughAsync(revision));
         await etcd.Keys.CompactAsync(new() { Revision = revision });
         Assert.Equal(StatusCode.InvalidArgument, (await RefusalOfAsync(etcd.GetAsync("other"))).StatusCode);
+
+        // Neither the spread nor the compaction has ended the way back to release 0.5.
+        var view = await cluster.Nodes[0].Client.SendAsync(HttpMethod.Get, "/v1/cluster");
+        Assert.Equal(12, view.Json.GetProperty("command_version").GetInt32());
     }
 }

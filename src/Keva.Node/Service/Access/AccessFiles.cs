@@ -1,4 +1,6 @@
 using System.Globalization;
+using System.Text;
+using Keva.Journal.Storage;
 using Keva.Node.Base.Security;
 using Microsoft.Extensions.Logging;
 
@@ -17,6 +19,7 @@ internal sealed class AccessFiles : IAccessMemory
     /// </summary>
     public const string AgainFile = "bootstrap-again";
 
+    private readonly ILogger logger;
     private readonly string markPath;
     private readonly string againPath;
     private readonly string secret = TokenSecret.Create();
@@ -24,6 +27,7 @@ internal sealed class AccessFiles : IAccessMemory
 
     public AccessFiles(string directory, ILogger logger)
     {
+        this.logger = logger;
         markPath = Path.Combine(directory, "tokens-asked");
         againPath = Path.Combine(directory, AgainFile);
         (areTokensAsked, TokenEndedAt) = ReadMark();
@@ -56,30 +60,29 @@ internal sealed class AccessFiles : IAccessMemory
         try
         {
             Write(markPath, "");
+            DirectorySync.FlushNameIfSupported(markPath);
             areTokensAsked = true;
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
-            // The disk may be full. The failure can be ignored for now, because the node reads the file only after a restart. The node
-            // retries the write the next time a token changes.
+            // The node reads the file only after a restart. It retries the write the next time a token changes.
+            AccessLog.MarkNotSaved(logger, markPath, exception.Message);
         }
     }
 
     public void NoteTokenEnded(long revision)
     {
         TokenEndedAt = revision;
-        var next = markPath + ".new";
         try
         {
             // Replace the file atomically. If the node restarted while the file was missing, it would admit requests that have no token.
-            Write(next, revision.ToString(CultureInfo.InvariantCulture));
-            File.Move(next, markPath, overwrite: true);
+            AtomicFile.Write(markPath, Encoding.ASCII.GetBytes(revision.ToString(CultureInfo.InvariantCulture)), isSecret: true);
             areTokensAsked = true;
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
-            // The disk may be full. The revision is then not saved. So after a restart, the node may accept the token that has just expired
-            // or been revoked, until the node has heard from the cluster.
+            // A node whose disk is full should still serve requests.
+            AccessLog.MarkNotSaved(logger, markPath, exception.Message);
         }
     }
 

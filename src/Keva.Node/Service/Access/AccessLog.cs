@@ -19,4 +19,10 @@ internal static partial class AccessLog
 
     [LoggerMessage(3103, LogLevel.Warning, "The first token cannot be created on this node until the node restarts: {Problem}")]
     public static partial void NoBootstrap(ILogger logger, string problem);
+
+    [LoggerMessage(
+        3110,
+        LogLevel.Warning,
+        "{File} was not saved. After a restart, the node may apply older tokens until it hears from the cluster: {Problem}")]
+    public static partial void MarkNotSaved(ILogger logger, string file, string problem);
 }

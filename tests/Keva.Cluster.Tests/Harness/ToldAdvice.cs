@@ -62,6 +62,7 @@ internal static class AdviceSources
 
         // The same condition as the jq command in docs/OPERATIONS.md.
         var mayGoOn = survives >= 1
+            && json.RootElement.GetProperty("may_stop").GetArrayLength() > 0
             && json.RootElement.GetProperty("members")
                 .EnumerateArray()
                 .All(member => member.GetProperty("ready").ValueKind == JsonValueKind.True);

@@ -12,26 +12,14 @@ public sealed class CertificateChangeTests(ITestOutputHelper output) : IAsyncLif
 {
     private readonly ClusterUnderTest cluster = new(output, settings: Elections.Quick);
 
-    public async Task InitializeAsync()
-    {
-        await RunAsync("""
-            keva cert create certs --config-file keva.toml
-            keva cert create new --config-file keva.toml
-            cat certs/security.toml >> keva.toml
-            cat new/ca.pem >> certs/ca.pem
-            cp certs/ca.pem both.pem
-            """);
-        cluster["host1"].EtcdAddress = EtcdConnection.NewAddress();
-        cluster.StartAll();
-        await Task.WhenAll(cluster.Nodes.Select(node => node.WaitForLogAsync("Ready after")));
-        await WaitForStatusAsync(status => MayStop(status).Length == 3, "any node may stop");
-    }
+    public Task InitializeAsync() => Task.CompletedTask;
 
     public Task DisposeAsync() => cluster.DisposeAsync().AsTask();
 
     [FactOnLinux]
     public async Task Removing_an_authority_disconnects_its_nodes_and_its_etcd_clients_while_the_others_serve()
     {
+        await StartAsync();
         using var oldClient = CreateEtcdClient("certs/host3");
         using var newClient = CreateEtcdClient("new/host3");
         using var oldWatch = await WatchAsync(oldClient);
@@ -39,6 +27,7 @@ public sealed class CertificateChangeTests(ITestOutputHelper output) : IAsyncLif
 
         await RunAsync("cp new/host1.* new/host2.* new/ca.pem certs/");
 
+        await Task.WhenAll(cluster.AllBut(cluster["host3"]).Select(node => node.WaitForLogAsync("changed authorities")));
         await Assert.ThrowsAnyAsync<IOException>(() => oldWatch.ReadToEndAsync().WaitAsync(Eventually.Deadline));
         await WaitForStatusAsync(
             status => status.GetProperty("members").EnumerateArray().Select(member => member.GetProperty("standing").GetString()).ToArray()
@@ -52,6 +41,7 @@ public sealed class CertificateChangeTests(ITestOutputHelper output) : IAsyncLif
     [Trait(Tier.Name, Tier.Release)]
     public async Task A_follower_with_another_nodes_certificate_on_disk_keeps_serving_and_status_lets_no_node_stop()
     {
+        await StartAsync();
         await RunAsync("keva cluster transfer host1");
 
         await RunAsync("cp new/host3.pem certs/host2.pem; cp new/host3.key certs/host2.key");
@@ -64,6 +54,21 @@ public sealed class CertificateChangeTests(ITestOutputHelper output) : IAsyncLif
     }
 
     private static string[] MayStop(JsonElement status) => [.. ToldAdvice.TextsOf(status, "may_stop")];
+
+    private async Task StartAsync()
+    {
+        await RunAsync("""
+            keva cert create certs --config-file keva.toml
+            keva cert create new --config-file keva.toml
+            cat certs/security.toml >> keva.toml
+            cat new/ca.pem >> certs/ca.pem
+            cp certs/ca.pem both.pem
+            """);
+        cluster["host1"].EtcdAddress = EtcdConnection.NewAddress();
+        cluster.StartAll();
+        await Task.WhenAll(cluster.Nodes.Select(node => node.WaitForLogAsync("Ready after")));
+        await WaitForStatusAsync(status => MayStop(status).Length == 3, "any node may stop");
+    }
 
     private async Task<StreamReader> WatchAsync(HttpClient client)
     {

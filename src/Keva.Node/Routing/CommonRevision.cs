@@ -16,10 +16,11 @@ internal sealed class CommonRevision(GroupStores stores, SpaceDirectory director
     /// key at or below that revision any more.
     /// </summary>
     /// <param name="wanted">The revision that a client has asked for; 0 for now. If the cluster has not reached it, no group moves.</param>
-    public async Task<Moment> ReachAsync(IReadOnlyList<Space?> groups, ReadConsistency consistency, long wanted = 0)
+    /// <param name="floor">The lowest revision that may stand for now.</param>
+    public async Task<Moment> ReachAsync(IReadOnlyList<Space?> groups, ReadConsistency consistency, long wanted = 0, long floor = 0)
     {
         var reads = await ReadAsync(groups, consistency);
-        var revision = wanted > 0 ? wanted : reads.Max(read => read.StoreRevision);
+        var revision = wanted > 0 ? wanted : Math.Max(floor, reads.Max(read => read.StoreRevision));
         var failures = await Task.WhenAll(groups.Zip(reads, async (group, read) =>
             read.Error ?? (read.StoreRevision < revision && revision <= directory.Revisions.Now
                 ? await stores.AdvanceAsync(group, revision)
@@ -29,6 +30,24 @@ internal sealed class CommonRevision(GroupStores stores, SpaceDirectory director
             revision,
             results.Where(one => one.Second is null).Select(one => one.First).ToHashSet(StringComparer.Ordinal),
             results.Where(one => one.Second is not null).ToDictionary(one => one.First, one => one.Second!, StringComparer.Ordinal));
+    }
+
+    /// <summary>
+    /// Like <see cref="ReachAsync"/>, for a list from whose revision a watch may begin. A watch of spread keys also follows group 0, which
+    /// may have forgotten the revision of quiet parts long ago. This node's own replica of group 0 gives a recent revision.
+    /// </summary>
+    public async Task<Moment> ReachForListAsync(IReadOnlyList<Space?> groups, ReadConsistency consistency, long wanted)
+    {
+        if (wanted > 0 || groups.Contains(null))
+        {
+            return await ReachAsync(groups, consistency, wanted);
+        }
+
+        var main = await ReadAsync([null], ReadConsistency.Stale);
+        var moment = await ReachAsync(groups, consistency, floor: main[0].StoreRevision);
+
+        // On full disks, a list at an old revision is better than none.
+        return moment.Failures.Values.Any(failure => failure.Error == KevaError.DiskFull) ? await ReachAsync(groups, consistency) : moment;
     }
 
     /// <summary>

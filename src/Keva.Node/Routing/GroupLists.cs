@@ -31,7 +31,7 @@ internal sealed class GroupLists(GroupStores stores, SpaceTable table, ReadConsi
             ? [owner]
             : RangesOf(range).SelectMany(within => within.Home.Groups).Distinct(StringComparer.Ordinal);
         Space?[] groups = [.. names.Select(table.Named).Distinct().Where(space => isInOneGroup || !IsSkipped(space, range))];
-        var moment = groups.Length == 0 ? null : await common.ReachAsync(groups, consistency, range.Revision);
+        var moment = groups.Length == 0 ? null : await common.ReachForListAsync(groups, consistency, range.Revision);
         if (moment?.Failures.FirstOrDefault(IsNeeded) is ({ } name, { } failure))
         {
             var isNamed = name.Length > 0 && !isInOneGroup && !failure.IsElsewhere;

@@ -63,12 +63,20 @@ internal sealed class MergedGroups(SpaceDirectory directory, IActorRef cluster, 
             subscription.Gateway.Tell(new AwaitRevision(stream.Source.Prefix, subscription, revision), ActorRefs.NoSender);
         }
 
-        if (!lags.TryGetValue(stream.Source.Group, out var lag))
-        {
-            lags[stream.Source.Group] = lag = new Lag(stream.Source);
-        }
+        Advance(stream.Source, revision);
+    }
 
-        lag.Wanted = Math.Max(lag.Wanted, revision);
+    /// <summary>
+    /// Call this if a watch is refused as outdated. Its client then reads the keys again, and a quiet group must not answer with the same
+    /// old revision.
+    /// </summary>
+    public void AdvanceToPresent(ReadOnlyMemory<byte> prefix)
+    {
+        var present = directory.Revisions.Now;
+        foreach (var source in directory.Revisions.IsInUse ? WatchSource.All(Table, prefix) : [])
+        {
+            Advance(source, present);
+        }
     }
 
     public void SendAdvances(TimeSpan now)
@@ -105,6 +113,16 @@ internal sealed class MergedGroups(SpaceDirectory directory, IActorRef cluster, 
         {
             lags.Remove(group);
         }
+    }
+
+    private void Advance(WatchSource source, long revision)
+    {
+        if (!lags.TryGetValue(source.Group, out var lag))
+        {
+            lags[source.Group] = lag = new Lag(source);
+        }
+
+        lag.Wanted = Math.Max(lag.Wanted, revision);
     }
 
     private IActorRef? GatewayOf(WatchSource source) => source.Space is { } space ? directory.Find(space)?.Gateway : cluster;

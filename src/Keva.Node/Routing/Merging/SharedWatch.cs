@@ -48,9 +48,9 @@ internal sealed class SharedWatch(WatchMerge merge, bool isFromNow, Action<Merge
 
     public bool CanServe(long? since)
     {
-        // A merge from now on may still move its beginning.
-        var hasPosition = merge.HasBegun || !IsAtPresent;
-        return !merge.IsPrivate && (since is null ? IsAtPresent : hasPosition && merge.Position <= since);
+        // Until a merge has begun, its revision may prove outdated. A merge from now on may also still move its beginning.
+        var covers = merge.HasBegun ? merge.Position <= since : !IsAtPresent && merge.Position == since;
+        return !merge.IsPrivate && (since is null ? IsAtPresent : covers);
     }
 
     public void Add(MergeWatcher watcher)
@@ -74,13 +74,13 @@ internal sealed class SharedWatch(WatchMerge merge, bool isFromNow, Action<Merge
         ahead.watchers.Clear();
     }
 
-    /// <summary>Gives the clients what the merge has for them.</summary>
+    /// <summary>Gives the clients what the merge has for them. If the merge fails, the clients that are ahead of it remain.</summary>
     public void Proceed(TimeSpan now)
     {
         var next = merge.Proceed(now);
         if (merge.Failure is { } failure)
         {
-            End(failure, static _ => true);
+            End(failure, watcher => watcher.Known <= merge.Position);
             return;
         }
 

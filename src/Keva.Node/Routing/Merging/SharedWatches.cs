@@ -43,20 +43,7 @@ internal sealed class SharedWatches(MergedGroups groups, TimeSpan leaderWait, lo
             return;
         }
 
-        var prefix = request.Prefix.ToArray();
-        byPrefix.TryAdd(prefix, []);
-        var watch = request.Ahead is null ? byPrefix[prefix].Find(one => one.CanServe(request.Since)) : null;
-        if (watch is null)
-        {
-            var merge = new WatchMerge(groups, prefix, request.Since, request.Ahead);
-            watch = new SharedWatch(merge, isFromNow: request.Since is null, ended => byChannel.Remove(ended.Channel));
-            byPrefix[prefix].Add(watch);
-            byMerge.Add(merge, (watch, 0));
-        }
-
-        watch.Add(watcher);
-        byChannel.Add(request.Watcher, (watch, watcher));
-        withNews.Add(watch);
+        Assign(watcher, request.Prefix.ToArray(), request.Ahead);
     }
 
     public void Remove(ChannelWriter<KeyChanges> channel)
@@ -103,9 +90,17 @@ internal sealed class SharedWatches(MergedGroups groups, TimeSpan leaderWait, lo
     /// <summary>Lets all merges with news go on.</summary>
     public void Proceed(TimeSpan now)
     {
-        foreach (var watch in withNews.Distinct().Where(watch => byMerge.ContainsKey(watch.Merge)))
+        var due = withNews.Distinct().ToArray();
+        withNews.Clear();
+        foreach (var watch in due.Where(watch => byMerge.ContainsKey(watch.Merge)))
         {
             watch.Proceed(now);
+            if (watch.Merge.Failure is not null)
+            {
+                OnFailed(watch);
+                continue;
+            }
+
             var held = watch.Merge.Bytes;
             bytes += held - byMerge[watch.Merge].Bytes;
             byMerge[watch.Merge] = (watch, held);
@@ -113,7 +108,6 @@ internal sealed class SharedWatches(MergedGroups groups, TimeSpan leaderWait, lo
             CloseIfUnused(watch);
         }
 
-        withNews.Clear();
         while (bytes > maxBytes)
         {
             End(byMerge.Values.MaxBy(one => one.Bytes).Watch, TooLarge);
@@ -123,6 +117,35 @@ internal sealed class SharedWatches(MergedGroups groups, TimeSpan leaderWait, lo
     public void EndAll(KevaFailure failure) => byMerge.Values.ToList().ForEach(one => End(one.Watch, failure));
 
     private static bool CanShare(WatchMerge merge) => merge is { HasBegun: true, IsPrivate: false, Failure: null };
+
+    private void Assign(MergeWatcher watcher, byte[] prefix, IReadOnlyDictionary<uint, long>? ahead)
+    {
+        byPrefix.TryAdd(prefix, []);
+        var watch = ahead is null ? byPrefix[prefix].Find(one => one.CanServe(watcher.Known)) : null;
+        if (watch is null)
+        {
+            var merge = new WatchMerge(groups, prefix, watcher.Known, ahead);
+            watch = new SharedWatch(merge, isFromNow: watcher.Known is null, ended => byChannel.Remove(ended.Channel));
+            byPrefix[prefix].Add(watch);
+            byMerge.Add(merge, (watch, 0));
+        }
+
+        watch.Add(watcher);
+        byChannel[watcher.Channel] = (watch, watcher);
+        withNews.Add(watch);
+    }
+
+    // The remaining clients may not need the changes that the merge lacks. Their new merges begin with the next call of Proceed.
+    private void OnFailed(SharedWatch watch)
+    {
+        var prefix = watch.Merge.Prefix.ToArray();
+        groups.AdvanceToPresent(prefix);
+        Close(watch);
+        foreach (var watcher in watch.Watchers)
+        {
+            Assign(watcher, prefix, ahead: null);
+        }
+    }
 
     private void JoinAnother(SharedWatch watch)
     {
@@ -151,7 +174,15 @@ internal sealed class SharedWatches(MergedGroups groups, TimeSpan leaderWait, lo
 
     private void CloseIfUnused(SharedWatch watch)
     {
-        if (watch.Watchers.Count > 0 || !byMerge.Remove(watch.Merge, out var closed))
+        if (watch.Watchers.Count == 0)
+        {
+            Close(watch);
+        }
+    }
+
+    private void Close(SharedWatch watch)
+    {
+        if (!byMerge.Remove(watch.Merge, out var closed))
         {
             return;
         }

@@ -34,7 +34,6 @@ public sealed class ReturningNodeTests(ITestOutputHelper output)
         using var request = new HttpRequestMessage(HttpMethod.Get, $"{cut.Url}/v1/storage/key/k?wait=15s");
         request.Headers.TryAddWithoutValidation("If-None-Match", $"\"{known}\"");
 
-        // The node has a watch of its own, for the tokens.
         var before = await WatchersAsync();
         var waiting = http.SendAsync(request);
         await Eventually.BecomesTrueAsync(async () => waiting.IsCompleted || await WatchersAsync() > before, "the read waits");

@@ -25,9 +25,6 @@ internal sealed record GroupSetup(
     /// <summary>The statistics of group 0's gateway, which cover all groups.</summary>
     public GatewayStatistics? Requests { get; init; }
 
-    /// <summary>The statistics of group 0's store.</summary>
-    public StoreStatistics? Statistics { get; init; }
-
     public RevisionClock Revisions { get; init; } = new(Clock);
 
     /// <summary>The monotonic time.</summary>

@@ -155,7 +155,8 @@ internal sealed class WatchRouter(SpaceDirectory directory, Func<Space?, ValueTa
         }
 
         var watch = isOneOfSeveral && store is KeyValueService service
-            ? await service.WatchAsync(watcher => new WatchKeys(prefix, since, watcher) { IsOneOfSeveral = true }, cancellation)
+            ? await service.WatchAsync(
+                watcher => new WatchKeys(prefix, since, watcher) { IsOneOfSeveral = true, IsAdditional = space is not null }, cancellation)
             : await store.WatchAsync(prefix, since, cancellation);
         if (!IsOutdated(groups, prefix))
         {

@@ -47,6 +47,35 @@ public sealed class AlertTests(ITestOutputHelper output)
         Assert.True(result.ExitCode == 0, result.Output + result.Errors);
     }
 
+    [FactIfProgram("promtool")]
+    public async Task Grafana_counts_each_key_once_before_and_after_the_keys_are_spread()
+    {
+        const int Keys = 100;
+        var dashboard = JsonSerializer.Deserialize<JsonElement>(
+            await File.ReadAllTextAsync(Repository.PathOf("docs", "grafana", "keva.json")));
+        var expr = dashboard.GetProperty("panels").EnumerateArray().Single(panel => panel.GetProperty("title").ValueEquals("Keys"))
+            .GetProperty("targets")[0].GetProperty("expr").GetString()!.Replace("$job", "", StringComparison.Ordinal);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 4);
+        var node = cluster.Nodes[0];
+        await BulkLoad.RunAsync([node.UserPort], connections: 4, Keys - 1, "x"u8.ToArray());
+        Assert.True((await node.Client.SetAsync("main", "x")).IsSuccess);
+        await Eventually.BecomesTrueAsync(async () => await node.MetricAsync("keva_store_keys") >= Keys, "the node counts the keys");
+        var plain = await ScrapeAsync(cluster.Nodes);
+        await node.DoAsync("spread", "bulk/", "--parts", "4", "--yes");
+
+        var tests = new[] { plain, await ScrapeAsync(cluster.Nodes) }.Select(scrape => new
+        {
+            interval = "1m",
+            input_series = scrape.Select(one => new { series = one.Key, values = one.Value.ToString("0", CultureInfo.InvariantCulture) }),
+            promql_expr_test = new[] { new { expr, eval_time = "0m", exp_samples = new[] { new { labels = "{}", value = Keys } } } },
+        });
+        var file = Path.Combine(cluster.Place, "dashboard-test.yml");
+        await File.WriteAllTextAsync(file, JsonSerializer.Serialize(new { tests }));
+        var result = await KevaProcess.RunAsync(["test", "rules", file], program: "promtool");
+
+        Assert.True(result.ExitCode == 0, result.Output + result.Errors);
+    }
+
     private static string? LeaderOf(JsonElement space) => space.TryGetProperty("leader", out var leader) ? leader.GetString() : null;
 
     private static bool IsLaggingPeer(KeyValuePair<string, double> series) =>

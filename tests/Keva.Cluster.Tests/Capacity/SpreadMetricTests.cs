@@ -64,6 +64,32 @@ public sealed class SpreadMetricTests(ITestOutputHelper output)
         double Growth(string name) => (after.GetValueOrDefault(name)?.Value() ?? 0) - (before.GetValueOrDefault(name)?.Value() ?? 0);
     }
 
+    [Fact]
+    public async Task Each_watch_counts_once_and_only_on_the_node_of_its_client()
+    {
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 4, settings: ["cluster.command-version=6"]);
+        await cluster.CreateSpacesAsync("app/space/");
+        var node = cluster.AllBut(await cluster.ReplicasOfAsync("app/space/"))[0];
+        await AssertCountedAsync("main/", "app/", "app/space/");
+
+        await node.DoAsync("spread", "bulk/", "--parts", "4", "--yes");
+        await AssertCountedAsync("main/", "app/", "app/space/", "bulk/", "bulk/", "bulk/1", "");
+
+        async Task AssertCountedAsync(params string[] prefixes)
+        {
+            using var http = new HttpClient(new SocketsHttpHandler { ResponseDrainTimeout = TimeSpan.Zero });
+            var watches = await Task.WhenAll(prefixes.Select(prefix => http.GetAsync(
+                new Uri($"{node.Url}/v1/storage/watch?groups=all&prefix={prefix}"), HttpCompletionOption.ResponseHeadersRead)));
+            foreach (var one in cluster.Nodes)
+            {
+                Assert.Equal(one == node ? prefixes.Length : 0, await one.MetricAsync("keva_store_watchers"));
+            }
+
+            Array.ForEach(watches, watch => watch.Dispose());
+            await Eventually.BecomesTrueAsync(async () => await node.MetricAsync("keva_store_watchers") is 0, "the watches end");
+        }
+    }
+
     private static async Task<IReadOnlyDictionary<string, ParsedMetric>> ScrapeAsync(NodeUnderTest node) =>
         PrometheusParser.Parse((await node.Client.SendAsync(HttpMethod.Get, "/metrics")).Text);
 }

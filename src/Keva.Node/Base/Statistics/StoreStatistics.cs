@@ -16,7 +16,6 @@ public sealed class StoreStatistics
     private long sessions;
     private long answers;
     private long watchers;
-    private long mergedWatchers;
     private long history;
     private long historyBytes;
 
@@ -46,8 +45,8 @@ public sealed class StoreStatistics
     /// <summary>The number of answers that are kept in case a client repeats its request.</summary>
     public long Answers => Volatile.Read(ref answers);
 
-    /// <summary>The number of clients that watch keys on this node, or wait for a key to change.</summary>
-    public long Watchers => Volatile.Read(ref watchers) + Volatile.Read(ref mergedWatchers);
+    /// <summary>The number of watches that this replica serves, for clients, for merges and for other nodes.</summary>
+    public long Watchers => Volatile.Read(ref watchers);
 
     /// <summary>The number of changes that are kept for watchers that reconnect.</summary>
     public long History => Volatile.Read(ref history);
@@ -60,8 +59,6 @@ public sealed class StoreStatistics
         Volatile.Write(ref history, changes);
         Volatile.Write(ref historyBytes, changeBytes);
     }
-
-    internal void ShowMergedWatchers(int clients) => Volatile.Write(ref mergedWatchers, clients);
 
     internal void Show(StateMachine state, long checkpointedIndex, int readsThatWait)
     {

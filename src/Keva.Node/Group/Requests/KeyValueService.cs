@@ -120,6 +120,12 @@ internal sealed class KeyValueService(IActorRef gateway, ClusterViewHolder views
                 .WaitAsync(cancellation);
             if (watched.Missed is { } missed)
             {
+                // Only the node itself watches the tokens.
+                if (!request.IsAdditional && !request.Prefix.Span.SequenceEqual(SystemKeys.Tokens.Span))
+                {
+                    channel.CountClient();
+                }
+
                 return new KeyWatch(null, missed, channel.Reader, Stop) { TooSlow = channel.TooSlow };
             }
 

@@ -26,11 +26,15 @@ internal sealed class WatchBacklog(long maxBytes)
     private long listBytes;
     private long lastNumber;
     private long endedWatches;
+    private long clients;
 
     public long Bytes => Volatile.Read(ref listBytes) + records.Bytes;
 
     /// <summary>How many watches were ended because their clients did not read.</summary>
     public long EndedWatches => Volatile.Read(ref endedWatches);
+
+    /// <summary>How many clients watch keys through this node, in whichever groups.</summary>
+    public long Clients => Volatile.Read(ref clients);
 
     /// <param name="maxBatches">How many batches of changes the queue holds.</param>
     public Queue Open(int maxBatches) => new(this, maxBatches);
@@ -92,6 +96,7 @@ internal sealed class WatchBacklog(long maxBytes)
         private long? writtenThrough;
         private bool isReadingFirst;
         private bool isEnded;
+        private bool isOfClient;
 
         public Queue(WatchBacklog backlog, int maxBatches)
         {
@@ -122,6 +127,16 @@ internal sealed class WatchBacklog(long maxBytes)
             watcher.TryComplete();
         }
 
+        /// <summary>Counts this watch among the <see cref="Clients"/> until it ends.</summary>
+        public void CountClient()
+        {
+            lock (backlog.gate)
+            {
+                isOfClient = !isEnded;
+                backlog.clients += isOfClient ? 1 : 0;
+            }
+        }
+
         public void Dispose()
         {
             lock (backlog.gate)
@@ -144,6 +159,7 @@ internal sealed class WatchBacklog(long maxBytes)
 
         private void End()
         {
+            backlog.clients -= isOfClient && !isEnded ? 1 : 0;
             isEnded = true;
             unread.Writer.TryComplete();
             while (unread.Reader.TryRead(out _))

@@ -76,7 +76,6 @@ internal sealed class WatchMergeActor : UntypedActor, IWithTimers
         var now = setup.Now();
         watches.Proceed(now);
         groups.SendAdvances(now);
-        setup.Statistics?.ShowMergedWatchers(watches.Count);
         if (groups.NextAdvance is { } due && !(advanceAt <= due))
         {
             advanceAt = due;

@@ -15,6 +15,8 @@ internal static class StoreInstruments
         meter.CreateObservableCounter(
             "keva_store_evicted_keys_total", () => memory.EvictedKeys, description: "Keys on this node that were evicted to make room.");
         meter.CreateObservableGauge(
+            "keva_store_watchers", () => backlog.Clients, description: "Clients that watch keys on this node, or wait for a change.");
+        meter.CreateObservableGauge(
             "keva_store_unread_change_bytes", () => backlog.Bytes, "By", "Memory for changes that watchers have not read yet.");
         meter.CreateObservableCounter(
             "keva_store_slow_watchers_total", () => backlog.EndedWatches, description: "Watches that ended because they were not read.");
@@ -26,6 +28,7 @@ internal static class StoreInstruments
         meter.CreateObservableGauge(
             "keva_store_revision", () => main.Revision, description: "The revision of the main Raft group, which grows with each change.");
         meter.CreateObservableGauge("keva_store_sessions", () => main.Sessions, description: "Sessions of clients that have not ended.");
+        meter.CreateObservableGauge("keva_store_main_keys", () => main.Keys, description: "Keys in the main Raft group.");
         Sum("keva_store_keys", store => store.Keys, null, "Keys that this node has.");
         Sum("keva_store_bytes", store => store.Bytes, "By", "Bytes of all keys and values.");
         Sum(
@@ -33,7 +36,6 @@ internal static class StoreInstruments
             store => store.Answers,
             null,
             "Answers that the store keeps for clients that may repeat a write (Idempotency-Key).");
-        Sum("keva_store_watchers", store => store.Watchers, null, "Clients that watch keys on this node, or wait for a key to change.");
         Sum(
             "keva_store_history_changes",
             store => store.History,

@@ -1,5 +1,6 @@
 using Keva.Node.Gateway;
 using Keva.Raft.Membership;
+using Keva.Raft.Messages;
 using Keva.Store;
 
 namespace Keva.Node.Routing;
@@ -8,7 +9,7 @@ namespace Keva.Node.Routing;
 /// Says whether this node's replicas have caught up since the node started. A rolling restart waits until they have caught up, so that two
 /// replicas of a space are never unavailable at the same time. A new node also waits while a space lacks the replica of a former member,
 /// so that an operator can replace one node after the other. Replicas that the node gets later do not affect its readiness, and neither
-/// does a space without a majority.
+/// does a space without a majority. Finally, the node waits until the leaders have told all members that it serves.
 /// </summary>
 internal sealed class SpaceReadiness(SpaceDirectory directory, TimeProvider clock)
 {
@@ -18,8 +19,14 @@ internal sealed class SpaceReadiness(SpaceDirectory directory, TimeProvider cloc
     /// </summary>
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(30);
 
+    /// <summary>A broken link, or a leader whose release sends no reports, delays readiness by at most this time.</summary>
+    private static readonly TimeSpan MaxWaitForReports = TimeSpan.FromSeconds(5);
+
     // When the wait for the replicas began. Zero until the rest of the node is ready.
     private long begin;
+
+    // When the wait for the leaders' reports began. Zero until the replicas have caught up.
+    private long caughtUpAt;
     private volatile bool isOver;
 
     /// <param name="view">The cluster as this node sees it.</param>
@@ -32,20 +39,28 @@ internal sealed class SpaceReadiness(SpaceDirectory directory, TimeProvider cloc
             return view;
         }
 
-        Interlocked.CompareExchange(ref begin, clock.GetTimestamp(), 0);
-        var mayStillWait = clock.GetElapsedTime(Volatile.Read(ref begin)) <= MaxWait;
-        var behind = directory.Table.All.FirstOrDefault(space => MustWaitFor(space, view, mayStillWait));
-        isOver = behind is null;
-        return behind is null
-            ? view
-            : view with
-            {
-                IsReady = false,
+        var mayStillWait = TimeSinceFirstCall(ref begin) <= MaxWait;
+        if (directory.Table.All.Any(space => MustWaitFor(space, view, mayStillWait)))
+        {
+            // Clients without a token can read this reason, and a prefix says something about the keys.
+            return view with { IsReady = false, NotReadyReason = "the node is catching up with one of its spaces or parts" };
+        }
 
-                // Clients without a token can read this reason, and a prefix says something about the keys.
-                NotReadyReason = "the node is catching up with one of its spaces or parts",
-            };
+        if (TimeSinceFirstCall(ref caughtUpAt) <= MaxWaitForReports
+            && directory.Replicas.Select(replica => replica.View).Append(view).Any(AwaitsReport))
+        {
+            return view with { IsReady = false, NotReadyReason = "the node has caught up, and waits until the other nodes know that" };
+        }
+
+        isOver = true;
+        return view;
     }
+
+    private static bool AwaitsReport(ClusterView group) =>
+        group.IsReady && group.Leader != group.Self
+        && group.FindMember(group.Self) is { Standing: not (MemberStanding.DiskFull or MemberStanding.DiskStalls) } self
+        && (group.Health.Judge.IsNone || self.Standing != MemberStanding.Serves
+            || group.Health.BrokenLinks.Any(link => link.One == self.Id || link.Other == self.Id));
 
     private static bool ReplacesMemberOf(ClusterConfiguration replicas, ClusterView view) =>
         replicas.Members.Any(member => member.Name == view.SelfName && member.Id != view.Self);
@@ -55,6 +70,12 @@ internal sealed class SpaceReadiness(SpaceDirectory directory, TimeProvider cloc
         view.Members.Count > 0
         && replicas.Voters.Count(id => view.FindMember(id) is { Status: MemberStatus.Up or MemberStatus.Leaving })
             <= replicas.Voters.Length / 2;
+
+    private TimeSpan TimeSinceFirstCall(ref long first)
+    {
+        Interlocked.CompareExchange(ref first, clock.GetTimestamp(), 0);
+        return clock.GetElapsedTime(Volatile.Read(ref first));
+    }
 
     private bool MustWaitFor(Space space, ClusterView view, bool mayStillWait)
     {

@@ -35,6 +35,23 @@ public sealed class HealthWatchTests
     }
 
     [Fact]
+    public void A_replica_that_starts_after_its_node_has_connected_gets_the_report_at_once()
+    {
+        Pass(TimeSpan.FromSeconds(1));
+        hung.Add(Ids[2]);
+        disconnected.Add((Ids[0], Ids[2]));
+        Pass(Step);
+        disconnected.Clear();
+        Pass(Step);
+
+        watches[Ids[2]] = new HealthWatch(Ids[2]);
+        hung.Clear();
+        Pass(2 * Step);
+
+        Assert.Equal(Ids[0], watches[Ids[2]].Current.Judge);
+    }
+
+    [Fact]
     public void All_nodes_give_the_same_answer_about_one_that_hangs()
     {
         Pass(TimeSpan.FromSeconds(5));

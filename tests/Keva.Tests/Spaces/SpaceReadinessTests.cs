@@ -1,11 +1,13 @@
 using System.Text;
 using Akka.Actor;
+using Keva.Node.Base.Health;
 using Keva.Node.Gateway;
 using Keva.Node.Placement.Replicas;
 using Keva.Node.Routing;
 using Keva.Node.State;
 using Keva.Raft;
 using Keva.Raft.Membership;
+using Keva.Raft.Messages;
 using Keva.Store;
 using Keva.Store.Commands;
 using Keva.Tests.Store;
@@ -109,6 +111,46 @@ public sealed class SpaceReadinessTests
         Show(space, Ready);
 
         Assert.True(readiness.AddTo(view).IsReady);
+    }
+
+    [Theory]
+    [InlineData(false, MemberStanding.Serves, false)]
+    [InlineData(true, MemberStanding.Silent, false)]
+    [InlineData(true, MemberStanding.Serves, true)]
+    public void A_node_is_ready_only_when_each_leader_has_reported_that_it_serves(bool isReported, MemberStanding standing, bool isCut)
+    {
+        var early = Judged(isReported, standing, isCut);
+        var serving = Judged(isReported: true, MemberStanding.Serves, isCut: false);
+        var space = Create("a/", 1, 2, 3);
+
+        Show(space, early);
+        Assert.False(readiness.AddTo(serving).IsReady);
+        Show(space, serving);
+        Assert.False(readiness.AddTo(early).IsReady);
+        Assert.True(readiness.AddTo(serving).IsReady);
+    }
+
+    [Fact]
+    public void A_broken_link_keeps_a_node_unready_only_for_a_while()
+    {
+        var view = Judged(isReported: true, MemberStanding.Serves, isCut: true);
+
+        Assert.False(readiness.AddTo(view).IsReady);
+        time.Advance(TimeSpan.FromSeconds(6));
+        Assert.True(readiness.AddTo(view).IsReady);
+    }
+
+    private static ClusterView Judged(bool isReported, MemberStanding standing, bool isCut)
+    {
+        var healthy = new JudgedCluster(3).View;
+        return Ready with
+        {
+            Members = [healthy.Members[0] with { Standing = standing }, .. healthy.Members.Skip(1)],
+            Health = new ClusterHealth(healthy.Health.Members, isCut ? [BrokenLink.Between(Ready.Self, new NodeId(3))] : [], true)
+            {
+                Judge = isReported ? Ready.Leader : NodeId.None,
+            },
+        };
     }
 
     private static ClusterConfiguration Members(params ulong[] ids) => ClusterConfiguration.OfVoters(

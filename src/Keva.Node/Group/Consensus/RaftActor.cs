@@ -348,6 +348,8 @@ public sealed class RaftActor : UntypedActor, IWithTimers
         admission.Capacity.Take(message.From, message.Message, driver.Core.Leader, setup.Now());
         if (health.TryTake(message.From, message.Message, setup.Now()))
         {
+            // The leader's report makes a starting node ready. The other members must show that report just as soon.
+            ticksSinceView = message.Message is HealthReport ? options.HeartbeatTicks : ticksSinceView;
             return;
         }
 

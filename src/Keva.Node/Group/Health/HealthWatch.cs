@@ -25,6 +25,9 @@ internal sealed class HealthWatch(NodeId self)
 
     private readonly FollowerWatch followers = new();
     private readonly SortedDictionary<NodeId, (ConditionReport Report, TimeSpan At)> conditions = [];
+
+    // The followers that have reported since they last connected. Any other follower may have restarted, and missed the last report.
+    private readonly HashSet<NodeId> listening = [];
     private (NodeId From, HealthReport Report, TimeSpan At)? heard;
     private (Leadership Leadership, RaftMessage Report, TimeSpan At)? sent;
 
@@ -44,6 +47,7 @@ internal sealed class HealthWatch(NodeId self)
         {
             case ConditionReport report:
                 conditions[from] = (report, now);
+                sent = listening.Add(from) ? null : sent;
                 return true;
             case HealthReport report:
                 heard = (from, report, now);
@@ -65,6 +69,7 @@ internal sealed class HealthWatch(NodeId self)
         var others = signs.Configuration.Members.Select(member => member.Id).Where(id => id != self);
         if (leader == self)
         {
+            listening.RemoveWhere(id => !signs.IsConnected(id));
             var report = FindOut(signs) with { LogTime = signs.LogTime };
             Time = new LogTime(signs.LogTime, signs.Now);
             Conclude(signs, report, judge: self);
@@ -74,6 +79,7 @@ internal sealed class HealthWatch(NodeId self)
 
         followers.Forget();
         conditions.Clear();
+        listening.Clear();
         var told = ReportOf(signs.Leadership, signs.Now);
         Time = told is { LogTime: > 0 } ? new LogTime(told.LogTime, heard!.Value.At) : Time;
         Conclude(signs, told ?? Guess(signs), told is null ? NodeId.None : leader);

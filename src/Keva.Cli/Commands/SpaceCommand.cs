@@ -95,9 +95,15 @@ internal static class SpaceCommand
                     return exitCode;
                 }
 
+                await new SpaceClient(connection).AwaitCatchUpAsync(name => name == prefix, cancellation);
+
                 // The first answer has the size of the empty space, and its node may have failed since.
                 await using var cluster = new KevaClient(connection.ForCluster(TimeSpan.FromSeconds(30)));
                 space = await cluster.Operations.GetSpaceAsync(prefix, cancellation) ?? space;
+            }
+            else
+            {
+                SpaceClient.WarnOfProblems(space);
             }
 
             output.Show(space, CliJson.Default.KevaSpace, $"{space.Prefix} is a space on {string.Join(", ", space.Members)}");
@@ -167,6 +173,7 @@ internal static class SpaceCommand
                 return Fail($"the move was undone, perhaps because {target} has failed; {prefix} is on {string.Join(", ", space.Members)}");
             }
 
+            await spaces.AwaitCatchUpAsync(name => name == prefix, cancellation);
             output.Show(space, CliJson.Default.KevaSpace, $"{space.Prefix} is on {string.Join(", ", space.Members)}");
             return ExitCode.Ok;
         });

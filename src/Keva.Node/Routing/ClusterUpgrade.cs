@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using Keva.Node.Base;
 using Keva.Node.Gateway;
+using Keva.Raft.Messages;
 using Keva.Store;
 using Keva.Store.Commands;
 
@@ -15,6 +16,7 @@ namespace Keva.Node.Routing;
 internal sealed class ClusterUpgrade(IKeyValueStore cluster, TimeProvider clock)
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan MaxLag = TimeSpan.FromSeconds(2);
 
     /// <summary>The version that the transaction needs; null if the cluster has that version, or moves to it by itself.</summary>
     public int? NeededFor(Transaction transaction) =>
@@ -31,6 +33,8 @@ internal sealed class ClusterUpgrade(IKeyValueStore cluster, TimeProvider clock)
             return unreadable;
         }
 
+        // A member that has just started may reach the leader before it reaches this node.
+        await Polling.UntilAsync(() => cluster.View.CommandVersion >= version || !cluster.View.Members.Any(IsConnecting), MaxLag, clock);
         if (cluster.View.CommandVersion >= version || HeldBack(version) is not null)
         {
             return FailureOf(version);
@@ -48,6 +52,9 @@ internal sealed class ClusterUpgrade(IKeyValueStore cluster, TimeProvider clock)
         await Polling.UntilAsync(() => cluster.View.CommandVersion >= version, Timeout, clock);
         return FailureOf(version);
     }
+
+    private static bool IsConnecting(MemberView member) =>
+        member is { Abilities: null, Status: MemberStatus.Up, Standing: MemberStanding.Serves or MemberStanding.Unknown };
 
     private KevaFailure? FailureOf(int version) => cluster.View.CommandVersion >= version
         ? null

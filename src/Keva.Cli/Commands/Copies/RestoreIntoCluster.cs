@@ -1,4 +1,5 @@
 using System.Globalization;
+using Keva.Cli.Commands.Spaces;
 using Keva.Client;
 using Keva.Client.Requests;
 using Keva.Node.Copies;
@@ -67,6 +68,7 @@ internal sealed class RestoreIntoCluster(NodeConnection connection, string path,
         file.Position = 0;
         var upload = new NodeRequest("restore", HttpMethod.Put, Route) { Upload = () => new StreamContent(file), Wait = MaxUpload };
         await Progress.ShowAsync("sending the backup", () => connection.Requester.AskAsync(upload, cancellation).AsTask());
+        await new SpaceClient(connection).AwaitCatchUpAsync(_ => true, cancellation);
         new BackupFacts(description, reader.Keys, reader.Length).WarnOfMissingSpaces($"{description.Node} could not read them");
         Terminal.Line(string.Create(
             CultureInfo.InvariantCulture,

@@ -22,6 +22,40 @@ internal sealed class SpaceClient(NodeConnection node)
     /// <summary>The extra time that a node gets to found a Raft group.</summary>
     private static readonly TimeSpan Founding = TimeSpan.FromSeconds(30);
 
+    /// <summary>Says on the standard error which replicas do not serve, if any.</summary>
+    public static void WarnOfProblems(KevaSpace space)
+    {
+        if (space is { IsEnding: false, Health.Problems: [_, ..] problems })
+        {
+            Terminal.Error(Terminal.OneLine($"warning: {space.Prefix}: {string.Join("; ", problems)}"));
+        }
+    }
+
+    /// <summary>Call this after a change. Waits until the replicas on all healthy nodes have caught up, and warns of the others.</summary>
+    /// <param name="isChanged">Whether the change concerns the space or part with this name.</param>
+    public async Task AwaitCatchUpAsync(Func<string, bool> isChanged, CancellationToken cancellation)
+    {
+        try
+        {
+            var request = new NodeRequest("spaces", HttpMethod.Get, "/v1/spaces?caught-up=true") { Wait = Founding };
+            var answer = await node.ForCluster(Election).AskAsync(request, cancellation);
+            var spaces = KevaJson.Read(answer.Body.Span, ApiJson.Default.SpacesModel).ToPublic();
+            foreach (var space in spaces.Where(space => isChanged(space.Prefix)))
+            {
+                WarnOfProblems(space);
+            }
+        }
+        catch (KevaException exception) when (exception.Code == "bad_request")
+        {
+            // The releases up to 0.5 cannot wait.
+        }
+        catch (Exception exception) when (exception is KevaException or OperationCanceledException)
+        {
+            // The change itself is made, so the command must not fail.
+            Terminal.Error($"warning: some replicas may not serve yet: {exception.Message}");
+        }
+    }
+
     /// <summary>Creates a space. With <paramref name="movesKeys"/>, the node answers as soon as the keys have begun to move.</summary>
     public async Task<KevaSpace> CreateAsync(string prefix, bool movesKeys, int? replicas, bool force, CancellationToken cancellation)
     {
@@ -69,10 +103,12 @@ internal sealed class SpaceClient(NodeConnection node)
     /// Waits until a space that is being rebuilt or restored serves, and has all replicas that it can get. Returns null if somebody deletes
     /// the space.
     /// </summary>
-    public Task<KevaSpace?> AwaitServiceAsync(string prefix, CancellationToken cancellation)
+    public async Task<KevaSpace?> AwaitServiceAsync(string prefix, CancellationToken cancellation)
     {
         var calm = Stopwatch.StartNew();
-        return AwaitAsync(prefix, IsDone, "waiting for", cancellation);
+        var serving = await AwaitAsync(prefix, IsDone, "waiting for", cancellation);
+        await AwaitCatchUpAsync(name => name == prefix, cancellation);
+        return serving;
 
         bool IsDone(KevaSpace space)
         {

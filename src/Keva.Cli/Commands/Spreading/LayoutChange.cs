@@ -1,4 +1,5 @@
 using Keva.Api;
+using Keva.Cli.Commands.Spaces;
 
 namespace Keva.Cli.Commands.Spreading;
 
@@ -89,6 +90,7 @@ internal sealed class LayoutChange(NodeConnection connection, CommandOutput outp
             return ExitCode.Failure;
         }
 
+        await new SpaceClient(connection).AwaitCatchUpAsync(name => Spreads && SpreadModel.IsPart(name), cancellation);
         Say($"done: {Outcome}");
         return ExitCode.Ok;
     }

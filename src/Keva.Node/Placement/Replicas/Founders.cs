@@ -1,6 +1,7 @@
 using Keva.Node.Base;
 using Keva.Node.Gateway;
 using Keva.Node.Routing;
+using Keva.Raft.Messages;
 
 namespace Keva.Node.Placement.Replicas;
 
@@ -15,7 +16,14 @@ internal sealed class Founders(IKeyValueStore cluster, SpaceDirectory directory,
         $"A space needs {replicas} running members; in a smaller cluster, all members must run. "
         + "Nothing was done: see keva cluster status.");
 
-    /// <summary>Waits a moment if too few members serve. A member is ready for clients before the other nodes have heard of it.</summary>
+    /// <summary>Waits a moment if too few members serve, or if a new leader has not judged all members yet.</summary>
     public Task WaitAsync(int replicas) => Polling.UntilAsync(
-        () => SpacePlacement.ChooseForMove(cluster.View, directory.Table, replicas, isPart: false) is not null, LongestLagOfView, clock);
+        () => AreAllJudged() && SpacePlacement.ChooseForMove(cluster.View, directory.Table, replicas, isPart: false) is not null,
+        LongestLagOfView,
+        clock);
+
+    /// <summary>Waits a moment if a new leader has not judged all members yet.</summary>
+    public Task WaitUntilJudgedAsync() => Polling.UntilAsync(AreAllJudged, LongestLagOfView, clock);
+
+    private bool AreAllJudged() => cluster.View.Health.Members.All(member => member.Standing != MemberStanding.Unknown);
 }

@@ -47,20 +47,29 @@ internal sealed class SpaceOperations(IKeyValueStore cluster, IKeyValueStore sto
 
     public required ClusterUpgrade Upgrade { get; init; }
 
+    public required ReplicaBarrier Barrier { get; init; }
+
     /// <summary>Moves existing keys into new spaces.</summary>
     public required LayoutOperations Layouts { get; init; }
 
     /// <summary>
-    /// Creates the space if it does not exist, and waits until it serves requests. Returns null on success; otherwise the error.
+    /// Creates the space if it does not exist, and waits until its replicas serve. Returns null on success; otherwise the error.
     /// </summary>
     /// <param name="force">Whether to create the space even if it ends watches, or takes keys from etcd's clients.</param>
     /// <param name="movesKeys">Whether existing keys move into the space. The move goes on after this method has returned.</param>
     public async Task<KevaFailure?> CreateAsync(byte[] prefix, bool force, bool movesKeys, int replicas)
     {
+        // Another node may just have created, emptied or deleted a space.
+        if ((await cluster.GetAsync(SystemKeys.Spaces)).Error is { } unread)
+        {
+            return unread;
+        }
+
         var name = Encoding.UTF8.GetString(prefix);
         var layout = directory.Table.Layout;
         if (layout.Rules.RuleOf(name)?.Home.Group == name && FindExactly(prefix) is { IsEnding: false })
         {
+            await Barrier.WaitAsync(name);
             return null;
         }
 
@@ -95,7 +104,13 @@ internal sealed class SpaceOperations(IKeyValueStore cluster, IKeyValueStore sto
 
         var outcome = await cluster.TransactAsync(
             Transaction.Of(TransactionStep.CreateSpace(prefix, ClusterConfigurationCodec.Encode(founders))));
-        return WhyNotFounded(outcome) ?? await WaitUntilServingAsync(prefix);
+        if ((WhyNotFounded(outcome) ?? await WaitUntilServingAsync(prefix)) is { } failure)
+        {
+            return failure;
+        }
+
+        await Barrier.WaitAsync(Encoding.UTF8.GetString(prefix));
+        return null;
     }
 
     /// <summary>Returns null as soon as the space answers a read; otherwise the error of the last read.</summary>
@@ -136,6 +151,11 @@ internal sealed class SpaceOperations(IKeyValueStore cluster, IKeyValueStore sto
         for (var attempt = 1; ; attempt++)
         {
             var failure = FindExactly(prefix) is { } space ? await change(space) : NoSuchSpace;
+            if (failure is null)
+            {
+                await Barrier.WaitAsync();
+            }
+
             if (failure != JustChanged || attempt == MaxAttempts)
             {
                 return failure;
@@ -204,10 +224,13 @@ internal sealed class SpaceOperations(IKeyValueStore cluster, IKeyValueStore sto
             return failure;
         }
 
-        var hasPrefix = await directory.WaitUntilAsync(() => directory.Table.Layout.OwnerOfAll(prefix) == name, FirstElection, clock);
-        return hasPrefix
-            ? null
-            : new KevaFailure(KevaError.OutcomeUnknown, "The space exists, and takes over its prefix soon. See keva spread --status.");
+        if (!await directory.WaitUntilAsync(() => directory.Table.Layout.OwnerOfAll(prefix) == name, FirstElection, clock))
+        {
+            return new KevaFailure(KevaError.OutcomeUnknown, "The space exists, and takes over its prefix soon. See keva spread --status.");
+        }
+
+        await Barrier.WaitAsync(name);
+        return null;
     }
 
     /// <summary>Deleting a group that has only some keys of a prefix would leave the others behind.</summary>
@@ -241,6 +264,7 @@ internal sealed class SpaceOperations(IKeyValueStore cluster, IKeyValueStore sto
 
     private async Task<KevaFailure?> MoveAsync(Space space, string from, string to)
     {
+        await new Founders(cluster, directory, clock).WaitUntilJudgedAsync();
         var view = cluster.View;
         var wanted = SpaceMembers.Wanted(space);
         var source = wanted.Members.FirstOrDefault(member => member.Name == from);

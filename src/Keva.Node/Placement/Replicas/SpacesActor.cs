@@ -85,6 +85,7 @@ internal sealed class SpacesActor : ReceiveActor, IWithTimers
         Receive<PeerDisconnected>(forwarding.OnDisconnected);
         Receive<RequestReceived>(message => forwarding.Responder.Tell(message));
         Receive<AskMember>(message => ForwarderActor.GatewayOf(forwarding.Forwarder, GroupId.Zero).Forward(message));
+        Receive<ClientRead>(message => setup.Cluster.Forward(message));
         Receive<CountWatches>(message => Sender.Tell(new WatchCount(setup.Directory.Watches.CountAbove(message.Prefix))));
         Receive<AskKeyUse>(_ => Sender.Tell(new KeyUseReport((long)(setup.Now() - started).TotalSeconds, setup.Directory.Use.All)));
     }

@@ -82,7 +82,7 @@ internal sealed class ResponderActor(ForwardingSetup setup) : UntypedActor
         {
             Context.Parent.Tell(new FindReplica(message.Group.Value, setup.Self), ReplyTo(asker));
         }
-        else if (request is CountWatches or AskKeyUse)
+        else if (request is CountWatches or AskKeyUse || (request is ClientRead && message.Group == GroupId.Zero))
         {
             Context.Parent.Tell(request, ReplyTo(asker));
         }

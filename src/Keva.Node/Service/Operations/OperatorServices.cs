@@ -32,6 +32,7 @@ internal sealed class OperatorServices
         var clock = setup.Clock;
         var uses = new UseSurvey(actors, Views, setup.ServesEtcd);
         var replicas = new ReplicaSurvey(Views, Directory, actors, clock);
+        var barrier = new ReplicaBarrier(Views, Directory, actors, clock);
         snapshots = new SpaceSnapshots(Directory, setup.RequestTimeout + ServiceSetup.AnswerGrace, clock);
         Upgrade = upgrade;
         Members = new ClusterService(setup.NodeActor, actors, Views, MembershipTimeout, setup.OnLeft);
@@ -40,6 +41,7 @@ internal sealed class OperatorServices
         Layouts = new LayoutOperations(groups, Directory, upgrade, setup.FindUses ?? uses.RunAsync, clock);
         Spaces = new SpaceOperations(groups.Main, keys, Directory, clock)
         {
+            Barrier = barrier,
             Groups = groups,
             Layouts = Layouts,
             Uses = uses,

@@ -12,6 +12,10 @@ internal static class GroupRights
     public static KevaFailure? WhyNotChange(HttpExchange exchange, byte[] name) =>
         exchange.Token is { } token ? MissingRight.ForPrefix(token, Home.IsPartName(name) ? [] : name, isWrite: true) : null;
 
+    /// <summary>Returns null if the request may make the node poll all replicas.</summary>
+    public static KevaFailure? CheckMayWait(HttpExchange exchange) =>
+        exchange.Token is { Rights.MayOperate: false } token ? MissingRight.Named(token, "operate") : null;
+
     /// <summary>Returns null if the request may move keys.</summary>
     public static KevaFailure? WhyNotMoveKeys(HttpExchange exchange) =>
         exchange.Token is { Rights.IsAdmin: false } token ? MissingRight.Named(token, "admin") : null;

@@ -46,9 +46,15 @@ internal sealed class SpacesEndpoint(SpaceDirectory directory, ClusterViewHolder
 
     private async ValueTask<KevaFailure?> ListAsync(HttpExchange exchange)
     {
-        if (ReadParameters.RefuseAny(exchange.Target.Query) is { } refusal)
+        var waits = exchange.Target.Query is "caught-up=true";
+        if ((waits ? GroupRights.CheckMayWait(exchange) : ReadParameters.RefuseAny(exchange.Target.Query)) is { } refusal)
         {
             return refusal;
+        }
+
+        if (waits)
+        {
+            await operations.Barrier.WaitAsync(directory.Table.All.Select(space => space.Name));
         }
 
         var all = directory.Table.All;

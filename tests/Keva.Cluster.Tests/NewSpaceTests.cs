@@ -1,4 +1,5 @@
 using Keva.Cluster.Tests.Harness;
+using Keva.Cluster.Tests.Order;
 using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests;
@@ -17,6 +18,30 @@ public sealed class NewSpaceTests(ITestOutputHelper output)
         await cluster.Nodes[2].WaitUntilReadyAsync();
 
         await cluster.Nodes[1].DoAsync(command);
+    }
+
+    [Fact]
+    public async Task A_dissolved_space_hinders_no_new_space_and_no_kept_prefix_and_a_running_watch_goes_on()
+    {
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1, settings: ["store.empty-group-lifetime=1h"]);
+        var node = cluster.Nodes[0];
+        await node.DoAsync("cluster", "upgrade");
+        await node.DoAsync("space", "create", "s/");
+        await using var watcher = await HandWatcher.FromNowAsync([node], "s/");
+        var first = (await node.Client.SetAsync("s/y/key", "x")).Revision;
+        await node.DoAsync("unspread", "s/", "--yes");
+
+        await node.DoAsync("spread", "--keep", "s/x/", "--dry-run");
+        Assert.Equal("precondition_failed", (await node.Client.SendAsync(HttpMethod.Put, "/v1/spaces/s/y/")).Code);
+        Assert.Single(await node.SpacesAsync());
+        await node.DoAsync("space", "create", "s/x/");
+        await node.DoAsync("unspread", "s/x/", "--yes");
+        await node.DoAsync("space", "create", "s/", "--move-keys");
+
+        Assert.Equal("x", (await node.Client.GetAsync("s/y/key")).Text);
+        var last = (await node.Client.SetAsync("s/x/key", "x")).Revision;
+        await Eventually.BecomesTrueAsync(() => watcher.Heard.Length >= 2, "the watch has both changes");
+        Assert.Equal([first, last], watcher.Heard.Select(change => change.Revision));
     }
 
     [Fact]

@@ -3,7 +3,6 @@ using Keva.Node.Gateway;
 using Keva.Node.Placement.Replicas;
 using Keva.Node.Routing;
 using Keva.Store;
-using Keva.Store.Commands;
 using Keva.Store.Layouts;
 
 namespace Keva.Node.Placement.Moves;
@@ -147,8 +146,7 @@ internal sealed class Mover(MoverRequests requests, int pageBytes, Func<Space, b
         }
         else if (table.All.FirstOrDefault(HasLongBeenEmpty) is { } empty)
         {
-            var end = SpaceChanges.BeginEnd(empty);
-            requests.Write(end with { If = end.If.Add(Condition.RevisionIs(SystemKeys.Layout, table.LayoutRevision)) }, OnFailed);
+            requests.Write(SpaceChanges.BeginEndOfEmptied(empty, table), OnFailed);
         }
         else if (!table.IsMoveHeld && layout.Pending.FirstOrDefault() is { } pending && AreHealthy(table, pending))
         {

@@ -48,6 +48,10 @@ internal static class SpaceChanges
     /// <summary>Begins to delete the space.</summary>
     public static Transaction BeginEnd(Space space) => Replace(space, space with { IsEnding = true });
 
+    /// <summary>Begins to delete a space whose keys have left, unless a later layout may want keys there again.</summary>
+    public static Transaction BeginEndOfEmptied(Space space, SpaceTable table) =>
+        BeginEnd(space) with { If = [IfUnchanged(space), Condition.RevisionIs(SystemKeys.Layout, table.LayoutRevision)] };
+
     /// <summary>
     /// Removes the space from the table of spaces, once the space's Raft group has stopped serving requests. The space's prefix then
     /// belongs to group 0 again. <paramref name="lastRevision"/> must be at least the highest revision that the space has used.

@@ -41,6 +41,8 @@ internal sealed class SpaceOperations(IKeyValueStore cluster, IKeyValueStore sto
     // session.
     private static readonly byte[] Leases = Encoding.UTF8.GetBytes("akka-lease/");
 
+    private readonly EmptiedSpaces emptied = new(cluster, store, directory, clock);
+
     public required GroupStores Groups { get; init; }
 
     public required UseSurvey Uses { get; init; }
@@ -73,7 +75,10 @@ internal sealed class SpaceOperations(IKeyValueStore cluster, IKeyValueStore sto
             return null;
         }
 
-        if ((WhyNot(prefix) ?? (force ? null : await Uses.WhyNotCreateSpaceAsync(prefix))) is { } refusal)
+        var refusal = WhyNot(prefix)
+            ?? (force ? null : await Uses.WhyNotCreateSpaceAsync(prefix))
+            ?? await emptied.MakeRoomAsync(prefix, movesKeys);
+        if (refusal is not null)
         {
             return refusal;
         }
@@ -303,7 +308,10 @@ internal sealed class SpaceOperations(IKeyValueStore cluster, IKeyValueStore sto
     /// <summary>
     /// Checks the prefix of a new space, and prepares the cluster for spaces. Returns null on success; otherwise the error.
     /// </summary>
-    public async Task<KevaFailure?> PrepareAsync(byte[] prefix) => WhyNot(prefix) ?? await AllowSpacesAsync();
+    public async Task<KevaFailure?> PrepareAsync(byte[] prefix) => WhyNot(prefix) ?? await AllowSpacesAsync()
+        ?? (directory.Table.Layout.StaysInMain(KeyInterval.OfPrefix(prefix))
+            ? await emptied.MakeRoomAsync(prefix, mayHaveKeys: false)
+            : null);
 
     public static KevaFailure? WhyUnchanged(WriteOutcome outcome) => outcome.Transaction is { Succeeded: false } ? JustChanged : null;
 

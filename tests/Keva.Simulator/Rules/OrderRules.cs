@@ -50,7 +50,9 @@ internal sealed class OrderRules
     }
 
     /// <summary>A watcher that knew all changes up to one revision was told the next ones. Returns its new revision.</summary>
-    /// <param name="ahead">The groups in which the watcher knew more.</param>
+    /// <param name="ahead">
+    /// The groups in which the watcher knew more. Any other group has ended before the watcher's revision in group 0, or begins after it.
+    /// </param>
     public long OnWatched(string prefix, long since, KeyChanges next, IReadOnlyDictionary<uint, long>? ahead = null)
     {
         var heard = next.Changes.Where(change => change.Revision > since).Select(change => Of(change, group: 0))
@@ -61,7 +63,7 @@ internal sealed class OrderRules
             $"the watch of '{prefix}' has {string.Join(", ", heard)}");
         var due = log.Take(FirstAfter(next.Revision)).Skip(FirstAfter(since))
             .Where(change => change.Key.StartsWith(prefix, StringComparison.Ordinal))
-            .Where(change => !(change.Revision <= ahead?.GetValueOrDefault(change.Group)))
+            .Where(change => !(change.Revision <= ahead?.GetValueOrDefault(change.Group, ahead[0])))
             .Select(change => change with { Group = 0 }).ToArray();
         Require(
             InOrder(due).SequenceEqual(InOrder(heard)),

@@ -26,6 +26,8 @@ internal sealed class LayoutOperations(
         "The cluster serves etcd's clients, and they would lose the spread keys and every range that overlaps them. Nothing was done. "
         + "To spread the keys anyway, add --force.");
 
+    public required ReplicaBarrier Barrier { get; init; }
+
     private ClusterView View => stores.Main.View;
 
     public async Task<(SpreadPlanModel? Plan, KevaFailure? Failure)> SpreadAsync(SpreadRequest request)
@@ -137,9 +139,8 @@ internal sealed class LayoutOperations(
         var failure = WhyNot(table, change, plan) ?? (request.IgnoresRoom ? null : WhyNoRoom(plan));
         if (failure is null && plan.Changes && !isDryRun)
         {
-            var step = change with { KeysToMove = estimate.Keys };
             failure = await upgrade.RaiseAsync(request.IsOrdered ? CommandVersions.OneOrder : CommandVersions.Layouts)
-                ?? SpaceOperations.WhyNotFounded(await stores.Main.TransactAsync(step.ToTransaction()));
+                ?? await CommitAsync(change with { KeysToMove = estimate.Keys });
         }
 
         return (failure is null ? plan : null, failure);
@@ -208,6 +209,17 @@ internal sealed class LayoutOperations(
                 full.MaxBytes)
             : null;
 
+    private async Task<KevaFailure?> CommitAsync(LayoutChange.Plan change)
+    {
+        if (SpaceOperations.WhyNotFounded(await stores.Main.TransactAsync(change.ToTransaction())) is { } failure)
+        {
+            return failure;
+        }
+
+        await Barrier.WaitAsync(change.Groups.Select(group => group.Name));
+        return null;
+    }
+
     // After a linearizable read, this node's table has every change that was acknowledged.
     private async Task<KevaFailure?> ConfirmTableAsync() => (await stores.Main.GetAsync(SystemKeys.Layout)).Error;
 
@@ -218,7 +230,8 @@ internal sealed class LayoutOperations(
 
     private KevaFailure? WhyNotKeep(SpreadRequest request) =>
         request.Keep.FirstOrDefault(kept => !kept.StartsWith(request.Prefix, StringComparison.Ordinal) || kept == request.Prefix
-            || (directory.Table.Find(Encoding.UTF8.GetBytes(kept)) is { } space && space.Name != request.Prefix)) is { } wrong
+            || (directory.Table.Find(Encoding.UTF8.GetBytes(kept)) is { } space && space.Name != request.Prefix
+                && !EmptiedSpaces.IsEmptied(directory.Table, space))) is { } wrong
             ? new KevaFailure(
                 KevaError.BadRequest, $"'{wrong}' cannot be kept: a kept prefix lies inside '{request.Prefix}', and outside other spaces.")
             : null;

@@ -38,7 +38,7 @@ internal sealed class OperatorServices
         Members = new ClusterService(setup.NodeActor, actors, Views, MembershipTimeout, setup.OnLeft);
         Gossip = new GossipService(actors, setup.RequestTimeout);
         Events = new ClusterEventService(actors.Get<HttpGatewayActor>(), setup.RequestTimeout);
-        Layouts = new LayoutOperations(groups, Directory, upgrade, setup.FindUses ?? uses.RunAsync, clock);
+        Layouts = new LayoutOperations(groups, Directory, upgrade, setup.FindUses ?? uses.RunAsync, clock) { Barrier = barrier };
         Spaces = new SpaceOperations(groups.Main, keys, Directory, clock)
         {
             Barrier = barrier,

@@ -67,7 +67,6 @@ public sealed class SpaceRecoverTests(ITestOutputHelper output) : IDisposable
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 5, settings: [.. Elections.Quick, NotUpgraded.Setting]);
         var members = (await CreateSpaceAsync(cluster.Nodes[0], "a/")).Select(name => cluster[name]).ToArray();
         var (survivor, lost) = (members[0], members[1..]);
-        await survivor.WaitUntilOwnReplicasServeAsync();
         Assert.True((await survivor.Client.SetAsync("a/1", "a/1")).IsSuccess);
         Assert.True((await survivor.Client.GetAsync("a/1")).IsSuccess);
         await Task.WhenAll(lost.Select(node => node.KillAsync()));

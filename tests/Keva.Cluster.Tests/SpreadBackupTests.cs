@@ -59,7 +59,6 @@ public sealed class SpreadBackupTests(ITestOutputHelper output) : IDisposable
         await node.SpreadAsync(parts: 8);
         await node.WaitForEndOfMoveAsync();
         await node.WaitForWholeSpacesAsync();
-        await node.WaitUntilOwnReplicasServeAsync();
 
         // The backup makes the node's replicas catch up.
         await File.WriteAllBytesAsync(whole, await DownloadAsync(node));

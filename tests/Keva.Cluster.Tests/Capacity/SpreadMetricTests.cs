@@ -18,9 +18,7 @@ public sealed class SpreadMetricTests(ITestOutputHelper output)
         await using var cluster = await ClusterUnderTest.StartAsync(
             output, settings: ["store.max-bytes=1MiB", "journal.checkpoint-interval=300ms"]);
         var node = cluster.Nodes[0];
-        await node.WaitUntilMembersServeAsync();
         await node.DoAsync("spread", "bulk/", "--parts", "3", "--yes");
-        await node.WaitForWholeSpacesAsync();
         await BulkLoad.RunAsync([node.UserPort], connections: 4, Keys, Filling.ValueOf(ValueBytes));
         var before = await ScrapeAsync(node);
 

@@ -157,18 +157,23 @@ internal sealed class ClusterUnderTest : IAsyncDisposable
         }
     }
 
-    /// <summary>Creates a space for each prefix, as soon as the first node knows that all members serve.</summary>
+    /// <summary>Creates a space for each prefix. All replicas serve afterwards.</summary>
     public async Task CreateSpacesAsync(params string[] prefixes)
     {
-        await Nodes[0].WaitUntilMembersServeAsync();
+        // Older releases say "ready" before the others know it, and "created" before the last replica has started.
+        var mayBeOlder = Nodes.Length > 1 && Nodes.Any(node => node.Program is not null);
+        if (mayBeOlder)
+        {
+            await Nodes[0].WaitUntilMembersServeAsync();
+        }
+
         foreach (var prefix in prefixes)
         {
             var created = await Nodes[0].Client.SendAsync(HttpMethod.Put, $"/v1/spaces/{prefix}");
             Assert.True(created.IsSuccess, created.Text);
         }
 
-        // A space serves before its last replica has started. A test that kills nodes then could lose all replicas.
-        if (Nodes.Length > 1)
+        if (mayBeOlder)
         {
             await Task.WhenAll(Running.Select(node => node.WaitUntilOwnReplicasServeAsync()));
         }

@@ -55,10 +55,15 @@ internal static class SpaceSteps
         Eventually.BecomesTrueAsync(
             async () => (await node.Client.SetAsync($"{prefix}probe", "x")).IsSuccess, $"{prefix} takes a write through {node.Name}")));
 
-    /// <summary>Begins to spread all keys, as soon as the node knows that all members serve.</summary>
+    /// <summary>Begins to spread all keys.</summary>
     public static async Task SpreadAsync(this NodeUnderTest node, int parts)
     {
-        await node.WaitUntilMembersServeAsync();
+        // An older release says "ready" before the other nodes know it.
+        if (node.Program is not null)
+        {
+            await node.WaitUntilMembersServeAsync();
+        }
+
         var body = JsonSerializer.SerializeToUtf8Bytes(new { parts, force = true });
         var begun = await node.Client.SendAsync(HttpMethod.Put, "/v1/spread", body);
         Assert.True(begun.IsSuccess, begun.ToString());

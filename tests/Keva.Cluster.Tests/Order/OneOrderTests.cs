@@ -54,7 +54,6 @@ public sealed class OneOrderTests(ITestOutputHelper output)
 
             var refusal = await entry.Client.SendAsync(HttpMethod.Get, "/v1/storage/watch?prefix=pair/");
             Assert.Contains("keva cluster upgrade", refusal.Text, StringComparison.Ordinal);
-            await entry.WaitUntilMembersServeAsync();
             await entry.DoAsync("cluster", "upgrade");
             await load.StopAsync();
             await load.AssertAllThereAsync(entry);
@@ -75,10 +74,8 @@ public sealed class OneOrderTests(ITestOutputHelper output)
     public async Task A_part_without_a_majority_stops_only_the_watches_and_lists_that_need_it_and_they_name_it()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 5, settings: Elections.Quick);
-        await cluster.Nodes[0].WaitUntilMembersServeAsync();
         await cluster.Nodes[0].DoAsync("spread", "user/", "--parts", "1", "--yes");
         await cluster.Nodes[0].DoAsync("space", "create", "app/cache/", "--replicas", "5");
-        await cluster.Nodes[0].WaitForWholeSpacesAsync();
         var lost = (await cluster.ReplicasOfAsync("part:0"))[..2];
         var witness = cluster.AllBut(lost)[0];
         await witness.SeeKilledAsync(lost);
@@ -205,7 +202,6 @@ public sealed class OneOrderTests(ITestOutputHelper output)
         {
             await using var writers = new PairWriters(cluster.Nodes, writers: 4, Pause);
             await Eventually.BecomesTrueAsync(() => watchers.All(watcher => HeardBy(watcher).Length > 0), "the watches have begun");
-            await entry.WaitUntilMembersServeAsync();
             var plan = await entry.Client.SendAsync(HttpMethod.Put, "/v1/spread", "{}"u8.ToArray());
             Assert.True(plan.IsSuccess && !plan.Text.Contains("watches", StringComparison.Ordinal), plan.ToString());
             await DisturbAsync(cluster, writers);

@@ -39,9 +39,7 @@ public sealed class PairTests(ITestOutputHelper output)
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, settings: Elections.Quick);
         var survivor = cluster.Nodes[0];
-        await survivor.WaitUntilMembersServeAsync();
         await survivor.DoAsync("spread", "pair/", "--parts", "2", "--yes");
-        await survivor.WaitUntilOwnReplicasServeAsync();
         var before = (await survivor.Client.SetAsync("pair/before", "x")).Revision;
         await survivor.DoAsync("kv", "list", "pair/");
         await Task.WhenAll(cluster.Running.Select(node => node.KillAsync()));

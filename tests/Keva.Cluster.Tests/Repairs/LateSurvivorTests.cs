@@ -14,15 +14,9 @@ public sealed class LateSurvivorTests(ITestOutputHelper output)
         await using var cluster = await ClusterUnderTest.StartAsync(output, settings: Elections.Quick);
         var (early, late) = (cluster.Nodes[0], cluster.Nodes[1]);
         await early.WriteToAllAsync(["a/", "b/"]);
-        await early.WaitUntilMembersServeAsync();
         await early.DoAsync("spread", "a/", "--yes");
-        await early.WaitUntilOwnReplicasServeAsync();
-
-        // The list makes all replicas of this node catch up with the move.
-        await early.DoAsync("kv", "list", "a/");
         await early.StopAsync();
         await late.WriteToAllAsync(["a/", "b/"]);
-        await late.WaitUntilAllButOneServeAsync();
         await late.DoAsync("spread", "b/", "--yes");
         await Task.WhenAll(cluster.Running.Select(node => node.KillAsync()));
 
@@ -51,14 +45,11 @@ public sealed class LateSurvivorTests(ITestOutputHelper output)
         await cluster.CreateSpacesAsync("a/");
         var early = (await cluster.ReplicasOfAsync("a/"))[0];
         await early.WriteToAllAsync(["a/"]);
-        await early.WaitUntilOwnReplicasServeAsync();
         await early.ReadWhenServedAsync("a/probe");
         var late = cluster.AllBut(early)[0];
         await late.SeeKilledAsync(early);
-        await late.WaitUntilAllButOneServeAsync();
         await late.DoAsync("space", "create", "b/");
         await late.WriteToAllAsync(["b/"]);
-        await late.WaitUntilOwnReplicasServeAsync();
         await late.ReadWhenServedAsync("b/probe");
         await Task.WhenAll(cluster.Running.Select(node => node.KillAsync()));
         await new[] { early }.RepairAsync();
@@ -104,16 +95,12 @@ public sealed class LateSurvivorTests(ITestOutputHelper output)
         var first = cluster.Nodes[0];
         await BulkLoad.RunAsync([first.UserPort], connections: 8, count: Keys, "value"u8.ToArray());
         await first.WriteToAllAsync(["a/"]);
-        await first.WaitUntilMembersServeAsync();
         await first.DoAsync("spread", "a/", "--parts", "1", "--yes");
-        await first.WaitForWholeSpacesAsync();
         var replicas = await cluster.ReplicasOfAsync("part:0");
         var (early, witness, backup) = (replicas[0], cluster.AllBut(replicas)[0], Path.Combine(cluster.Place, "good.backup"));
-        await early.WaitUntilOwnReplicasServeAsync();
         await early.ReadWhenServedAsync("a/probe");
         await witness.SeeKilledAsync(early);
         await witness.WriteToAllAsync(["a/"]);
-        await witness.WaitUntilAllButOneServeAsync();
         await witness.DoAsync("spread", "bulk/", "--parts", "1", "--yes");
         await witness.DoAsync("backup", backup);
         await Task.WhenAll(replicas[1..].Select(node => node.KillAsync()));

@@ -54,12 +54,6 @@ internal static partial class RepairSteps
         await node.WaitUntilReadyAsync();
     }
 
-    /// <summary>After a change of leader, a node needs a moment to learn that again.</summary>
-    public static Task WaitUntilAllButOneServeAsync(this NodeUnderTest witness) => Eventually.BecomesTrueAsync(
-        async () => (await witness.Client.SendAsync(HttpMethod.Get, "/v1/cluster")).Json.GetProperty("members").EnumerateArray()
-            .Count(member => !member.GetProperty("status").ValueEquals("up") || !member.GetProperty("standing").ValueEquals("serves")) == 1,
-        $"{witness.Name} knows that all members but one serve");
-
     /// <summary>Waits until the key serves. Returns its value; empty if the key does not exist.</summary>
     public static async Task<string> ReadWhenServedAsync(this NodeUnderTest node, string key) => (await Eventually.ResultOfAsync(
         async () => await node.Client.GetAsync(key) is { IsSuccess: true } answer ? answer : null, $"{key} serves")).Text;

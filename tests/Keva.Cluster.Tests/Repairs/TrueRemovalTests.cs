@@ -16,7 +16,6 @@ public sealed class TrueRemovalTests(ITestOutputHelper output)
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 4, settings: [.. Elections.Quick, NotUpgraded.Setting]);
         var leader = await cluster.LeaderAsync();
-        await leader.WaitUntilMembersServeAsync();
         var others = cluster.AllBut(leader);
         Array.ForEach(others[1..], node => node.Pause());
 

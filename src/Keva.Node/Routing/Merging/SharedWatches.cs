@@ -78,7 +78,7 @@ internal sealed class SharedWatches(MergedGroups groups, TimeSpan leaderWait, lo
 
             if (isThorough)
             {
-                watch.Merge.Look();
+                watch.Merge.Look(now);
             }
 
             withNews.Add(watch);

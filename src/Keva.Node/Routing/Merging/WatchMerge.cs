@@ -24,6 +24,8 @@ internal sealed class WatchMerge(MergedGroups groups, ReadOnlyMemory<byte> prefi
     // Even without changes of its keys, the position must keep up with the busiest group, whose history soon forgets older revisions.
     private static readonly TimeSpan BetweenCatchUps = TimeSpan.FromSeconds(2);
 
+    private static readonly TimeSpan MaxWaitForEmptied = TimeSpan.FromSeconds(2);
+
     private static readonly KevaFailure GroupIsGone = new(
         KevaError.Compacted,
         "A space or a part with some of these keys was deleted or rebuilt; list the keys again, and watch from the revision of that list.");
@@ -116,7 +118,7 @@ internal sealed class WatchMerge(MergedGroups groups, ReadOnlyMemory<byte> prefi
     }
 
     /// <summary>Call this regularly, before <see cref="Proceed"/>.</summary>
-    public void Look()
+    public void Look(TimeSpan now)
     {
         foreach (var stream in streams.Where(stream => stream.Subscription is { } present && groups.HasOtherRoute(present)))
         {
@@ -125,7 +127,8 @@ internal sealed class WatchMerge(MergedGroups groups, ReadOnlyMemory<byte> prefi
 
         // Once the keys have settled, the merge must not depend on groups that have nothing to do with them.
         if (!isNarrow && HasBegun && Position != refusedAt && table is { } known && WatchSource.Owners(known, prefix) is not null
-            && known.Layout.Pending.All(pending => pending.Keys.Intersect(KeyInterval.OfPrefix(prefix)).IsEmpty))
+            && known.Layout.Pending.All(pending => pending.Keys.Intersect(KeyInterval.OfPrefix(prefix)).IsEmpty)
+            && (now - WaitsSince >= MaxWaitForEmptied || !streams.Exists(stream => IsOfEmptiedSpace(stream, known))))
         {
             Restart(narrow: true);
         }
@@ -136,6 +139,10 @@ internal sealed class WatchMerge(MergedGroups groups, ReadOnlyMemory<byte> prefi
         streams.ForEach(MergedGroups.Unsubscribe);
         streams.Clear();
     }
+
+    // A new space may end an emptied one at any moment. A merge that has not followed it to its end cannot rule out a missed change.
+    private static bool IsOfEmptiedSpace(GroupStream stream, SpaceTable known) => stream.IsFinished
+        || (stream.Source.Space is { IsPart: false } space && !known.Layout.Groups.Contains(space.Name, StringComparer.Ordinal));
 
     private void Restart(bool narrow)
     {

@@ -3,7 +3,6 @@ using Keva.Simulator.Faults;
 using Keva.Simulator.Losses;
 using Keva.Simulator.Plans;
 using Keva.Simulator.World;
-using Keva.Store.Commands;
 using Keva.Store.Ranges;
 using static Keva.Simulator.Rules.Rule;
 
@@ -23,8 +22,8 @@ internal sealed class RangeRun(SimulatedCluster cluster, RangePlan plan, Dice di
         faults.StartAll();
         terminal.Await("all nodes are ready", faults.AreAllReady);
         cluster.World.AdvanceBy(TimeSpan.FromSeconds(2));
-        var isRaised = terminal.Change(faults.AnyNode, "allow ranges", services => services.Upgrade.RaiseAsync(CommandVersions.Ranges));
-        Require(isRaised, "procedures end", $"the command version cannot be raised");
+        var isOpen = terminal.Run("open", () => caller.CallAsync(async services => await services.Ranges.OpenAsync() is null, false));
+        Require(isOpen, "procedures end", $"the cluster cannot serve etcd's clients");
 
         var bank = new Bank(caller, dice.Fork());
         var holders = Enumerable.Range(0, 2).Select(_ => new LeaseHolder(cluster, caller, dice.Fork())).ToList();

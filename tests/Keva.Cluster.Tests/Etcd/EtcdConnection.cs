@@ -16,7 +16,9 @@ internal sealed class EtcdConnection : IDisposable
 
     public EtcdConnection(string? address, params (string Name, string Value)[] headers)
     {
-        var options = new GrpcChannelOptions { HttpClient = new HttpClient(), DisposeHttpClient = true, MaxReceiveMessageSize = null };
+        // A waiting call sends no headers, and may last as long as its test.
+        var http = new HttpClient { Timeout = 5 * Eventually.Deadline };
+        var options = new GrpcChannelOptions { HttpClient = http, DisposeHttpClient = true, MaxReceiveMessageSize = null };
         channel = GrpcChannel.ForAddress($"http://{address}", options);
         Calls = channel.Intercept(_ => [.. headers.Select(header => new Metadata.Entry(header.Name, header.Value))]);
     }

@@ -5,6 +5,7 @@ namespace Keva.Api;
 /// <param name="Groups">Group 0 under the empty name, and then the spaces and parts in the node's table.</param>
 /// <param name="RecoveredFrom">The last entry of the survivor from which the cluster was recovered; null if it never was.</param>
 /// <param name="FormerMembers">The nodes that have replicas of spaces or parts, but are no longer members of the cluster.</param>
+/// <param name="FormerClusterIds">The ids that the cluster had before its recoveries.</param>
 internal sealed record ReplicasModel(
     string Node,
     string NodeId,
@@ -12,7 +13,8 @@ internal sealed record ReplicasModel(
     IReadOnlyList<KnownMemberModel> Members,
     IReadOnlyList<StoredGroupModel> Groups,
     LogEntryModel? RecoveredFrom = null,
-    IReadOnlyList<KnownMemberModel>? FormerMembers = null);
+    IReadOnlyList<KnownMemberModel>? FormerMembers = null,
+    IReadOnlyList<string>? FormerClusterIds = null);
 
 /// <param name="Joining">Whether the node only asks to join.</param>
 /// <param name="Silent">Whether the member does not answer.</param>

@@ -24,6 +24,7 @@ namespace Keva.Store;
 /// ff 'o' | prefix                                            a <see cref="SpaceRefill"/>: where the data of a space comes from
 /// ff 'p' | prefix                                            a <see cref="Space"/>; with no prefix: the last group number used, uint32
 /// ff 'r'                                                     the entry from which the cluster was recovered: term, index as int64
+/// ff 'r' 'c'                                                 the ids that the cluster had before its recoveries, as text
 /// ff 't'                                                     the last term, int64, in which the store renewed all sessions
 /// ff 'u'                                                     only the memory limits the number of sessions; no value
 /// ff 'v'                                                     the command version that a user has just asked for, uint16
@@ -55,6 +56,7 @@ public static class SystemKeys
     internal static readonly ReadOnlyMemory<byte> UnlimitedSessions = new byte[] { Mark, (byte)'u' };
     internal static readonly ReadOnlyMemory<byte> WantedVersion = new byte[] { Mark, (byte)'v' };
     internal static readonly ReadOnlyMemory<byte> RecoveredFrom = new byte[] { Mark, (byte)'r' };
+    internal static readonly ReadOnlyMemory<byte> FormerClusters = new byte[] { Mark, (byte)'r', (byte)'c' };
     internal static readonly ReadOnlyMemory<byte> Layout = new byte[] { Mark, (byte)'l' };
 
     internal static readonly ReadOnlyMemory<byte> Changes = new byte[] { Mark, (byte)'h' };

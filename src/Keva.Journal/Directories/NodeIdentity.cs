@@ -29,6 +29,9 @@ public sealed record NodeIdentity(NodeId Node, string Name, ulong Cluster, ReadO
     /// <summary>The journal that has stored the node's log since the directory was created.</summary>
     public JournalKind Journal { get; init; }
 
+    /// <summary>The clusters that this node has left in recoveries. A recovery that is repeated after a crash needs the first id.</summary>
+    internal IReadOnlyList<ulong> FormerClusters { get; init; } = [];
+
     /// <summary>Whether the node belongs to a cluster. If it does, it must never start without its journal.</summary>
     public bool IsFormed => Cluster != 0;
 
@@ -44,4 +47,17 @@ public sealed record NodeIdentity(NodeId Node, string Name, ulong Cluster, ReadO
         && FirstConfiguration.Span.SequenceEqual(other.FirstConfiguration.Span);
 
     public override int GetHashCode() => HashCode.Combine(Node, Cluster);
+
+    /// <summary>The identity with which the node continues its data in a new cluster.</summary>
+    internal NodeIdentity Founding(ulong cluster, ReadOnlyMemory<byte> firstConfiguration) => this with
+    {
+        Cluster = cluster,
+        FirstConfiguration = firstConfiguration,
+        IsAdmitted = true,
+        FormerClusters = [.. FormerClusters, Cluster],
+    };
+
+    /// <summary>The identity with which the node asks to join a cluster that another survivor has founded.</summary>
+    internal NodeIdentity Joining(ulong cluster) =>
+        this with { Cluster = cluster, FirstConfiguration = default, IsAdmitted = false, FormerClusters = [] };
 }

@@ -51,6 +51,11 @@ internal static class NodeIdentityFile
                 json.WriteString("journal", SqlJournal);
             }
 
+            if (identity.FormerClusters.Count > 0)
+            {
+                json.WriteString("former_clusters", string.Join(' ', identity.FormerClusters.Select(Hexadecimal)));
+            }
+
             json.WriteString("crc", Checksum(identity, Format));
             json.WriteEndObject();
         }
@@ -76,13 +81,16 @@ internal static class NodeIdentityFile
             var identity = new NodeIdentity(
                 NodeId.TryParse(json.GetProperty("node").GetString(), out var node) ? node : NodeId.None,
                 json.GetProperty("name").GetString() ?? "",
-                ulong.Parse(json.GetProperty("cluster").GetString()!, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture),
+                ParseHexadecimal(json.GetProperty("cluster").GetString()!),
                 json.GetProperty("first_configuration").GetBytesFromBase64(),
                 format == FormatWithoutAdmission || json.GetProperty("admitted").GetBoolean())
             {
                 ElectionTimeout = TimeSpan.FromMilliseconds(
                     json.TryGetProperty("election_timeout_ms", out var timeout) ? Math.Clamp(timeout.GetInt64(), 0, MaxTimeout) : 0),
                 ClusterName = json.TryGetProperty("cluster_name", out var clusterName) ? clusterName.GetString() : null,
+                FormerClusters = json.TryGetProperty("former_clusters", out var former) && former.GetString() is { } ids
+                    ? [.. ids.Split(' ').Select(ParseHexadecimal)]
+                    : [],
                 Journal = json.TryGetProperty("journal", out var journal) && journal.GetString() is { } kind
                     ? KindOf(kind, path)
                     : JournalKind.Keva,
@@ -129,6 +137,8 @@ internal static class NodeIdentityFile
 
         return crc.Value.ToString("x8", CultureInfo.InvariantCulture);
     }
+
+    private static ulong ParseHexadecimal(string text) => ulong.Parse(text, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture);
 
     private static string Hexadecimal(ulong value) => value.ToString("x16", CultureInfo.InvariantCulture);
 }

@@ -152,13 +152,12 @@ public sealed class WorkingDirectory : IDisposable
         Invariant.Check(cluster != 0, "a cluster's id is not zero");
         Invariant.Check(Identity.IsFormed, "a node leaves only a cluster that it belongs to");
         Invariant.Check(cluster != Identity.Cluster, "a new cluster has an id of its own");
-        Save(Identity with { Cluster = cluster, FirstConfiguration = firstConfiguration, IsAdmitted = true });
+        Save(Identity.Founding(cluster, firstConfiguration));
     }
 
     /// <summary>Durably records that the node leaves its cluster, and will ask to join the given one under its present id.</summary>
     /// <exception cref="IOException">The write failed. The disk has the old identity or the new one.</exception>
-    internal void JoinAnew(ulong cluster) =>
-        Save(Identity with { Cluster = cluster, FirstConfiguration = ReadOnlyMemory<byte>.Empty, IsAdmitted = false });
+    internal void JoinAnew(ulong cluster) => Save(Identity.Joining(cluster));
 
     /// <summary>Durably records whether the node is a member of its cluster. False means that the node has to rejoin the cluster.</summary>
     /// <exception cref="IOException">The write failed. The disk has the old identity or the new one.</exception>

@@ -36,10 +36,9 @@ internal sealed class SimulatedDirectory(SimulatedCluster cluster, SimulatedMach
     public bool HasCheckpoint(GroupId group) => group == GroupId.Zero || machine.HasCheckpointOf(group);
 
     public void FoundAnew(ulong cluster, ReadOnlyMemory<byte> firstConfiguration) =>
-        machine.Identity.Current = Identity with { Cluster = cluster, FirstConfiguration = firstConfiguration, IsAdmitted = true };
+        machine.Identity.Current = Identity.Founding(cluster, firstConfiguration);
 
-    public void JoinAnew(ulong cluster) =>
-        machine.Identity.Current = Identity with { Cluster = cluster, FirstConfiguration = default, IsAdmitted = false };
+    public void JoinAnew(ulong cluster) => machine.Identity.Current = Identity.Joining(cluster);
 
     public void SetAdmitted(bool isAdmitted) => machine.Identity.Current = Identity with { IsAdmitted = isAdmitted };
 

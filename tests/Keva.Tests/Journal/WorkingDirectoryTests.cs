@@ -62,6 +62,7 @@ public sealed class WorkingDirectoryTests : IDisposable
 
         using var again = Open(new NodeId(5));
         Assert.Equal(new NodeIdentity(Node, "host1", 0xbeef, configuration, IsAdmitted: true), again.Identity);
+        Assert.Equal([0xfeedUL], again.Identity.FormerClusters);
     }
 
     [Fact]

@@ -13,6 +13,9 @@ internal static class RepairCommand
         Every node that neither runs nor is named counts as lost for good. Make sure that those nodes are stopped. Repeat the command until
         it finds nothing to repair, also after an interruption. It exits with 0 only then.
 
+        A backup with another cluster's id fills only groups without a usable replica, unless you add --prefer-backup-of. A node saves each
+        replica that a repair replaces in its working directory, as replaced-group-NUMBER.backup.
+
         Example:
           keva cluster repair
           keva cluster repair --working-directory ./workdir2 --backup nightly.backup
@@ -29,14 +32,20 @@ internal static class RepairCommand
             Description = "the directory of a stopped node that has survived; may be repeated",
         };
         var backup = new Option<string?>("--backup") { HelpName = "file", Description = "the newest backup of the cluster" };
+        var preferred = new Option<string?>("--prefer-backup-of")
+        {
+            HelpName = "cluster id",
+            Description = "let the backup of this other cluster replace the replicas of groups without a majority",
+        };
         var yes = new Option<bool>("--yes") { Description = "confirm that the lost nodes are stopped, and repair without asking" };
         var node = new NodeOptions(printsNothing: true);
-        var command = new Command("repair", Description) { directories, backup, yes };
+        var command = new Command("repair", Description) { directories, backup, preferred, yes };
         node.AddTo(command);
         command.SetAction((parsed, cancellation) => node.RunAsync(
             parsed,
-            (connection, _) => new RepairRun(connection, parsed.GetValue(directories) ?? [], parsed.GetValue(backup))
-                .RunAsync(parsed.GetValue(yes), cancellation),
+            (connection, _) =>
+                new RepairRun(connection, parsed.GetValue(directories) ?? [], parsed.GetValue(backup), parsed.GetValue(preferred))
+                    .RunAsync(parsed.GetValue(yes), cancellation),
             Timeout));
         return command;
     }

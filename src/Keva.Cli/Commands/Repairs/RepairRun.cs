@@ -14,7 +14,8 @@ namespace Keva.Cli.Commands.Repairs;
 /// <param name="connection">The nodes that the user has named.</param>
 /// <param name="directories">The directories of stopped nodes.</param>
 /// <param name="backupPath">Null if there is no backup.</param>
-internal sealed class RepairRun(NodeConnection connection, string[] directories, string? backupPath)
+/// <param name="preferredCluster">The id of another cluster whose backup may replace replicas; null for none.</param>
+internal sealed class RepairRun(NodeConnection connection, string[] directories, string? backupPath, string? preferredCluster)
 {
     /// <summary>The time in which nodes notice a loss, join a cluster, and elect their leaders.</summary>
     private static readonly TimeSpan SettleTimeout = TimeSpan.FromSeconds(30);
@@ -43,6 +44,12 @@ internal sealed class RepairRun(NodeConnection connection, string[] directories,
 
         try
         {
+            if (await ValidatePreferenceAsync(cancellation) is { } problem)
+            {
+                Terminal.Error(problem);
+                return ExitCode.Usage;
+            }
+
             foreach (var directory in directories)
             {
                 var held = StoppedDirectory.Open(directory);
@@ -67,6 +74,26 @@ internal sealed class RepairRun(NodeConnection connection, string[] directories,
 
         Console.Error.Write("All lost nodes must be stopped. To repair now, type yes: ");
         return Console.ReadLine()?.Trim() is "yes";
+    }
+
+    private async Task<string?> ValidatePreferenceAsync(CancellationToken cancellation)
+    {
+        if (preferredCluster is null)
+        {
+            return null;
+        }
+
+        if (backupPath is null)
+        {
+            return "--prefer-backup-of needs --backup";
+        }
+
+        await using var file = BackupFile.Open(backupPath);
+        using var reader = new BackupReader(file, backupPath);
+        var id = (await reader.BeginAsync(cancellation)).ClusterId;
+        return id == preferredCluster
+            ? null
+            : Terminal.OneLine($"--prefer-backup-of names {preferredCluster}, but the backup is of the cluster {id}; nothing was changed");
     }
 
     private async Task<int> RepairAsync(RepairPlan plan, bool isConfirmed, CancellationToken cancellation)
@@ -112,7 +139,7 @@ internal sealed class RepairRun(NodeConnection connection, string[] directories,
             {
                 await using var file = BackupFile.Open(backupPath);
                 using var reader = new BackupReader(file, backupPath);
-                backup = await BackupEvidence.ReadAsync(reader, planner, cancellation);
+                backup = await BackupEvidence.ReadAsync(reader, planner, cancellation) with { IsPreferred = preferredCluster is not null };
             }
 
             var plan = planner.Plan(backup);

@@ -21,6 +21,7 @@ internal sealed class RepairText(string? backupPath)
         string[] sections =
         [
             Columns.Align([["group", "source", "keys", "age", "you lose"], .. plan.Sources.Select(CellsOf)]),
+            DescribeForeignBackup(plan),
             plan.Losses.Count == 0 ? "" : Listed("You also lose:", plan.Losses.Select(SentenceOf)),
             Listed("Keva will:", plan.Steps.Where(step => step is not RepairStep.ByHand).Select(SentenceOf)),
             plan.Steps.Count == 0 ? "nothing needs a repair" : OfOperator(plan.Steps),
@@ -38,6 +39,21 @@ internal sealed class RepairText(string? backupPath)
 
     private static string Listed(string heading, IEnumerable<string> items) =>
         items.Select(item => $"- {item}").ToArray() is [_, ..] lines ? string.Join('\n', [heading, .. lines]) : "";
+
+    private static string DescribeForeignBackup(RepairPlan plan)
+    {
+        if (plan.ForeignBackup is not { } backup)
+        {
+            return "";
+        }
+
+        var id = Terminal.OneLine(backup.ClusterId);
+        var origin = $"The backup is of the cluster '{Terminal.OneLine(backup.Cluster)}' with the id {id}. No surviving node has that id.";
+        return plan.Sources.Any(source => source.Kind == SourceKind.Replica)
+            ? $"{origin} So Keva cannot tell whether the backup is newer than a replica. It replaces usable replicas only with "
+                + $"--prefer-backup-of {ShellWords.Quote(id)}."
+            : origin;
+    }
 
     private static string NameOf(string group) => group.Length == 0 ? "main" : Terminal.OneLine(group);
 
@@ -67,7 +83,7 @@ internal sealed class RepairText(string? backupPath)
         var copy = $"the replica of {NameOf(loss.Group)} on {loss.Node}{size}";
         return loss.Kind switch
         {
-            LossKind.NewerReplica => $"{copy}. It has later writes than the source, but cannot be used",
+            LossKind.NewerReplica => $"{copy}. It may have later writes than the source, but is not used",
             LossKind.ForgottenGroup => $"{copy}. The cluster has replaced or deleted that Raft group, or never knew it",
             _ => $"keys that moved into {NameOf(loss.Group)} after the last write of its source. "
                 + $"When the cluster serves, keva restore {Backup} --missing brings them back",
@@ -81,6 +97,8 @@ internal sealed class RepairText(string? backupPath)
         RepairStep.Adopt { Node: var node } => $"prepare {node.Name} to join the recovered cluster, and first back up its data",
         RepairStep.RemoveLost { Members: var members } => $"remove {NameList.Of(members)} as lost for good",
         RepairStep.Rebuild { Group: var group } => $"rebuild {NameOf(group)} from its best replica",
+        RepairStep.Restore { Group: var group, Force: true } =>
+            $"restore {NameOf(group)} from the backup, and set its replicas aside in their nodes' working directories",
         RepairStep.Restore { Group: var group } => $"restore {NameOf(group)} from the backup",
         RepairStep.Start { Node: var node, Seed: var seed } => $"start {node.Name} as always, with --working-directory {PlaceOf(node)}"
             + (seed is null ? "" : $" and --join {seed.Self?.KevaAddress ?? "ADDRESS"}"),

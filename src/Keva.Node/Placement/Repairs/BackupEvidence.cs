@@ -8,6 +8,9 @@ namespace Keva.Node.Placement.Repairs;
 /// <param name="Keys">The number of keys that belong to each Raft group now, by the group's name.</param>
 internal sealed record BackupEvidence(BackupDescription Description, IReadOnlyDictionary<string, long> Keys)
 {
+    /// <summary>Whether the operator has named the id of a foreign backup, so that it replaces the replicas of lost groups.</summary>
+    public bool IsPreferred { get; init; }
+
     /// <summary>Reads and checks the whole backup.</summary>
     /// <exception cref="IOException">The backup is incomplete or damaged.</exception>
     public static async Task<BackupEvidence> ReadAsync(BackupReader backup, RepairPlanner planner, CancellationToken cancellation)
@@ -37,13 +40,31 @@ internal sealed record BackupEvidence(BackupDescription Description, IReadOnlyDi
         ? !saved.IsMissing
         : BackupSpace.IsPartName(group) || Keys.ContainsKey(group);
 
-    /// <summary>Whether the backup has writes of group 0 that the node lacks.</summary>
-    public bool IsNewerThan(SurvivingNode node) => Description.Main is { } saved && Description.ClusterId == node.ClusterId
-        ? saved.IsAfter(node.Main!.Last)
-        : Description.TakenAt > node.Main!.NewestAt;
+    /// <summary>Whether the backup's logs are unrelated to the node's, as they are even after a restore of this backup.</summary>
+    public bool IsForeignTo(SurvivingNode node) => Description.ClusterId != node.ClusterId && !node.Succeeds(Description.ClusterId);
+
+    /// <summary>Whether the backup is a better source for group 0 than the node's replica.</summary>
+    public bool ReplacesMain(SurvivingNode node)
+    {
+        // A recovery begins a new log of group 0, so only the present id makes the positions comparable.
+        if (Description.ClusterId != node.ClusterId)
+        {
+            return IsPreferred && IsForeignTo(node);
+        }
+
+        return Description.Main is { } saved ? saved.IsAfter(node.Main!.Last) : Description.TakenAt > node.Main!.NewestAt;
+    }
+
+    /// <summary>Whether the backup is a better source for the space or part than a usable replica in the node's cluster.</summary>
+    public bool Replaces(SurvivingNode node, StoredGroupModel group, ReplicaModel replica) =>
+        IsForeignTo(node) ? IsPreferred : CompareWith(group, replica) > 0;
+
+    /// <summary>Whether the backup certainly has all writes of a replica in the node's cluster.</summary>
+    public bool Covers(SurvivingNode node, StoredGroupModel group, ReplicaModel replica) =>
+        !IsForeignTo(node) && CompareWith(group, replica) >= 0;
 
     /// <summary>Positive if the backup has a later state of the space or part, 0 if it has the same one, and otherwise negative.</summary>
-    public int CompareWith(StoredGroupModel group, ReplicaModel replica) => Find(group.Name) switch
+    private int CompareWith(StoredGroupModel group, ReplicaModel replica) => Find(group.Name) switch
     {
         null or { IsMissing: true } => -1,
 

@@ -122,7 +122,7 @@ internal sealed class LostSpace
         return null;
     }
 
-    /// <summary>Whether a backup of the space contains everything that any survivor has.</summary>
+    /// <summary>Whether a backup of this cluster contains everything that any survivor has.</summary>
     public bool IsCoveredBy(uint group, EntryId applied) =>
         Best is null || (group == Space.Group && applied.IsAtLeastAsUpToDateAs(Best.Status.LastEntry!.Value));
 

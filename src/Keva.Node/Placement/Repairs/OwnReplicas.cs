@@ -76,7 +76,8 @@ internal sealed class OwnReplicas(
             Silent: member.Standing == MemberStanding.Silent));
         var recoveredFrom = origin is { } entry ? ModelOf(entry) : null;
         var former = FormerMembersOf(table, view);
-        return (new ReplicasModel(view.SelfName, view.Self.ToString(), view.ClusterId, [.. members], groups, recoveredFrom, former), null);
+        var formerIds = await FormerClusters.ReadAsync(cluster);
+        return (new(view.SelfName, view.Self.ToString(), view.ClusterId, [.. members], groups, recoveredFrom, former, formerIds), null);
     }
 
     private static KnownMemberModel[] FormerMembersOf(SpaceTable table, ClusterView view) =>

@@ -1,4 +1,5 @@
 using Keva.Api;
+using Keva.Node.Copies;
 
 namespace Keva.Node.Placement.Repairs;
 
@@ -6,7 +7,11 @@ namespace Keva.Node.Placement.Repairs;
 /// <param name="Sources">Where each Raft group gets its keys, group 0 first.</param>
 /// <param name="Losses">The copies that are given up, although they may have writes that the sources lack.</param>
 /// <param name="Steps">In their order. Keva's own steps come first. Empty if nothing needs a repair.</param>
-internal sealed record RepairPlan(IReadOnlyList<GroupSource> Sources, IReadOnlyList<RepairLoss> Losses, IReadOnlyList<RepairStep> Steps);
+internal sealed record RepairPlan(IReadOnlyList<GroupSource> Sources, IReadOnlyList<RepairLoss> Losses, IReadOnlyList<RepairStep> Steps)
+{
+    /// <summary>The backup, if it is not known to be of the survivors' cluster.</summary>
+    public BackupDescription? ForeignBackup { get; init; }
+}
 
 internal enum SourceKind
 {
@@ -26,7 +31,7 @@ internal sealed record GroupSource(string Group, SourceKind Kind, string? Node =
 
 internal enum LossKind
 {
-    /// <summary>The node's replica is newer than the source.</summary>
+    /// <summary>The node's replica may be newer than the source.</summary>
     NewerReplica,
 
     /// <summary>The cluster has replaced the replica's Raft group, or does not know that group.</summary>
@@ -53,7 +58,7 @@ internal abstract record RepairStep
 
     public sealed record Rebuild(string Group) : RepairStep;
 
-    /// <param name="Force">Whether the backup replaces a replica, which the plan has compared with it.</param>
+    /// <param name="Force">Whether the backup replaces a replica. The node sets that replica aside.</param>
     public sealed record Restore(string Group, bool Force) : RepairStep;
 
     /// <summary>A step that only the operator can take. The plan is made anew afterwards.</summary>

@@ -24,9 +24,14 @@ internal sealed class RepairPlanner
     {
         nodes = [.. survivors.OrderBy(node => node.Name, StringComparer.Ordinal)];
 
-        // A recovery raises the revisions by at least a step, so a recovered node ranks above the nodes of its former cluster.
+        // A recovered node ranks above the nodes of its former cluster. Older releases recorded no former id, but their recoveries raised
+        // the revisions by at least a step.
         basis = nodes.Where(node => node.Main is not null).MaxBy(node => (
-            node.Main!.Revision / RestoredRevision.SmallestStep, node.Main.Leader == node.Name, node.Main.Last.Term, node.Main.Last.Index));
+            !nodes.Any(other => other.Succeeds(node.ClusterId)),
+            node.Main!.Revision / RestoredRevision.SmallestStep,
+            node.Main.Leader == node.Name,
+            node.Main.Last.Term,
+            node.Main.Last.Index));
         var own = LayoutOf(basis?.Main);
         var ofReplicas = Spaces.SelectMany(CopiesOf).Select(copy => LayoutOf(copy.Replica));
         latest = own is null ? null : ofReplicas.Prepend(own).MaxBy(layout => layout?.Number);
@@ -64,7 +69,7 @@ internal sealed class RepairPlanner
         }
 
         RequireOneCluster();
-        if (!HasMajority(basis.Main!, OfThisCluster) && !IsLeaderNamed && backup?.IsNewerThan(basis) == true)
+        if (!HasMajority(basis.Main!, OfThisCluster) && !IsLeaderNamed && backup?.ReplacesMain(basis) == true)
         {
             return PlanNewCluster(backup);
         }
@@ -72,7 +77,10 @@ internal sealed class RepairPlanner
         var sources = Spaces.Select(space => SourceOf(space, backup)).ToArray();
         var main = SourceFrom("", Leader is not null || HasMajority(basis.Main!, OfThisCluster), new Copy(basis, basis.Main!));
         var steps = main.Kind == SourceKind.Majority ? StepsToGather() : StepsToRecover();
-        return new RepairPlan([main, .. sources], [.. Losses(sources, backup)], steps.Count > 0 ? steps : StepsToReplace(sources));
+        return new RepairPlan([main, .. sources], [.. Losses(sources, backup)], steps.Count > 0 ? steps : StepsToReplace(sources))
+        {
+            ForeignBackup = backup?.IsForeignTo(basis) == true ? backup.Description : null,
+        };
     }
 
     private bool IsLeaderNamed => OfThisCluster.Any(node => node.Main?.Leader is not null);
@@ -135,7 +143,7 @@ internal sealed class RepairPlanner
         }
 
         var isComplete = best is not null && !(LayoutOf(best.Replica) is { } own && latest?.HasBroughtKeys(space.Name, own) == true);
-        if (backup?.Has(space.Name) == true && (!isComplete || backup.CompareWith(space, best!.Replica) > 0))
+        if (backup?.Has(space.Name) == true && (!isComplete || backup.Replaces(basis!, space, best!.Replica)))
         {
             return backup.SourceOf(space.Name);
         }
@@ -153,7 +161,7 @@ internal sealed class RepairPlanner
         foreach (var (space, source) in Spaces.Zip(sources))
         {
             var best = CopiesOf(space).FirstOrDefault();
-            if (source.Kind == SourceKind.Backup && best is not null && backup!.CompareWith(space, best.Replica) < 0)
+            if (source.Kind == SourceKind.Backup && best is not null && !backup!.Covers(basis, space, best.Replica))
             {
                 yield return new RepairLoss(LossKind.NewerReplica, space.Name, best.Node.Name, best.Replica);
             }
@@ -185,13 +193,17 @@ internal sealed class RepairPlanner
 
     private RepairPlan PlanNewCluster(BackupEvidence backup)
     {
+        var isForeign = basis is null || backup.IsForeignTo(basis);
         var newer =
             from node in nodes
-            from stored in node.Replicas.Groups.Skip(1)
-            where stored.Replica is not null && backup.CompareWith(stored, stored.Replica) < 0
+            from stored in node.Replicas.Groups.Skip(isForeign ? 0 : 1)
+            where stored.Replica is not null && !backup.Covers(basis ?? node, stored, stored.Replica)
             select new RepairLoss(LossKind.NewerReplica, stored.Name, node.Name, stored.Replica!);
         var all = backup.SourceOf("") with { Keys = backup.Keys.Values.Sum() };
-        return new RepairPlan([all], [.. newer], [new RepairStep.RestoreCluster()]);
+        return new RepairPlan([all], [.. newer], [new RepairStep.RestoreCluster()])
+        {
+            ForeignBackup = isForeign ? backup.Description : null,
+        };
     }
 
     private List<RepairStep> StepsToRecover()

@@ -149,12 +149,7 @@ internal sealed class SpaceRecovery(
             return PartServes;
         }
 
-        return lost?.WhyNotReplace() ?? (force || lost?.IsCoveredBy(saved?.Group ?? 0, saved?.Applied ?? default) == true
-            ? null
-            : new KevaFailure(
-                KevaError.QuorumAtRisk,
-                "A replica of the space has survived, and may be newer than the backup. Nothing was done. To keep the replica, use "
-                + "keva space rebuild. To replace it with the backup, add --yes (in HTTP: force=true)."));
+        return lost?.WhyNotReplace() ?? (force ? null : await ValidateCoverageAsync(lost, backup, saved));
     }
 
     /// <summary>
@@ -172,6 +167,24 @@ internal sealed class SpaceRecovery(
         var (space, failure) = await ReplaceAsync(prefix, description, force);
         var revision = RestoredRevision.After(description.Revision, clock.GetUtcNow(), description.TakenAt);
         return space is null ? failure : await FillAsync(space, backup, revision, cancellation);
+    }
+
+    /// <summary>Returns null if the backup certainly has all writes of the surviving replicas.</summary>
+    /// <param name="lost">Null while the space is being rebuilt.</param>
+    private async Task<KevaFailure?> ValidateCoverageAsync(LostSpace? lost, BackupDescription backup, BackupSpace? saved)
+    {
+        var isOwn = backup.ClusterId == cluster.View.ClusterId
+            || (await FormerClusters.ReadAsync(cluster)).Contains(backup.ClusterId, StringComparer.Ordinal);
+        if (lost is { Best: null } || (isOwn && saved is not null && lost?.IsCoveredBy(saved.Group, saved.Applied) == true))
+        {
+            return null;
+        }
+
+        return new KevaFailure(
+            KevaError.QuorumAtRisk,
+            $"A replica of the space has survived, and may be newer than the backup{(isOwn ? "" : ", which is of another cluster")}. "
+            + "Nothing was done. To keep the replica, use keva space rebuild. "
+            + "To replace it with the backup, add --yes (in HTTP: force=true).");
     }
 
     private KevaFailure? WhyNoSurvivor(LostSpace lost, bool mayBeEmpty) => lost.Best switch

@@ -26,6 +26,9 @@ internal sealed record SurvivingNode(ReplicasModel Replicas, string? Directory)
     /// <summary>The ids of this node and of the members that it knows.</summary>
     public IEnumerable<string> KnownIds => Replicas.Members.Select(member => member.Id).Append(Id);
 
+    /// <summary>Whether this node's cluster was recovered from the given cluster.</summary>
+    public bool Succeeds(string? clusterId) => Replicas.FormerClusterIds?.Contains(clusterId, StringComparer.Ordinal) == true;
+
     /// <param name="directory">The directory. This method disposes of it.</param>
     /// <exception cref="IOException">The directory cannot be used. The message says why.</exception>
     public static async Task<SurvivingNode> ReadAsync(IStoppedDirectory directory)

@@ -91,9 +91,14 @@ public sealed class ClusterRecovery
     }
 
     /// <summary>Removes from the state what the lost nodes may have outdated. Call this once, before <see cref="Records"/>.</summary>
-    internal void PrepareState(DateTimeOffset now)
+    internal void PrepareState(NodeIdentity identity, DateTimeOffset now)
     {
-        List<TransactionStep> steps = [TransactionStep.Set(SystemKeys.RecoveredFrom, RecoveryOrigin.Encode(Survivor.LastEntry))];
+        var former = FormerClusters.Of(State, identity).Append(Survivor.Cluster.ToString());
+        List<TransactionStep> steps =
+        [
+            TransactionStep.Set(SystemKeys.RecoveredFrom, RecoveryOrigin.Encode(Survivor.LastEntry)),
+            TransactionStep.Set(SystemKeys.FormerClusters, FormerClusters.Encode(former)),
+        ];
 
         // Later orders may be lost, so only the spaces' leaders know the possible voters.
         steps.AddRange(State.Spaces.All.Select(space =>

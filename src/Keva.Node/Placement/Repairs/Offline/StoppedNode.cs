@@ -164,7 +164,7 @@ public sealed class StoppedNode : IDisposable
     /// <exception cref="IOException">The recovery failed. The message says why. The recovery can be repeated.</exception>
     public async Task RecoverAsync(ClusterId cluster, DateTimeOffset time)
     {
-        recovery.PrepareState(time);
+        recovery.PrepareState(directory.Identity, time);
         using var checkpoints = directory.OpenCheckpoints(GroupId.Zero);
         using var state = await NewCheckpoint.BeginAsync(checkpoints);
         foreach (var records in recovery.Records.Chunk(RecordsAtOnce))
@@ -208,7 +208,10 @@ public sealed class StoppedNode : IDisposable
         var members = cluster.Members.Select(one => new KnownMemberModel(one.Id.ToString(), one.Name, one.PeerAddress, one.HttpAddress));
         var origin = state.TryGet(SystemKeys.RecoveredFrom.Span, out var record) ? RecoveryOrigin.Decode(record.Value.Span) : null;
         var recoveredFrom = origin is { } entry ? OwnReplicas.ModelOf(entry) : null;
-        return new ReplicasModel(Survivor.Name, Survivor.Node.ToString(), Survivor.Cluster.ToString(), [.. members], groups, recoveredFrom);
+        return new ReplicasModel(Survivor.Name, Survivor.Node.ToString(), Survivor.Cluster.ToString(), [.. members], groups, recoveredFrom)
+        {
+            FormerClusterIds = FormerClusters.Of(state, directory.Identity),
+        };
 
         ReplicaModel ModelOf(EntryId last, ClusterConfiguration voters, long keys, Layout? layout) => new(
             OwnReplicas.ModelOf(last),

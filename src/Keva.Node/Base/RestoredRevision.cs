@@ -8,19 +8,41 @@ namespace Keva.Node.Base;
 /// </summary>
 /// <remarks>
 /// So the revision counter jumps to the number of microseconds since 1970. The old cluster's revisions could exceed that number only if the
-/// old cluster had averaged more than a million changes a second. A clock may be wrong, so the counter always jumps by at least
-/// <see cref="SmallestStep"/>. JavaScript and similar languages represent numbers exactly up to 2^53; the microsecond count stays below
-/// that limit until the year 2255.
+/// old cluster had averaged more than a million changes a second. Repairs jump by the same rule, and no further: a later restore does not
+/// know of them, and passes their revisions only because time has passed. JavaScript and similar languages represent numbers exactly up to
+/// 2^53; the microsecond count stays below that limit until the year 2255.
 /// </remarks>
 internal static class RestoredRevision
 {
+    /// <summary>The smallest jump if the clock is visibly wrong, and the unit in which revisions may run ahead of the clock.</summary>
     public const long SmallestStep = 1_000_000_000_000;
+
+    // The machines that take the steps of one repair may disagree by this many microseconds.
+    private const long MaxSkew = 60_000_000;
 
     /// <param name="revision">The last known revision.</param>
     /// <param name="now">The present time.</param>
     /// <param name="knownAt">The time of the backup that has this revision; null if the revision is from a replica.</param>
-    public static long After(long revision, DateTimeOffset now, DateTimeOffset? knownAt = null) =>
-        NumberJump.After(revision, SmallestStep, MicrosecondsOf(now), MicrosecondsOf(knownAt < now ? knownAt.Value : now));
+    public static long After(long revision, DateTimeOffset now, DateTimeOffset? knownAt = null)
+    {
+        var present = MicrosecondsOf(now);
+        var then = MicrosecondsOf(knownAt ?? now);
+        if (present < SmallestStep || present < then - MaxSkew)
+        {
+            return NumberJump.After(revision, SmallestStep, present, present);
+        }
+
+        // A fast clock or an older release may have put the revisions ahead of this clock. The lead is rounded up, so that the next jump
+        // finds the same lead, and does not add to it.
+        var ahead = revision - Math.Min(then, present);
+        var lead = ahead switch
+        {
+            < 0 => 0,
+            < MaxSkew => MaxSkew,
+            _ => ((ahead / SmallestStep) + 1) * SmallestStep,
+        };
+        return checked(present + lead);
+    }
 
     private static long MicrosecondsOf(DateTimeOffset time) => (time - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond;
 }

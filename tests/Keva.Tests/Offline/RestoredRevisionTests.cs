@@ -15,7 +15,7 @@ public sealed class RestoredRevisionTests
         var second = RestoredRevision.After(7, Now.AddHours(1));
 
         Assert.True(second - first >= 3_600L * 1_000_000);
-        Assert.True(RestoredRevision.After(first, Now) - first >= RestoredRevision.SmallestStep);
+        Assert.True(RestoredRevision.After(first, Now) > first);
     }
 
     [Theory]
@@ -30,8 +30,47 @@ public sealed class RestoredRevisionTests
 
         var starts = Enumerable.Range(0, 1_000).Select(hour => RestoredRevision.After(revision, taken.AddHours(hour), taken)).ToArray();
 
-        Assert.True(starts[0] >= revision + RestoredRevision.SmallestStep);
+        Assert.True(starts[0] > revision);
         Assert.All(starts.Zip(starts.Skip(1)), pair => Assert.Equal(3_600L * 1_000_000, pair.Second - pair.First));
+    }
+
+    [Theory]
+    [InlineData(null)]
+    [InlineData(-30)]
+    [InlineData(0)]
+    [InlineData(30)]
+    public void A_restore_begins_above_all_repairs_since_its_backup(int? daysAheadOfClock)
+    {
+        var saved = daysAheadOfClock is { } days ? RestoredRevision.After(7, Now.AddDays(days)) : 7;
+        var revision = saved;
+
+        for (var second = 1; second <= 100; second++)
+        {
+            var unseen = revision + 500_000;
+            revision = RestoredRevision.After(revision, Now.AddSeconds(second));
+            Assert.True(revision > unseen);
+        }
+
+        Assert.True(RestoredRevision.After(saved, Now.AddSeconds(101), Now) > revision);
+    }
+
+    [Fact]
+    public void Clocks_that_differ_by_seconds_put_a_repair_at_most_a_minute_ahead()
+    {
+        var recovered = RestoredRevision.After(7, Now);
+
+        var rebuilt = RestoredRevision.After(recovered, Now.AddSeconds(-5));
+
+        Assert.InRange(rebuilt, recovered + 1, RestoredRevision.After(7, Now.AddMinutes(1)));
+    }
+
+    [Fact]
+    public void Revisions_jump_a_whole_step_if_the_clock_is_visibly_wrong()
+    {
+        var revision = RestoredRevision.After(7, Now);
+
+        Assert.True(RestoredRevision.After(revision, Now.AddHours(1), Now.AddDays(1)) >= revision + RestoredRevision.SmallestStep);
+        Assert.True(RestoredRevision.After(7, DateTimeOffset.UnixEpoch.AddMinutes(1)) >= 7 + RestoredRevision.SmallestStep);
     }
 
     [Fact]

@@ -189,10 +189,10 @@ internal sealed class RefillActor : ReceiveActor, IWithTimers
         }
     }
 
-    // The lost replicas may have given out revisions that this one never saw, so the revisions continue far above those of this one.
+    // The lost replicas may have given out revisions that this one never saw, so the revisions jump ahead.
     private CheckpointMetadata Describe()
     {
-        var revision = Math.Max(space.Start.Revision, state!.Revision + RestoredRevision.SmallestStep);
+        var revision = Math.Max(space.Start.Revision, RestoredRevision.After(state!.Revision, setup.Clock.GetUtcNow()));
         var applied = new EntryId(new LogIndex(state.AppliedIndex + 1), new Term(state.AppliedTerm + 1));
         return new CheckpointMetadata(applied, revision, state.HashAt(revision), SpaceMembers.Known(space));
     }

@@ -32,16 +32,33 @@ public sealed class BackupSourceTests
         Assert.Equal(2, opening.Snapshot!.RecordCount);
     }
 
-    [Fact]
-    public async Task If_one_group_cannot_be_read_there_is_no_backup_and_no_snapshot_stays_open()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task If_one_group_cannot_be_read_there_is_no_backup_and_no_snapshot_stays_open(bool skipsUnavailable)
     {
         var opened = new ListedSnapshot(["b/1"], chunk: 1, revision: 4);
         var failure = new KevaFailure(KevaError.NotReady, "no");
         Add("b/", opened);
         groups.Add(new BackupGroup("c/"u8.ToArray(), (_, _) => Task.FromResult(new BackupOpening(null, failure))));
 
-        Assert.Equal(new BackupOpening(null, failure), await OpenAsync());
+        Assert.Equal(new BackupOpening(null, failure), await OpenAsync(skipsUnavailable));
         Assert.True(opened.Closed.Task.IsCompleted);
+    }
+
+    [Fact]
+    public async Task A_backup_includes_a_busy_group_that_serves_reads_although_its_majority_is_unknown()
+    {
+        var openings = new Queue<BackupOpening>(
+            [new(null, new KevaFailure(KevaError.Busy, "busy")), new(new ListedSnapshot(["b/1"], chunk: 1, revision: 4), null)]);
+        groups.Add(new BackupGroup("b/"u8.ToArray(), (_, _) => Task.FromResult(openings.Dequeue()))
+        {
+            ProbeAsync = () => Task.FromResult<KevaFailure?>(null),
+        });
+
+        var opening = await OpenAsync(skipsUnavailable: true);
+
+        Assert.False(Assert.Single(opening.Groups!).IsMissing);
     }
 
     [Fact]
@@ -68,7 +85,10 @@ public sealed class BackupSourceTests
     public async Task A_part_that_does_not_serve_is_named_as_missing_but_never_among_the_spaces()
     {
         layout = Moving();
-        groups.Add(new BackupGroup("part:0"u8.ToArray(), (_, _) => throw new InvalidOperationException()) { IsStopped = true });
+        groups.Add(new BackupGroup("part:0"u8.ToArray(), (_, _) => throw new InvalidOperationException())
+        {
+            ProbeAsync = () => Task.FromResult<KevaFailure?>(new(KevaError.NoLeader, "no")),
+        });
 
         var opening = await OpenAsync(skipsUnavailable: true);
 

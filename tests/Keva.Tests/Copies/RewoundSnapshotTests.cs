@@ -2,6 +2,7 @@ using System.Text;
 using Keva.Journal.Checkpoints;
 using Keva.Node.Group.State;
 using Keva.Node.Placement.Backups;
+using Keva.Raft;
 using Keva.Store;
 
 namespace Keva.Tests.Copies;
@@ -9,6 +10,8 @@ namespace Keva.Tests.Copies;
 public sealed class RewoundSnapshotTests
 {
     private const long Revision = 100;
+
+    private static readonly EntryId Applied = new(new LogIndex(7), new Term(2));
 
     [Theory]
     [InlineData(0, 1)]
@@ -22,10 +25,10 @@ public sealed class RewoundSnapshotTests
             var random = new Random(seed);
             var then = Enumerable.Range(0, keyCount).Where(_ => random.Next(2) == 0).Select(KeyOf).ToArray();
             var present = then.ToDictionary(key => key, key => RecordOf(key, revision: 1, version: 1), StringComparer.Ordinal);
-            var earlier = new EarlierRecords(Revision);
+            var earlier = new EarlierRecords(Revision, Applied);
             for (var revision = Revision + 1; revision <= Revision + keyCount; revision++)
             {
-                earlier.Add([Change(present, KeyOf(random.Next(keyCount)), revision, deletes: random.Next(2) == 0)], long.MaxValue);
+                earlier.Add([Change(present, KeyOf(random.Next(keyCount)), revision, deletes: random.Next(2) == 0)]);
             }
 
             var later = new ListedSnapshot([.. present.Keys.Order(StringComparer.Ordinal)], chunk, Revision + keyCount);
@@ -33,29 +36,18 @@ public sealed class RewoundSnapshotTests
 
             var records = await RecordsOfAsync(snapshot);
             Assert.True(earlier.IsComplete);
-            Assert.Equal(Revision, snapshot.Metadata.Revision);
+            Assert.Equal((Revision, Applied), (snapshot.Metadata.Revision, snapshot.Metadata.Applied));
             Assert.Equal(then, records.Select(record => Encoding.UTF8.GetString(record.Key.Span)), StringComparer.Ordinal);
             Assert.All(records, record => Assert.Equal(1, record.ModRevision));
         }
     }
 
     [Fact]
-    public void The_earlier_records_are_given_up_beyond_their_limit()
-    {
-        var earlier = new EarlierRecords(Revision);
-
-        earlier.Add([.. Enumerable.Range(0, 100).Select(number => Change([], KeyOf(number), Revision + 1, deletes: false))], 1000);
-
-        Assert.False(earlier.IsComplete);
-        Assert.Empty(earlier.All);
-    }
-
-    [Fact]
     public void The_earlier_records_are_given_up_if_a_change_lacks_the_record_that_it_replaced()
     {
-        var earlier = new EarlierRecords(Revision);
+        var earlier = new EarlierRecords(Revision, Applied);
 
-        earlier.Add([new KeyChange(KeyChangeKind.Set, Revision + 1, RecordOf("a", Revision + 1, version: 2))], long.MaxValue);
+        earlier.Add([new KeyChange(KeyChangeKind.Set, Revision + 1, RecordOf("a", Revision + 1, version: 2))]);
 
         Assert.False(earlier.IsComplete);
     }

@@ -54,10 +54,17 @@ internal sealed class CheckpointHistory(long maxBytes, long maxSavedBytes)
     public KeyHistory Recent => history;
 
     /// <summary>Returns the past changes to add to the next checkpoint, and those to remove from it.</summary>
-    public HistoryDelta Take()
+    /// <param name="revision">The revision of that checkpoint.</param>
+    public HistoryDelta Take(long revision = long.MaxValue)
     {
+        if (saved.FirstRevision > revision)
+        {
+            return TakeNone();
+        }
+
         var from = saved.From;
         var added = saved.After(Math.Max(from, kept?.Last ?? 0));
+        added = saved.Revision > revision ? [.. added.TakeWhile(change => change.Revision <= revision)] : added;
         keptAfterWrite = saved.FirstRevision is { } first ? (first, added.Count > 0 ? added[^1].Revision : kept!.Value.Last) : null;
         return new HistoryDelta(kept?.First <= from ? from : null, added)
         {

@@ -36,6 +36,9 @@ internal sealed class CheckpointLag(JournalSettings settings, long checkpointed)
     /// <summary>The last index that the checkpoint covers.</summary>
     public long Checkpointed { get; private set; } = checkpointed;
 
+    /// <summary>The total size of the applied commands.</summary>
+    public long AppliedBytes => appliedBytes;
+
     /// <summary>The memory that the running checkpoint write will free.</summary>
     public long BytesBeingWritten => running?.Bytes ?? 0;
 
@@ -68,10 +71,13 @@ internal sealed class CheckpointLag(JournalSettings settings, long checkpointed)
     public void OnApplied(int commandBytes) => appliedBytes += commandBytes;
 
     /// <summary>Call this before the delta is taken from the state.</summary>
-    public void OnWriteBegins(StateMachine state)
+    /// <param name="cut">The delta, if it was taken earlier; otherwise null.</param>
+    public void OnWriteBegins(StateMachine state, CutDelta? cut)
     {
-        running = (state.AppliedIndex, BytesWaiting(state));
-        bytesAtBegin = appliedBytes;
+        running = cut is null
+            ? (state.AppliedIndex, BytesWaiting(state))
+            : (cut.Delta.Metadata.AppliedIndex, cut.AppliedBytes - checkpointedBytes);
+        bytesAtBegin = cut?.AppliedBytes ?? appliedBytes;
         worthwhileAtBegin = worthwhileBytes;
         worthwhileBytes = 0;
         nextEstimateAt = FewestKeysToEstimate;

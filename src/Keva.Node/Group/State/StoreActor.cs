@@ -84,7 +84,7 @@ public sealed class StoreActor : UntypedActor, IWithTimers
     private readonly CheckpointHistory history;
     private readonly ChangesSince changesSince;
     private readonly CheckpointWaits waits = new();
-    private readonly List<EarlierRecords> earlier = [];
+    private readonly CheckpointCuts cuts;
     private readonly CheckpointLag lag;
     private readonly NodeMemory.Account memory;
     private readonly EvictableCount evictable;
@@ -130,14 +130,13 @@ public sealed class StoreActor : UntypedActor, IWithTimers
         ShowStatistics();
         history = new CheckpointHistory(setup.HistoryBytes, memory.Node.Budgets.SavedHistoryBytes);
         changesSince = history.Since;
+        cuts = new CheckpointCuts(setup.Checkpoints, history.Recent, lag);
         BeginHistory();
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
 
     private EntryId LastApplied => new(new LogIndex(state.AppliedIndex), new Term(state.AppliedTerm));
-
-    private long MaxEarlierBytes => memory.Node.Budgets.UnreadAnswerBytes / memory.Node.GroupCount;
 
     protected override void OnReceive(object received)
     {
@@ -151,8 +150,7 @@ public sealed class StoreActor : UntypedActor, IWithTimers
             case LookAtCheckpoint: OnLookAtCheckpoint(); break;
             case CheckpointWritten message: OnCheckpointWritten(message); break;
             case BringCheckpoint: OnBringCheckpoint(); break;
-            case CollectEarlierRecords message: OnCollect(message.Records); break;
-            case ReleaseEarlierRecords message: OnRelease(message.Records); break;
+            case CheckpointCut message: OnCut(message); break;
             case PrepareReplacement: OnPrepareReplacement(); break;
             case CheckpointWanted: BeginCheckpointUnlessPostponed(); break;
             case WeighWrites message: OnWeigh(message); break;
@@ -177,6 +175,8 @@ public sealed class StoreActor : UntypedActor, IWithTimers
         PlanCountOfEvictable();
     }
 
+    protected override void PostStop() => cuts.Reset(publishedRevision);
+
     private void OnApply(ApplyEntries message)
     {
         consensus = Sender;
@@ -189,6 +189,7 @@ public sealed class StoreActor : UntypedActor, IWithTimers
             if (entry.Kind == EntryKind.Command)
             {
                 lag.OnApplied(entry.Payload.Length);
+                var before = (Entry: LastApplied, Changes: changes.Count);
                 var result = state.Apply(entry.Index.Value, entry.Term.Value, entry.Payload, changes);
                 hasExpired |= result.Kind == CommandKind.EndDue;
                 if (result.Kind == CommandKinds.Advance)
@@ -196,6 +197,12 @@ public sealed class StoreActor : UntypedActor, IWithTimers
                     KeepPastForOtherGroups(changes);
                 }
 
+                if (changes.Count > before.Changes)
+                {
+                    cuts.OnChanged(before.Entry, state.Revision, setup.Revisions.IsInUse);
+                }
+
+                cuts.TakeDue(state, configuration, changes);
                 time.OnApplied(entry.Term.Value, result.Time);
                 if (result.Origin.Session == setup.Session)
                 {
@@ -227,14 +234,19 @@ public sealed class StoreActor : UntypedActor, IWithTimers
         ServeWaitingReads();
         var isOutdated = hasExpired || terms != (state.AppliedTerm, time.Term);
         LookAtExpiriesAfter(expiries.Plan(state.FirstEnd, time.NowIn(state.AppliedTerm), isOutdated));
+        CheckpointIfDue();
+        ShowStatistics();
+        PlanCountOfEvictable();
+    }
+
+    private void CheckpointIfDue()
+    {
         lag.OnChanged(state);
+        ServeCuts();
         if (lag.IsLong(state))
         {
             BeginCheckpointUnlessPostponed();
         }
-
-        ShowStatistics();
-        PlanCountOfEvictable();
     }
 
     /// <param name="changes">The new changes. If there are none, the histories only shrink to their share of the node's memory.</param>
@@ -247,11 +259,6 @@ public sealed class StoreActor : UntypedActor, IWithTimers
         {
             publishedRevision = state.Revision;
             history.Add(changes, state.Revision, share);
-            foreach (var records in earlier)
-            {
-                records.Add(changes, MaxEarlierBytes);
-            }
-
             watching.Tell(new KeysChanged(changes, state.Revision)
             {
                 HistoryBytes = history.MaxBytes,
@@ -346,7 +353,7 @@ public sealed class StoreActor : UntypedActor, IWithTimers
             state.KeepPreviousRecords();
         }
 
-        earlier.ForEach(records => records.GiveUp());
+        cuts.Reset(state.Revision);
         var before = state.TakeChangesBefore();
         publishedRevision = state.Revision;
         history.Begin(state.Revision, before);
@@ -478,21 +485,23 @@ public sealed class StoreActor : UntypedActor, IWithTimers
         }
 
         looksSincePass = 0;
-        lag.OnWriteBegins(state);
-        var taken = delta = state.TakeDelta();
+        var cut = cuts.Next;
+        var members = cut?.Configuration ?? configuration;
+        lag.OnWriteBegins(state, cut);
+        var taken = delta = cut?.Delta ?? state.TakeDelta();
         ShowLog();
 
         // Members that run older releases cannot load a state that contains records of past changes.
         var past = HistoryDelta.None;
-        if (configuration.CommandVersion >= CommandVersions.Of(CommandKind.TimedTransaction))
+        if (members.CommandVersion >= CommandVersions.Of(CommandKind.TimedTransaction))
         {
-            past = isPostponed ? history.TakeNone() : history.Take();
+            past = isPostponed ? history.TakeNone() : history.Take(taken.Metadata.Revision);
         }
 
         var self = Self;
         setup.Checkpoints.Write(
             () => CheckpointRecords.ChangesOf(taken, past),
-            CheckpointRecords.Describe(taken.Metadata, configuration),
+            CheckpointRecords.Describe(taken.Metadata, members),
             problem => self.Tell(new CheckpointWritten(problem), ActorRefs.NoSender));
     }
 
@@ -512,6 +521,7 @@ public sealed class StoreActor : UntypedActor, IWithTimers
             // The next write of the checkpoint includes these changes. That write starts at the next periodic check instead of after a
             // whole checkpoint interval, because the journal grows until a write succeeds.
             state.ReturnDelta(written);
+            cuts.OnWriteFailed(message.Problem);
             looksSincePass = looksPerInterval;
             NodeLog.CheckpointPostponed(setup.Logger, message.Problem.Message);
         }
@@ -535,25 +545,34 @@ public sealed class StoreActor : UntypedActor, IWithTimers
         AnswerWaits();
     }
 
-    private void OnCollect(EarlierRecords records)
+    private void OnCut(CheckpointCut cut)
     {
-        if (records.Revision < history.Recent.From)
+        if (isLoading)
         {
-            records.GiveUp();
+            cut.Fail("the replica is loading a snapshot");
+            return;
         }
 
-        records.Add(history.Recent.After(records.Revision), MaxEarlierBytes);
-        earlier.Add(records);
+        cuts.Add(cut);
+        cuts.TakeDue(state, configuration, []);
+        ServeCuts();
     }
 
-    private void OnRelease(EarlierRecords records)
+    private void ServeCuts()
     {
-        earlier.Remove(records);
-        Sender.Tell(records);
+        if (delta is null && !preparingReplacement)
+        {
+            cuts.OpenWritten();
+            if (cuts.Next is not null)
+            {
+                BeginCheckpoint();
+            }
+        }
     }
 
     private void AnswerWaits(StorageProblem? problem = null)
     {
+        ServeCuts();
         if (waits.Answer(lag.Checkpointed, problem))
         {
             BeginCheckpoint();

@@ -5,7 +5,6 @@ using Keva.Node.Base.Text;
 using Keva.Node.Copies;
 using Keva.Node.Gateway;
 using Keva.Node.Hosting;
-using Keva.Node.Routing;
 using Keva.Store;
 using Keva.Store.Layouts;
 
@@ -38,7 +37,7 @@ internal readonly record struct BackupOpening(ICheckpointSnapshot? Snapshot, Kev
 }
 
 /// <summary>Opens a snapshot that has all writes that the group acknowledged before the call.</summary>
-/// <param name="revision">A revision that the group has reached, at which the snapshot shows the keys; 0 for any.</param>
+/// <param name="revision">The revision at which the snapshot shows the keys; 0 for any. The group may reach it only later.</param>
 internal delegate Task<BackupOpening> OpenSnapshotAt(long revision, CancellationToken cancellation);
 
 /// <summary>What a backup needs to know about one Raft group.</summary>
@@ -52,8 +51,8 @@ internal sealed record BackupGroup(ReadOnlyMemory<byte> Prefix, OpenSnapshotAt O
     /// <inheritdoc cref="BackupSpace.Replicas"/>
     public int Replicas { get; init; }
 
-    /// <summary>Whether the group is known to have no majority, so that opening a snapshot would only run into a timeout.</summary>
-    public bool IsStopped { get; init; }
+    /// <summary>Reads from the group, and returns why that fails. Null if the group is known to have a majority.</summary>
+    public Func<Task<KevaFailure?>>? ProbeAsync { get; init; }
 
     /// <summary>Whether this is a space that waits for its keys from a backup. No node has any of its keys.</summary>
     public bool AwaitsRestore { get; init; }
@@ -79,6 +78,9 @@ internal sealed class BackupSource(
 
     private const int Attempts = 5;
 
+    // How far ahead the revision of each try lies (see BackupRevision). Members of release 0.5 can serve only the first try.
+    private static readonly TimeSpan[] Leads = [TimeSpan.Zero, TimeSpan.FromSeconds(0.5), TimeSpan.FromSeconds(2), TimeSpan.FromSeconds(6)];
+
     private static readonly KevaFailure Restoring = new(
         KevaError.PreconditionFailed, "A backup is being restored into this cluster, so it does not have all its keys yet.");
 
@@ -89,13 +91,12 @@ internal sealed class BackupSource(
     private static readonly KevaFailure KeepsChanging = new(
         KevaError.NotReady, "Keys kept moving between Raft groups while the backup began; try again.");
 
-    /// <summary>Brings the named groups to one revision. Returns null if they share no order of revisions.</summary>
-    public Func<IEnumerable<string>, Task<Moment?>> ReachAsync { get; init; } = static _ => Task.FromResult<Moment?>(null);
+    /// <summary>Without this, each group is shown at a revision of its own.</summary>
+    public BackupRevision? Revisions { get; init; }
 
     public static KevaFailure Needing(string group, KevaFailure failure) => group.Length == 0 ? failure : failure with
     {
-        Message = $"The backup failed, because it needs {NameList.OfSpaces([group])}: {failure.Message.TrimEnd('.')}. "
-            + "To back up the rest, add --skip-unavailable (in HTTP: ?skip-unavailable=true).",
+        Message = $"The backup failed, because it needs {NameList.OfSpaces([group])}: {failure.Message.TrimEnd('.')}.",
     };
 
     /// <param name="skipsUnavailable">Whether to leave out the spaces and parts that do not serve, instead of failing.</param>
@@ -165,26 +166,58 @@ internal sealed class BackupSource(
         return failure is null ? null : new BackupOpening(null, failure);
     }
 
+    /// <summary>A group is unavailable only if it has no known majority, and also fails a read. A busy group may do either.</summary>
     private async Task<BackupOpening> OpenGroupsAsync(Layout? present, bool skipsUnavailable, CancellationToken cancellation)
     {
         var named = present?.Groups.Append("").ToHashSet(StringComparer.Ordinal);
-        var all = groups().Where(group => named?.Contains(group.Name) != false).ToArray();
-        var asked = all.Where(group => !IsOptional(group) || !(group.IsStopped || group.AwaitsRestore)).ToArray();
-        var moment = asked.Length == 0 ? null : await ReachAsync(asked.Select(group => group.Name));
-        if (asked.FirstOrDefault(group => !IsOptional(group) && moment?.Failures.ContainsKey(group.Name) == true) is { } needed)
+        var opening = default(BackupOpening);
+        foreach (var lead in Leads)
+        {
+            cancellation.ThrowIfCancellationRequested();
+            var all = groups().Where(group => named?.Contains(group.Name) != false).ToArray();
+            var probes = await Task.WhenAll(all.Where(group => !group.AwaitsRestore)
+                .Select(async group => (Group: group, Failure: group.ProbeAsync is null ? null : await group.ProbeAsync())));
+            if (!skipsUnavailable && probes.FirstOrDefault(probe => probe.Failure is not null) is ({ } needed, { } reason))
+            {
+                var advice = "To back up the rest, add --skip-unavailable (in HTTP: ?skip-unavailable=true)";
+                return new BackupOpening(null, Needing(needed.Name, reason with { Message = $"{reason.Message.TrimEnd('.')}. {advice}" }));
+            }
+
+            var asked = probes.Where(probe => probe.Failure is null).Select(probe => probe.Group).ToArray();
+            opening = await OpenTogetherAsync(all, asked, present, lead, cancellation);
+            if (opening.Failure?.Error is not (KevaError.NotReady or KevaError.NoLeader or KevaError.Busy)
+                || layout()?.Number != present?.Number)
+            {
+                break;
+            }
+        }
+
+        return opening;
+    }
+
+    /// <summary>Fails unless each of the asked groups opens.</summary>
+    private async Task<BackupOpening> OpenTogetherAsync(
+        BackupGroup[] all, BackupGroup[] asked, Layout? present, TimeSpan lead, CancellationToken cancellation)
+    {
+        var moment = asked.Length == 0 || Revisions is null ? null : await Revisions.ChooseAsync(asked, lead);
+        if (asked.FirstOrDefault(group => moment?.Failures.ContainsKey(group.Name) == true) is { } needed)
         {
             return new BackupOpening(null, Needing(needed.Name, moment!.Failures[needed.Name]));
         }
 
-        // The groups open together, because each must keep the changes since the common revision until it has opened.
-        var openings = all.Select(group => asked.Contains(group) && moment?.Failures.ContainsKey(group.Name) != true
+        var openings = all.Select(group => asked.Contains(group)
             ? group.OpenAsync(moment?.Revision ?? 0, cancellation)
             : Task.FromResult(default(BackupOpening))).ToArray();
+        if (moment is not null && lead > TimeSpan.Zero)
+        {
+            await Revisions!.AdvanceAsync(asked, moment.Revision, lead);
+        }
+
         var whole = default(BackupOpening);
         try
         {
             var opened = all.Zip(await Task.WhenAll(openings)).ToArray();
-            return whole = opened.FirstOrDefault(one => one.Second.Snapshot is null && !IsOptional(one.First)) is ({ }, var failed)
+            return whole = opened.FirstOrDefault(one => one.Second.Snapshot is null && asked.Contains(one.First)) is ({ }, var failed)
                 ? failed
                 : Merge(opened, present) with { IsOrdered = moment is not null };
         }
@@ -195,8 +228,6 @@ internal sealed class BackupSource(
                 (await opening).Snapshot?.Dispose();
             }
         }
-
-        bool IsOptional(BackupGroup group) => group.AwaitsRestore || (skipsUnavailable && !group.Prefix.IsEmpty);
     }
 
     private static BackupOpening Merge((BackupGroup Group, BackupOpening Opening)[] all, Layout? present)

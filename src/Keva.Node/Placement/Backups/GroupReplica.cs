@@ -1,7 +1,6 @@
 using Akka.Actor;
 using Keva.Journal;
 using Keva.Journal.Checkpoints;
-using Keva.Node.Base.Dispatch;
 using Keva.Node.Gateway;
 using Keva.Node.Group.State;
 using Keva.Node.State;
@@ -12,7 +11,7 @@ namespace Keva.Node.Placement.Backups;
 /// <param name="Group">Answers linearizable reads of the group.</param>
 /// <param name="Store">The actor with the group's state.</param>
 /// <param name="Checkpoints">The group's checkpoint.</param>
-internal sealed record GroupReplica(IKeyValueService Group, IActorRef Store, ICheckpointStore Checkpoints)
+internal sealed record GroupReplica(IKeyValueService Group, IActorRef Store, ICheckpointStore Checkpoints, TimeProvider Clock)
 {
     /// <summary>
     /// The size of the chunks that are read and sent. Chunks are small so that handling one hardly delays the node's other work.
@@ -22,44 +21,30 @@ internal sealed record GroupReplica(IKeyValueService Group, IActorRef Store, ICh
     // This timeout is long enough for writing the checkpoint of a large store to a slow disk.
     private static readonly TimeSpan MaxPass = TimeSpan.FromMinutes(5);
 
-    /// <summary>
-    /// Brings the checkpoint up to date with all writes that the group acknowledged before the call, and opens a snapshot of the
-    /// checkpoint. Writes continue meanwhile, and do not change the snapshot.
-    /// </summary>
-    /// <param name="revision">A revision that the group has reached, at which the snapshot shows the keys; 0 for any.</param>
-    public async Task<BackupOpening> OpenAsync(long revision, CancellationToken cancellation)
+    // A backup advances all groups to its revision within seconds, unless its node has died or this replica is cut off.
+    private static readonly TimeSpan ReachTimeout = TimeSpan.FromSeconds(20);
+
+    /// <inheritdoc cref="OpenSnapshotAt"/>
+    public Task<BackupOpening> OpenAsync(long revision, CancellationToken cancellation) =>
+        revision == 0 ? OpenLatestAsync(cancellation) : OpenAtAsync(revision, cancellation);
+
+    private async Task<BackupOpening> OpenAtAsync(long revision, CancellationToken cancellation)
     {
-        if (revision == 0)
-        {
-            return await OpenLatestAsync(cancellation);
-        }
+        var cut = new CheckpointCut(revision, ChunkBytes);
+        await using var cancelled = cancellation.Register(() => cut.Fail("the backup was cancelled"));
+        await using var unreached = Clock.CreateTimer(_ => FailUnlessReached(), state: null, ReachTimeout, Timeout.InfiniteTimeSpan);
+        await using var late = Clock.CreateTimer(_ => cut.Fail("the disk is too slow"), state: null, MaxPass, Timeout.InfiniteTimeSpan);
+        Store.Tell(cut, ActorRefs.NoSender);
+        var opening = OpeningOf(await cut.Opened);
+        return opening.Snapshot is { } snapshot ? new BackupOpening(new RewoundSnapshot(snapshot, cut.Earlier!), null) : opening;
 
-        var earlier = new EarlierRecords(revision);
-        Store.Tell(new CollectEarlierRecords(earlier), ActorRefs.NoSender);
-        BackupOpening opening;
-        Task<EarlierRecords?> release;
-        try
+        void FailUnlessReached()
         {
-            opening = await OpenLatestAsync(cancellation);
+            if (cut.Earlier is null)
+            {
+                cut.Fail("the replica did not reach the backup's revision in time");
+            }
         }
-        finally
-        {
-            release = Store.AskLightly<EarlierRecords?>(new ReleaseEarlierRecords(earlier), MaxPass, inTurn: false, static _ => null);
-        }
-
-        if (opening.Snapshot is not { } snapshot)
-        {
-            return opening;
-        }
-
-        if (await release is { IsComplete: true } && snapshot.Metadata.Revision >= revision)
-        {
-            return new BackupOpening(new RewoundSnapshot(snapshot, earlier), null);
-        }
-
-        snapshot.Dispose();
-        return new BackupOpening(null, new KevaFailure(
-            KevaError.NotReady, $"More keys changed while the backup began than {Group.View.SelfName} can keep; try again."));
     }
 
     private async Task<BackupOpening> OpenLatestAsync(CancellationToken cancellation)
@@ -87,11 +72,15 @@ internal sealed record GroupReplica(IKeyValueService Group, IActorRef Store, ICh
 
         var opening = new TaskCompletionSource<SnapshotOpening>(TaskCreationOptions.RunContinuationsAsynchronously);
         Checkpoints.OpenSnapshot(ChunkBytes, opening.SetResult);
-        var opened = await opening.Task;
-        return opened.Snapshot is { } snapshot
-            ? new BackupOpening(snapshot, null)
-            : new BackupOpening(null, opened.Problem is { } reason ? FailureOf(reason) : BackupSource.NoData);
+        return OpeningOf(await opening.Task);
     }
+
+    private BackupOpening OpeningOf(SnapshotOpening opened) => opened switch
+    {
+        { Snapshot: { } snapshot } => new BackupOpening(snapshot, null),
+        { Problem: { } problem } => new BackupOpening(null, FailureOf(problem)),
+        _ => new BackupOpening(null, BackupSource.NoData),
+    };
 
     private KevaFailure FailureOf(StorageProblem problem) => problem.Kind == StorageProblemKind.DiskFull
         ? new KevaFailure(

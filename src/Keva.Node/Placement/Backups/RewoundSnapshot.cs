@@ -16,7 +16,7 @@ internal sealed class RewoundSnapshot(ICheckpointSnapshot snapshot, EarlierRecor
     private long nextChunk;
     private bool hasMoreChunks = true;
 
-    public CheckpointMetadata Metadata { get; } = snapshot.Metadata with { Revision = earlier.Revision };
+    public CheckpointMetadata Metadata { get; } = snapshot.Metadata with { Applied = earlier.Applied, Revision = earlier.Revision };
 
     /// <summary>An upper bound.</summary>
     public long RecordCount { get; } = snapshot.RecordCount + earlier.All.Count;

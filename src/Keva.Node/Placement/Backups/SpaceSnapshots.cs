@@ -12,21 +12,23 @@ namespace Keva.Node.Placement.Backups;
 /// <param name="directory">The spaces, and the routes to them.</param>
 /// <param name="timeout">The timeout for a request to a space.</param>
 /// <param name="clock">Schedules the keep-alive messages to a member that holds a snapshot open.</param>
-internal sealed class SpaceSnapshots(SpaceDirectory directory, TimeSpan timeout, TimeProvider clock)
+internal sealed class SpaceSnapshots(GroupStores stores, SpaceDirectory directory, TimeSpan timeout, TimeProvider clock)
 {
     /// <summary>All spaces and parts, in the order of their names.</summary>
     public IEnumerable<BackupGroup> GroupsOf(ClusterView view)
     {
-        var stopped = view.JudgeSpaces().Where(space => space.HasMajority == false).Select(space => space.Group).ToHashSet();
+        var healthy = view.JudgeSpaces().Where(space => space.HasMajority == true).Select(space => space.Group).ToHashSet();
         var table = directory.Table;
         return table.All.Select(space => new BackupGroup(space.Prefix, (revision, cancellation) => OpenAsync(space, revision, cancellation))
         {
             Number = space.Group,
             Replicas = BackupSpace.ReplicasOf(space),
-            IsStopped = stopped.Contains(space.Group),
+            ProbeAsync = healthy.Contains(space.Group) ? null : () => ProbeAsync(space),
             AwaitsRestore = !space.IsPart && table.RefillOf(space) is { Origin: null },
         });
     }
+
+    private async Task<KevaFailure?> ProbeAsync(Space space) => (await stores.ReadRevisionAsync(space, ReadConsistency.Linearizable)).Error;
 
     private async Task<BackupOpening> OpenAsync(Space space, long revision, CancellationToken cancellation)
     {
@@ -36,7 +38,7 @@ internal sealed class SpaceSnapshots(SpaceDirectory directory, TimeSpan timeout,
         {
             null => new BackupOpening(null, new KevaFailure(KevaError.NotReady, "The space has just been created or deleted; try again.")),
             { Replica: { } replica, Gateway: var gateway, Views: var views } => await new GroupReplica(
-                new KeyValueService(gateway, views, timeout), replica.Store, replica.Checkpoints).OpenAsync(revision, cancellation),
+                new KeyValueService(gateway, views, timeout), replica.Store, replica.Checkpoints, clock).OpenAsync(revision, cancellation),
             { Gateway: var members } => await RemoteSnapshot.OpenAsync(members, name, revision, timeout, clock, cancellation),
         };
         return opening.Failure is { } failure

@@ -222,7 +222,7 @@ internal sealed class SpaceReplicaActor : ReceiveActor
         {
             var serving = new KeyValueService(host.Gateway, views, setup.Gateway.RequestTimeout);
             var node = setup.Identity.Self;
-            var replica = new GroupReplica(serving, host.Actors!.Store, checkpoints);
+            var replica = new GroupReplica(serving, host.Actors!.Store, checkpoints, setup.Clock);
             var firstNumber = setup.Random.NextInt64(long.MaxValue / 2);
             var props = ActorProps.Of(() => new SpaceSnapshotsActor(node, replica.OpenAsync, setup.Now, firstNumber));
             snapshots = Context.ActorOf(props, "backups");

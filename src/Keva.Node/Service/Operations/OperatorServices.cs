@@ -33,7 +33,7 @@ internal sealed class OperatorServices
         var uses = new UseSurvey(actors, Views, setup.ServesEtcd);
         var replicas = new ReplicaSurvey(Views, Directory, actors, clock);
         var barrier = new ReplicaBarrier(Views, Directory, actors, clock);
-        snapshots = new SpaceSnapshots(Directory, setup.RequestTimeout + ServiceSetup.AnswerGrace, clock);
+        snapshots = new SpaceSnapshots(groups, Directory, setup.RequestTimeout + ServiceSetup.AnswerGrace, clock);
         Upgrade = upgrade;
         Members = new ClusterService(setup.NodeActor, actors, Views, MembershipTimeout, setup.OnLeft);
         Gossip = new GossipService(actors, setup.RequestTimeout);
@@ -52,7 +52,7 @@ internal sealed class OperatorServices
         Backups = new BackupSource(
             groups.Main, GroupsOfBackup, () => GroupsWithoutLayout.LayoutToCopy(Directory.Table), new MoveHold(groups.Main).SetAsync)
         {
-            ReachAsync = ReachOneRevisionAsync,
+            Revisions = new BackupRevision(groups, Directory, clock),
         };
         Restore = new SpreadRestore(keys, groups, Layouts, Directory, clock);
         MissingKeys = new MissingKeys(keys, Directory, clock);
@@ -89,12 +89,10 @@ internal sealed class OperatorServices
 
     private DateTimeOffset? NewestWriteAt() => Views.LastContact(setup.Clock) ?? setup.LastWriteBeforeStart;
 
-    private async Task<Moment?> ReachOneRevisionAsync(IEnumerable<string> names) => Directory.Revisions.IsInUse
-        ? await new CommonRevision(groups, Directory)
-            .ReachAsync([.. names.Select(Directory.Table.Named).Distinct()], ReadConsistency.Linearizable)
-        : null;
-
     private IReadOnlyList<BackupGroup> GroupsOfBackup() => setup.Actors.TryGet<StoreActor>(out var state)
-        ? [new(default, new GroupReplica(groups.Main, state, setup.Checkpoints).OpenAsync), .. snapshots.GroupsOf(Views.Current)]
+        ? [
+            new(default, new GroupReplica(groups.Main, state, setup.Checkpoints, setup.Clock).OpenAsync),
+            .. snapshots.GroupsOf(Views.Current),
+        ]
         : [];
 }

@@ -1,0 +1,41 @@
+using Keva.Node.Base;
+using Keva.Node.Base.Contracts;
+using Keva.Node.Gateway;
+using Keva.Node.Routing;
+
+namespace Keva.Node.Placement.Backups;
+
+/// <summary>
+/// Chooses the revision at which a backup shows all groups. The present revision is quick, but a busy group may have forgotten it by the
+/// time it is asked. A revision that lies ahead needs no history, because each group hears of it in advance.
+/// </summary>
+internal sealed class BackupRevision(GroupStores stores, SpaceDirectory directory, TimeProvider clock)
+{
+    private static readonly TimeSpan AdvanceTimeout = TimeSpan.FromSeconds(5);
+
+    /// <summary>The revision includes all acknowledged writes. Returns null if the groups share no order of revisions.</summary>
+    /// <param name="lead">How far the revision lies ahead. Unless this is zero, <see cref="AdvanceAsync"/> must follow.</param>
+    public async Task<Moment?> ChooseAsync(IEnumerable<BackupGroup> groups, TimeSpan lead)
+    {
+        if (!directory.Revisions.IsInUse)
+        {
+            return null;
+        }
+
+        var present = await ReachAsync(groups, revision: 0);
+        return lead == TimeSpan.Zero
+            ? present
+            : present with { Revision = directory.Revisions.Now + ((long)lead.TotalMilliseconds * RevisionClock.PerMillisecond) };
+    }
+
+    /// <summary>Brings the idle groups to the revision when its time has come. A group that stays behind fails its own snapshot.</summary>
+    public async Task AdvanceAsync(IEnumerable<BackupGroup> groups, long revision, TimeSpan lead)
+    {
+        await Task.Delay(lead, clock, CancellationToken.None);
+        directory.Revisions.Meet(revision);
+        await Polling.UntilAsync(() => ReachAsync(groups, revision), moment => moment.Failures.Count == 0, AdvanceTimeout, clock);
+    }
+
+    private Task<Moment> ReachAsync(IEnumerable<BackupGroup> groups, long revision) => new CommonRevision(stores, directory)
+        .ReachAsync([.. groups.Select(group => directory.Table.Named(group.Name)).Distinct()], ReadConsistency.Linearizable, revision);
+}

@@ -1,6 +1,6 @@
 namespace Keva.Journal.Storage;
 
-/// <summary>Replaces a small file atomically: after a crash, the file has either its old content or the new one.</summary>
+/// <summary>Replaces a file atomically: after a crash, the file has either its old content or the new one.</summary>
 internal static class AtomicFile
 {
     /// <summary>The suffix of the temporary file, which may remain after a failure or a crash.</summary>
@@ -9,6 +9,13 @@ internal static class AtomicFile
     /// <param name="isSecret">Whether only the owner may read the file on Unix.</param>
     /// <exception cref="IOException">The disk is full or failed. The file has its old content or the new one.</exception>
     public static void Write(string path, ReadOnlySpan<byte> content, bool isSecret = false)
+    {
+        var bytes = content.ToArray();
+        Write(path, file => file.Write(bytes), isSecret);
+    }
+
+    /// <inheritdoc cref="Write(string, ReadOnlySpan{byte}, bool)"/>
+    public static void Write(string path, Action<Stream> write, bool isSecret)
     {
         var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write, BufferSize = 0 };
         if (isSecret && !OperatingSystem.IsWindows())
@@ -20,7 +27,7 @@ internal static class AtomicFile
         File.Delete(temporary);
         using (var file = new FileStream(temporary, options))
         {
-            file.Write(content);
+            write(file);
             FileSync.Flush(file.SafeFileHandle, temporary);
         }
 

@@ -1,5 +1,6 @@
 using Keva.Journal.Checkpoints;
 using Keva.Journal.Directories;
+using Keva.Node.Base.Contracts;
 using Keva.Node.Clustering;
 using Keva.Node.Gossip;
 using Keva.Node.Journaling;
@@ -51,6 +52,8 @@ public sealed record NodePorts(
 
     /// <summary>When the journal was last written before this process started; null if that is not known.</summary>
     internal DateTimeOffset? LastWriteBeforeStart { get; init; }
+
+    internal SaveFile SaveFile { get; init; } = static (_, _, completed) => completed("the node has no working directory");
 
     /// <summary>Closes and deletes the checkpoint store of a space that no longer exists.</summary>
     public Action<GroupId> DeleteSpaceCheckpoints { get; init; } = static _ => { };

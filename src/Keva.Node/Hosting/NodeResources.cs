@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using Keva.Journal;
 using Keva.Journal.Checkpoints;
 using Keva.Journal.Directories;
+using Keva.Journal.Storage;
 using Keva.Node.Base.Security;
 using Keva.Node.Configuration;
 using Keva.Node.Gateway;
@@ -62,6 +63,7 @@ internal sealed class NodeResources : IAsyncDisposable
             SpaceCheckpoints = OpenSpaceCheckpoints,
             HasSpaceCheckpoint = space => File.Exists(directory.CheckpointPathOf(space)),
             DeleteSpaceCheckpoints = DeleteSpaceCheckpoints,
+            SaveFile = SaveFile,
             LastWriteBeforeStart = directory.LastWrite,
         };
     }
@@ -171,6 +173,19 @@ internal sealed class NodeResources : IAsyncDisposable
             });
         }
     }
+
+    private void SaveFile(string name, Action<Stream> write, Action<string?> completed) => _ = Task.Run(() =>
+    {
+        try
+        {
+            AtomicFile.Write(Path.Combine(directory.DirectoryPath, name), write, isSecret: true);
+            completed(null);
+        }
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
+        {
+            completed(exception.Message);
+        }
+    });
 
     private ClusterView InitialView()
     {

@@ -38,6 +38,9 @@ internal sealed class SimulatedMachine(int number, DiskPlan plan, Dice dice)
 
     public SimulatedCheckpointDisk Checkpoint { get; } = new();
 
+    /// <summary>The other files of the working directory, by their names.</summary>
+    public Dictionary<string, byte[]> Files { get; } = new(StringComparer.Ordinal);
+
     public SimulatedIdentity Identity => identity;
 
     public DurableLog Durable { get; private set; } = new($"n{number}");
@@ -109,6 +112,14 @@ internal sealed class SimulatedMachine(int number, DiskPlan plan, Dice dice)
         return disk;
     }
 
+    public void SaveFile(string name, Action<Stream> write, Action<string?> completed)
+    {
+        using var content = new MemoryStream();
+        write(content);
+        Files[name] = content.ToArray();
+        completed(null);
+    }
+
     /// <summary>Repairs the disk: it has its normal speed, free space and no faults.</summary>
     public void MendDisk()
     {
@@ -132,6 +143,7 @@ internal sealed class SimulatedMachine(int number, DiskPlan plan, Dice dice)
         Journal.Wipe();
         Checkpoint.Wipe();
         spaces.Clear();
+        Files.Clear();
         logsOfSpaces.Clear();
         Damage = null;
         Configuration = null;

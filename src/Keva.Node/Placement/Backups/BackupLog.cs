@@ -17,4 +17,11 @@ internal static partial class BackupLog
         "A backup failed: its client received less than 1 MiB a second for too long. "
         + "Write the backup to a machine near the node, and copy it from there")]
     public static partial void ClientTooSlow(ILogger logger);
+
+    [LoggerMessage(3203, LogLevel.Information, "A repair has replaced the replica of '{Space}'. Its keys are now in the file {File}")]
+    public static partial void ReplicaSetAside(ILogger logger, string space, string file);
+
+    [LoggerMessage(
+        3204, LogLevel.Warning, "The replaced replica of '{Space}' cannot be saved. The node keeps it, and will try again: {Problem}")]
+    public static partial void ReplicaNotSetAside(ILogger logger, string space, string problem);
 }

@@ -27,8 +27,8 @@ internal sealed class HostedSpaces(IActorContext context, SpaceReplicaSetup setu
     // checkpoint file open.
     private readonly Dictionary<uint, ICheckpointStore> checkpoints = [];
 
-    // The actors that are still running although their space is no longer in the table, each with the number of its Raft group.
-    private readonly Dictionary<IActorRef, uint> ending = [];
+    // The actors that are still running although their space is no longer in the table, each with that space.
+    private readonly Dictionary<IActorRef, Space> ending = [];
     private SpaceTable table = SpaceTable.Empty;
     private uint replicasStarted;
     private int looks;
@@ -175,23 +175,26 @@ internal sealed class HostedSpaces(IActorContext context, SpaceReplicaSetup setu
 
     public void OnReplicaRetired(ReplicaRetired message, IActorRef sender)
     {
-        if (SuccessorOf(ending[sender]) is { } successor)
+        var space = ending[sender];
+        ending.Remove(sender);
+        if (SuccessorOf(space.Group) is { } successor)
         {
-            ending.Remove(sender);
             hosted[successor.Group].OriginLog = message.Log;
             Host(hosted[successor.Group]);
         }
         else
         {
-            OnEnded(sender);
+            var checkpoint = CheckpointsOf(space.Group);
+            var props = ActorProps.Of(() => new SetAsideActor(setup, space, checkpoint, message.Log));
+            ending.Add(context.Watch(context.ActorOf(props, NameOf("aside", space))), space);
         }
     }
 
     public void OnEnded(IActorRef actor)
     {
-        if (ending.Remove(actor, out var group) && SuccessorOf(group) is null)
+        if (ending.Remove(actor, out var space) && SuccessorOf(space.Group) is null)
         {
-            DeleteCheckpoints(group);
+            DeleteCheckpoints(space.Group);
         }
         else if (hosted.Values.FirstOrDefault(host => actor.Equals(host.Refiller)) is { } host)
         {
@@ -240,12 +243,12 @@ internal sealed class HostedSpaces(IActorContext context, SpaceReplicaSetup setu
         var isOrigin = SuccessorOf(group) is not null;
         if (host.Replica is { } replica)
         {
-            replica.Tell(isOrigin ? RetireReplica.Instance : SpaceDropped.Instance);
-            ending.Add(replica, group);
+            replica.Tell(isOrigin || ReplacedReplica.IsReplaced(host.Space, table) ? RetireReplica.Instance : SpaceDropped.Instance);
+            ending.Add(replica, host.Space);
         }
         else if (host.Refiller is { } refiller)
         {
-            ending.Add(context.Watch(refiller), group);
+            ending.Add(context.Watch(refiller), host.Space);
             context.Stop(refiller);
         }
         else if (!isOrigin)
@@ -303,7 +306,7 @@ internal sealed class HostedSpaces(IActorContext context, SpaceReplicaSetup setu
 
     private void Refill(HostedSpace host, SpaceRefill refill)
     {
-        var isOriginRunning = refill.Origin is { } running && ending.ContainsValue(running.Group);
+        var isOriginRunning = refill.Origin is { } running && ending.Values.Any(one => one.Group == running.Group);
         if (refill.Node == ThisNode.Value && host is { Refiller: null, IsFilled: false } && IsConfirmed && !isOriginRunning)
         {
             var space = host.Space;

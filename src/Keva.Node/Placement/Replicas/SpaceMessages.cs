@@ -68,7 +68,7 @@ internal sealed record TableConfirmed
 }
 
 /// <summary>
-/// Stop the replica, but keep its data, because a new Raft group begins with that data. The answer is <see cref="ReplicaRetired"/>.
+/// Stop the replica, but keep its data, which begins a new Raft group or is set aside. The answer is <see cref="ReplicaRetired"/>.
 /// </summary>
 internal sealed record RetireReplica
 {

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Keva.Journal.Checkpoints;
+using Keva.Node.Base.Contracts;
 using Keva.Node.Consensus;
 using Keva.Node.Gateway;
 using Keva.Node.Group;
@@ -56,6 +57,8 @@ internal sealed record SpaceReplicaSetup(
 
     /// <summary>Closes and deletes the checkpoint file of a Raft group that no longer exists.</summary>
     public Action<GroupId> DeleteCheckpoints { get; init; } = static _ => { };
+
+    public required SaveFile SaveFile { get; init; }
 
     /// <summary>When the journal was last written before this process started; null if that is not known.</summary>
     public DateTimeOffset? LastWriteBeforeStart { get; init; }

@@ -29,6 +29,10 @@ internal sealed class KeyLedger(string key, int number)
     /// <summary>The version of the last acknowledged write.</summary>
     public int Acknowledged => writes.FindLastIndex(write => write.Outcome == Outcome.Acknowledged);
 
+    /// <summary>The revisions of the acknowledged sets, in their order.</summary>
+    public IEnumerable<long> Revisions =>
+        writes.Where(write => write is { Outcome: Outcome.Acknowledged, IsDelete: false }).Select(write => write.Revision);
+
     public static int VersionOf(ReadOnlySpan<byte> value) => (int)(ClientValue.Read(value) % ValuesOfKey);
 
     public byte[] ValueOf(int version) => ClientValue.Make((number * ValuesOfKey) + version, bytes: 0);

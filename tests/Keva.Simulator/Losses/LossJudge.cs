@@ -83,6 +83,10 @@ internal sealed class LossJudge(IReadOnlyList<KeyLedger> keys)
     public void Check(KeyLedger key, ReadOutcome read)
     {
         CheckWrites(key, read);
+        Require(
+            key.Revisions.Zip(key.Revisions.Skip(1)).All(pair => pair.First < pair.Second),
+            "revisions never fall",
+            $"{key.Key} had the revisions {string.Join(' ', key.Revisions)}");
         if (givenUp.Contains(GroupOf(key)))
         {
             return;
@@ -97,6 +101,13 @@ internal sealed class LossJudge(IReadOnlyList<KeyLedger> keys)
                 "a repair names each better copy that it gives up",
                 $"{shown}, but {copy.Node} had version {copy.Version}");
         }
+    }
+
+    /// <param name="start">The revision at which a cluster would begin, if the operator restored the backup after the repair.</param>
+    public void CheckRestore(long start)
+    {
+        var highest = keys.SelectMany(key => key.Revisions).DefaultIfEmpty().Max();
+        Require(start > highest, "revisions never fall", $"a restore begins at {start}, but a client has the revision {highest}");
     }
 
     // Of the copies of one group, a plan names only the best.

@@ -1,7 +1,9 @@
 using System.Text;
 using Keva.Api;
+using Keva.Node.Copies;
 using Keva.Node.Gateway;
 using Keva.Node.Offline;
+using Keva.Node.Remoting;
 using Keva.Simulator.Plans;
 using Keva.Simulator.Situations;
 using Keva.Simulator.World;
@@ -40,9 +42,38 @@ internal sealed class LossRun
 
     private SimulatedProcess AnyNode => dice.Pick(cluster.Running.ToArray());
 
+    // Without the rules, only the nodes know what is committed.
+    private SpaceTable Table => cluster.IsRuled
+        ? cluster.Rules.Spaces.Table
+        : cluster.Running.MaxBy(process => process.State?.AppliedIndex)!.Spaces.Table;
+
     public void Run()
     {
         cluster.Network.Calm();
+        Found();
+        cluster.World.Execute(client.Start);
+        if (plan.Backup != BackupOrigin.Own)
+        {
+            BeginAgainAfterBackup();
+        }
+
+        cluster.World.AdvanceBy(TimeSpan.FromSeconds(3));
+        Suffer();
+        client.Stop();
+        terminal.Await("the last writes end", () => client.IsIdle);
+        foreach (var key in keys)
+        {
+            judge.Check(key, Read(key));
+        }
+
+        if (backup is not null)
+        {
+            judge.CheckRestore(terminal.Run("reading the backup", FindRestoredRevisionAsync));
+        }
+    }
+
+    private void Found()
+    {
         foreach (var machine in cluster.Machines)
         {
             machine.MendDisk();
@@ -56,16 +87,48 @@ internal sealed class LossRun
             terminal.Change(AnyNode, "create a space", services => services.Spaces.CreateAsync(
                 Encoding.UTF8.GetBytes(SpacePrefix), force: true, movesKeys: false, Space.DefaultReplicas));
         }
+    }
 
-        cluster.World.Execute(client.Start);
-        cluster.World.AdvanceBy(TimeSpan.FromSeconds(3));
-        Suffer();
-        client.Stop();
-        terminal.Await("the last writes end", () => client.IsIdle);
-        foreach (var key in keys)
+    /// <summary>Replaces the cluster with a new one. The old logs grow long first, so that the backup looks newer than a replica.</summary>
+    private void BeginAgainAfterBackup()
+    {
+        client.Keys = plan.Backup == BackupOrigin.Ancestor
+            ? keys
+            : [.. keys.Select((key, number) => new KeyLedger($"{key.Key}-other", keys.Length + number))];
+        Spread(Moving[0], parts: dice.Between(1, 2));
+        cluster.World.AdvanceBy(TimeSpan.FromSeconds(30));
+        client.Keys = [];
+        terminal.Await("the old cluster is idle", () => client.IsIdle && Table.StoredLayout is null or { IsSettled: true });
+        BackUp();
+        Require(backup is not null, "procedures end", $"an idle cluster sends no backup");
+        cluster.IsRuled = false;
+        foreach (var machine in cluster.Machines)
         {
-            judge.Check(key, Read(key));
+            cluster.World.Execute(() => cluster.Crash(machine));
+            machine.Wipe();
         }
+
+        cluster.World.AdvanceBy(TimeSpan.FromMinutes(5));
+        Found();
+        var isFilled = plan.Backup != BackupOrigin.Ancestor || terminal.Change(AnyNode, "restore the backup", async services =>
+        {
+            using var file = OpenBackup();
+            var description = await file.BeginAsync(CancellationToken.None);
+            return await services.Restore.RestoreAsync(file, description, force: false, CancellationToken.None);
+        });
+        Require(isFilled, "procedures end", $"an empty cluster refuses a backup");
+        client.Keys = keys;
+    }
+
+    private BackupReader OpenBackup() => new(new MemoryStream(backup!), "the backup");
+
+    private async Task<long> FindRestoredRevisionAsync()
+    {
+        using var file = OpenBackup();
+
+        // The clocks of the nodes differ a little from the operator's.
+        var node = new RestoredNode("restored", cluster.Machines[0].Node, new ClusterId(1), terminal.Clock.GetUtcNow().AddMinutes(2));
+        return new ClusterRestore(file, await file.BeginAsync(CancellationToken.None), node).Revision;
     }
 
     private void Suffer()
@@ -96,7 +159,7 @@ internal sealed class LossRun
         List<Action> events = plan.BeginsWithStaleNode
             ? [() => Spread(Moving[0], parts), StopOneNode, () => Spread(Moving[1], parts)]
             : [.. Enumerable.Repeat(() => Move(parts), plan.Moves)];
-        if (dice.Chance(0.7))
+        if (plan.Backup == BackupOrigin.Own && dice.Chance(0.7))
         {
             events.Insert(dice.Between(0, events.Count), BackUp);
         }
@@ -113,7 +176,7 @@ internal sealed class LossRun
         }
 
         if (dice.Chance(0.5)
-            && cluster.World.RunUntil(() => cluster.Rules.Spaces.Table.StoredLayout?.Slice is not null, TimeSpan.FromSeconds(5)))
+            && cluster.World.RunUntil(() => Table.StoredLayout?.Slice is not null, TimeSpan.FromSeconds(5)))
         {
             cluster.Situations.Count(Situation.LossInMidMove);
             cluster.World.AdvanceBy(dice.Spread(TimeSpan.FromMilliseconds(1), TimeSpan.FromMilliseconds(200)));
@@ -166,6 +229,7 @@ internal sealed class LossRun
         var (lead, fewest) = plan.BeginsWithStaleNode ? (1, 2) : (0.3, backup is not null && dice.Chance(0.3) ? 0 : 1);
         var machines = cluster.Machines.OrderBy(machine => dice.Fraction() + (machine.IsRunning ? lead : 0)).ToArray();
         var survivors = machines[..dice.Between(fewest, machines.Length - 1)];
+        var table = Table;
         client.Keys = [];
         cluster.World.Execute(() => Array.ForEach(machines, cluster.Crash));
         cluster.IsRuled = false;
@@ -179,7 +243,7 @@ internal sealed class LossRun
             replicas.AddRange(node.States.Select(replica => (machine.Name, replica.Name, replica.State)));
         }
 
-        judge.OnLoss(cluster.Rules.Spaces.Table, replicas);
+        judge.OnLoss(table, replicas);
         return survivors;
     }
 

@@ -1,11 +1,13 @@
 using System.Globalization;
 using System.Text;
+using Keva.Api;
 using Keva.Node.Copies;
 using Keva.Node.Offline;
 using Keva.Node.Placement.Removals;
 using Keva.Node.Placement.Repairs;
 using Keva.Node.Placement.Repairs.Offline;
 using Keva.Node.Remoting;
+using Keva.Simulator.Plans;
 using Keva.Simulator.Situations;
 using Keva.Simulator.World;
 using static Keva.Simulator.Rules.Rule;
@@ -24,6 +26,7 @@ internal sealed class RepairOperator(SimulatedCluster cluster, OperatorTerminal 
     private static readonly TimeSpan LongestStep = TimeSpan.FromMilliseconds(60);
 
     private ClusterId recovered;
+    private SurvivingNode[] survivors = [];
 
     /// <summary>The stopped survivors that the operator does not think of.</summary>
     public required List<SimulatedMachine> Forgotten { private get; init; }
@@ -44,6 +47,7 @@ internal sealed class RepairOperator(SimulatedCluster cluster, OperatorTerminal 
                 cluster.Note(string.Join(", ", next.Plan.Sources.Select(source => $"'{source.Group}' from {source.Kind} {source.Node}")
                     .Concat(next.Plan.Losses.Select(loss => $"{loss.Kind} '{loss.Group}' on {loss.Node}"))));
                 judge.OnPlan(next.Plan);
+                CheckForeignBackup(next.Plan);
                 if (next.Plan.Steps.All(step => Take(step, next.Leader)))
                 {
                     OnRound();
@@ -66,13 +70,31 @@ internal sealed class RepairOperator(SimulatedCluster cluster, OperatorTerminal 
         _ => step.ToString(),
     };
 
+    private void CheckForeignBackup(RepairPlan plan)
+    {
+        var origin = cluster.Plan.Loss!.Backup;
+        if (origin != BackupOrigin.Own && plan.Sources.Count > 0)
+        {
+            Require(plan.ForeignBackup is not null, "a plan names a foreign backup", $"the backup's origin is {origin}");
+            if (plan.Sources.Any(source => source.Kind == SourceKind.Replica))
+            {
+                cluster.Situations.Count(Situation.ReplicaKeptDespiteForeignBackup);
+            }
+        }
+    }
+
     private (RepairPlan Plan, SimulatedProcess? Leader) Plan()
     {
-        var planner = new RepairPlanner([.. cluster.Machines.Except(Forgotten).Select(Survey).OfType<SurvivingNode>()]);
+        survivors = [.. cluster.Machines.Except(Forgotten).Select(Survey).OfType<SurvivingNode>()];
+        var planner = new RepairPlanner(survivors);
         using var file = OpenBackup();
         var evidence = backup is null
             ? null
-            : terminal.Run("reading the backup", () => BackupEvidence.ReadAsync(file, planner, CancellationToken.None));
+            : terminal.Run("reading the backup", () => BackupEvidence.ReadAsync(file, planner, CancellationToken.None)) with
+            {
+                // Without a leader, the option leads to a new cluster, in which no node sets a replica aside.
+                IsPreferred = cluster.Plan.Loss!.PrefersBackup && (planner.Leader is not null || dice.Chance(0.1)),
+            };
         return (planner.Plan(evidence), planner.Leader is { } leader ? MachineOf(leader).Process : null);
     }
 
@@ -135,13 +157,7 @@ internal sealed class RepairOperator(SimulatedCluster cluster, OperatorTerminal 
                 return Rebuild(leader, group, mayBeEmpty: false);
             case RepairStep.Restore { Group: var group, Force: var force }:
                 cluster.Situations.Count(Situation.GroupRestored);
-                return terminal.Change(leader, $"restore {group}", async services =>
-                {
-                    using var file = OpenBackup();
-                    var description = await file.BeginAsync(CancellationToken.None);
-                    return await services.Recovery.RestoreAsync(
-                        Encoding.UTF8.GetBytes(group), file, description, force, CancellationToken.None);
-                });
+                return Restore(leader, group, force);
             default:
                 var (lost, hasLayout) = (RepairStep.GiveUp)step;
                 judge.OnGivenUp(lost);
@@ -149,6 +165,37 @@ internal sealed class RepairOperator(SimulatedCluster cluster, OperatorTerminal 
                     ? Rebuild(leader, lost, mayBeEmpty: true)
                     : terminal.Change(leader, $"delete {lost}", services => services.Spaces.DeleteLostAsync(Encoding.UTF8.GetBytes(lost)));
         }
+    }
+
+    private bool Restore(SimulatedProcess leader, string group, bool force)
+    {
+        var replaced = leader.Spaces.Table.Named(group)?.Group;
+        var isRestored = terminal.Change(leader, $"restore {group}", async services =>
+        {
+            using var file = OpenBackup();
+            var description = await file.BeginAsync(CancellationToken.None);
+            return await services.Recovery.RestoreAsync(Encoding.UTF8.GetBytes(group), file, description, force, CancellationToken.None);
+        });
+        foreach (var node in isRestored ? survivors : [])
+        {
+            if (node.Replicas.Groups.FirstOrDefault(stored => stored.Group == replaced) is { Replica.Keys: > 0 } held)
+            {
+                CheckSetAside(MachineOf(node), held);
+            }
+        }
+
+        return isRestored;
+    }
+
+    private void CheckSetAside(SimulatedMachine machine, StoredGroupModel held)
+    {
+        const string Rule = "a repair sets aside each replica that it replaces";
+        var name = ReplacedReplica.FileNameOf(held.Group);
+        Require(cluster.World.RunUntil(() => machine.Files.ContainsKey(name), SettleTimeout), Rule, $"{machine.Name} lacks {name}");
+        using var file = new BackupReader(new MemoryStream(machine.Files[name]), name);
+        terminal.Run("reading a replaced replica", () => BackupEvidence.ReadAsync(file, new RepairPlanner([]), CancellationToken.None));
+        Require(file.Keys == held.Replica!.Keys, Rule, $"{name} on {machine.Name} has {file.Keys} of {held.Replica.Keys} keys");
+        cluster.Situations.Count(Situation.ReplicaSetAside);
     }
 
     private bool Rebuild(SimulatedProcess leader, string group, bool mayBeEmpty) => terminal.Change(

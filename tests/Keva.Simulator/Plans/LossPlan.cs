@@ -15,6 +15,17 @@ internal enum Mishap
     RemovalWithoutMajority,
 }
 
+/// <summary>The cluster whose backup the operator gives to the repair.</summary>
+internal enum BackupOrigin
+{
+    Own,
+
+    /// <summary>The cluster was filled from the backup, with <c>keva restore --spread</c>.</summary>
+    Ancestor,
+
+    Stranger,
+}
+
 /// <summary>The plan of a run that tests the operators' procedures. Such a run has no random faults.</summary>
 internal sealed record LossPlan
 {
@@ -30,6 +41,11 @@ internal sealed record LossPlan
 
     /// <summary>Whether the operator begins with a node that has missed a whole move. Chance alone seldom leads to that.</summary>
     public required bool BeginsWithStaleNode { get; init; }
+
+    public required BackupOrigin Backup { get; init; }
+
+    /// <summary>Whether the operator adds <c>--prefer-backup-of</c>.</summary>
+    public required bool PrefersBackup { get; init; }
 
     /// <summary>The chance that the operator forgets a stopped survivor at first.</summary>
     public required double ForgetRate { get; init; }
@@ -58,6 +74,8 @@ internal sealed record LossPlan
             InterruptionRate = dice.Pick([0, 0, 0.4]),
             MaxAppendBytes = dice.Chance(0.6) ? dice.Between(100, 300) : int.MaxValue,
             BeginsWithStaleNode = dice.Chance(0.15),
+            Backup = mishap == Mishap.Loss ? (BackupOrigin)dice.Weighted([70, 15, 15]) : BackupOrigin.Own,
+            PrefersBackup = dice.Chance(0.4),
         };
     }
 }

@@ -70,6 +70,8 @@ internal enum Situation
     SurvivorAdopted,
     SurvivorTurnedUpLate,
     GroupRebuilt,
+    ReplicaKeptDespiteForeignBackup,
+    ReplicaSetAside,
     GroupRestored,
     RepairInterrupted,
     RemovalOfUnknownOutcome,

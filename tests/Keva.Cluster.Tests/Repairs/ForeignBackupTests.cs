@@ -1,0 +1,107 @@
+using System.Text;
+using Keva.Cluster.Tests.Harness;
+using Keva.Node.Copies;
+using Xunit.Abstractions;
+
+namespace Keva.Cluster.Tests.Repairs;
+
+/// <summary>A cluster is filled from a backup with long logs, overwrites its keys, and loses two of its three nodes.</summary>
+public sealed class ForeignBackupTests(ITestOutputHelper output) : IDisposable
+{
+    private static readonly string[] Keys = [.. Enumerable.Range(0, 10).Select(number => $"key-{number}")];
+
+    private readonly TemporaryDirectory place = new();
+
+    private string Backup => place.Sub("ancestor.backup");
+
+    public void Dispose() => place.Dispose();
+
+    [Fact]
+    public async Task A_repair_keeps_the_replica_and_a_later_restore_gives_out_higher_fences()
+    {
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 3, settings: Elections.Quick);
+        var (survivor, ancestor) = await RestoreAndLoseAsync(cluster);
+
+        var said = await new[] { survivor }.RepairAsync(Backup);
+
+        Assert.All(await Task.WhenAll(Keys.Select(survivor.ReadWhenServedAsync)), value => Assert.Equal("new", value));
+        Assert.Contains($"--prefer-backup-of {ancestor}", said, StringComparison.Ordinal);
+
+        var fence = await LockAsync(survivor);
+        await survivor.KillAsync();
+        survivor.Wipe();
+        var restore = await KevaProcess.RunAsync(
+            "restore", Backup, "--working-directory", survivor.DataDirectory, "--node-identity", survivor.Name);
+        Assert.True(restore.ExitCode == 0, restore.Errors);
+        survivor.Start();
+        await survivor.WaitUntilReadyAsync();
+        Assert.InRange(await LockAsync(survivor), fence + 1, long.MaxValue);
+    }
+
+    [Fact]
+    public async Task Only_its_cluster_id_lets_the_backup_replace_the_replica_which_is_set_aside()
+    {
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 3, settings: Elections.Quick);
+        var (survivor, ancestor) = await RestoreAndLoseAsync(cluster);
+        await survivor.ChangeDirectoryAsync();
+        survivor.Start();
+        await survivor.WaitUntilReadyAsync();
+        string[] repair = ["cluster", "repair", "--yes", "--backup", Backup, "--prefer-backup-of"];
+
+        Assert.Contains("--yes", (await survivor.OperateAsync("restore", Backup, "--space", "part:0")).Errors, StringComparison.Ordinal);
+        Assert.Equal(2, (await survivor.OperateAsync([.. repair, "0123456789abcdef"])).ExitCode);
+        output.WriteLine(await survivor.DoAsync([.. repair, ancestor]));
+
+        Assert.Equal("old", await survivor.ReadWhenServedAsync(Keys[0]));
+        var aside = await Eventually.ResultOfAsync(
+            () => Task.FromResult(Directory.GetFiles(survivor.DataDirectory, "replaced-group-*.backup").SingleOrDefault()),
+            "the replica is set aside");
+        Assert.All(await Task.WhenAll(Keys.Select(survivor.Client.DeleteAsync)), answer => Assert.True(answer.IsSuccess));
+        await survivor.DoAsync("restore", aside, "--missing");
+        Assert.All(await Task.WhenAll(Keys.Select(survivor.ReadWhenServedAsync)), value => Assert.Equal("new", value));
+    }
+
+    private static async Task SetAllAsync(NodeUnderTest node, string value) => Assert.All(
+        await Task.WhenAll(Keys.Select(key => node.Client.SetAsync(key, value))), answer => Assert.True(answer.IsSuccess, answer.Text));
+
+    private static async Task<long> LockAsync(NodeUnderTest node)
+    {
+        var session = await node.Client.SendAsync(HttpMethod.Post, "/v1/sessions", """{"ttl":"1h"}"""u8.ToArray(), "application/json");
+        var body = Encoding.UTF8.GetBytes($$"""{"session":"{{session.Json.GetProperty("id").GetString()}}"}""");
+        var held = await node.Client.SendAsync(HttpMethod.Post, "/v1/locks/deploy", body, "application/json");
+        return held.Json.GetProperty("fence").GetInt64();
+    }
+
+    /// <summary>Returns the stopped survivor, and the cluster id in the backup.</summary>
+    private async Task<(NodeUnderTest Survivor, string Ancestor)> RestoreAndLoseAsync(ClusterUnderTest cluster)
+    {
+        await BackUpAncestorAsync();
+        var survivor = cluster.Nodes[0];
+        await survivor.DoAsync("restore", Backup, "--spread");
+        await survivor.WaitUntilOwnReplicasServeAsync();
+        await survivor.WaitForWholeSpacesAsync();
+        await SetAllAsync(survivor, "new");
+
+        // A backup puts all writes on the node's own disk.
+        Assert.True((await survivor.Client.SendAsync(HttpMethod.Get, "/v1/backup")).IsSuccess);
+        await Task.WhenAll(cluster.Nodes.Select(node => node.KillAsync()));
+
+        await using var file = File.OpenRead(Backup);
+        using var reader = new BackupReader(file, Backup);
+        return (survivor, (await reader.BeginAsync(default)).ClusterId);
+    }
+
+    private async Task BackUpAncestorAsync()
+    {
+        await using var ancestor = await ClusterUnderTest.StartAsync(output, size: 1);
+        var node = ancestor.Nodes[0];
+        await node.SpreadAsync(parts: 1);
+        await node.WaitForEndOfMoveAsync();
+        for (var round = 0; round < 20; round++)
+        {
+            await SetAllAsync(node, "old");
+        }
+
+        await node.DoAsync("backup", Backup);
+    }
+}

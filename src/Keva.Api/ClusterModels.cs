@@ -6,6 +6,7 @@ namespace Keva.Api;
 /// <param name="Node">The name of the answering node.</param>
 /// <param name="UpgradeWaitsFor">The members that hold back a higher command version; null if the node has an older release.</param>
 /// <param name="Health">Null if the node has an older release.</param>
+/// <param name="NodeId">The id in the answering node's working directory; null if the node has an older release.</param>
 internal sealed record ClusterModel(
     [property: JsonIgnore(Condition = JsonIgnoreCondition.Never)] string? Cluster,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.Never)] string? Leader,
@@ -19,17 +20,14 @@ internal sealed record ClusterModel(
     int? CommandVersion,
     IReadOnlyList<string>? UpgradeWaitsFor,
     IReadOnlyList<ClusterMemberModel> Members,
-    HealthModel? Health)
+    HealthModel? Health,
+    string? NodeId = null)
 {
-    /// <summary>The <see cref="NotReadyReason"/> of a node that has no log.</summary>
-    public const string AwaitsAdmission = "the node waits until the leader adds it to the cluster";
-
     public ClusterMemberModel? Find(string? name) => Members.FirstOrDefault(member => member.Name == name);
 
     /// <summary>Whether the answering node has the member's name, but not its data.</summary>
-    /// <remarks>Right after its start, a new node does not list itself. Its reason for not being ready then decides.</remarks>
-    public bool HasLostDirectoryOf(ClusterMemberModel member) => Node == member.Name
-        && (Find(Node) is { } self ? self.Id != member.Id : member.IsVoter && NotReadyReason == AwaitsAdmission);
+    public bool HasLostDirectoryOf(ClusterMemberModel member) =>
+        Node == member.Name && (NodeId ?? Find(Node)?.Id) is { } id && id != member.Id;
 }
 
 /// <summary>A member of the cluster. A value is null if the answering node does not know it, or has an older release.</summary>

@@ -31,7 +31,7 @@ public sealed class ClusterAndHealthTests
             {"id":"0000000000000001","name":"host1","keva_address":"127.0.0.1:3700","http_address":"127.0.0.1:3800","role":"voter","status":"up","match_index":17,"applied_index":16,"state_hash":"0123456789abcdef","version":"0.1.0","akka":null,"tls":null,"standing":"serves","used_bytes":null,"max_bytes":null},
             {"id":"0000000000000002","name":"host2","keva_address":"127.0.0.1:3701","http_address":"127.0.0.1:3801","role":"leader","status":"up","match_index":17,"applied_index":16,"state_hash":"0123456789abcdef","version":"0.1.0","akka":null,"tls":null,"standing":"serves","used_bytes":null,"max_bytes":null},
             {"id":"0000000000000003","name":"host3","keva_address":"127.0.0.1:3702","http_address":"127.0.0.1:3802","role":"learner","status":"joining","match_index":null,"applied_index":null,"state_hash":null,"version":null,"akka":null,"tls":null,"standing":"unknown","used_bytes":null,"max_bytes":null}],
-            "health":{"judged_by":"host2","voters":2,"serving":2,"needed":2,"survives":0,"has_quorum":true,"may_stop":["host3"],"broken_links":[],"sentence":"2 of 2 voters serve, 2 are needed: survives no more failure","problems":[],"to_do":["any failure stops writes: add nodes until there are 3 voters (keva start --join 127.0.0.1:3700)"]}}
+            "health":{"judged_by":"host2","voters":2,"serving":2,"needed":2,"survives":0,"has_quorum":true,"may_stop":["host3"],"broken_links":[],"sentence":"2 of 2 voters serve, 2 are needed: survives no more failure","problems":[],"to_do":["any failure stops writes: add nodes until there are 3 voters (keva start --join 127.0.0.1:3700)"]},"node_id":"0000000000000001"}
             """.ReplaceLineEndings(""),
             response.Text);
     }

@@ -1,4 +1,3 @@
-using Keva.Api;
 using Keva.Node.Base.Contracts;
 using Keva.Node.Base.Health;
 using Keva.Node.Clustering;
@@ -171,7 +170,7 @@ internal sealed class ClusterViewSource(ClusterIdentity identity, RaftCore core,
 
         if (core.Leader.IsNone)
         {
-            return core.Configuration.Members.IsEmpty ? ClusterModel.AwaitsAdmission : "no leader is known";
+            return core.Configuration.Members.IsEmpty ? "the node waits until the leader adds it to the cluster" : "no leader is known";
         }
 
         // To be ready, the node must apply everything that was committed when a leader first contacted it. The end of the node's own log

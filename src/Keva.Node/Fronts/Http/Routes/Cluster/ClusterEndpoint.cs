@@ -49,7 +49,8 @@ internal sealed class ClusterEndpoint(IKeyValueService service)
         CommandVersion: view.CommandVersion,
         UpgradeWaitsFor: [.. view.CommandsHeldBackBy],
         Members: [.. view.Members.Select(ModelOf)],
-        Health: HealthModels.Of(view.JudgeAll()));
+        Health: HealthModels.Of(view.JudgeAll()),
+        NodeId: view.Self.ToString());
 
     private static string NameOf(MemberRole role) => role switch
     {

@@ -8,6 +8,7 @@ using Xunit.Abstractions;
 namespace Keva.Cluster.Tests;
 
 /// <summary>The error messages for invalid options and configuration.</summary>
+[Trait(Builds.Name, Builds.Both)]
 public sealed class ConfigurationErrorTests(ITestOutputHelper output)
 {
     private const string GoodNode = "[[node]]\nidentity='host1'\naddress='127.0.0.1'\nkeva_port='3700'\nuser_port='3800'\n";

@@ -12,6 +12,7 @@ using static Keva.Cluster.Tests.Etcd.EtcdConnection;
 namespace Keva.Cluster.Tests.Etcd;
 
 /// <summary>What etcd's clients see of one node.</summary>
+[Trait(Builds.Name, Builds.Both)]
 public sealed class EtcdClientTests(EtcdClientTests.OneNode shared) : IClassFixture<EtcdClientTests.OneNode>, IDisposable
 {
     private readonly NodeUnderTest node = shared.Cluster.Nodes[0];

@@ -87,6 +87,19 @@ internal sealed class HostedSpaces(IActorContext context, SpaceReplicaSetup setu
         }
     }
 
+    /// <summary>Updates the routes and asks for the status of the other spaces now, instead of at the next periodic check.</summary>
+    public void Refresh()
+    {
+        foreach (var host in hosted.Values)
+        {
+            host.ShowRoute(setup.Directory, ThisNode, IsConfirmed);
+            if (host.LacksStatus)
+            {
+                AskForStatus(host);
+            }
+        }
+    }
+
     public void OnStatus(StatusReported message)
     {
         if (hosted.TryGetValue(message.Group, out var host))

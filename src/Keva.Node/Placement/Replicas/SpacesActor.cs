@@ -85,7 +85,7 @@ internal sealed class SpacesActor : ReceiveActor, IWithTimers
         Receive<PeerDisconnected>(forwarding.OnDisconnected);
         Receive<RequestReceived>(message => forwarding.Responder.Tell(message));
         Receive<AskMember>(message => ForwarderActor.GatewayOf(forwarding.Forwarder, GroupId.Zero).Forward(message));
-        Receive<ClientRead>(message => setup.Cluster.Forward(message));
+        Receive<ClientRead>(OnBarrier);
         Receive<CountWatches>(message => Sender.Tell(new WatchCount(setup.Directory.Watches.CountAbove(message.Prefix))));
         Receive<AskKeyUse>(_ => Sender.Tell(new KeyUseReport((long)(setup.Now() - started).TotalSeconds, setup.Directory.Use.All)));
     }
@@ -96,6 +96,13 @@ internal sealed class SpacesActor : ReceiveActor, IWithTimers
         Receive<GatewayClosing>(message => drains.Begin(message, Sender, hosted.Replicas));
         Receive<LeadershipHandedOver>(_ => handovers.OnAnswer(Sender));
         Receive<GatewayDrained>(_ => drains.OnAnswer(Sender));
+    }
+
+    /// <summary>Some node's <see cref="ReplicaBarrier"/> waits until this node has heard of a change.</summary>
+    private void OnBarrier(ClientRead probe)
+    {
+        hosted.Refresh();
+        setup.Cluster.Forward(probe);
     }
 
     // A replica may end while the node stops, before its actors have answered. The node must not wait for those answers.

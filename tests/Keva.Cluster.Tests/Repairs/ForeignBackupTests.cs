@@ -95,6 +95,15 @@ public sealed class ForeignBackupTests(ITestOutputHelper output) : IDisposable
     {
         await using var ancestor = await ClusterUnderTest.StartAsync(output, size: 1);
         var node = ancestor.Nodes[0];
+
+        // A part begins in the main group's term. The restarts put that term above those of the restored cluster's first elections.
+        for (var restart = 0; restart < 3; restart++)
+        {
+            await node.KillAsync();
+            node.Start();
+            await node.WaitUntilReadyAsync();
+        }
+
         await node.SpreadAsync(parts: 1);
         await node.WaitForEndOfMoveAsync();
         for (var round = 0; round < 20; round++)

@@ -61,10 +61,13 @@ public abstract class CommandDiskErrorTests(ITestOutputHelper output, bool isWho
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
         await FillAsync(cluster);
         await cluster.Nodes[0].DoAsync("backup", "/dev/null");
+        await cluster.Nodes[0].StopAsync();
 
         await sweep.RunAsync("/", "/nightly", async disk =>
         {
-            var command = $"keva backup - --address {cluster.Nodes[0].Url} > nightly";
+            await using var sender = NodeIn(disk.Copy(cluster.Nodes[0].DataDirectory, "node"));
+            await sender.AssertStartsWithAsync(Keys);
+            var command = $"keva backup - --address {sender.Url} > nightly";
             var result = await BashCommand.RunAsync(command, disk.PathOf(""), disk.Environment);
             Assert.Equal(disk.HasFailed ? 1 : 0, result.ExitCode);
             Assert.Equal(disk.HasFailed, result.Errors.Contains("output", StringComparison.Ordinal));

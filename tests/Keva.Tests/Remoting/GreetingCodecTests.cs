@@ -24,10 +24,22 @@ public sealed class GreetingCodecTests
         }
     }
 
+    [Theory]
+    [InlineData(null, true)]
+    [InlineData(12, true)]
+    [InlineData(13, false)]
+    public void A_greeting_may_want_only_a_command_version_that_its_node_can_read(int? wanted, bool isValid)
+    {
+        var sent = Samples.Unformed with { CommandVersion = 12, WantedCommandVersion = wanted };
+
+        Assert.Equal(isValid, GreetingCodec.TryDecode(GreetingCodec.Encode(sent, PeerLane.Control), out var received, out _, out _));
+        Assert.Equal(isValid ? sent : null, received);
+    }
+
     [Fact]
     public void A_greeting_of_a_later_version_may_say_more()
     {
-        byte[] body = [.. GreetingCodec.Encode(Samples.Formed, PeerLane.Control), (14 << 3) | 0, 1];
+        byte[] body = [.. GreetingCodec.Encode(Samples.Formed, PeerLane.Control), (15 << 3) | 0, 1];
 
         Assert.True(GreetingCodec.TryDecode(body, out var hello, out _, out var problem), problem);
 

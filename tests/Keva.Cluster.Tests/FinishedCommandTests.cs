@@ -1,4 +1,5 @@
 using Keva.Cluster.Tests.Harness;
+using Keva.Cluster.Tests.Repairs;
 using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests;
@@ -32,6 +33,22 @@ public sealed class FinishedCommandTests(ITestOutputHelper output)
         await AssertAllServeAsync(cluster, "b/", "part:0", "part:1");
     }
 
+    [Fact]
+    public async Task A_repair_ends_only_when_the_lost_replicas_are_replaced()
+    {
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 5, Elections.Quick);
+        await cluster.CreateSpacesAsync("a/");
+        await cluster.Nodes[0].WriteToAllAsync(["a/"]);
+        var lost = (await cluster.ReplicasOfAsync("a/"))[..2];
+        var survivors = cluster.AllBut(lost);
+        await survivors[0].SeeKilledAsync(lost);
+
+        await survivors.RepairAsync();
+
+        await AssertAllServeAsync(cluster, "a/");
+        Assert.Equal(3, (await survivors[0].SpacesAsync())[0].GetProperty("members").GetArrayLength());
+    }
+
     [FactOnLinux]
     public async Task A_command_succeeds_while_a_node_hangs_and_names_the_replica_that_does_not_serve()
     {
@@ -49,7 +66,7 @@ public sealed class FinishedCommandTests(ITestOutputHelper output)
     }
 
     private static Task AssertAllServeAsync(ClusterUnderTest cluster, params string[] groups) => Task.WhenAll(
-        cluster.Nodes.Select(async node =>
+        cluster.Running.Select(async node =>
         {
             var spaces = await node.SpacesAsync();
             Assert.Equal(groups, spaces.Select(space => space.GetProperty("prefix").GetString()));

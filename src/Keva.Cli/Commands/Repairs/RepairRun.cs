@@ -123,6 +123,12 @@ internal sealed class RepairRun(NodeConnection connection, string[] directories,
 
         // A running cluster can tell whether the steps were enough. Stopped nodes must be started first.
         var rest = leader is not null && stopped.Count == 0 ? (await PlanAsync(cancellation)).Steps : [.. plan.Steps.Except(own)];
+        if (rest.Count == 0 && leader is not null)
+        {
+            using var cluster = ConnectToLeader();
+            await new SpaceClient(cluster).AwaitAllReplicasAsync(cancellation);
+        }
+
         Terminal.Line(text.OfRest(rest));
         return rest.Count == 0 ? ExitCode.Ok : ExitCode.Failure;
     }
@@ -171,12 +177,14 @@ internal sealed class RepairRun(NodeConnection connection, string[] directories,
                 Terminal.Line($"{node.Name} can now join{(former is null ? "" : $"; its former data is in {former}")}");
                 return ExitCode.Ok;
             default:
-                using (var cluster = new NodeConnection(running.AddressOf(leader!), SettleTimeout * 2))
+                using (var cluster = ConnectToLeader())
                 {
                     return await TakeInClusterAsync(step, cluster, cancellation);
                 }
         }
     }
+
+    private NodeConnection ConnectToLeader() => new(running.AddressOf(leader!), SettleTimeout * 2);
 
     private async Task<int> TakeInClusterAsync(RepairStep step, NodeConnection cluster, CancellationToken cancellation)
     {

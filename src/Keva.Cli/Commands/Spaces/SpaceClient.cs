@@ -123,6 +123,27 @@ internal sealed class SpaceClient(NodeConnection node)
         }
     }
 
+    /// <summary>Waits until all spaces and parts have the replicas that they can get, and warns of the others.</summary>
+    public async Task AwaitAllReplicasAsync(CancellationToken cancellation)
+    {
+        var calm = Stopwatch.StartNew();
+        await Progress.ShowAsync("waiting for new replicas", () => Polling.UntilAsync(
+            () => node.Keys.Operations.GetSpacesAsync(cancellation), AreDone, TimeSpan.MaxValue, TimeProvider.System, cancellation));
+        await AwaitCatchUpAsync(_ => true, cancellation);
+
+        bool AreDone(IReadOnlyList<KevaSpace> spaces)
+        {
+            // A group reports its size only while it has a leader. Without one, its move cannot end.
+            if (spaces.Any(space => space is { MovingTo: not null, Keys: not null }))
+            {
+                calm.Restart();
+                return false;
+            }
+
+            return spaces.All(space => space.Health.Problems.Count == 0) || calm.Elapsed > BetweenMoves;
+        }
+    }
+
     /// <summary>Waits until a space that is being rebuilt or restored serves. Returns null if somebody deletes the space.</summary>
     public Task<KevaSpace?> AwaitKeysAsync(string prefix, CancellationToken cancellation) =>
         AwaitAsync(prefix, space => space is { IsRestoring: false, Keys: not null }, "waiting for", cancellation);

@@ -57,6 +57,11 @@ public sealed class SeedTests(ITestOutputHelper output)
     [Trait(Tier.Name, Tier.All)]
     public void A_follower_that_lags_by_seconds_refuses_writes_instead_of_letting_them_time_out() => AssertNoRuleIsBroken([700380]);
 
+    // In this seed, the log has no configuration, so only the first configuration tells the command version.
+    [Fact]
+    [Trait(Tier.Name, Tier.All)]
+    public void A_new_cluster_deletes_a_space_in_the_one_order() => AssertNoRuleIsBroken([8100060]);
+
     private static void AssertNoRuleIsBroken(int[] seeds)
     {
         var totals = ParallelRuns.Run(seeds, Environment.ProcessorCount, stopAfter: 1, _ => { });

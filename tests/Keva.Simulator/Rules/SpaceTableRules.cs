@@ -4,7 +4,6 @@ using Keva.Raft.Membership;
 using Keva.Simulator.Plans;
 using Keva.Simulator.Workload;
 using Keva.Store;
-using Keva.Store.Commands;
 using static Keva.Simulator.Rules.Rule;
 
 namespace Keva.Simulator.Rules;
@@ -55,11 +54,12 @@ internal sealed class SpaceTableRules(Action<SpaceMoment> onMoment, CommandAppli
     /// <summary>Call this once for each committed entry of group 0, in order.</summary>
     /// <param name="entry">The entry.</param>
     /// <param name="state">The state of group 0 after the entry.</param>
-    public void OnCommitted(EntryId entry, StateMachine state)
+    /// <param name="isOrdered">Whether the groups share one order of revisions.</param>
+    public void OnCommitted(EntryId entry, StateMachine state, bool isOrdered)
     {
         if (!ReferenceEquals(table, state.Spaces))
         {
-            OnTable(entry, state);
+            OnTable(entry, state, isOrdered);
         }
 
         foreach (var space in table.All)
@@ -71,7 +71,7 @@ internal sealed class SpaceTableRules(Action<SpaceMoment> onMoment, CommandAppli
         }
     }
 
-    private void OnTable(EntryId entry, StateMachine state)
+    private void OnTable(EntryId entry, StateMachine state, bool isOrdered)
     {
         foreach (var space in state.Spaces.All)
         {
@@ -91,7 +91,7 @@ internal sealed class SpaceTableRules(Action<SpaceMoment> onMoment, CommandAppli
 
         foreach (var dropped in table.All.Where(space => state.Spaces.Named(space.Name) is null))
         {
-            groups[new GroupId(dropped.Group)].OnDropped(state.Revision, lastMembers.CommandVersion >= CommandVersions.OneOrder);
+            groups[new GroupId(dropped.Group)].OnDropped(state.Revision, isOrdered);
             onMoment(SpaceMoment.SpaceIsDropped);
         }
 

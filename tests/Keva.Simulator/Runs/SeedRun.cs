@@ -8,7 +8,6 @@ using Keva.Simulator.Ranges;
 using Keva.Simulator.Rules;
 using Keva.Simulator.Workload;
 using Keva.Simulator.World;
-using Keva.Store.Commands;
 
 namespace Keva.Simulator.Runs;
 
@@ -148,7 +147,7 @@ internal static class SeedRun
     {
         // Changes to the table of spaces also use revisions of group 0, so some revisions are missing in the history.
         CheckHistory(cluster.History.Operations, hasAllKeys: cluster.Plan is { HasSpace: false, Moves: null });
-        var hasGaps = cluster.Rules.Raft.Configurations.Committed?.CommandVersion >= CommandVersions.OneOrder;
+        var hasGaps = cluster.Rules.Raft.Configurations.HasOneOrder;
         foreach (var ofSpace in cluster.Spaces)
         {
             foreach (var (space, operations) in ofSpace.Requests.Histories)

@@ -77,7 +77,7 @@ internal sealed class SimulatedCluster
                 OnCommitted = entry =>
                 {
                     Rules!.Store.OnCommitted(entry);
-                    Rules.Spaces.OnCommitted(entry.Id, Rules.Store.State);
+                    Rules.Spaces.OnCommitted(entry.Id, Rules.Store.State, Rules.Raft.Configurations.HasOneOrder);
                     if (entry.Kind == EntryKind.Configuration && ClusterConfigurationCodec.TryDecode(entry.Payload.Span, out var members))
                     {
                         Rules.Spaces.OnMembers(members, Electorate!.HasData);

@@ -62,6 +62,11 @@ public sealed class SeedTests(ITestOutputHelper output)
     [Trait(Tier.Name, Tier.All)]
     public void A_new_cluster_deletes_a_space_in_the_one_order() => AssertNoRuleIsBroken([8100060]);
 
+    // In this seed, nodes whose clocks differ slightly repair several parts within a second.
+    [Fact]
+    [Trait(Tier.Name, Tier.All)]
+    public void A_restore_begins_above_the_revisions_of_a_quick_repair() => AssertNoRuleIsBroken([8100314]);
+
     private static void AssertNoRuleIsBroken(int[] seeds)
     {
         var totals = ParallelRuns.Run(seeds, Environment.ProcessorCount, stopAfter: 1, _ => { });

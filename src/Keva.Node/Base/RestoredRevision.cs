@@ -20,6 +20,9 @@ internal static class RestoredRevision
     // The machines that take the steps of one repair may disagree by this many microseconds.
     private const long MaxSkew = 60_000_000;
 
+    // Small enough that hundreds of jumps in a row stay within that skew.
+    private const long StepWithinSkew = 100_000;
+
     /// <param name="revision">The last known revision.</param>
     /// <param name="now">The present time.</param>
     /// <param name="knownAt">The time of the backup that has this revision; null if the revision is from a replica.</param>
@@ -32,16 +35,22 @@ internal static class RestoredRevision
             return NumberJump.After(revision, SmallestStep, present, present);
         }
 
-        // A fast clock or an older release may have put the revisions ahead of this clock. The lead is rounded up, so that the next jump
-        // finds the same lead, and does not add to it.
-        var ahead = revision - Math.Min(then, present);
-        var lead = ahead switch
+        return checked(present + LeadFor(revision - Math.Min(then, present)));
+    }
+
+    // A fast clock or an older release may have put the revisions ahead of this clock. The lead is rounded up, so that the next jump finds
+    // the same lead, and does not add to it.
+    private static long LeadFor(long ahead)
+    {
+        if (ahead < MaxSkew)
         {
-            < 0 => 0,
-            < MaxSkew => MaxSkew,
-            _ => ((ahead / SmallestStep) + 1) * SmallestStep,
-        };
-        return checked(present + lead);
+            return ahead < 0 ? 0 : MaxSkew;
+        }
+
+        // Just after a jump, a slightly slower clock finds a little more than the rounded lead. That must not cost a whole step.
+        var wholeSteps = ahead / SmallestStep * SmallestStep;
+        var isJustRounded = ahead - Math.Max(wholeSteps, MaxSkew) < MaxSkew;
+        return isJustRounded ? ahead + StepWithinSkew : wholeSteps + SmallestStep;
     }
 
     private static long MicrosecondsOf(DateTimeOffset time) => (time - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond;

@@ -64,6 +64,26 @@ public sealed class RestoredRevisionTests
         Assert.InRange(rebuilt, recovered + 1, RestoredRevision.After(7, Now.AddMinutes(1)));
     }
 
+    [Theory]
+    [InlineData(0, 50)]
+    [InlineData(0, 5_000)]
+    [InlineData(30, 50)]
+    [InlineData(30, 5_000)]
+    public void A_restore_begins_above_quick_steps_of_a_repair_whose_clocks_differ(int daysAheadOfClock, int skewMilliseconds)
+    {
+        var saved = RestoredRevision.After(7, Now.AddDays(daysAheadOfClock).AddHours(-1));
+        var revision = saved;
+
+        for (var step = 0; step < 200; step++)
+        {
+            var next = RestoredRevision.After(revision, Now.AddMilliseconds((10 * step) - (step % 2 * skewMilliseconds)));
+            Assert.True(next > revision);
+            revision = next;
+        }
+
+        Assert.True(RestoredRevision.After(saved, Now.AddMinutes(2), Now) > revision);
+    }
+
     [Fact]
     public void Revisions_jump_a_whole_step_if_the_clock_is_visibly_wrong()
     {

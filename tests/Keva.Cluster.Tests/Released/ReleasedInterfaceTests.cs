@@ -90,7 +90,7 @@ public sealed class ReleasedInterfaceTests(ITestOutputHelper output)
         var metrics = await MetricList.TodayAsync([.. cluster.Nodes.Select(one => one.Client)]);
         if (space is not null)
         {
-            var spaces = await SpaceList.TodayAsync(cluster.Nodes[0], space);
+            var spaces = await SpaceList.TodayAsync(cluster, space);
             Releases.AssertKept("spaces.txt", spaces.Lines, spaces.MayHold);
         }
         else if (isSpread)

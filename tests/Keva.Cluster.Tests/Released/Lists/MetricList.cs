@@ -25,7 +25,10 @@ internal static class MetricList
     /// <summary>Labels whose values programs ask for by name.</summary>
     private static readonly string[] Fixed = ["reason", "code"];
 
-    public static async Task<IReadOnlyList<string>> TodayAsync(IReadOnlyList<NodeClient> nodes)
+    public static Task<IReadOnlyList<string>> TodayAsync(IReadOnlyList<NodeClient> nodes) => CollectAsync(nodes, Late);
+
+    /// <summary>Scrapes all nodes until each awaited text has begun a line.</summary>
+    public static async Task<IReadOnlyList<string>> CollectAsync(IReadOnlyList<NodeClient> nodes, string[] awaited)
     {
         var lines = new HashSet<string>(StringComparer.Ordinal);
         try
@@ -39,7 +42,7 @@ internal static class MetricList
                             PrometheusParser.Parse((await node.SendAsync(HttpMethod.Get, "/metrics")).Text).Values.SelectMany(LinesOf));
                     }
 
-                    return Late.All(name => lines.Any(line => line.StartsWith(name, StringComparison.Ordinal)));
+                    return awaited.All(name => lines.Any(line => line.StartsWith(name, StringComparison.Ordinal)));
                 },
                 "all metrics have been measured once");
         }

@@ -1,6 +1,5 @@
 using System.Text.Json;
 using Keva.Cluster.Tests.Harness;
-using Keva.Tests.Telemetry;
 
 namespace Keva.Cluster.Tests.Released.Lists;
 
@@ -9,23 +8,19 @@ internal static class SpaceList
 {
     private const string MetricPrefix = "keva_space_";
 
-    // These metrics appear only after the space's leader has reported them, and the health can come before the size.
-    private static readonly string[] Late = ["failures_tolerated", "keys"];
+    // These metrics appear only after the space's leader has reported them. Only that leader shows the lag of its peers.
+    private static readonly string[] Late = ["failures_tolerated", "keys", "peer_lag_entries"];
 
-    /// <param name="node">A node with a replica of the space.</param>
-    /// <param name="prefix">The prefix of the space.</param>
-    public static async Task<PromisedFields> TodayAsync(NodeUnderTest node, string prefix)
+    public static async Task<PromisedFields> TodayAsync(ClusterUnderTest cluster, string prefix)
     {
         var fields = new PromisedFields();
-        var metrics = await Eventually.ResultOfAsync(
-            async () => (await node.Client.SendAsync(HttpMethod.Get, "/metrics")).Text is var text
-                && Late.All(name => text.Contains($"\n{MetricPrefix}{name}{{", StringComparison.Ordinal))
-                    ? text
-                    : null,
-            "the node reports the health and the size of the space");
-        fields.Lines.UnionWith(PrometheusParser.Parse(metrics).Values
-            .Where(metric => metric.Name.StartsWith(MetricPrefix, StringComparison.Ordinal))
-            .SelectMany(MetricList.LinesOf));
+        var metrics = await MetricList.CollectAsync(
+            [.. cluster.Nodes.Select(one => one.Client)], [.. Late.Select(name => $"{MetricPrefix}{name} has")]);
+        fields.Lines.UnionWith(metrics.Where(line => line.StartsWith(MetricPrefix, StringComparison.Ordinal)));
+
+        // The commands ask the first node, which may learn the space's size later than the others.
+        var node = cluster.Nodes[0];
+        await MetricList.CollectAsync([node.Client], [$"{MetricPrefix}failures_tolerated has", $"{MetricPrefix}keys has"]);
         await AddAsync("list");
         await AddAsync("show", prefix);
         return fields;

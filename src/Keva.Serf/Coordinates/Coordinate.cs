@@ -67,7 +67,7 @@ internal sealed record Coordinate
     /// <summary>Encodes the coordinate as the payload that this node sends when it acknowledges a ping.</summary>
     public byte[] ToPayload()
     {
-        var writer = new MessagePackWriter().Byte(PayloadVersion).Map(4)
+        var writer = new WireWriter().Byte(PayloadVersion).Map(4)
             .Key("Adjustment").Number(Adjustment)
             .Key("Error").Number(Error)
             .Key("Height").Number(Height)
@@ -90,7 +90,7 @@ internal sealed record Coordinate
 
         try
         {
-            var reader = new MessagePackReader(payload.AsSpan(1));
+            var reader = new WireReader(payload.AsSpan(1));
             var coordinate = Read(ref reader);
             return coordinate.Vector.Length == Dimensions && coordinate.IsValid ? coordinate : null;
         }
@@ -100,7 +100,7 @@ internal sealed record Coordinate
         }
     }
 
-    private static Coordinate Read(ref MessagePackReader reader)
+    private static Coordinate Read(ref WireReader reader)
     {
         double adjustment = 0, error = 0, height = 0;
         double[] vector = [];
@@ -119,7 +119,7 @@ internal sealed record Coordinate
         return new Coordinate { Adjustment = adjustment, Error = error, Height = height, Vector = vector };
     }
 
-    private static double[] ReadVector(ref MessagePackReader reader)
+    private static double[] ReadVector(ref WireReader reader)
     {
         var count = reader.ReadArray() ?? 0;
         if (count > Dimensions)

@@ -15,7 +15,7 @@ internal static class QueryFilter
         var filters = new List<byte[]>();
         if (parameters.Nodes.Count > 0)
         {
-            var writer = new MessagePackWriter().Byte(ByName).Array(parameters.Nodes.Count);
+            var writer = new WireWriter().Byte(ByName).Array(parameters.Nodes.Count);
             foreach (var node in parameters.Nodes)
             {
                 writer.Text(node);
@@ -26,7 +26,7 @@ internal static class QueryFilter
 
         foreach (var (tag, expression) in parameters.Tags.OrderBy(filter => filter.Key, StringComparer.Ordinal))
         {
-            filters.Add(new MessagePackWriter().Byte(ByTag).Map(2).Key("Expr").Text(expression).Key("Tag").Text(tag).ToArray());
+            filters.Add(new WireWriter().Byte(ByTag).Map(2).Key("Expr").Text(expression).Key("Tag").Text(tag).ToArray());
         }
 
         return filters.Count > 0 ? filters : null;
@@ -39,7 +39,7 @@ internal static class QueryFilter
     {
         try
         {
-            var reader = new MessagePackReader(filter.AsSpan(Math.Min(1, filter.Length)));
+            var reader = new WireReader(filter.AsSpan(Math.Min(1, filter.Length)));
             return filter switch
             {
                 [ByName, ..] => (SerfDecoder.ReadTexts(ref reader) ?? []).Contains(name),
@@ -53,7 +53,7 @@ internal static class QueryFilter
         }
     }
 
-    private static bool MatchesTag(ref MessagePackReader reader, IReadOnlyDictionary<string, string> tags)
+    private static bool MatchesTag(ref WireReader reader, IReadOnlyDictionary<string, string> tags)
     {
         string tag = "", expression = "";
         for (var fields = reader.ReadMap(); fields > 0; fields--)

@@ -144,7 +144,7 @@ internal static class DatagramCodec
     /// <summary>Decompresses the body of a compressed message. The body is everything after the type byte.</summary>
     public static byte[] Decompress(ReadOnlySpan<byte> body, int maxBytes)
     {
-        var reader = new MessagePackReader(body);
+        var reader = new WireReader(body);
         var (algorithm, buffer) = MemberlistDecoder.ReadCompressed(ref reader);
         return algorithm == 0
             ? LzwDecoder.Decode(buffer, maxBytes)

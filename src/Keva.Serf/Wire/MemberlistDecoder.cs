@@ -17,7 +17,7 @@ internal static class MemberlistDecoder
             throw new MalformedMessageException("the message is empty");
         }
 
-        var reader = new MessagePackReader(message[1..]);
+        var reader = new WireReader(message[1..]);
         return (MessageType)message[0] switch
         {
             MessageType.Ping => ReadPing(ref reader),
@@ -33,7 +33,7 @@ internal static class MemberlistDecoder
         };
     }
 
-    public static (byte Algorithm, byte[] Buffer) ReadCompressed(ref MessagePackReader reader)
+    public static (byte Algorithm, byte[] Buffer) ReadCompressed(ref WireReader reader)
     {
         byte algorithm = 0;
         byte[]? buffer = null;
@@ -50,7 +50,7 @@ internal static class MemberlistDecoder
         return (algorithm, buffer ?? []);
     }
 
-    public static (bool Join, long Nodes, long UserStateLength) ReadPushPullHeader(ref MessagePackReader reader)
+    public static (bool Join, long Nodes, long UserStateLength) ReadPushPullHeader(ref WireReader reader)
     {
         var join = false;
         long nodes = 0, userState = 0;
@@ -68,7 +68,7 @@ internal static class MemberlistDecoder
         return (join, nodes, userState);
     }
 
-    public static long ReadUserHeader(ref MessagePackReader reader)
+    public static long ReadUserHeader(ref WireReader reader)
     {
         long length = 0;
         for (var fields = reader.ReadMap(); fields > 0; fields--)
@@ -83,7 +83,7 @@ internal static class MemberlistDecoder
         return length;
     }
 
-    public static PushPullNode ReadPushPullNode(ref MessagePackReader reader)
+    public static PushPullNode ReadPushPullNode(ref WireReader reader)
     {
         var name = "";
         byte[]? address = null, meta = null, version = null;
@@ -108,7 +108,7 @@ internal static class MemberlistDecoder
         return new PushPullNode(name, address, port, meta, incarnation, (NodeState)state, version);
     }
 
-    private static Ping ReadPing(ref MessagePackReader reader)
+    private static Ping ReadPing(ref WireReader reader)
     {
         uint sequenceNumber = 0;
         string node = "", sourceNode = "";
@@ -130,7 +130,7 @@ internal static class MemberlistDecoder
         return new Ping(sequenceNumber, node, sourceAddress, sourcePort, sourceNode);
     }
 
-    private static IndirectPing ReadIndirectPing(ref MessagePackReader reader)
+    private static IndirectPing ReadIndirectPing(ref WireReader reader)
     {
         uint sequenceNumber = 0;
         string node = "", sourceNode = "";
@@ -156,7 +156,7 @@ internal static class MemberlistDecoder
         return new IndirectPing(sequenceNumber, target, port, node, wantsNack, sourceAddress, sourcePort, sourceNode);
     }
 
-    private static AckResponse ReadAck(ref MessagePackReader reader)
+    private static AckResponse ReadAck(ref WireReader reader)
     {
         uint sequenceNumber = 0;
         byte[]? payload = null;
@@ -173,7 +173,7 @@ internal static class MemberlistDecoder
         return new AckResponse(sequenceNumber, payload);
     }
 
-    private static NackResponse ReadNack(ref MessagePackReader reader)
+    private static NackResponse ReadNack(ref WireReader reader)
     {
         uint sequenceNumber = 0;
         for (var fields = reader.ReadMap(); fields > 0; fields--)
@@ -188,7 +188,7 @@ internal static class MemberlistDecoder
         return new NackResponse(sequenceNumber);
     }
 
-    private static ErrorMessage ReadError(ref MessagePackReader reader)
+    private static ErrorMessage ReadError(ref WireReader reader)
     {
         var error = "";
         for (var fields = reader.ReadMap(); fields > 0; fields--)
@@ -203,19 +203,19 @@ internal static class MemberlistDecoder
         return new ErrorMessage(error);
     }
 
-    private static Suspect ReadSuspect(ref MessagePackReader reader)
+    private static Suspect ReadSuspect(ref WireReader reader)
     {
         var (incarnation, node, from) = ReadAccusation(ref reader);
         return new Suspect(incarnation, node, from);
     }
 
-    private static Dead ReadDead(ref MessagePackReader reader)
+    private static Dead ReadDead(ref WireReader reader)
     {
         var (incarnation, node, from) = ReadAccusation(ref reader);
         return new Dead(incarnation, node, from);
     }
 
-    private static (uint Incarnation, string Node, string From) ReadAccusation(ref MessagePackReader reader)
+    private static (uint Incarnation, string Node, string From) ReadAccusation(ref WireReader reader)
     {
         uint incarnation = 0;
         string node = "", from = "";
@@ -233,7 +233,7 @@ internal static class MemberlistDecoder
         return (incarnation, node, from);
     }
 
-    private static Alive ReadAlive(ref MessagePackReader reader)
+    private static Alive ReadAlive(ref WireReader reader)
     {
         uint incarnation = 0;
         var node = "";

@@ -7,7 +7,7 @@ internal static class MemberlistEncoder
 {
     public static byte[] Encode(MemberlistMessage message)
     {
-        var writer = new MessagePackWriter();
+        var writer = new WireWriter();
         switch (message)
         {
             case Ping ping:
@@ -50,7 +50,7 @@ internal static class MemberlistEncoder
 
     /// <summary>Encodes a user message for a TCP stream. On a stream, the length of the content must precede the content.</summary>
     public static byte[] EncodeForStream(UserMessage user) =>
-        new MessagePackWriter()
+        new WireWriter()
             .Byte((byte)MessageType.User)
             .Map(1)
             .Key("UserMsgLen")
@@ -59,9 +59,9 @@ internal static class MemberlistEncoder
             .ToArray();
 
     public static byte[] EncodeCompressed(byte[] compressed) =>
-        new MessagePackWriter().Byte((byte)MessageType.Compress).Map(2).Key("Algo").Unsigned(0).Key("Buf").Bytes(compressed).ToArray();
+        new WireWriter().Byte((byte)MessageType.Compress).Map(2).Key("Algo").Unsigned(0).Key("Buf").Bytes(compressed).ToArray();
 
-    private static void Write(MessagePackWriter writer, Ping ping)
+    private static void Write(WireWriter writer, Ping ping)
     {
         writer.Map(2 + CountSource(ping.SourceAddress, ping.SourcePort, ping.SourceNode))
             .Key("Node").Text(ping.Node)
@@ -69,7 +69,7 @@ internal static class MemberlistEncoder
         WriteSource(writer, ping.SourceAddress, ping.SourcePort, ping.SourceNode);
     }
 
-    private static void Write(MessagePackWriter writer, IndirectPing ping)
+    private static void Write(WireWriter writer, IndirectPing ping)
     {
         writer.Map(5 + CountSource(ping.SourceAddress, ping.SourcePort, ping.SourceNode))
             .Key("Nack").Bool(ping.WantsNack)
@@ -84,7 +84,7 @@ internal static class MemberlistEncoder
     private static int CountSource(byte[]? address, ushort port, string node) =>
         (address is { Length: > 0 } ? 1 : 0) + (node.Length > 0 ? 1 : 0) + (port != 0 ? 1 : 0);
 
-    private static void WriteSource(MessagePackWriter writer, byte[]? address, ushort port, string node)
+    private static void WriteSource(WireWriter writer, byte[]? address, ushort port, string node)
     {
         if (address is { Length: > 0 })
         {
@@ -102,10 +102,10 @@ internal static class MemberlistEncoder
         }
     }
 
-    private static void WriteAccusation(MessagePackWriter writer, uint incarnation, string node, string from) =>
+    private static void WriteAccusation(WireWriter writer, uint incarnation, string node, string from) =>
         writer.Map(3).Key("From").Text(from).Key("Incarnation").Unsigned(incarnation).Key("Node").Text(node);
 
-    private static void Write(MessagePackWriter writer, Alive alive) =>
+    private static void Write(WireWriter writer, Alive alive) =>
         writer.Map(6)
             .Key("Addr").Bytes(alive.Address)
             .Key("Incarnation").Unsigned(alive.Incarnation)
@@ -114,7 +114,7 @@ internal static class MemberlistEncoder
             .Key("Port").Unsigned(alive.Port)
             .Key("Vsn").Bytes(alive.Version);
 
-    private static void Write(MessagePackWriter writer, PushPull pushPull)
+    private static void Write(WireWriter writer, PushPull pushPull)
     {
         writer.Map(3)
             .Key("Join").Bool(pushPull.Join)

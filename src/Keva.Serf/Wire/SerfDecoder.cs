@@ -13,7 +13,7 @@ internal static class SerfDecoder
             throw new MalformedMessageException("the serf message is empty");
         }
 
-        var reader = new MessagePackReader(message[1..]);
+        var reader = new WireReader(message[1..]);
         return (SerfMessageType)message[0] switch
         {
             SerfMessageType.Leave => ReadLeave(ref reader),
@@ -30,7 +30,7 @@ internal static class SerfDecoder
         };
     }
 
-    public static List<string>? ReadTexts(ref MessagePackReader reader)
+    public static List<string>? ReadTexts(ref WireReader reader)
     {
         if (reader.ReadArray() is not { } count)
         {
@@ -46,7 +46,7 @@ internal static class SerfDecoder
         return texts;
     }
 
-    public static List<KeyValuePair<string, string>> ReadTags(ref MessagePackReader reader)
+    public static List<KeyValuePair<string, string>> ReadTags(ref WireReader reader)
     {
         var tags = new List<KeyValuePair<string, string>>();
         for (var count = reader.ReadMap(); count > 0; count--)
@@ -57,7 +57,7 @@ internal static class SerfDecoder
         return tags;
     }
 
-    private static LeaveIntent ReadLeave(ref MessagePackReader reader)
+    private static LeaveIntent ReadLeave(ref WireReader reader)
     {
         ulong time = 0;
         var node = "";
@@ -76,7 +76,7 @@ internal static class SerfDecoder
         return new LeaveIntent(time, node, prune);
     }
 
-    private static JoinIntent ReadJoin(ref MessagePackReader reader)
+    private static JoinIntent ReadJoin(ref WireReader reader)
     {
         ulong time = 0;
         var node = "";
@@ -93,7 +93,7 @@ internal static class SerfDecoder
         return new JoinIntent(time, node);
     }
 
-    private static UserEventMessage ReadUserEvent(ref MessagePackReader reader)
+    private static UserEventMessage ReadUserEvent(ref WireReader reader)
     {
         ulong time = 0;
         var name = "";
@@ -114,7 +114,7 @@ internal static class SerfDecoder
         return new UserEventMessage(time, name, payload, coalesce);
     }
 
-    private static QueryMessage ReadQuery(ref MessagePackReader reader)
+    private static QueryMessage ReadQuery(ref WireReader reader)
     {
         ulong time = 0;
         uint id = 0, flags = 0;
@@ -146,7 +146,7 @@ internal static class SerfDecoder
         return new QueryMessage(time, id, address, port, source, filters, flags, relayFactor, timeout, name, payload);
     }
 
-    private static List<byte[]>? ReadFilters(ref MessagePackReader reader)
+    private static List<byte[]>? ReadFilters(ref WireReader reader)
     {
         if (reader.ReadArray() is not { } count)
         {
@@ -162,7 +162,7 @@ internal static class SerfDecoder
         return filters;
     }
 
-    private static QueryResponseMessage ReadQueryResponse(ref MessagePackReader reader)
+    private static QueryResponseMessage ReadQueryResponse(ref WireReader reader)
     {
         ulong time = 0;
         uint id = 0, flags = 0;
@@ -184,7 +184,7 @@ internal static class SerfDecoder
         return new QueryResponseMessage(time, id, from, flags, payload);
     }
 
-    private static RelayMessage ReadRelay(ref MessagePackReader reader)
+    private static RelayMessage ReadRelay(ref WireReader reader)
     {
         (byte[]? Address, long Port, string Zone) destination = (null, 0, "");
         var name = "";
@@ -201,7 +201,7 @@ internal static class SerfDecoder
         return new RelayMessage(destination.Address, destination.Port, destination.Zone, name, reader.Rest.ToArray());
     }
 
-    private static (byte[]? Address, long Port, string Zone) ReadDestination(ref MessagePackReader reader)
+    private static (byte[]? Address, long Port, string Zone) ReadDestination(ref WireReader reader)
     {
         byte[]? address = null;
         long port = 0;
@@ -220,7 +220,7 @@ internal static class SerfDecoder
         return (address, port, zone);
     }
 
-    private static KeyRequestMessage ReadKeyRequest(ref MessagePackReader reader)
+    private static KeyRequestMessage ReadKeyRequest(ref WireReader reader)
     {
         byte[]? key = null;
         for (var fields = reader.ReadMap(); fields > 0; fields--)
@@ -235,7 +235,7 @@ internal static class SerfDecoder
         return new KeyRequestMessage(key);
     }
 
-    private static KeyResponseMessage ReadKeyResponse(ref MessagePackReader reader)
+    private static KeyResponseMessage ReadKeyResponse(ref WireReader reader)
     {
         var result = false;
         string message = "", primary = "";
@@ -255,7 +255,7 @@ internal static class SerfDecoder
         return new KeyResponseMessage(result, message, keys, primary);
     }
 
-    private static MemberRecord? ReadMember(ref MessagePackReader reader)
+    private static MemberRecord? ReadMember(ref WireReader reader)
     {
         if (reader.TryReadNil())
         {

@@ -5,7 +5,7 @@ internal static class SerfEncoder
 {
     public static byte[] Encode(SerfMessage message)
     {
-        var writer = new MessagePackWriter();
+        var writer = new WireWriter();
         switch (message)
         {
             case LeaveIntent leave:
@@ -46,7 +46,7 @@ internal static class SerfEncoder
         return writer.ToArray();
     }
 
-    private static void Write(MessagePackWriter writer, SerfState state)
+    private static void Write(WireWriter writer, SerfState state)
     {
         writer.Map(6).Key("EventLTime").Unsigned(state.EventLamportTime).Key("Events");
         WriteEvents(writer, state.Events);
@@ -59,7 +59,7 @@ internal static class SerfEncoder
         }
     }
 
-    private static void WriteEvents(MessagePackWriter writer, IReadOnlyList<EventsAtTime?>? events)
+    private static void WriteEvents(WireWriter writer, IReadOnlyList<EventsAtTime?>? events)
     {
         if (events is null)
         {
@@ -86,7 +86,7 @@ internal static class SerfEncoder
         }
     }
 
-    private static void WriteTexts(MessagePackWriter writer, IReadOnlyList<string>? texts)
+    private static void WriteTexts(WireWriter writer, IReadOnlyList<string>? texts)
     {
         if (texts is null)
         {
@@ -101,14 +101,14 @@ internal static class SerfEncoder
         }
     }
 
-    private static void Write(MessagePackWriter writer, UserEventMessage userEvent) =>
+    private static void Write(WireWriter writer, UserEventMessage userEvent) =>
         writer.Map(4)
             .Key("CC").Bool(userEvent.Coalesce)
             .Key("LTime").Unsigned(userEvent.LamportTime)
             .Key("Name").Text(userEvent.Name)
             .Key("Payload").Bytes(userEvent.Payload);
 
-    private static void Write(MessagePackWriter writer, QueryMessage query)
+    private static void Write(WireWriter writer, QueryMessage query)
     {
         writer.Map(11).Key("Addr").Bytes(query.Address).Key("Filters");
         if (query.Filters is null)
@@ -135,7 +135,7 @@ internal static class SerfEncoder
             .Key("Timeout").Signed(query.TimeoutNanoseconds);
     }
 
-    private static void Write(MessagePackWriter writer, QueryResponseMessage response) =>
+    private static void Write(WireWriter writer, QueryResponseMessage response) =>
         writer.Map(5)
             .Key("Flags").Unsigned(response.Flags)
             .Key("From").Text(response.From)
@@ -143,20 +143,20 @@ internal static class SerfEncoder
             .Key("LTime").Unsigned(response.LamportTime)
             .Key("Payload").Bytes(response.Payload);
 
-    private static void Write(MessagePackWriter writer, RelayMessage relay) =>
+    private static void Write(WireWriter writer, RelayMessage relay) =>
         writer.Map(2)
             .Key("DestAddr").Map(3).Key("IP").Bytes(relay.Address).Key("Port").Signed(relay.Port).Key("Zone").Text(relay.Zone)
             .Key("DestName").Text(relay.Node)
             .Verbatim(relay.Content);
 
-    private static void Write(MessagePackWriter writer, KeyResponseMessage response)
+    private static void Write(WireWriter writer, KeyResponseMessage response)
     {
         writer.Map(4).Key("Keys");
         WriteTexts(writer, response.Keys);
         writer.Key("Message").Text(response.Message).Key("PrimaryKey").Text(response.PrimaryKey).Key("Result").Bool(response.Result);
     }
 
-    private static void Write(MessagePackWriter writer, MemberRecord? member)
+    private static void Write(WireWriter writer, MemberRecord? member)
     {
         if (member is null)
         {

@@ -3,7 +3,7 @@ namespace Keva.Serf.Wire;
 /// <summary>Reads the Serf layer's part of a push/pull, the only Serf message that contains lists of lists.</summary>
 internal static class SerfStateDecoder
 {
-    public static SerfState Read(ref MessagePackReader reader)
+    public static SerfState Read(ref WireReader reader)
     {
         ulong time = 0, eventTime = 0, queryTime = 0;
         List<KeyValuePair<string, ulong>> statusTimes = [];
@@ -26,7 +26,7 @@ internal static class SerfStateDecoder
         return new SerfState(time, statusTimes, left, eventTime, events, queryTime);
     }
 
-    private static List<KeyValuePair<string, ulong>> ReadStatusTimes(ref MessagePackReader reader)
+    private static List<KeyValuePair<string, ulong>> ReadStatusTimes(ref WireReader reader)
     {
         var times = new List<KeyValuePair<string, ulong>>();
         for (var count = reader.ReadMap(); count > 0; count--)
@@ -37,7 +37,7 @@ internal static class SerfStateDecoder
         return times;
     }
 
-    private static List<EventsAtTime?>? ReadSlots(ref MessagePackReader reader)
+    private static List<EventsAtTime?>? ReadSlots(ref WireReader reader)
     {
         if (reader.ReadArray() is not { } count)
         {
@@ -53,7 +53,7 @@ internal static class SerfStateDecoder
         return slots;
     }
 
-    private static EventsAtTime ReadSlot(ref MessagePackReader reader)
+    private static EventsAtTime ReadSlot(ref WireReader reader)
     {
         ulong time = 0;
         List<NamedPayload> events = [];
@@ -70,7 +70,7 @@ internal static class SerfStateDecoder
         return new EventsAtTime(time, events);
     }
 
-    private static List<NamedPayload> ReadEvents(ref MessagePackReader reader)
+    private static List<NamedPayload> ReadEvents(ref WireReader reader)
     {
         var events = new List<NamedPayload>();
         for (var count = reader.ReadArray() ?? 0; count > 0; count--)

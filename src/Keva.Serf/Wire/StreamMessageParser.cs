@@ -44,7 +44,7 @@ internal sealed class StreamMessageParser
                 return null;
             }
 
-            var reader = new MessagePackReader(available.Slice(position, length));
+            var reader = new WireReader(available.Slice(position, length));
             pushPull = PushPullProgress.Checked(MemberlistDecoder.ReadPushPullHeader(ref reader));
             position += length;
         }
@@ -72,7 +72,7 @@ internal sealed class StreamMessageParser
     {
         try
         {
-            var reader = new MessagePackReader(entry);
+            var reader = new WireReader(entry);
             nodes.Add(MemberlistDecoder.ReadPushPullNode(ref reader));
         }
         catch (MalformedMessageException)
@@ -90,7 +90,7 @@ internal sealed class StreamMessageParser
                 return null;
             }
 
-            var reader = new MessagePackReader(available.Slice(position, headerLength));
+            var reader = new WireReader(available.Slice(position, headerLength));
             var length = MemberlistDecoder.ReadUserHeader(ref reader);
             userLength = length is >= 0 and <= WireLimits.StreamBytes
                 ? (int)length

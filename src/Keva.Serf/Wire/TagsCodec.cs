@@ -10,7 +10,7 @@ internal static class TagsCodec
 
     public static byte[] Encode(IReadOnlyList<KeyValuePair<string, string>> tags)
     {
-        var writer = new MessagePackWriter().Byte(Magic).Map(tags.Count);
+        var writer = new WireWriter().Byte(Magic).Map(tags.Count);
         foreach (var (name, value) in tags)
         {
             writer.Key(name).Text(value);
@@ -34,7 +34,7 @@ internal static class TagsCodec
 
         try
         {
-            var reader = new MessagePackReader(meta.AsSpan(1));
+            var reader = new WireReader(meta.AsSpan(1));
             foreach (var (name, value) in SerfDecoder.ReadTags(ref reader))
             {
                 tags[name] = value;

@@ -52,7 +52,7 @@ public sealed class QueryFilterTests
     [InlineData("(a{,999999999}){2}")]
     public void An_expression_that_would_fill_the_memory_is_refused_before_it_is_compiled(string expression)
     {
-        byte[] filter = new MessagePackWriter().Byte(1).Map(2).Key("Expr").Text(expression).Key("Tag").Text("role").ToArray();
+        byte[] filter = new WireWriter().Byte(1).Map(2).Key("Expr").Text(expression).Key("Tag").Text("role").ToArray();
 
         var before = GC.GetAllocatedBytesForCurrentThread();
         Assert.False(QueryFilter.AllMatch([filter], "me", Tags));

@@ -8,7 +8,7 @@ namespace Keva.Serf.Wire;
 /// zero value of every type. The only exception that it throws is <see cref="MalformedMessageException"/>. The reader never allocates more
 /// memory than the size of the input.
 /// </summary>
-internal ref struct MessagePackReader(ReadOnlySpan<byte> bytes)
+internal ref struct WireReader(ReadOnlySpan<byte> bytes)
 {
     private const byte NilByte = 0xc0;
 

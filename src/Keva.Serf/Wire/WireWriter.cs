@@ -8,7 +8,7 @@ namespace Keva.Serf.Wire;
 /// Writes MessagePack as Serf agents do. Strings and byte arrays both use the "raw" type of the format's first version,
 /// and numbers use their shortest form.
 /// </summary>
-internal sealed class MessagePackWriter
+internal sealed class WireWriter
 {
     private readonly ArrayBufferWriter<byte> output = new(128);
 
@@ -17,7 +17,7 @@ internal sealed class MessagePackWriter
     public byte[] ToArray() => output.WrittenSpan.ToArray();
 
     /// <summary>Writes one byte without MessagePack encoding. This is used for the type byte in front of a message.</summary>
-    public MessagePackWriter Byte(byte value)
+    public WireWriter Byte(byte value)
     {
         output.GetSpan(1)[0] = value;
         output.Advance(1);
@@ -25,21 +25,21 @@ internal sealed class MessagePackWriter
     }
 
     /// <summary>Writes bytes unchanged.</summary>
-    public MessagePackWriter Verbatim(ReadOnlySpan<byte> bytes)
+    public WireWriter Verbatim(ReadOnlySpan<byte> bytes)
     {
         output.Write(bytes);
         return this;
     }
 
-    public MessagePackWriter Nil() => Byte(0xc0);
+    public WireWriter Nil() => Byte(0xc0);
 
-    public MessagePackWriter Map(int count) => Header(count, 0x80, 15, 0xde, 0xdf);
+    public WireWriter Map(int count) => Header(count, 0x80, 15, 0xde, 0xdf);
 
-    public MessagePackWriter Array(int count) => Header(count, 0x90, 15, 0xdc, 0xdd);
+    public WireWriter Array(int count) => Header(count, 0x90, 15, 0xdc, 0xdd);
 
-    public MessagePackWriter Key(string name) => Text(name);
+    public WireWriter Key(string name) => Text(name);
 
-    public MessagePackWriter Text(string text)
+    public WireWriter Text(string text)
     {
         var length = Encoding.UTF8.GetByteCount(text);
         Header(length, 0xa0, 31, 0xda, 0xdb);
@@ -48,7 +48,7 @@ internal sealed class MessagePackWriter
         return this;
     }
 
-    public MessagePackWriter Bytes(byte[]? bytes)
+    public WireWriter Bytes(byte[]? bytes)
     {
         if (bytes is null)
         {
@@ -59,9 +59,9 @@ internal sealed class MessagePackWriter
         return Verbatim(bytes);
     }
 
-    public MessagePackWriter Bool(bool value) => Byte(value ? (byte)0xc3 : (byte)0xc2);
+    public WireWriter Bool(bool value) => Byte(value ? (byte)0xc3 : (byte)0xc2);
 
-    public MessagePackWriter Unsigned(ulong value)
+    public WireWriter Unsigned(ulong value)
     {
         switch (value)
         {
@@ -78,7 +78,7 @@ internal sealed class MessagePackWriter
         }
     }
 
-    public MessagePackWriter Signed(long value)
+    public WireWriter Signed(long value)
     {
         switch (value)
         {
@@ -97,13 +97,13 @@ internal sealed class MessagePackWriter
         }
     }
 
-    public MessagePackWriter Number(double value)
+    public WireWriter Number(double value)
     {
         Byte(0xcb);
         return Big64(BitConverter.DoubleToUInt64Bits(value));
     }
 
-    private MessagePackWriter Header(int count, byte small, int smallMax, byte with16, byte with32)
+    private WireWriter Header(int count, byte small, int smallMax, byte with16, byte with32)
     {
         if (count <= smallMax)
         {
@@ -113,21 +113,21 @@ internal sealed class MessagePackWriter
         return count <= ushort.MaxValue ? Byte(with16).Big16((ushort)count) : Byte(with32).Big32((uint)count);
     }
 
-    private MessagePackWriter Big16(ushort value)
+    private WireWriter Big16(ushort value)
     {
         BinaryPrimitives.WriteUInt16BigEndian(output.GetSpan(2), value);
         output.Advance(2);
         return this;
     }
 
-    private MessagePackWriter Big32(uint value)
+    private WireWriter Big32(uint value)
     {
         BinaryPrimitives.WriteUInt32BigEndian(output.GetSpan(4), value);
         output.Advance(4);
         return this;
     }
 
-    private MessagePackWriter Big64(ulong value)
+    private WireWriter Big64(ulong value)
     {
         BinaryPrimitives.WriteUInt64BigEndian(output.GetSpan(8), value);
         output.Advance(8);

@@ -6,7 +6,7 @@ namespace Keva.Tests;
 public sealed class FreePortsTests
 {
     [Fact]
-    public void No_port_is_given_twice_to_whoever_asks()
+    public void Concurrent_callers_never_get_the_same_port()
     {
         var ports = new int[600];
         Parallel.For(0, ports.Length, index => ports[index] = FreePorts.Next());
@@ -17,7 +17,7 @@ public sealed class FreePortsTests
     }
 
     [Fact]
-    public void The_system_does_not_give_them_to_outgoing_connections()
+    public void Free_ports_lie_outside_the_ephemeral_port_range()
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();

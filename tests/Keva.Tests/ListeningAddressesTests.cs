@@ -6,7 +6,7 @@ namespace Keva.Tests;
 public sealed class ListeningAddressesTests
 {
     [Fact]
-    public void The_name_of_the_machine_is_what_it_stands_for_and_not_every_interface()
+    public void The_local_host_name_resolves_to_one_address_per_family()
     {
         var addresses = ListeningAddresses.Of(Dns.GetHostName());
 
@@ -15,7 +15,7 @@ public sealed class ListeningAddressesTests
     }
 
     [Fact]
-    public void Of_a_name_that_leads_to_other_machines_too_only_what_is_here_counts()
+    public void Addresses_of_other_machines_are_dropped_if_a_local_address_exists()
     {
         // No machine has an address in TEST-NET-1 (RFC 5737).
         var elsewhere = IPAddress.Parse("192.0.2.1");

@@ -26,7 +26,7 @@ public sealed class PureProjectsTests
     }
 
     [Fact]
-    public void The_test_can_tell_the_difference()
+    public void The_reference_check_distinguishes_the_base_library_from_other_assemblies()
     {
         Assert.False(IsOfBaseLibrary(typeof(FactAttribute).Assembly.GetName()));
         Assert.False(IsOfBaseLibrary(typeof(Keva.Raft.RaftCore).Assembly.GetName()));

@@ -15,7 +15,7 @@ public sealed partial class SourceConventionsTests
     [Theory]
     [InlineData("src")]
     [InlineData("tests")]
-    public void A_file_has_no_namespace_or_one_that_holds_for_all_of_it(string directory)
+    public void All_namespaces_are_file_scoped(string directory)
     {
         var files = Directory.GetFiles(Repository.PathOf(directory), "*.cs", SearchOption.AllDirectories);
 
@@ -24,7 +24,7 @@ public sealed partial class SourceConventionsTests
     }
 
     [Fact]
-    public void The_test_can_tell_the_difference()
+    public void The_namespace_check_detects_a_block_namespace()
     {
         Assert.False(HasBlockNamespace("namespace Keva.Raft;\n\npublic class C\n{\n}\n"));
         Assert.True(HasBlockNamespace("namespace Keva.Raft\n{\n    public class C;\n}\n"));
@@ -35,7 +35,7 @@ public sealed partial class SourceConventionsTests
     [InlineData("src")]
     [InlineData("tests")]
     [InlineData("samples")]
-    public void Lines_end_at_140_characters(string directory)
+    public void Lines_have_at_most_140_characters(string directory)
     {
         var files = Directory.GetFiles(Repository.PathOf(directory), "*.cs", SearchOption.AllDirectories);
         var places = files

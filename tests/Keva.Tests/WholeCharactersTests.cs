@@ -13,7 +13,7 @@ public sealed class WholeCharactersTests
     [InlineData("ab🗝", 3, "ab")]
     [InlineData("ab🗝", 4, "ab🗝")]
     [InlineData("a🗝b", 3, "a🗝")]
-    public void A_text_is_shortened_without_halving_a_character(string text, int most, string expected) =>
+    public void Truncation_never_splits_a_surrogate_pair(string text, int most, string expected) =>
         Assert.Equal(expected, WholeCharacters.First(text, most).ToString());
 
     [Fact]

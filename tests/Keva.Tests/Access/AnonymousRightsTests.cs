@@ -23,7 +23,7 @@ public sealed class AnonymousRightsTests : IAsyncLifetime
     public Task DisposeAsync() => node.DisposeAsync();
 
     [Fact]
-    public async Task Applications_notice_nothing_of_the_first_token_if_they_keep_their_rights()
+    public async Task Anonymous_clients_keep_working_after_the_first_token_until_their_rights_are_removed()
     {
         using var watch = await SendAsync("GET", "/v1/storage/watch?prefix=app/");
         using var events = new StreamReader(await watch.Content.ReadAsStreamAsync());
@@ -60,7 +60,7 @@ public sealed class AnonymousRightsTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Without_such_rights_the_first_token_ends_all_that_has_none()
+    public async Task Without_anonymous_rights_the_first_token_ends_anonymous_reads_and_watches()
     {
         using var watch = await SendAsync("GET", "/v1/storage/watch");
         using var events = new StreamReader(await watch.Content.ReadAsStreamAsync());
@@ -82,8 +82,7 @@ public sealed class AnonymousRightsTests : IAsyncLifetime
     [InlineData("GET", "/metrics", "metrics")]
     [InlineData("GET", "/v1/backup", "admin")]
     [InlineData("GET", "/v1/tokens", "admin")]
-    public async Task A_request_without_a_token_hears_which_right_it_lacks_and_that_a_token_can_have_it(
-        string method, string target, string right)
+    public async Task A_refused_anonymous_request_gets_401_with_the_name_of_the_missing_right(string method, string target, string right)
     {
         await BootstrapAsync("write:app/*");
 
@@ -96,7 +95,7 @@ public sealed class AnonymousRightsTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_token_that_is_wrong_or_revoked_gets_nothing_where_none_would_get_something()
+    public async Task An_invalid_or_revoked_token_does_not_fall_back_to_the_anonymous_rights()
     {
         await BootstrapAsync("write:*");
         using var made = await SendAsync("POST", "/v1/tokens", """{"name":"ci","allow":["read:*"]}""", admin);
@@ -120,7 +119,7 @@ public sealed class AnonymousRightsTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_token_that_is_called_anonymous_is_a_token_like_any_other()
+    public async Task A_token_named_anonymous_does_not_affect_the_anonymous_rights()
     {
         await BootstrapAsync();
         using var made = await SendAsync("POST", "/v1/tokens", """{"name":"anonymous","allow":["admin"]}""", admin);
@@ -144,7 +143,7 @@ public sealed class AnonymousRightsTests : IAsyncLifetime
     [InlineData("""{}""", "The body is")]
     [InlineData("""{"anonymous":[],"more":1}""", "The body is")]
     [InlineData("nonsense", "The body is")]
-    public async Task Rights_that_make_no_sense_are_refused_with_a_sentence_and_those_that_hold_stay(string body, string sentence)
+    public async Task Invalid_anonymous_rights_are_refused_and_the_current_rights_stay(string body, string sentence)
     {
         await BootstrapAsync("read:*");
 
@@ -157,7 +156,7 @@ public sealed class AnonymousRightsTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task They_come_with_the_first_token_or_after_it_and_outlive_the_loss_of_the_last_admin()
+    public async Task Anonymous_rights_cannot_be_set_before_the_first_token_and_survive_an_admin_rescue()
     {
         var founder = await File.ReadAllTextAsync(AccessFiles.SecretPathIn(node.Directory));
         using var early = await SendAsync("PATCH", "/v1/tokens", """{"anonymous":["read:*"]}""", founder);
@@ -175,7 +174,7 @@ public sealed class AnonymousRightsTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task While_a_member_would_refuse_them_all_or_does_not_answer_nothing_is_given_to_requests_without_a_token()
+    public async Task Anonymous_rights_are_refused_while_a_member_is_too_old_or_unreachable()
     {
         var store = new ScriptedKeyValueService { View = Views.Leading("host1") };
         await using var book = new TokenBook(store, new AccessFiles(node.Directory, NullLogger.Instance), TimeProvider.System);
@@ -198,7 +197,7 @@ public sealed class AnonymousRightsTests : IAsyncLifetime
     }
 
     [Fact]
-    public void A_release_that_does_not_know_them_finds_no_token_in_their_record()
+    public void The_record_of_anonymous_rights_has_no_hash_so_older_releases_do_not_read_it_as_a_token()
     {
         using var record = JsonDocument.Parse(AccessToken.Anonymous(new AccessRights(["write:*"]), DateTimeOffset.UtcNow, "admin").Write());
 
@@ -207,7 +206,7 @@ public sealed class AnonymousRightsTests : IAsyncLifetime
     }
 
     [Fact]
-    public void Addresses_are_remembered_up_to_a_limit_the_last_that_came_first()
+    public void Only_the_1000_most_recent_anonymous_client_addresses_are_kept()
     {
         var clock = new SteeredClock();
         var clients = new AnonymousClients(clock);

@@ -30,7 +30,7 @@ public sealed class RestartedNodeTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Without_a_majority_a_token_that_the_node_has_is_good_for_looking_at_the_node_and_for_nothing_else()
+    public async Task Without_a_majority_a_stored_token_allows_only_status_requests_and_stale_reads()
     {
         await GuardedNode.UntilAsync(() => Task.FromResult(book.Current.ByHash.Count == 1));
 
@@ -42,7 +42,7 @@ public sealed class RestartedNodeTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_token_is_called_wrong_only_once_the_cluster_has_said_which_there_are()
+    public async Task An_unknown_token_gets_503_until_the_node_has_the_current_tokens_and_then_401()
     {
         var answer = await SendAsync("GET", "/v1/cluster", TokenSecret.Create());
         Assert.Equal((503, "not_ready"), (answer.Status, answer.Error.Code));
@@ -53,7 +53,7 @@ public sealed class RestartedNodeTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_token_that_has_ended_stays_so_over_a_restart_with_an_older_state()
+    public async Task A_revoked_token_stays_revoked_after_a_restart_with_an_older_state()
     {
         gateway.Service.HasMajority = true;
         Assert.True(await book.WaitAsync(TimeSpan.FromSeconds(20), CancellationToken.None));
@@ -73,7 +73,7 @@ public sealed class RestartedNodeTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_token_that_is_revoked_while_the_list_is_read_page_by_page_is_refused()
+    public async Task A_token_revoked_between_two_pages_of_the_token_list_is_dropped()
     {
         var store = new ScriptedKeyValueService();
         for (var i = 0; i <= KeyRange.MaxLimit; i++)
@@ -98,14 +98,14 @@ public sealed class RestartedNodeTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task While_the_node_loads_its_data_nobody_hears_that_a_token_is_missing()
+    public async Task A_request_without_a_token_gets_503_while_the_node_loads_its_data()
     {
         await StartAgainAsync(["read:*"], isLoading: true);
         Assert.Equal((503, 503), (await StatusAsync("GET", Stale), await StatusAsync("GET", "/v1/cluster")));
     }
 
     [Fact]
-    public async Task What_requests_without_a_token_could_do_before_the_restart_counts_once_the_cluster_says_that_it_still_holds()
+    public async Task After_a_restart_anonymous_rights_apply_only_once_the_cluster_confirms_them()
     {
         await StartAgainAsync(["read:*"]);
         await GuardedNode.UntilAsync(() => Task.FromResult(book.Current.Anonymous is not null));

@@ -59,7 +59,7 @@ public sealed class RouteAccessTests(GuardedNode node) : IClassFixture<GuardedNo
     };
 
     [Fact]
-    public async Task Each_method_of_each_path_is_for_those_in_the_table_and_for_nobody_else()
+    public async Task Each_route_admits_exactly_the_tokens_in_the_access_table()
     {
         foreach (var (path, allow) in node.Alone.Node.Served)
         {
@@ -119,8 +119,7 @@ public sealed class RouteAccessTests(GuardedNode node) : IClassFixture<GuardedNo
     [InlineData("POST", "/v1/locks/app/lock", "writer", """{"session":"00000000000000000000000000000001"}""")]
     [InlineData("POST", "/v1/locks/other", "", """{"session":"00000000000000000000000000000001"}""")]
     [InlineData("DELETE", "/v1/locks/other?session=00000000000000000000000000000001", "")]
-    public async Task A_key_is_reached_only_by_those_who_have_the_right_to_it_whatever_the_way(
-        string method, string target, string allowed, string? body = null)
+    public async Task Every_route_to_a_key_requires_the_right_to_that_key(string method, string target, string allowed, string? body = null)
     {
         foreach (var name in (string[])["reader", "writer", "operator"])
         {

@@ -35,7 +35,7 @@ public sealed class TokenTests(GuardedNode node) : IClassFixture<GuardedNode>
     }
 
     [Fact]
-    public async Task A_token_ends_by_its_time_to_live()
+    public async Task A_token_expires_after_its_time_to_live()
     {
         using var made = await node.CreateAsync(node.SecretOf("admin"), "guest", ["read:app/*"], "300ms");
         var secret = await GuardedNode.SecretInAsync(made);
@@ -47,7 +47,7 @@ public sealed class TokenTests(GuardedNode node) : IClassFixture<GuardedNode>
     }
 
     [Fact]
-    public async Task The_password_of_basic_authentication_is_the_token_and_a_browser_is_asked_for_it()
+    public async Task Basic_authentication_takes_the_token_as_password_and_a_browser_gets_a_challenge()
     {
         using var request = new HttpRequestMessage(HttpMethod.Get, "/v1/storage/key/app/x");
         request.Headers.Authorization = new AuthenticationHeaderValue(
@@ -62,7 +62,7 @@ public sealed class TokenTests(GuardedNode node) : IClassFixture<GuardedNode>
     }
 
     [Fact]
-    public async Task Who_can_read_the_data_makes_the_first_token_and_no_other()
+    public async Task The_bootstrap_secret_creates_only_the_first_token_or_one_rescue_token()
     {
         var bootstrap = await File.ReadAllTextAsync(AccessFiles.SecretPathIn(node.Alone.Directory));
 
@@ -86,7 +86,7 @@ public sealed class TokenTests(GuardedNode node) : IClassFixture<GuardedNode>
     }
 
     [Fact]
-    public async Task The_last_token_that_can_make_others_cannot_be_revoked()
+    public async Task The_last_admin_token_cannot_be_revoked()
     {
         using var refused = await node.SendAsync("admin", "DELETE", "/v1/tokens/admin");
 
@@ -106,7 +106,7 @@ public sealed class TokenTests(GuardedNode node) : IClassFixture<GuardedNode>
     }
 
     [Fact]
-    public async Task Who_finds_a_lock_taken_learns_its_session_only_with_the_right_to_command_the_cluster()
+    public async Task The_session_id_of_a_lock_holder_is_shown_to_an_admin_and_masked_for_a_writer()
     {
         async Task<string> FieldAsync(string name, string target, string body, string field)
         {
@@ -143,7 +143,7 @@ public sealed class TokenTests(GuardedNode node) : IClassFixture<GuardedNode>
     [InlineData("""{"name":"a","allow":["read:x"],"more":1}""")]
     [InlineData("""{"name":"a","name":"b","allow":["read:x"]}""")]
     [InlineData("nonsense")]
-    public async Task A_token_that_makes_no_sense_is_refused_with_a_sentence(string body)
+    public async Task An_invalid_token_request_gets_400(string body)
     {
         using var response = await node.SendAsync("admin", "POST", "/v1/tokens", body);
 

@@ -15,11 +15,11 @@ public sealed class ApiJsonTests
     [InlineData("""{"prefix":"cache/","leader":null,"members":["a"]}""")]
     [InlineData("""{"prefix":"cache/","leader":"a","keys":0,"bytes":0,"members":["a"]}""")]
     [InlineData("""{"prefix":"cache/","members":["a"],"removed":["a"],"moving_to":["b"],"ending":true,"lost":true,"restoring":true}""")]
-    public void A_space_keeps_missing_properties_apart_from_those_that_are_null_or_zero(string json) =>
+    public void The_JSON_of_a_space_distinguishes_missing_properties_from_null_and_zero(string json) =>
         Assert.Equal(json, JsonSerializer.Serialize(SpaceOf(json), ApiJson.Default.SpaceModel));
 
     [Fact]
-    public void A_request_has_no_property_that_the_caller_does_not_use()
+    public void A_serialized_request_omits_unused_properties()
     {
         var json = ApiJson.Default;
         Assert.Equal("{}", JsonSerializer.Serialize(new MemberChangeRequest(Member: null), json.MemberChangeRequest));
@@ -58,11 +58,11 @@ public sealed class ApiJsonTests
     }
 
     [Fact]
-    public void The_cluster_of_an_older_node_waits_for_no_upgrade() =>
+    public void UpgradeWaitsFor_is_empty_if_an_older_node_omits_the_field() =>
         Assert.Empty(ClusterOf("""{"cluster":"demo","node":"a","term":1,"members":[]}""").ToPublic().UpgradeWaitsFor);
 
     [Fact]
-    public void An_answer_without_members_is_no_cluster() =>
+    public void A_cluster_response_without_members_throws_NoAnswer() =>
         Assert.Equal(KevaException.NoAnswer, Assert.Throws<KevaException>(() => ClusterOf("{}").ToPublic()).Code);
 
     [Theory]
@@ -72,7 +72,7 @@ public sealed class ApiJsonTests
     [InlineData("<html>", "")]
     [InlineData("null", "")]
     [InlineData("", "")]
-    public void Only_the_error_of_a_node_has_a_code(string body, string code) =>
+    public void An_error_code_is_read_only_from_a_body_in_the_Keva_error_format(string body, string code) =>
         Assert.Equal(code, Refusal.Read(502, Encoding.UTF8.GetBytes(body)).Code);
 
     private static SpaceModel SpaceOf(string json) => JsonSerializer.Deserialize(json, ApiJson.Default.SpaceModel)!;

@@ -16,7 +16,7 @@ public sealed class CheckpointLagTests
     [InlineData(7, "store.max-bytes=auto", 81)]
     [InlineData(1, "store.max-bytes=auto", 67)]
     [InlineData(7, "journal.checkpoint-max-log-entries=199999", 67)]
-    public void The_log_outgrows_its_default_only_if_the_changes_are_scattered(int stride, string setting, int megabytes)
+    public void The_checkpoint_threshold_grows_beyond_its_default_only_for_scattered_writes(int stride, string setting, int megabytes)
     {
         var store = new FilledStore();
         for (var number = 0; number < Keys; number++)

@@ -11,7 +11,7 @@ public sealed class EvictionCandidatesTests
     private readonly EvictionCandidates candidates = new([Bytes("cache/"), Bytes("tmp/")]);
 
     [Fact]
-    public void Keys_that_expire_soonest_go_first_then_the_oldest_and_never_those_of_sessions_or_of_other_prefixes()
+    public void Eviction_goes_by_expiry_then_by_age_and_spares_session_keys_and_other_prefixes()
     {
         store.Do(OpenSession(1));
         store.Do(Set("cache/of a session", 10) with { Session = 1, TimeToLive = 1 });
@@ -28,7 +28,7 @@ public sealed class EvictionCandidatesTests
     }
 
     [Fact]
-    public void A_key_that_is_written_after_it_was_chosen_stays()
+    public void A_key_written_after_its_selection_is_not_evicted()
     {
         store.Do(Set("cache/a", 10));
         var found = Find(bytes: 1);
@@ -38,7 +38,7 @@ public sealed class EvictionCandidatesTests
     }
 
     [Fact]
-    public void A_search_among_many_keys_takes_several_steps_and_frees_what_was_asked_for()
+    public void A_scan_of_many_keys_takes_several_steps_and_frees_the_requested_bytes()
     {
         for (var i = 0; i < 25_000; i++)
         {

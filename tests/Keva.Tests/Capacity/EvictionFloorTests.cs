@@ -21,7 +21,7 @@ public sealed class EvictionFloorTests
     }
 
     [Fact]
-    public void A_floor_asks_for_so_little_that_an_eviction_which_the_node_has_not_seen_yet_does_no_harm() =>
+    public void An_eviction_floor_lies_only_slightly_below_the_current_size() =>
         Assert.Equal([485_000, 485_000], Floors(Replica(500_000, TenMinutes), Replica(500_000, TenMinutes)));
 
     [Fact]
@@ -29,7 +29,7 @@ public sealed class EvictionFloorTests
         Assert.Equal([535_000, 535_000], Floors(Replica(600_000, TenMinutes), Replica(600_000, TenMinutes)));
 
     [Fact]
-    public void Long_lived_keys_go_only_when_the_short_lived_keys_are_not_enough()
+    public void Long_lived_keys_are_evicted_only_if_short_lived_keys_free_too_little()
     {
         Assert.Equal([390_000, 500_000], SizesAfterEviction(Replica(450_000, TenMinutes), Replica(500_000, OneDay)));
         Assert.Equal([0, Goal], SizesAfterEviction(Replica(50_000, TenMinutes), Replica(900_000, OneDay)));
@@ -37,16 +37,16 @@ public sealed class EvictionFloorTests
     }
 
     [Fact]
-    public void Below_the_limit_the_groups_that_are_next_in_line_divide_the_room() => Assert.Equal(
+    public void Below_the_limit_the_groups_with_the_shortest_lived_keys_share_the_free_room() => Assert.Equal(
         [395_000, 395_000, EvictionFloor.Spared],
         Floors(Replica(100_000, TenMinutes), Replica(100_000, TenMinutes), Replica(100_000, OneDay)));
 
     [Fact]
-    public void A_group_that_has_evicted_its_keys_since_its_count_shields_no_other_group() =>
+    public void The_outdated_count_of_an_emptied_group_does_not_spare_other_groups_from_eviction() =>
         Assert.Equal(Goal, SizesAfterEviction(Replica(400_000, TenMinutes) with { UsedBytes = 0 }, Replica(950_000, OneDay))[1]);
 
     [Fact]
-    public void A_group_whose_keys_have_all_come_after_its_count_evicts_none_of_them()
+    public void A_group_that_was_empty_at_its_last_count_is_spared_from_eviction()
     {
         var replayed = new ReplicaUse(100_000, new EvictableBytes(UsedBytes: 0, []));
 
@@ -63,7 +63,7 @@ public sealed class EvictionFloorTests
     }
 
     [Fact]
-    public void A_single_group_and_groups_without_keys_to_evict_have_no_floor()
+    public void No_eviction_floor_applies_to_a_single_group_or_to_groups_without_evictable_keys()
     {
         var lasting = new ReplicaUse(480_000, new EvictableBytes(480_000, []));
 

@@ -39,7 +39,7 @@ public sealed class GrowthTests
     }
 
     [Fact]
-    public void Only_a_deletion_that_will_remove_a_key_may_pass_in_a_store_without_any_room()
+    public void A_command_counts_as_a_pure_deletion_only_if_it_will_remove_a_key_and_sets_none()
     {
         store.Do(Set("a", 1));
         var stale = Transaction.Guarded(Condition.RevisionIs(Bytes("a"), 99), Delete("a"));
@@ -55,7 +55,7 @@ public sealed class GrowthTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    public void No_command_grows_the_store_by_more_than_its_weight_or_its_estimate_and_an_empty_store_uses_nothing(int seed)
+    public void Growth_estimates_are_upper_bounds_and_an_emptied_store_uses_zero_bytes(int seed)
     {
         var random = new Random(seed);
         for (var i = 0; i < 2000; i++)

@@ -31,7 +31,7 @@ public sealed class LargeDeletionTests
     }
 
     [Fact]
-    public void The_history_forgets_a_large_deletion_and_says_so_only_to_watchers_of_the_deleted_keys()
+    public void A_large_deletion_compacts_the_history_only_for_watchers_of_the_deleted_keys()
     {
         Fill("big/", 100);
         var (history, before) = (new KeyHistory(maxBytes: 1 << 20), store.State.Revision);
@@ -49,7 +49,7 @@ public sealed class LargeDeletionTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    public void Summaries_change_neither_the_state_nor_what_the_checkpoint_ends_up_with(int seed)
+    public void Summarizing_deletions_changes_neither_the_state_nor_the_checkpoint(int seed)
     {
         var (random, listing, checkpoint) = (new Random(seed), new FilledStore(), new CheckpointCopy());
         for (var i = 0; i < 20_000; i++)

@@ -25,7 +25,7 @@ public sealed class MemoryPlanTests
     }
 
     [Fact]
-    public void A_limit_that_the_memory_cannot_hold_is_obeyed_and_noticed()
+    public void A_data_limit_too_high_for_the_memory_is_applied_and_flagged()
     {
         var plan = PlanFor(384, ownsProcess: true, "store.max-bytes=300MiB");
 
@@ -34,7 +34,7 @@ public sealed class MemoryPlanTests
     }
 
     [Fact]
-    public void A_prefix_to_evict_inside_another_one_is_left_out() => Assert.Equal(
+    public void A_nested_eviction_prefix_is_dropped() => Assert.Equal(
         ["cache/", "tmp/"],
         PlanFor(384, ownsProcess: true, "store.evict-prefixes=cache/a/, cache/,tmp/").Budgets.EvictPrefixes.Select(Encoding.UTF8.GetString),
         StringComparer.Ordinal);
@@ -43,7 +43,7 @@ public sealed class MemoryPlanTests
     [InlineData("store.evict-prefixes=cache/,", "empty prefix")]
     [InlineData("store.evict-prefixes=[\"cache/\"]", "commas")]
     [InlineData("store.max-bytes=half", "must be auto, or a size")]
-    public void A_setting_that_would_not_do_what_it_seems_to_say_is_refused(string setting, string reason) => Assert.Contains(
+    public void A_malformed_capacity_setting_is_refused_with_the_reason(string setting, string reason) => Assert.Contains(
         reason, Assert.Single(SettingsLoader.Load(new StartOptions { Set = [setting] }).Problems).Message, StringComparison.Ordinal);
 
     private static MemoryPlan PlanFor(long heapMebibytes, bool ownsProcess, params string[] settings) =>

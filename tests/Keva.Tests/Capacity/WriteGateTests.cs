@@ -45,7 +45,7 @@ public sealed class WriteGateTests : IGatedLog
     bool IGatedLog.IsExpiring => isExpiring;
 
     [Fact]
-    public void Writes_wait_while_overdue_records_are_removed_but_not_for_ever()
+    public void Writes_wait_a_limited_time_for_the_removal_of_expired_records()
     {
         isExpiring = true;
         Submit(Set("a", 100));
@@ -62,7 +62,7 @@ public sealed class WriteGateTests : IGatedLog
     }
 
     [Fact]
-    public void Far_from_the_limit_a_write_passes_without_a_question_to_the_store()
+    public void Far_from_the_limit_a_write_passes_without_querying_the_store()
     {
         Submit(Set("a", 100));
 
@@ -71,7 +71,7 @@ public sealed class WriteGateTests : IGatedLog
     }
 
     [Fact]
-    public void Writes_under_way_count_so_that_many_at_once_fill_the_store_but_never_overfill_it()
+    public void Concurrent_writes_fill_the_store_without_exceeding_its_limit()
     {
         for (var i = 0; i < 200; i++)
         {
@@ -87,7 +87,7 @@ public sealed class WriteGateTests : IGatedLog
     }
 
     [Fact]
-    public void A_store_far_above_its_limit_takes_what_adds_no_data_and_a_bounded_amount_of_sessions()
+    public void An_overfull_store_accepts_writes_that_add_no_data_and_a_bounded_number_of_sessions()
     {
         Preload(3 * Limit);
 
@@ -116,7 +116,7 @@ public sealed class WriteGateTests : IGatedLog
     }
 
     [Fact]
-    public void A_write_is_told_to_try_again_if_eviction_makes_no_room_in_time()
+    public void A_write_is_refused_as_busy_if_eviction_makes_no_room_in_time()
     {
         Preload(Limit - 1000);
         mayEvict = true;

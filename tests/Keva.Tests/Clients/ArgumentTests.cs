@@ -14,7 +14,7 @@ public sealed class ArgumentTests
     /// <summary>Calls every method whose first parameter is a reference type, with null and default values.</summary>
     [Theory]
     [MemberData(nameof(Methods))]
-    public async Task What_must_not_be_null_is_named(string signature)
+    public async Task Null_arguments_throw_ArgumentNullException(string signature)
     {
         await using var keva = new KevaClient("http://127.0.0.1:1");
         var method = typeof(KevaClient).GetMethods().Single(method => method.ToString() == signature);
@@ -37,7 +37,7 @@ public sealed class ArgumentTests
 
     /// <summary>Applications log the results of reads.</summary>
     [Fact]
-    public void What_is_printed_has_no_values()
+    public void ToString_of_a_result_omits_the_stored_value()
     {
         var value = Encoding.UTF8.GetBytes("secret");
         var entry = new KevaEntry("name", value, 7);

@@ -38,7 +38,7 @@ public sealed class BlockingCallTests
     };
 
     [Fact]
-    public async Task Each_task_is_complete_when_its_method_returns()
+    public async Task A_blocking_client_returns_completed_tasks()
     {
         await using var gateway = await TestGateway.StartAsync();
         await using var client = new KevaClient(gateway.Server.Addresses[0].ToString());
@@ -57,7 +57,7 @@ public sealed class BlockingCallTests
     }
 
     [Fact]
-    public async Task It_stays_on_the_calling_thread_with_another_timeout()
+    public async Task A_blocking_client_stays_on_the_calling_thread_after_WithTimeout()
     {
         using var silent = new ScriptedServer("", answersPerConnection: int.MaxValue);
         await using var client = new KevaClient(new KevaClientOptions { Addresses = silent.Url, Timeout = TimeSpan.FromHours(1) });
@@ -77,7 +77,7 @@ public sealed class BlockingCallTests
 
     /// <summary>The response to a watch never ends, and a backup may not fit into memory.</summary>
     [Fact]
-    public async Task Watches_and_backups_arrive_piece_by_piece()
+    public async Task A_blocking_client_streams_watches_and_backups()
     {
         using var server = new ScriptedServer(
             Head + "Keva-Revision: 7\r\nContent-Length: 1000000\r\n\r\nid: 4\nevent: set\ndata: {\"key\":\"a\",\"revision\":4}\n\n",
@@ -110,7 +110,7 @@ public sealed class BlockingCallTests
 
     [Theory]
     [MemberData(nameof(Answers))]
-    public async Task It_reads_every_form_of_an_answer(string answer)
+    public async Task A_blocking_client_reads_every_form_of_HTTP_response(string answer)
     {
         using var server = new ScriptedServer(answer, answersPerConnection: 1);
         await using var client = new KevaClient(server.Url);
@@ -122,7 +122,7 @@ public sealed class BlockingCallTests
 
     [Theory]
     [MemberData(nameof(Strangers))]
-    public async Task What_does_not_answer_like_a_node_is_an_error(string answer)
+    public async Task A_response_from_a_foreign_server_throws_NoAnswer(string answer)
     {
         using var server = new ScriptedServer(answer, answersPerConnection: 1);
         await using var client = new KevaClient(new KevaClientOptions { Addresses = server.Url, Timeout = TimeSpan.FromMilliseconds(200) });
@@ -131,7 +131,7 @@ public sealed class BlockingCallTests
     }
 
     [Fact]
-    public async Task It_gives_up_when_its_time_is_over_or_the_caller_cancels()
+    public async Task A_blocking_call_throws_if_it_times_out_or_is_cancelled_or_cannot_connect()
     {
         using var silent = new ScriptedServer("", answersPerConnection: int.MaxValue);
         await using var client = new KevaClient(new KevaClientOptions { Addresses = silent.Url, Timeout = TimeSpan.FromMilliseconds(300) });
@@ -154,7 +154,7 @@ public sealed class BlockingCallTests
 
     /// <summary>The timer of a cancellation token needs a free thread in the thread pool.</summary>
     [Fact]
-    public void Its_time_is_over_even_if_no_timer_rings()
+    public void The_blocking_handler_times_out_without_a_timer()
     {
         using var silent = new ScriptedServer("", answersPerConnection: int.MaxValue);
         using var full = new FullServer();
@@ -171,7 +171,7 @@ public sealed class BlockingCallTests
     }
 
     [Fact]
-    public async Task Connections_that_nobody_uses_are_closed()
+    public async Task Idle_connections_are_closed()
     {
         using var server = new ScriptedServer(Head + "Content-Length: 5\r\n\r\nhello", answersPerConnection: int.MaxValue);
         var settings = ClientSettings.Of(new KevaClientOptions()) with { ConnectionLifetime = TimeSpan.FromMilliseconds(200) };

@@ -20,7 +20,7 @@ public sealed class CancelledWriteTests : IDisposable
     public void Dispose() => cancel.Dispose();
 
     [Fact]
-    public async Task A_set_that_is_cancelled_is_not_sent_again_with_others()
+    public async Task A_cancelled_set_is_left_out_of_the_retried_batch()
     {
         using var nodes = CreateNodes();
         await using var keva = nodes.CreateClient("http://host1:3800,http://host2:3800");
@@ -34,7 +34,7 @@ public sealed class CancelledWriteTests : IDisposable
     }
 
     [Fact]
-    public async Task Nothing_is_sent_again_when_all_are_cancelled()
+    public async Task A_batch_is_not_retried_if_all_its_sets_are_cancelled()
     {
         using var nodes = CreateNodes();
         await using var keva = nodes.CreateClient("http://host1:3800,http://host2:3800");
@@ -50,7 +50,7 @@ public sealed class CancelledWriteTests : IDisposable
 
     /// <summary>The cluster must not apply the other sets of the batch a second time, but their callers need the answer.</summary>
     [Fact]
-    public async Task The_others_get_the_first_answer_if_the_cancelled_set_was_done()
+    public async Task A_retried_batch_returns_the_original_revision_if_its_cancelled_set_was_already_applied()
     {
         await using var gateway = await TestGateway.StartAsync();
         using var real = new HttpMessageInvoker(new SocketsHttpHandler { UseProxy = false });

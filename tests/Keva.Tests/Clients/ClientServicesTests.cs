@@ -48,7 +48,7 @@ public sealed class ClientServicesTests
     [InlineData("Keva:Timeout", "00:00:00", "options.Timeout")]
     [InlineData("Keva:Token", "two words", "A token must be a single word")]
     [InlineData("Keva:AuthorityFile", "/none/ca.pem", "/none/ca.pem")]
-    public async Task An_application_with_a_wrong_setting_does_not_start_and_hears_why(string name, string value, string sentence)
+    public async Task An_invalid_client_setting_fails_the_host_start_with_the_reason(string name, string value, string sentence)
     {
         var builder = CreateBuilder((name, value));
         builder.Services.AddKevaClient();
@@ -94,7 +94,7 @@ public sealed class ClientServicesTests
     }
 
     [Fact]
-    public async Task The_cache_alone_brings_its_client_and_refuses_the_name_of_a_client_that_does_not_exist()
+    public async Task AddKevaCache_registers_a_client_and_refuses_an_unknown_client_name()
     {
         await using var gateway = await TestGateway.StartAsync();
         var builder = CreateBuilder(("ConnectionStrings:keva", gateway.Server.Addresses[0].ToString()), ("Keva:Token", ""));
@@ -110,7 +110,7 @@ public sealed class ClientServicesTests
     }
 
     [Fact]
-    public void A_library_that_adds_the_client_again_leaves_the_nodes_and_two_lists_of_nodes_are_a_warning()
+    public void A_second_AddKevaClient_keeps_the_addresses_or_warns_if_it_gives_different_ones()
     {
         var log = new RecordingLogger();
         var builder = CreateBuilder(("ConnectionStrings:keva", "http://c:3800"));
@@ -135,7 +135,7 @@ public sealed class ClientServicesTests
     [Theory]
     [InlineData(null)]
     [InlineData("orders")]
-    public void What_was_meant_for_one_cluster_is_not_sent_to_another(string? name)
+    public void Registering_other_addresses_discards_the_options_of_the_previous_cluster(string? name)
     {
         var builder = CreateBuilder((name is null ? "Keva:Timeout" : $"Keva:{name}:Timeout", "00:00:20"));
         Add(options => (options.Addresses, options.Token) = ("http://a:3800", "for-a"));
@@ -177,7 +177,7 @@ public sealed class ClientServicesTests
     }
 
     [Fact]
-    public async Task The_health_check_says_whether_a_node_serves_and_why_not()
+    public async Task The_health_check_reports_a_serving_node_as_healthy_and_explains_a_failure()
     {
         await using var gateway = await TestGateway.StartAsync();
         var builder = CreateBuilder(("ConnectionStrings:keva", gateway.Server.Addresses[0].ToString()));

@@ -10,7 +10,7 @@ public sealed class ClientSettingsTests
     [InlineData(" http://a:3800/ ,https://b:3801;HTTP://A:3800\r\n", "http://a:3800/ https://b:3801/")]
     [InlineData("http://[::1]:3800", "http://[::1]:3800/")]
     [InlineData("https://gateway/keva/", "https://gateway/keva")]
-    public void Addresses_are_read_as_people_write_them(string text, string urls) =>
+    public void An_address_list_tolerates_mixed_separators_and_duplicates(string text, string urls) =>
         Assert.Equal(urls, string.Join(' ', ClientSettings.Of(new KevaClientOptions { Addresses = text }).Nodes.AsEnumerable()));
 
     [Theory]
@@ -22,7 +22,7 @@ public sealed class ClientSettingsTests
     [InlineData("ftp://a", "is not the address of a node")]
     [InlineData("http://a:3800/?v1", "at a:3800 may only have a scheme")]
     [InlineData("http://user:secret@a:3800", "at a:3800 may only have a scheme")]
-    public void What_is_no_address_is_refused_with_a_sentence_that_tells_no_secret(string text, string sentence)
+    public void An_invalid_address_is_refused_without_revealing_credentials(string text, string sentence)
     {
         var message = Assert.Throws<ArgumentException>(() => new KevaClient(text)).Message;
 
@@ -43,7 +43,7 @@ public sealed class ClientSettingsTests
     }
 
     [Fact]
-    public void A_token_is_taken_without_the_end_of_its_line_and_never_shown()
+    public void A_token_is_trimmed_of_its_line_break_and_never_appears_in_errors()
     {
         Assert.Equal("keva_1", ClientSettings.Of(new KevaClientOptions { Token = "keva_1\r\n" }).Token);
         Assert.DoesNotContain(
@@ -53,7 +53,7 @@ public sealed class ClientSettingsTests
     }
 
     [Fact]
-    public void A_file_without_an_authority_is_refused_with_its_name()
+    public void An_empty_or_missing_CA_file_is_refused_with_its_path()
     {
         var file = Path.GetTempFileName();
         try

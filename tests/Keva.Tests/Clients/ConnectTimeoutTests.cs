@@ -27,7 +27,7 @@ public sealed class ConnectTimeoutTests : IDisposable
     }
 
     [Fact]
-    public async Task A_TLS_handshake_may_take_longer_than_the_TCP_connection_may()
+    public async Task A_TLS_handshake_may_outlast_the_TCP_connect_timeout()
     {
         var request = http.GetAsync(Url);
         using var accepted = await listener.AcceptAsync();

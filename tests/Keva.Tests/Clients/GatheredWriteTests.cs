@@ -10,7 +10,7 @@ public sealed class GatheredWriteTests
     private const int Calls = 500;
 
     [Fact]
-    public async Task Every_set_is_done_as_if_it_were_alone()
+    public async Task Batched_sets_each_store_their_value_and_return_their_revision()
     {
         await using var gateway = await TestGateway.StartAsync();
         await using var keva = new KevaClient(gateway.Server.Addresses[0].ToString());
@@ -53,7 +53,7 @@ public sealed class GatheredWriteTests
     }
 
     [Fact]
-    public async Task A_set_that_is_refused_fails_alone()
+    public async Task A_refused_set_does_not_fail_the_rest_of_its_batch()
     {
         await using var gateway = await TestGateway.StartAsync();
         await using var keva = new KevaClient(gateway.Server.Addresses[0].ToString());
@@ -67,7 +67,7 @@ public sealed class GatheredWriteTests
 
     /// <summary>As when the keys are in different spaces.</summary>
     [Fact]
-    public async Task Where_transactions_are_refused_each_set_goes_alone_and_no_more_transactions_are_tried_for_a_while()
+    public async Task After_a_refused_batch_the_client_sends_sets_singly()
     {
         var transactions = 0;
         var areAllAsked = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -28,7 +28,7 @@ public sealed class GatheringTests
     }
 
     [Fact]
-    public void A_busy_application_sends_a_part_a_second_request_only_when_that_request_is_full()
+    public void Under_load_a_second_batch_goes_to_a_part_only_when_the_batch_is_full()
     {
         var gathering = BusyGathering();
 
@@ -40,7 +40,7 @@ public sealed class GatheringTests
     }
 
     [Fact]
-    public void A_call_that_a_finished_request_leaves_behind_goes_with_the_next_turn()
+    public void Under_load_queued_calls_wait_until_the_batch_in_flight_is_answered()
     {
         var gathering = GatheringFor(isPart: true);
         Call(gathering, 2 + Busy);
@@ -55,7 +55,7 @@ public sealed class GatheringTests
     }
 
     [Fact]
-    public void After_a_calm_second_two_calls_are_sent_at_once_again()
+    public void After_an_idle_period_two_calls_are_sent_immediately_again()
     {
         var gathering = BusyGathering();
         AnswerOldest();

@@ -29,7 +29,7 @@ public sealed class KevaClientTests : IAsyncLifetime
     [InlineData("..")]
     [InlineData("a b+c%2Fd?e#f&g=h\"'\\")]
     [InlineData("ключ 🔑\n")]
-    public async Task Every_key_is_the_one_that_was_meant(string key)
+    public async Task Keys_with_special_characters_survive_a_round_trip(string key)
     {
         var revision = await keva.SetAsync(key, "text");
 
@@ -64,7 +64,7 @@ public sealed class KevaClientTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Who_waits_for_a_lock_in_several_requests_keeps_its_place_between_them()
+    public async Task Every_request_of_a_lock_waiter_asks_to_keep_its_queue_position()
     {
         var places = new List<string>();
         using var nodes = new StandIn((request, _) =>
@@ -89,7 +89,7 @@ public sealed class KevaClientTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_text_that_would_arrive_as_another_is_refused_before_it_is_sent()
+    public async Task An_invalid_key_or_malformed_text_is_refused_before_sending()
     {
         foreach (var key in new[] { "", "a\0b", "half a character: \ud800" })
         {
@@ -102,7 +102,7 @@ public sealed class KevaClientTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task What_does_not_hold_is_an_answer_and_what_is_refused_an_exception()
+    public async Task A_failed_condition_returns_a_result_and_a_refused_request_throws()
     {
         var first = await keva.SetAsync("a", "1");
 
@@ -121,7 +121,7 @@ public sealed class KevaClientTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Reads_that_come_together_get_each_its_own_answer()
+    public async Task Batched_reads_each_get_their_own_result()
     {
         var bytes = new byte[] { 0, 255, 254 };
         await keva.SetAsync("bytes", bytes);
@@ -150,7 +150,7 @@ public sealed class KevaClientTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_read_that_is_given_up_ends_at_once_and_holds_up_no_other()
+    public async Task A_cancelled_read_ends_at_once_without_affecting_other_reads()
     {
         var gate = new TaskCompletionSource();
         gateway.Service.Before = () => gate.Task;
@@ -166,7 +166,7 @@ public sealed class KevaClientTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_list_goes_on_to_its_end()
+    public async Task Paging_through_a_prefix_returns_all_its_keys()
     {
         for (var i = 0; i < 5; i++)
         {
@@ -192,7 +192,7 @@ public sealed class KevaClientTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Answers_that_the_client_has_are_kept_no_longer()
+    public async Task The_client_releases_the_idempotency_records_of_answered_writes()
     {
         for (var i = 0; i < 300; i++)
         {
@@ -203,7 +203,7 @@ public sealed class KevaClientTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_transaction_that_only_reads_leaves_no_answer_to_keep()
+    public async Task An_unconditional_read_only_transaction_leaves_no_idempotency_record()
     {
         await keva.TransactAsync(new KevaTransaction { Then = [KevaCommand.Get("a"), KevaCommand.Get("b")] });
         Assert.Equal(0, gateway.Service.KeptAnswers);
@@ -213,7 +213,7 @@ public sealed class KevaClientTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task An_older_cluster_says_that_it_must_be_upgraded()
+    public async Task A_call_to_an_older_cluster_throws_with_the_upgrade_needed_code()
     {
         gateway.Service.Failure = new KevaFailure(KevaError.UpgradeNeeded, "not all nodes can read this command");
 

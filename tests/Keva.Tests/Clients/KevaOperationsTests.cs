@@ -24,7 +24,7 @@ public sealed class KevaOperationsTests(GuardedNode node) : IClassFixture<Guarde
     public async Task DisposeAsync() => await keva.DisposeAsync();
 
     [Fact]
-    public async Task The_cluster_shows_itself_and_who_gossips()
+    public async Task The_client_reads_the_cluster_status_and_the_gossip_members()
     {
         var cluster = await Operations.GetClusterAsync();
         Assert.Equal(
@@ -44,7 +44,7 @@ public sealed class KevaOperationsTests(GuardedNode node) : IClassFixture<Guarde
     }
 
     [Fact]
-    public async Task Events_are_told_from_where_somebody_has_come_to()
+    public async Task A_watch_of_cluster_events_resumes_after_a_given_id()
     {
         using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(30));
         var kept = new List<KevaClusterEvent>();
@@ -67,7 +67,7 @@ public sealed class KevaOperationsTests(GuardedNode node) : IClassFixture<Guarde
     }
 
     [Fact]
-    public async Task A_token_is_made_listed_and_revoked()
+    public async Task A_token_is_created_listed_and_revoked()
     {
         var secret = await Operations.CreateTokenAsync("ci", ["read:app/*"], TimeSpan.FromHours(1));
         Assert.StartsWith("keva_", secret, StringComparison.Ordinal);
@@ -84,7 +84,7 @@ public sealed class KevaOperationsTests(GuardedNode node) : IClassFixture<Guarde
     }
 
     [Fact]
-    public async Task What_requests_without_a_token_may_do_is_set_and_read()
+    public async Task Anonymous_rights_can_be_set_read_and_cleared()
     {
         Assert.Empty(await Operations.GetAnonymousRightsAsync());
         await Operations.SetAnonymousRightsAsync(["read:open/*", "metrics"]);
@@ -117,7 +117,7 @@ public sealed class KevaOperationsTests(GuardedNode node) : IClassFixture<Guarde
     }
 
     [Fact]
-    public async Task Who_is_no_member_is_an_answer_and_what_endangers_the_cluster_is_refused()
+    public async Task Operations_on_an_unknown_member_return_false_and_downing_a_live_member_is_refused()
     {
         Assert.False(await Operations.RemoveAsync("nobody"));
         Assert.False(await Operations.DownAsync("nobody"));

@@ -13,7 +13,7 @@ public sealed class KeyLayoutTests
     [InlineData("order/42/", 0, 3, 3)]
     [InlineData("cache/x/y", 0, 0, 20)]
     [InlineData("größe/€😀", 0, 7, 49)]
-    public void A_stem_has_the_same_part_as_on_the_nodes(string stem, int ofTwo, int ofNine, int ofSixtyFour) => Assert.Equal(
+    public void The_client_hashes_a_stem_to_the_same_part_as_the_nodes(string stem, int ofTwo, int ofNine, int ofSixtyFour) => Assert.Equal(
         (0, ofTwo, ofNine, ofSixtyFour),
         (KeyLayout.PartOf(stem, 1), KeyLayout.PartOf(stem, 2), KeyLayout.PartOf(stem, 9), KeyLayout.PartOf(stem, 64)));
 

@@ -16,7 +16,7 @@ public sealed class LeaderRoutingTests : IDisposable
     public void Dispose() => nodes.Dispose();
 
     [Fact]
-    public async Task A_client_of_a_plain_cluster_asks_for_no_layout_and_marks_no_batch_of_writes()
+    public async Task A_client_of_a_single_group_cluster_fetches_no_layout_and_marks_no_write_batch()
     {
         nodes.IsSpread = false;
         await using var keva = await ConnectAsync();
@@ -50,7 +50,7 @@ public sealed class LeaderRoutingTests : IDisposable
     [Theory]
     [InlineData(1)]
     [InlineData(3)]
-    public async Task One_repeat_of_a_key_in_a_large_batch_waits_for_the_next_batch_and_further_repeats_go_alone(int repeats)
+    public async Task The_first_duplicate_key_of_a_large_batch_is_deferred_and_further_duplicates_go_singly(int repeats)
     {
         const int InFlight = 4;
         await using var keva = await ConnectAsync();
@@ -100,7 +100,7 @@ public sealed class LeaderRoutingTests : IDisposable
     }
 
     [Fact]
-    public async Task A_leader_hears_only_of_the_answered_writes_of_its_own_group()
+    public async Task The_client_acknowledges_to_a_leader_only_the_writes_of_its_group()
     {
         await using var keva = await ConnectAsync();
 
@@ -133,7 +133,7 @@ public sealed class LeaderRoutingTests : IDisposable
     [Theory]
     [InlineData("/v1/spread", "door")]
     [InlineData("/v1/cluster", "host3")]
-    public async Task No_call_waits_for_a_search_that_gets_no_answer(string path, string host)
+    public async Task Calls_do_not_wait_for_a_hanging_leader_discovery(string path, string host)
     {
         var isSwallowed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         nodes.Before = async (seen, cancellation) =>
@@ -159,7 +159,7 @@ public sealed class LeaderRoutingTests : IDisposable
     }
 
     [Fact]
-    public async Task Behind_a_load_balancer_the_batches_go_to_the_given_address_and_searches_become_rare()
+    public async Task Behind_a_load_balancer_batches_go_to_the_given_address_and_leader_discovery_backs_off()
     {
         nodes.Before = (seen, _) => seen.Host == "door" ? Answer(null) : throw new HttpRequestException("no route");
         await using var keva = await ConnectAsync();
@@ -180,7 +180,7 @@ public sealed class LeaderRoutingTests : IDisposable
     [Theory]
     [InlineData("host3", "theirs")]
     [InlineData("host2", "ours")]
-    public async Task An_address_at_which_another_node_answers_gets_no_call(string node, string cluster)
+    public async Task The_client_skips_a_leader_address_at_which_a_different_node_answers(string node, string cluster)
     {
         nodes.Before = (seen, _) => Answer(seen.Host == "host3" ? SpreadNodes.Cluster(node, cluster) : null);
         await using var keva = await ConnectAsync();
@@ -193,7 +193,7 @@ public sealed class LeaderRoutingTests : IDisposable
     [Theory]
     [InlineData("https://door:3800", "host3")]
     [InlineData("http://door:3800", "stranger")]
-    public async Task Nothing_goes_from_https_to_http_or_to_an_address_that_no_member_has(string given, string leader)
+    public async Task Leader_routing_never_downgrades_to_http_or_calls_an_unlisted_node(string given, string leader)
     {
         nodes.Leaders["shop/"] = leader;
         await using var keva = nodes.CreateClient(given);
@@ -238,7 +238,7 @@ public sealed class LeaderRoutingTests : IDisposable
     }
 
     [Fact]
-    public async Task A_refused_batch_starts_a_search_and_its_writes_go_singly_under_new_numbers()
+    public async Task A_refused_batch_starts_leader_discovery_and_its_writes_go_singly_with_new_idempotency_keys()
     {
         // Only the refusal can tell the client of the layout, because no other answer is marked as routed.
         nodes.Before = (seen, _) => Answer(seen.Method == HttpMethod.Put ? StandIn.Json("""{"revision":7}""") : null);

@@ -21,7 +21,7 @@ public sealed class NodeFailureTests
     private static readonly TimeSpan Deadline = TimeSpan.FromMinutes(1);
 
     [Fact]
-    public async Task It_goes_on_at_the_next_node()
+    public async Task The_client_fails_over_to_the_next_node()
     {
         await using var gateway = await TestGateway.StartAsync();
         await using var keva = new KevaClient($"{Nobody}, {gateway.Client.BaseAddress}");
@@ -34,7 +34,7 @@ public sealed class NodeFailureTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task It_goes_on_at_the_next_node_at_whatever_moment_a_dying_node_resets_a_new_connection(bool isOnCallingThread)
+    public async Task The_client_fails_over_when_a_node_resets_a_new_connection(bool isOnCallingThread)
     {
         await using var gateway = await TestGateway.StartAsync();
         using var dying = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
@@ -76,7 +76,7 @@ public sealed class NodeFailureTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task It_finds_the_other_members_for_when_none_of_its_own_nodes_serves(bool listsNoneAtFirst)
+    public async Task The_client_fails_over_to_discovered_members_when_its_configured_nodes_are_down(bool listsNoneAtFirst)
     {
         var asked = new ConcurrentQueue<string>();
         var isDead = false;
@@ -105,7 +105,7 @@ public sealed class NodeFailureTests
     }
 
     [Fact]
-    public async Task A_node_that_says_nothing_leaves_time_to_ask_the_next()
+    public async Task An_attempt_at_a_hanging_node_times_out_early_enough_to_try_the_next_node()
     {
         var time = new ManualTime();
         var isAsked = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -131,7 +131,7 @@ public sealed class NodeFailureTests
     }
 
     [Fact]
-    public async Task Reads_that_wait_for_others_wait_no_longer_than_these()
+    public async Task Queued_reads_time_out_together_instead_of_in_sequence()
     {
         using var nodes = new StandIn(async (_, cancellation) =>
         {
@@ -152,7 +152,7 @@ public sealed class NodeFailureTests
     }
 
     [Fact]
-    public async Task It_gives_up_when_its_time_is_over()
+    public async Task A_call_throws_NoAnswer_after_its_timeout()
     {
         await using var keva = new KevaClient(new KevaClientOptions { Addresses = Nobody, Timeout = TimeSpan.FromMilliseconds(200) });
         var began = Stopwatch.GetTimestamp();
@@ -164,7 +164,7 @@ public sealed class NodeFailureTests
     }
 
     [Fact]
-    public async Task What_is_no_node_is_not_believed()
+    public async Task A_response_from_a_server_other_than_Keva_is_rejected()
     {
         using var stranger = new StandIn((_, _) =>
             Task.FromResult(new HttpResponseMessage(HttpStatusCode.OK) { Content = new StringContent("<html>") }));
@@ -195,7 +195,7 @@ public sealed class NodeFailureTests
 
     /// <summary>The first node refuses each request, and the second one leaves them without an answer.</summary>
     [Fact]
-    public async Task A_refusal_explains_a_failed_read_but_a_write_may_have_happened()
+    public async Task After_a_refusal_and_a_broken_connection_a_read_throws_the_refusal_and_a_write_NoAnswer()
     {
         var time = new ManualTime();
         using var nodes = new StandIn((request, _) =>
@@ -228,7 +228,7 @@ public sealed class NodeFailureTests
     [InlineData("""{"succeeded":true,"revision":1,"results":[{"val":"1","revision":1}]}""")]
     [InlineData("""{"succeeded":true,"revision":1,"results":[{"val":"1","revision":1},{"val":""")]
     [InlineData("<html>")]
-    public async Task Reads_that_went_together_all_end_when_their_answer_is_not_whole(string answer)
+    public async Task All_reads_of_a_batch_fail_if_the_response_is_incomplete(string answer)
     {
         var gate = new TaskCompletionSource();
         using var nodes = new StandIn(async (request, _) =>
@@ -247,7 +247,7 @@ public sealed class NodeFailureTests
     }
 
     [Fact]
-    public async Task A_write_whose_answer_was_lost_is_done_once()
+    public async Task A_write_whose_response_was_lost_is_applied_once()
     {
         await using var gateway = await TestGateway.StartAsync();
         using var real = new HttpMessageInvoker(new SocketsHttpHandler { UseProxy = false });
@@ -288,7 +288,7 @@ public sealed class NodeFailureTests
     }
 
     [Fact]
-    public async Task A_session_is_lost_when_nobody_has_renewed_it_for_its_time_and_stays_so()
+    public async Task A_session_is_lost_for_good_after_its_time_to_live_without_renewal()
     {
         var time = new ManualTime();
         var isCutOff = false;
@@ -312,7 +312,7 @@ public sealed class NodeFailureTests
     }
 
     [Fact]
-    public async Task A_lock_knows_at_once_after_a_pause_that_it_may_be_lost()
+    public async Task A_lock_has_no_time_left_immediately_after_a_long_process_pause()
     {
         var time = new ManualTime();
         using var nodes = new StandIn((request, _) =>
@@ -347,7 +347,7 @@ public sealed class NodeFailureTests
     }
 
     [Fact]
-    public async Task A_watch_that_broke_off_within_a_revision_tells_it_once_and_whole()
+    public async Task A_watch_interrupted_within_a_revision_delivers_each_change_exactly_once()
     {
         string[] streams =
         [

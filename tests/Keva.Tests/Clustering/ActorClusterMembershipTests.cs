@@ -20,7 +20,7 @@ public sealed class ActorClusterMembershipTests
     public ActorClusterMembershipTests() => part = new ActorClusterMembership(cluster, DownAfter);
 
     [Fact]
-    public void Nobody_joins_before_the_log_says_from_whom_the_cluster_begins()
+    public void A_node_joins_no_Akka_cluster_before_the_log_names_a_founder()
     {
         Surround(ActorCluster.None, Peer(2, seed: Run(2)));
 
@@ -28,7 +28,7 @@ public sealed class ActorClusterMembershipTests
     }
 
     [Fact]
-    public void Who_is_to_begin_it_joins_itself_once()
+    public void The_founder_joins_itself_once()
     {
         Surround(SeededBy(Run(1)), Peer(2));
         Surround(SeededBy(Run(1)), Peer(2), Peer(3));
@@ -37,7 +37,7 @@ public sealed class ActorClusterMembershipTests
     }
 
     [Fact]
-    public void An_earlier_run_of_this_node_is_somebody_else()
+    public void A_restarted_founder_joins_the_existing_Akka_cluster_instead_of_itself()
     {
         Surround(SeededBy(new NodeRun(new NodeId(1), 9)), Peer(2, seed: new NodeRun(new NodeId(1), 9)), Peer(3));
 
@@ -45,7 +45,7 @@ public sealed class ActorClusterMembershipTests
     }
 
     [Fact]
-    public void Others_join_who_begins_it_and_whoever_is_in_it_and_nobody_else()
+    public void A_node_joins_only_through_the_founder_and_live_members_of_its_Akka_cluster()
     {
         Surround(
             SeededBy(Run(2)),
@@ -61,7 +61,7 @@ public sealed class ActorClusterMembershipTests
     }
 
     [Fact]
-    public void Who_is_in_it_says_in_which_and_asks_for_nothing_more()
+    public void A_member_announces_its_Akka_cluster_and_stops_instead_of_joining_a_newer_one()
     {
         Surround(SeededBy(Run(2)), Peer(2));
         cluster.Asked.Clear();
@@ -75,7 +75,7 @@ public sealed class ActorClusterMembershipTests
     }
 
     [Fact]
-    public void Who_was_let_into_a_newer_cluster_than_it_had_heard_of_stays_there()
+    public void A_node_admitted_to_a_newer_Akka_cluster_than_it_knew_stays_a_member()
     {
         Surround(SeededBy(Run(2)), Peer(2));
         part.OnMembers([Up(3), Up(2), Up(1)]);
@@ -87,7 +87,7 @@ public sealed class ActorClusterMembershipTests
     }
 
     [Fact]
-    public void Who_began_a_new_cluster_after_it_had_asked_for_the_old_one_does_not_make_that_the_new_one()
+    public void A_member_of_the_old_Akka_cluster_stops_even_if_that_cluster_contains_the_new_founder()
     {
         Surround(SeededBy(Run(2)), Peer(2));
         part.OnMembers([Up(2), Up(1), Up(3)]);
@@ -98,7 +98,7 @@ public sealed class ActorClusterMembershipTests
     }
 
     [Fact]
-    public void Who_begins_a_new_cluster_gives_those_in_the_old_one_time_to_hear_of_it()
+    public void A_new_founder_waits_before_it_replaces_an_old_Akka_cluster()
     {
         Surround(SeededBy(Run(9)));
         Surround(SeededBy(Run(1)));
@@ -111,7 +111,7 @@ public sealed class ActorClusterMembershipTests
     }
 
     [Fact]
-    public void A_founder_announces_its_cluster_while_it_waits_so_that_a_new_leader_does_not_replace_it()
+    public void A_waiting_founder_already_announces_its_Akka_cluster()
     {
         Surround(SeededBy(Run(9)));
         Surround(SeededBy(Run(1)));
@@ -134,7 +134,7 @@ public sealed class ActorClusterMembershipTests
     }
 
     [Fact]
-    public void A_founder_that_is_replaced_just_after_it_has_founded_a_cluster_ends()
+    public void A_founder_replaced_just_after_founding_its_Akka_cluster_stops()
     {
         Surround(SeededBy(Run(1)));
         Surround(SeededBy(Run(2)), Peer(2));
@@ -160,7 +160,7 @@ public sealed class ActorClusterMembershipTests
     }
 
     [Fact]
-    public void Runs_that_the_log_has_given_up_are_removed_and_later_ones_are_not()
+    public void An_incarnation_downed_in_the_log_is_removed_and_a_later_incarnation_stays()
     {
         Surround(SeededBy(Run(1)));
         part.OnMembers([Up(1), Up(2), new ActorClusterMember(new NodeRun(new NodeId(3), 11), ActorSystemStatus.Up)]);
@@ -171,7 +171,7 @@ public sealed class ActorClusterMembershipTests
     }
 
     [Fact]
-    public void An_application_ends_after_two_thirds_of_the_time_in_which_the_others_give_it_up()
+    public void An_application_without_a_majority_stops_after_two_thirds_of_the_downing_timeout()
     {
         Surround(SeededBy(Run(1)));
         part.OnMembers([Up(1), Up(2)]);
@@ -183,7 +183,7 @@ public sealed class ActorClusterMembershipTests
     }
 
     [Fact]
-    public void A_pause_counts_as_a_time_without_contact_whatever_was_known_before_it()
+    public void A_process_pause_counts_as_time_without_contact_to_a_majority()
     {
         Surround(SeededBy(Run(1)));
         part.OnMembers([Up(1), Up(2)]);
@@ -194,7 +194,7 @@ public sealed class ActorClusterMembershipTests
     }
 
     [Fact]
-    public void Who_is_in_no_cluster_of_actor_systems_has_nothing_to_end()
+    public void A_node_outside_any_Akka_cluster_keeps_running_without_a_leader()
     {
         Surround(ActorCluster.None, hasLeader: false);
 
@@ -203,7 +203,7 @@ public sealed class ActorClusterMembershipTests
     }
 
     [Fact]
-    public void Who_was_given_up_ends_as_soon_as_it_hears_of_it()
+    public void A_node_stops_as_soon_as_it_learns_that_it_was_downed()
     {
         Surround(SeededBy(Run(2)), Peer(2));
         part.OnMembers([Up(1), Up(2)]);

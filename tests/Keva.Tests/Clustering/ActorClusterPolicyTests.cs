@@ -22,10 +22,10 @@ public sealed class ActorClusterPolicyTests
     private ActorCluster recorded = ActorCluster.None;
 
     [Fact]
-    public void The_first_leader_begins_the_cluster() => Assert.Equal(new ActorCluster(Run(1), []), Next(0));
+    public void The_first_leader_founds_the_Akka_cluster() => Assert.Equal(new ActorCluster(Run(1), []), Next(0));
 
     [Fact]
-    public void A_cluster_that_somebody_is_in_goes_on_whoever_began_it()
+    public void An_Akka_cluster_with_a_live_member_is_kept_without_its_founder()
     {
         recorded = new ActorCluster(Run(9), []);
         peers.Add(Peer(2, seed: Run(9)));
@@ -35,7 +35,7 @@ public sealed class ActorClusterPolicyTests
     }
 
     [Fact]
-    public void One_that_nobody_is_in_any_more_is_begun_anew_as_soon_as_gossip_would_have_told()
+    public void An_empty_Akka_cluster_is_replaced_after_the_gossip_delay()
     {
         recorded = new ActorCluster(Run(9), []);
         peers.Add(Peer(2, seed: Run(8)));
@@ -46,7 +46,7 @@ public sealed class ActorClusterPolicyTests
     }
 
     [Fact]
-    public void While_a_member_is_missing_the_actors_of_an_application_may_still_run_there()
+    public void An_unreachable_member_delays_a_new_Akka_cluster_only_if_an_application_is_hosted()
     {
         recorded = new ActorCluster(Run(9), []);
         connected.Remove(Run(3).Node);
@@ -62,7 +62,7 @@ public sealed class ActorClusterPolicyTests
     }
 
     [Fact]
-    public void A_leader_that_is_in_another_cluster_has_that_one_recorded()
+    public void A_leader_in_another_Akka_cluster_records_that_cluster_in_the_log()
     {
         recorded = new ActorCluster(Run(9), []);
         view = view with { Seed = Run(8) };
@@ -72,7 +72,7 @@ public sealed class ActorClusterPolicyTests
     }
 
     [Fact]
-    public void An_application_that_is_silent_for_long_is_given_up_until_it_is_out_of_the_cluster()
+    public void A_long_unreachable_application_is_listed_as_downed_until_it_leaves_the_Akka_cluster()
     {
         Form();
         connected.Remove(Run(2).Node);
@@ -87,7 +87,7 @@ public sealed class ActorClusterPolicyTests
     }
 
     [Fact]
-    public void Who_is_back_in_time_is_not_given_up()
+    public void A_node_that_reconnects_in_time_is_not_downed()
     {
         Form();
         connected.Remove(Run(2).Node);
@@ -101,7 +101,7 @@ public sealed class ActorClusterPolicyTests
     }
 
     [Fact]
-    public void A_node_without_an_application_is_given_up_only_if_it_is_no_member_or_has_taken_leave()
+    public void A_node_without_an_application_is_downed_only_if_it_was_removed_or_is_leaving()
     {
         Form();
         view = view with
@@ -116,7 +116,7 @@ public sealed class ActorClusterPolicyTests
     }
 
     [Fact]
-    public void A_new_leader_counts_anew()
+    public void A_new_leader_restarts_the_downing_timeout()
     {
         Form();
         connected.Remove(Run(2).Node);

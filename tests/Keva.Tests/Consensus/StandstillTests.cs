@@ -12,7 +12,7 @@ public sealed class StandstillTests
     public StandstillTests() => standstill = new Standstill(clock, () => clock.Elapsed, Lease);
 
     [Fact]
-    public void No_lease_is_trusted_that_may_have_begun_before_the_machine_was_suspended()
+    public void After_a_machine_suspension_leases_are_distrusted_for_one_lease_duration()
     {
         standstill.Look();
         clock.Advance(TimeSpan.FromMinutes(5));
@@ -27,7 +27,7 @@ public sealed class StandstillTests
     }
 
     [Fact]
-    public void Clocks_that_drift_a_little_cost_no_lease()
+    public void Small_clock_drift_does_not_invalidate_a_lease()
     {
         for (var i = 0; i < 100; i++)
         {

@@ -20,7 +20,7 @@ public sealed class TickCountTests
     }
 
     [Fact]
-    public void The_planned_tick_is_due_so_many_intervals_after_the_last_that_was_counted()
+    public void The_next_tick_is_planned_relative_to_the_last_counted_tick()
     {
         var count = Begun(planned: 4);
         Assert.Equal(Start + (4 * Interval), count.PlannedFor);
@@ -33,7 +33,7 @@ public sealed class TickCountTests
     }
 
     [Fact]
-    public void Who_stood_still_counts_no_more_ticks_than_were_planned_for()
+    public void A_process_pause_yields_no_more_ticks_than_planned()
     {
         var count = Begun(planned: 4);
         Assert.Equal(4, count.Take(Start + TimeSpan.FromMinutes(1)));
@@ -42,7 +42,7 @@ public sealed class TickCountTests
     }
 
     [Fact]
-    public void A_clock_that_stands_makes_no_ticks()
+    public void A_stopped_or_rewound_clock_yields_no_ticks()
     {
         var count = Begun(planned: 4);
         Assert.Equal(0, count.Take(Start));

@@ -13,7 +13,7 @@ namespace Keva.Tests.Coordination;
 public sealed class CoordinationRightsTests(GuardedNode node) : IClassFixture<GuardedNode>
 {
     [Fact]
-    public async Task A_lock_needs_its_name_a_lease_its_prefix_and_discovery_an_operators_right()
+    public async Task Locks_and_leases_need_only_their_key_rights_and_discovery_the_operate_right()
     {
         var url = node.Alone.Node.Addresses[0].ToString();
         await using var admin = new KevaClient(new KevaClientOptions { Addresses = url, Token = node.SecretOf("admin") });

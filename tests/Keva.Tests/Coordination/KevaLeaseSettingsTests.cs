@@ -14,7 +14,7 @@ namespace Keva.Tests.Coordination;
 public sealed class KevaLeaseSettingsTests
 {
     [Fact]
-    public void The_settings_are_where_Akka_looks_and_say_what_is_not_given()
+    public void WithKevaLease_configures_the_lease_provider_with_default_timeouts()
     {
         var settings = SettingsOf(akka => akka.WithKevaLease("http://a:3800,http://b:3800"));
         Assert.Equal(typeof(KevaLease), Type.GetType(settings.GetString("lease-class"), throwOnError: true));
@@ -25,7 +25,7 @@ public sealed class KevaLeaseSettingsTests
     }
 
     [Fact]
-    public void What_an_option_says_wins()
+    public void Lease_options_override_the_defaults()
     {
         var settings = SettingsOf(akka => akka.WithKevaLease(lease =>
         {
@@ -40,7 +40,7 @@ public sealed class KevaLeaseSettingsTests
     }
 
     [Fact]
-    public async Task Who_cannot_use_the_address_is_warned_before_the_lease_is_needed()
+    public async Task The_address_check_logs_a_warning_if_the_cluster_refuses_the_client()
     {
         using var system = ActorSystem.Create("app", "akka.stdout-loglevel = off\nakka.loggers = []");
         var warning = new TaskCompletionSource<string>();

@@ -28,7 +28,7 @@ public sealed class KevaLeaseTests : IDisposable
     }
 
     [Fact]
-    public async Task One_owner_has_it_until_it_is_released()
+    public async Task A_lease_has_one_owner_until_it_is_released()
     {
         Assert.False(first.Lease.CheckLease());
         Assert.True(await first.AcquireAsync());
@@ -46,7 +46,7 @@ public sealed class KevaLeaseTests : IDisposable
     }
 
     [Fact]
-    public async Task The_owner_may_acquire_it_again()
+    public async Task The_owner_can_acquire_its_lease_again()
     {
         Assert.True(await first.AcquireAsync());
         Assert.True(await first.Lease.Acquire());
@@ -55,7 +55,7 @@ public sealed class KevaLeaseTests : IDisposable
     }
 
     [Fact]
-    public async Task Releasing_what_one_does_not_have_is_no_error_and_frees_nothing()
+    public async Task A_release_by_a_non_owner_succeeds_without_freeing_the_lease()
     {
         Assert.True(await second.Lease.Release());
         Assert.True(await first.AcquireAsync());
@@ -64,7 +64,7 @@ public sealed class KevaLeaseTests : IDisposable
     }
 
     [Fact]
-    public async Task An_owner_that_was_started_again_has_it_at_once_and_the_run_before_learns_of_it()
+    public async Task A_restarted_owner_takes_over_the_lease_at_once_and_its_old_incarnation_is_notified()
     {
         Assert.True(await first.AcquireAsync());
         using var again = new LeaseOwner(cluster, clock, "app@a:1");
@@ -79,7 +79,7 @@ public sealed class KevaLeaseTests : IDisposable
     }
 
     [Fact]
-    public async Task It_is_kept_for_as_long_as_its_owner_renews_it_at_his_interval()
+    public async Task An_owner_keeps_its_lease_by_renewing_at_the_heartbeat_interval()
     {
         Assert.True(await first.AcquireAsync());
         await PassAsync(LeaseOwner.HeartbeatTimeout * 3);
@@ -89,7 +89,7 @@ public sealed class KevaLeaseTests : IDisposable
     }
 
     [Fact]
-    public async Task A_heartbeat_that_fails_is_no_loss()
+    public async Task A_lease_survives_a_short_run_of_failed_heartbeats()
     {
         Assert.True(await first.AcquireAsync());
         cluster.LosesRequest = _ => true;
@@ -101,7 +101,7 @@ public sealed class KevaLeaseTests : IDisposable
     }
 
     [Fact]
-    public async Task Whoever_cannot_renew_it_is_told_once_that_it_is_lost_and_then_it_is_free()
+    public async Task An_owner_that_cannot_renew_is_notified_once_and_the_lease_becomes_free()
     {
         Assert.True(await first.AcquireAsync());
         cluster.LosesRequest = _ => true;
@@ -117,7 +117,7 @@ public sealed class KevaLeaseTests : IDisposable
     [Theory]
     [InlineData(0.92)]
     [InlineData(1.08)]
-    public async Task An_owner_whose_clock_runs_wrong_gives_it_up_before_another_can_have_it(double rate)
+    public async Task An_owner_with_clock_drift_drops_the_lease_before_another_owner_acquires_it(double rate)
     {
         var slow = new ManualTime();
         using var wire = new Wire(cluster, seed: 1);
@@ -136,7 +136,7 @@ public sealed class KevaLeaseTests : IDisposable
     }
 
     [Fact]
-    public async Task After_a_pause_of_its_process_nobody_believes_to_have_it()
+    public async Task CheckLease_is_false_immediately_after_a_long_process_pause()
     {
         Assert.True(await first.AcquireAsync());
         var believed = true;
@@ -147,7 +147,7 @@ public sealed class KevaLeaseTests : IDisposable
     }
 
     [Fact]
-    public async Task Whenever_its_process_pauses_the_owner_keeps_the_lease_or_hears_of_the_loss()
+    public async Task After_a_pause_at_any_point_the_owner_keeps_the_lease_or_is_notified_of_the_loss()
     {
         for (var reading = 1; reading <= 40; reading++)
         {
@@ -169,7 +169,7 @@ public sealed class KevaLeaseTests : IDisposable
     }
 
     [Fact]
-    public async Task It_is_lost_when_somebody_deletes_its_key()
+    public async Task A_lease_is_lost_when_its_key_is_deleted()
     {
         Assert.True(await first.AcquireAsync());
         cluster.Delete(cluster.Keys.Single());
@@ -178,7 +178,7 @@ public sealed class KevaLeaseTests : IDisposable
     }
 
     [Fact]
-    public async Task Nobody_hears_of_a_loss_after_he_released_it()
+    public async Task A_released_lease_reports_no_loss()
     {
         Assert.True(await first.AcquireAsync());
         Assert.True(await first.Lease.Release());
@@ -188,7 +188,7 @@ public sealed class KevaLeaseTests : IDisposable
     }
 
     [Fact]
-    public async Task A_write_whose_answer_is_lost_is_asked_for_again_and_counts_once()
+    public async Task An_acquisition_succeeds_by_retrying_after_lost_responses()
     {
         var lost = 0;
         cluster.LosesAnswer = request => request.Method == HttpMethod.Put && lost++ < 2;
@@ -199,7 +199,7 @@ public sealed class KevaLeaseTests : IDisposable
     }
 
     [Fact]
-    public async Task Who_gets_no_answer_in_time_does_not_know_and_leaves_nothing_behind()
+    public async Task An_acquisition_that_times_out_throws_and_leaves_the_lease_free()
     {
         cluster.LosesAnswer = request => request.Method == HttpMethod.Put;
         var acquiring = first.AcquireAsync();
@@ -212,7 +212,7 @@ public sealed class KevaLeaseTests : IDisposable
     }
 
     [Fact]
-    public async Task An_answer_that_says_no_to_the_question_itself_is_no_answer_about_the_lease()
+    public async Task A_refused_lease_request_throws_instead_of_returning_false()
     {
         using var refusing = new Refusing();
         using var owner = new LeaseOwner(refusing, clock);
@@ -221,7 +221,7 @@ public sealed class KevaLeaseTests : IDisposable
     }
 
     [Fact]
-    public async Task A_release_during_the_acquisition_frees_it()
+    public async Task A_release_during_an_acquisition_frees_the_lease()
     {
         var held = new TaskCompletionSource();
         cluster.Holds = request => request.Method == HttpMethod.Put ? held.Task : Task.CompletedTask;
@@ -235,7 +235,7 @@ public sealed class KevaLeaseTests : IDisposable
     }
 
     [Fact]
-    public async Task Names_as_Akka_makes_them_are_never_cut_off()
+    public async Task Long_lease_names_that_differ_only_at_the_end_do_not_collide()
     {
         var path = "app-singleton-akka://app/user/" + new string('x', 5000);
         using var one = new LeaseOwner(cluster, clock, "a", path + "1");
@@ -251,7 +251,7 @@ public sealed class KevaLeaseTests : IDisposable
     [InlineData(2)]
     [InlineData(3)]
     [InlineData(4)]
-    public async Task No_two_owners_ever_believe_to_have_it(int seed)
+    public async Task No_two_owners_hold_the_lease_at_once_under_random_faults(int seed)
     {
         // Each owner has its own connections and its own clock. Some clocks run slower than the cluster's, and some faster.
         var dice = new Random(seed);

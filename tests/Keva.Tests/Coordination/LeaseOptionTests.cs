@@ -17,7 +17,7 @@ public sealed class LeaseOptionTests
     [InlineData(11, 2.2)]
     [InlineData(30, 5)]
     [InlineData(120, 12)]
-    public async Task Every_timeout_from_two_seconds_on_has_an_interval_that_suits_it(double timeout, double interval)
+    public async Task The_default_heartbeat_interval_follows_the_heartbeat_timeout(double timeout, double interval)
     {
         var builder = new HostApplicationBuilder(new HostApplicationBuilderSettings { DisableDefaults = true });
         var lease = new KevaLeaseOption { Address = "http://127.0.0.1:1", HeartbeatTimeout = TimeSpan.FromSeconds(timeout) };

@@ -24,7 +24,7 @@ public sealed class SerfDiscoveryTests
     ];
 
     [Fact]
-    public void A_service_is_a_cluster_and_its_port_that_of_users() => Assert.Equal(
+    public void A_lookup_by_cluster_name_returns_the_HTTP_addresses_of_its_members() => Assert.Equal(
         [
             new ServiceDiscovery.ResolvedTarget("10.0.0.1", 3800, IPAddress.Parse("10.0.0.1")),
             new ServiceDiscovery.ResolvedTarget("host2.example", 3801, IPAddress.Parse("10.0.0.2")),
@@ -33,7 +33,7 @@ public sealed class SerfDiscoveryTests
         SerfTargets.Of(Members, new Lookup("keva")));
 
     [Fact]
-    public void A_ports_name_is_a_tag_and_who_has_none_is_found_without_a_port()
+    public void A_port_name_selects_a_gossip_tag_and_members_without_the_tag_have_no_port()
     {
         Assert.Equal([3700, 3700, null], SerfTargets.Of(Members, new Lookup("keva", "keva")).Select(target => target.Port));
         Assert.Equal([new("10.0.0.8", 8558, IPAddress.Parse("10.0.0.8"))], SerfTargets.Of(Members, new Lookup("shop", "management")));
@@ -41,10 +41,10 @@ public sealed class SerfDiscoveryTests
     }
 
     [Fact]
-    public void Nobody_is_found_where_no_cluster_has_that_name() => Assert.Empty(SerfTargets.Of(Members, new Lookup("kev")));
+    public void A_lookup_of_an_unknown_cluster_name_finds_no_targets() => Assert.Empty(SerfTargets.Of(Members, new Lookup("kev")));
 
     [Fact]
-    public async Task Nobody_waits_longer_than_he_wants_to()
+    public async Task A_lookup_throws_after_its_timeout()
     {
         using var silent = new StandIn(async (_, cancellation) =>
         {
@@ -56,7 +56,7 @@ public sealed class SerfDiscoveryTests
     }
 
     [Fact]
-    public void The_method_is_used_where_none_is_named_unless_that_is_not_wanted()
+    public void Serf_becomes_the_default_discovery_method_unless_IsDefaultPlugin_is_false()
     {
         var usual = SettingsOf(new KevaDiscoveryOptions { Address = "http://a:3800" });
         Assert.Equal("serf", usual.GetString("akka.discovery.method"));

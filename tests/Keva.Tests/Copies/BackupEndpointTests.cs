@@ -19,7 +19,7 @@ public sealed class BackupEndpointTests
     private readonly ScriptedKeyValueService service = new();
 
     [Fact]
-    public async Task It_gives_the_checkpoint_piece_by_piece_and_closes_it()
+    public async Task The_backup_route_streams_the_snapshot_and_closes_it()
     {
         var snapshot = new ScriptedSnapshot();
         await using var gateway = await StartAsync(_ => Task.FromResult(new BackupOpening(snapshot, null)));
@@ -31,7 +31,7 @@ public sealed class BackupEndpointTests
     }
 
     [Fact]
-    public async Task One_is_given_at_a_time()
+    public async Task A_second_concurrent_backup_gets_429()
     {
         var opening = new TaskCompletionSource<BackupOpening>();
         var asked = new TaskCompletionSource();
@@ -53,7 +53,7 @@ public sealed class BackupEndpointTests
     }
 
     [Fact]
-    public async Task A_refusal_is_one_of_the_usual_errors()
+    public async Task A_backup_without_a_leader_gets_503_with_its_error_code()
     {
         await using var gateway = await StartAsync(_ =>
             Task.FromResult(new BackupOpening(null, new KevaFailure(KevaError.NoLeader, "no leader"))));
@@ -64,7 +64,7 @@ public sealed class BackupEndpointTests
     }
 
     [Fact]
-    public async Task When_the_checkpoint_is_replaced_meanwhile_the_client_sees_that_it_is_not_whole()
+    public async Task A_backup_download_fails_if_the_snapshot_breaks_off()
     {
         await using var gateway = await StartAsync(_ => Task.FromResult(new BackupOpening(new ScriptedSnapshot { Breaks = true }, null)));
         await Assert.ThrowsAsync<HttpRequestException>(() => gateway.Client.GetByteArrayAsync("/v1/backup"));

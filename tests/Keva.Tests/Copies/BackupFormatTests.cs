@@ -17,7 +17,7 @@ public sealed class BackupFormatTests
         + "nBTgS7UkmkigqOcjDvCRho3PwfzxKDIN";
 
     [Fact]
-    public async Task It_has_what_outlives_the_cluster_and_nothing_that_ends_with_a_session()
+    public async Task A_backup_contains_ordinary_keys_and_omits_session_data()
     {
         var state = SampleBackup.State();
         var lines = await SampleBackup.ReadAsync(SampleBackup.Of(state));
@@ -27,7 +27,7 @@ public sealed class BackupFormatTests
     }
 
     [Fact]
-    public async Task Tokens_are_in_it_and_count_as_no_keys()
+    public async Task A_backup_contains_tokens_but_does_not_count_them_as_keys()
     {
         byte[] token = [0xff, (byte)'k', 1];
         var records = new[]
@@ -45,14 +45,14 @@ public sealed class BackupFormatTests
     }
 
     [Fact]
-    public async Task What_the_first_release_wrote_is_read()
+    public async Task The_backup_format_matches_that_of_the_first_release()
     {
         Assert.Equal(3, (await SampleBackup.ReadAsync(Convert.FromBase64String(Released))).Count);
         Assert.Equal(Released, Convert.ToBase64String(SampleBackup.Of(SampleBackup.State())));
     }
 
     [Fact]
-    public async Task Cut_off_anywhere_it_is_refused()
+    public async Task A_backup_truncated_at_any_byte_is_refused()
     {
         var backup = SampleBackup.Of(SampleBackup.State());
         for (var length = 0; length < backup.Length; length++)
@@ -64,7 +64,7 @@ public sealed class BackupFormatTests
     }
 
     [Fact]
-    public async Task With_another_bit_anywhere_it_is_refused()
+    public async Task A_backup_with_any_flipped_bit_is_refused()
     {
         var backup = SampleBackup.Of(SampleBackup.State());
         for (var bit = 0; bit < 8 * backup.Length; bit++)
@@ -76,7 +76,7 @@ public sealed class BackupFormatTests
     }
 
     [Fact]
-    public async Task Something_behind_its_end_is_refused()
+    public async Task A_backup_with_trailing_bytes_is_refused()
     {
         byte[] backup = [.. SampleBackup.Of(SampleBackup.State()), 0];
         var refusal = await Assert.ThrowsAsync<BackupException>(() => SampleBackup.ReadAsync(backup));
@@ -84,7 +84,7 @@ public sealed class BackupFormatTests
     }
 
     [Fact]
-    public async Task One_of_a_newer_format_is_refused_with_what_to_do()
+    public async Task A_backup_of_a_newer_format_is_refused_with_upgrade_advice()
     {
         var backup = SampleBackup.Of(SampleBackup.State());
         BinaryPrimitives.WriteUInt32LittleEndian(backup.AsSpan(BackupFormat.Magic.Length), BackupFormat.Latest + 1);
@@ -98,14 +98,14 @@ public sealed class BackupFormatTests
     [InlineData("SQLite format 3\0", "docs/BACKUP.md")]
     [InlineData("\u001f\u008b\u0008\0\0", "gzip -dc")]
     [InlineData("hello", "is no backup of Keva")]
-    public async Task A_file_that_is_something_else_is_refused_with_what_it_may_be(string begin, string hint)
+    public async Task A_file_of_another_type_is_refused_with_a_hint(string begin, string hint)
     {
         var refusal = await Assert.ThrowsAsync<BackupException>(() => SampleBackup.ReadAsync(Encoding.Latin1.GetBytes(begin)));
         Assert.Contains(hint, refusal.Message, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task One_that_a_shell_took_for_text_is_refused_with_the_reason()
+    public async Task A_backup_reencoded_as_text_is_refused_with_a_hint_at_PowerShell()
     {
         var text = Encoding.Latin1.GetString(SampleBackup.Of(SampleBackup.State()));
         byte[][] saved =

@@ -7,7 +7,7 @@ public sealed class BackupPaceTests
     private static readonly TimeSpan Millisecond = TimeSpan.FromMilliseconds(1);
 
     [Fact]
-    public void It_rests_four_times_as_long_as_it_works_in_pieces_that_a_timer_can_keep()
+    public void A_backup_pauses_four_times_as_long_as_it_works_and_at_least_10_ms_at_a_time()
     {
         var pace = new BackupPace();
         var rests = Enumerable.Range(0, 100).Select(_ => pace.Worked(Millisecond)).ToArray();
@@ -17,7 +17,7 @@ public sealed class BackupPaceTests
     }
 
     [Fact]
-    public void A_client_has_half_a_minute_and_a_second_more_for_each_mebibyte()
+    public void The_download_deadline_is_30_seconds_plus_one_second_per_mebibyte()
     {
         var pace = new BackupPace();
         Assert.Equal(TimeSpan.FromSeconds(30), pace.TimeLeft);

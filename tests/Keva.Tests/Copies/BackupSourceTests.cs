@@ -18,7 +18,7 @@ public sealed class BackupSourceTests
     public BackupSourceTests() => Add("", new ListedSnapshot(["a"], chunk: 1, revision: 3));
 
     [Fact]
-    public async Task A_space_that_the_node_had_not_heard_of_is_in_the_backup()
+    public async Task A_backup_from_a_lagging_node_includes_a_newly_created_space()
     {
         // The node lags behind, and catches up when it reads.
         service.Before = () =>
@@ -62,7 +62,7 @@ public sealed class BackupSourceTests
     }
 
     [Fact]
-    public async Task In_mid_move_the_mover_is_held_and_the_backup_starts_again_if_a_slice_was_switched_meanwhile()
+    public async Task A_backup_pauses_a_move_and_restarts_if_a_slice_changed_its_owner_meanwhile()
     {
         var first = new ListedSnapshot([], chunk: 1, revision: 4);
         var moving = Moving().Closing(new Slice(KeyInterval.UserKeys, Home.Main, Home.Spread(1)));
@@ -82,7 +82,7 @@ public sealed class BackupSourceTests
     }
 
     [Fact]
-    public async Task A_part_that_does_not_serve_is_named_as_missing_but_never_among_the_spaces()
+    public async Task An_unavailable_part_is_listed_as_a_missing_part_and_not_as_a_space()
     {
         layout = Moving();
         groups.Add(new BackupGroup("part:0"u8.ToArray(), (_, _) => throw new InvalidOperationException())

@@ -31,7 +31,7 @@ public sealed class MergedSnapshotTests
     }
 
     [Fact]
-    public void Only_the_copy_of_the_owner_counts_and_a_key_that_its_owner_has_deleted_stays_deleted()
+    public void A_merged_snapshot_takes_each_key_only_from_the_group_that_owns_it()
     {
         var rules = new LayoutRules([new LayoutRule("", Home.Spread(2))]);
         var layout = new Layout(5, rules.Map, rules);

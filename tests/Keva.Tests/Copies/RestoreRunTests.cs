@@ -46,7 +46,7 @@ public sealed class RestoreRunTests
     }
 
     [Fact]
-    public async Task A_restore_that_broke_off_keeps_all_keys_closed_and_goes_on_only_with_the_same_backup()
+    public async Task An_interrupted_restore_blocks_all_keys_and_resumes_only_with_the_same_backup()
     {
         var backup = SampleBackup.Of(records);
 
@@ -61,7 +61,7 @@ public sealed class RestoreRunTests
     }
 
     [Fact]
-    public async Task A_key_that_was_written_just_before_the_closing_stops_the_restore_and_stays_readable()
+    public async Task A_key_written_just_before_a_restore_aborts_the_restore_and_stays_readable()
     {
         var key = "early"u8.ToArray();
         var owner = Layout.OwnerOf(key);
@@ -74,7 +74,7 @@ public sealed class RestoreRunTests
     }
 
     [Fact]
-    public void The_rules_of_a_backup_get_the_parts_of_the_new_cluster_and_a_backup_without_spread_keys_is_spread_around_its_spaces()
+    public void A_restore_spreads_keys_over_the_new_number_of_parts_and_keeps_spaces()
     {
         var spread = SampleBackup.Description with { Rules = [new BackupRule("order/", "", Parts: 9, "/")] };
         var plain = SampleBackup.Description with { Spaces = [new BackupSpace("shop/", 1, 1, 1, IsMissing: false)] };

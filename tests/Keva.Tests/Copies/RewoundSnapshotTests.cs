@@ -18,7 +18,7 @@ public sealed class RewoundSnapshotTests
     [InlineData(1, 1)]
     [InlineData(8, 2)]
     [InlineData(30_000, 700)]
-    public async Task A_later_snapshot_shows_the_keys_as_they_were_at_the_revision(int keyCount, int chunk)
+    public async Task A_rewound_snapshot_shows_the_keys_as_of_the_earlier_revision(int keyCount, int chunk)
     {
         for (var seed = 0; seed < (keyCount > 100 ? 2 : 200); seed++)
         {
@@ -43,7 +43,7 @@ public sealed class RewoundSnapshotTests
     }
 
     [Fact]
-    public void The_earlier_records_are_given_up_if_a_change_lacks_the_record_that_it_replaced()
+    public void A_rewind_is_incomplete_if_a_change_lacks_its_previous_record()
     {
         var earlier = new EarlierRecords(Revision, Applied);
 

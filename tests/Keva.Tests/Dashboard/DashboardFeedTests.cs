@@ -20,7 +20,7 @@ public sealed class DashboardFeedTests
         time);
 
     [Fact]
-    public async Task Who_watches_gets_a_picture_at_once_and_then_one_each_second()
+    public async Task A_watcher_gets_an_update_at_once_and_then_every_second()
     {
         using var watch = feed.TryWatch()!;
 
@@ -33,7 +33,7 @@ public sealed class DashboardFeedTests
     }
 
     [Fact]
-    public async Task All_who_watch_share_the_pictures_and_the_last_to_leave_ends_them()
+    public async Task Watchers_share_one_source_that_closes_when_the_last_watcher_leaves()
     {
         var one = feed.TryWatch()!;
         var pictureOfOne = await NextAsync(one);
@@ -54,10 +54,10 @@ public sealed class DashboardFeedTests
     }
 
     [Fact]
-    public void Nobody_takes_pictures_while_nobody_watches() => Assert.Empty(sources);
+    public void A_feed_without_watchers_opens_no_source() => Assert.Empty(sources);
 
     [Fact]
-    public async Task Who_is_slow_misses_pictures_and_gets_the_latest()
+    public async Task A_slow_watcher_skips_to_the_latest_update()
     {
         using var slow = feed.TryWatch()!;
         using var quick = feed.TryWatch()!;
@@ -73,7 +73,7 @@ public sealed class DashboardFeedTests
     }
 
     [Fact]
-    public async Task More_than_may_watch_are_refused_until_one_leaves()
+    public async Task Watchers_beyond_the_limit_are_refused_until_a_watcher_leaves()
     {
         var watches = Enumerable.Range(0, DashboardFeed.MaxWatchers).Select(_ => feed.TryWatch()!).ToArray();
         Assert.Null(feed.TryWatch());
@@ -89,7 +89,7 @@ public sealed class DashboardFeedTests
     }
 
     [Fact]
-    public async Task Who_watches_hears_of_a_camera_that_fails()
+    public async Task A_watcher_gets_the_exception_of_a_failing_source()
     {
         using var watch = feed.TryWatch()!;
         await NextAsync(watch);
@@ -102,7 +102,7 @@ public sealed class DashboardFeedTests
     }
 
     [Fact]
-    public async Task Who_leaves_while_waiting_is_let_go()
+    public async Task A_wait_for_the_next_update_can_be_cancelled()
     {
         using var watch = feed.TryWatch()!;
         await NextAsync(watch);

@@ -13,7 +13,7 @@ public sealed class DashboardPageTests
     [InlineData("")]
     [InlineData("Accept: */*\r\n")]
     [InlineData("Accept: application/json\r\n")]
-    public async Task Who_is_no_browser_gets_json_at_the_root(string headers)
+    public async Task A_client_that_does_not_ask_for_HTML_gets_JSON_at_the_root(string headers)
     {
         await using var gateway = await TestGateway.StartAsync();
 
@@ -44,7 +44,7 @@ public sealed class DashboardPageTests
     }
 
     [Fact]
-    public async Task What_members_say_of_their_addresses_gets_into_neither_page_nor_policy_unless_it_is_an_address()
+    public async Task Unsafe_member_addresses_appear_in_neither_the_page_nor_its_content_security_policy()
     {
         await using var gateway = await TestGateway.StartAsync();
         var view = Views.Leading("host1");
@@ -67,7 +67,7 @@ public sealed class DashboardPageTests
     }
 
     [Fact]
-    public async Task A_browser_that_has_the_page_is_told_so_until_the_members_change()
+    public async Task A_cached_page_gets_304_until_the_members_change()
     {
         await using var gateway = await TestGateway.StartAsync();
         var first = await gateway.SendAsync("GET", "/", AsBrowser);
@@ -83,7 +83,7 @@ public sealed class DashboardPageTests
     }
 
     [Fact]
-    public async Task Each_file_that_the_page_names_is_served_with_its_type_and_kept_by_the_browser()
+    public async Task Each_dashboard_file_is_served_with_its_content_type_and_is_cacheable()
     {
         await using var gateway = await TestGateway.StartAsync();
         await using var connection = await gateway.ConnectAsync();
@@ -117,7 +117,7 @@ public sealed class DashboardPageTests
     }
 
     [Fact]
-    public void Nothing_in_the_page_loads_from_elsewhere_or_makes_markup_of_text()
+    public void Dashboard_files_contain_no_external_URLs_or_unsafe_script_patterns()
     {
         foreach (var file in DashboardFile.LoadAll())
         {

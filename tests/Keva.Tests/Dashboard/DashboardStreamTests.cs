@@ -19,7 +19,7 @@ public sealed class DashboardStreamTests : IAsyncLifetime
     public async Task DisposeAsync() => await gateway.DisposeAsync();
 
     [Fact]
-    public async Task A_picture_has_what_the_page_shows()
+    public async Task A_dashboard_update_contains_the_cluster_status_and_node_measurements()
     {
         using var reader = await OpenAsync("/v1/dashboard");
 
@@ -51,7 +51,7 @@ public sealed class DashboardStreamTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task The_first_picture_has_all_that_happened_and_the_next_what_is_new()
+    public async Task The_first_update_has_all_past_events_and_the_next_only_new_events()
     {
         using var reader = await OpenAsync("/v1/dashboard");
         Assert.Equal(["host3 has failed; 2 of 3 voters serve, 2 are needed", "host2 leads in term 4"], await ReadHappeningsAsync(reader));
@@ -63,7 +63,7 @@ public sealed class DashboardStreamTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_page_that_comes_from_another_node_gets_what_it_has_not_seen()
+    public async Task The_since_parameter_skips_events_already_seen()
     {
         using var reader = await OpenAsync($"/v1/dashboard?since={ScriptedClusterEvents.Failed.Id}");
 
@@ -71,7 +71,7 @@ public sealed class DashboardStreamTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task When_the_page_is_closed_no_more_pictures_are_taken()
+    public async Task Closing_the_stream_closes_its_source_and_its_event_watch()
     {
         using (var reader = await OpenAsync("/v1/dashboard"))
         {
@@ -86,7 +86,7 @@ public sealed class DashboardStreamTests : IAsyncLifetime
     [Theory]
     [InlineData("?since=yesterday", "'since'")]
     [InlineData("?until=1", "'until'")]
-    public async Task Parameters_that_it_does_not_take_are_refused_by_name(string query, string name)
+    public async Task Invalid_or_unknown_parameters_are_refused_by_name(string query, string name)
     {
         var response = await gateway.SendAsync("GET", "/v1/dashboard" + query);
 
@@ -96,7 +96,7 @@ public sealed class DashboardStreamTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task More_than_may_watch_are_told_to_look_at_another_node()
+    public async Task A_watcher_beyond_the_limit_gets_429()
     {
         events.IsFull = true;
 
@@ -106,7 +106,8 @@ public sealed class DashboardStreamTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_head_request_ends_at_once() => Assert.Equal(200, (await gateway.SendAsync("HEAD", "/v1/dashboard")).Status);
+    public async Task A_HEAD_request_for_the_dashboard_stream_ends_at_once() =>
+        Assert.Equal(200, (await gateway.SendAsync("HEAD", "/v1/dashboard")).Status);
 
     private async Task<StreamReader> OpenAsync(string path)
     {

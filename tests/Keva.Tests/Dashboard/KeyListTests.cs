@@ -18,7 +18,7 @@ public sealed class KeyListTests : IAsyncLifetime
     public async Task DisposeAsync() => await gateway.DisposeAsync();
 
     [Fact]
-    public async Task A_page_of_keys_says_of_which_node_and_revision_it_is()
+    public async Task A_page_of_keys_names_its_node_and_revision()
     {
         store.Replica.Set("b", "four");
         store.Replica.Set("a", "");
@@ -37,7 +37,7 @@ public sealed class KeyListTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Page_by_page_come_all_keys_with_the_prefix_and_no_others_in_the_order_of_their_bytes()
+    public async Task Paging_lists_exactly_the_keys_with_the_prefix_in_byte_order()
     {
         foreach (var key in new[]
         {
@@ -62,7 +62,7 @@ public sealed class KeyListTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_page_that_follows_a_key_that_was_deleted_goes_on_behind_it()
+    public async Task A_page_after_a_missing_key_starts_at_the_next_key()
     {
         store.Replica.Set("a", "");
         store.Replica.Set("c", "");
@@ -76,7 +76,7 @@ public sealed class KeyListTests : IAsyncLifetime
     [InlineData("prefix=b&after=a")]
     [InlineData("prefix=b&after=")]
     [InlineData("prefix=b")]
-    public async Task A_key_before_the_prefix_to_go_on_behind_means_from_the_first(string query)
+    public async Task A_page_after_a_key_below_the_prefix_starts_at_the_first_matching_key(string query)
     {
         store.Replica.Set("a", "");
         store.Replica.Set("b", "");
@@ -91,7 +91,7 @@ public sealed class KeyListTests : IAsyncLifetime
     [InlineData("limit=-1")]
     [InlineData("limit=ten")]
     [InlineData("suffix=a")]
-    public async Task What_it_does_not_take_is_refused(string query)
+    public async Task An_invalid_limit_or_unknown_parameter_gets_400(string query)
     {
         var response = await gateway.SendAsync("GET", $"/v1/dashboard/keys?{query}");
 
@@ -99,7 +99,7 @@ public sealed class KeyListTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_node_without_a_store_says_so()
+    public async Task A_node_without_a_store_answers_503_joining()
     {
         store.IsThere = false;
 

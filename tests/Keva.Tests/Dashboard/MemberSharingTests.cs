@@ -32,7 +32,7 @@ public sealed partial class MemberSharingTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_browser_that_asks_first_is_told_which_methods_a_member_may_use()
+    public async Task A_preflight_from_a_member_origin_lists_the_allowed_methods()
     {
         var preflight = await gateway.SendAsync(
             "OPTIONS", Key, "Origin: http://127.0.0.1:3802\r\nAccess-Control-Request-Method: DELETE\r\nSec-Fetch-Site: same-site\r\n");
@@ -52,7 +52,7 @@ public sealed partial class MemberSharingTests : IAsyncLifetime
     [InlineData("http://user@127.0.0.1:3802")]
     [InlineData("null")]
     [InlineData("*")]
-    public async Task No_other_page_may(string origin)
+    public async Task A_foreign_origin_gets_no_CORS_header_and_cannot_write(string origin)
     {
         var headers = $"Origin: {origin}\r\nSec-Fetch-Site: cross-site\r\n";
         var get = await gateway.SendAsync("GET", Key, headers);
@@ -67,7 +67,7 @@ public sealed partial class MemberSharingTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Every_path_that_the_scripts_of_the_page_request_is_shared()
+    public async Task Every_path_that_the_dashboard_requests_allows_member_origins()
     {
         var paths = Directory.GetFiles(Repository.PathOf("src/Keva.Node/Fronts/Http/Dashboard/Page"), "*.js")
             .SelectMany(script => ApiPath().Matches(File.ReadAllText(script)))
@@ -89,7 +89,7 @@ public sealed partial class MemberSharingTests : IAsyncLifetime
     [InlineData("POST", "/v1/cluster/leave")]
     [InlineData("GET", "/v1/cluster")]
     [InlineData("GET", "/v1/dashboardx")]
-    public async Task What_a_dashboard_does_not_need_is_shared_with_no_page(string method, string path)
+    public async Task Routes_that_the_dashboard_does_not_use_allow_no_other_origin(string method, string path)
     {
         var response = await gateway.SendAsync(method, path, "Origin: http://127.0.0.1:3802\r\nSec-Fetch-Site: same-site\r\n");
 
@@ -98,7 +98,7 @@ public sealed partial class MemberSharingTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_member_that_is_one_no_more_loses_its_rights_at_once()
+    public async Task The_origin_of_a_removed_member_loses_CORS_access_at_once()
     {
         var view = gateway.Service.View;
         gateway.Service.View = view with { Members = [view.Members[0], view.Members[1]] };

@@ -16,7 +16,7 @@ public sealed class TrafficMeterTests : IDisposable
     public void Dispose() => meter.Dispose();
 
     [Fact]
-    public void Requests_for_keys_are_counted_by_what_they_do_and_by_their_latency()
+    public void Key_requests_are_counted_by_kind_and_outcome()
     {
         using var traffic = new TrafficMeter(meter, time);
         Record(0.0005, "GET", Key, "200");
@@ -36,7 +36,7 @@ public sealed class TrafficMeterTests : IDisposable
     }
 
     [Fact]
-    public void Each_take_begins_anew()
+    public void Take_resets_the_counters()
     {
         using var traffic = new TrafficMeter(meter, time);
         Record(0.001, "GET", Key, "500");
@@ -59,7 +59,7 @@ public sealed class TrafficMeterTests : IDisposable
     }
 
     [Fact]
-    public void Nothing_is_counted_for_it_when_it_is_disposed()
+    public void A_disposed_traffic_meter_stops_listening()
     {
         new TrafficMeter(meter, time).Dispose();
 
@@ -75,7 +75,7 @@ public sealed class TrafficMeterTests : IDisposable
     [InlineData(0.05)]
     [InlineData(1)]
     [InlineData(33)]
-    public void A_bucket_ends_at_most_a_quarter_above_the_latency_that_is_in_it(double seconds)
+    public void A_bucket_bound_exceeds_the_recorded_latency_by_at_most_a_quarter(double seconds)
     {
         var buckets = new LatencyBuckets();
         buckets.Add(seconds);
@@ -90,7 +90,7 @@ public sealed class TrafficMeterTests : IDisposable
     [InlineData(1e9)]
     [InlineData(double.PositiveInfinity)]
     [InlineData(double.NaN)]
-    public void What_is_beyond_all_bounds_is_counted_all_the_same(double seconds)
+    public void Extreme_and_NaN_latencies_are_counted(double seconds)
     {
         var buckets = new LatencyBuckets();
         buckets.Add(seconds);

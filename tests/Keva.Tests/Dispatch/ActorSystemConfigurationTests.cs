@@ -14,7 +14,7 @@ public sealed class ActorSystemConfigurationTests : IDisposable
     public void Dispose() => directory.Dispose();
 
     [Fact]
-    public void A_block_for_Akka_reaches_it_with_its_lists_quoted_names_and_substitutions()
+    public void Akka_settings_keep_their_HOCON_lists_and_quoted_names_and_resolve_substitutions()
     {
         var file = directory.Write("mine.conf", """
             akka {
@@ -41,7 +41,7 @@ public sealed class ActorSystemConfigurationTests : IDisposable
     }
 
     [Fact]
-    public void The_command_line_wins_over_files_and_files_over_what_nodes_are_made_with()
+    public void Command_line_settings_override_the_Akka_defaults()
     {
         Assert.Equal("WARNING", Load(new StartOptions()).GetString("akka.loglevel"));
 

@@ -15,7 +15,7 @@ public sealed class IgnoredAkkaSettingTests : IDisposable
     public void Dispose() => directory.Dispose();
 
     [Fact]
-    public void Settings_without_an_effect_are_named_with_their_place_and_others_are_not()
+    public void Only_ignored_Akka_settings_are_reported_with_their_location()
     {
         var file = directory.Write("mine.conf", """
             akka {
@@ -47,7 +47,7 @@ public sealed class IgnoredAkkaSettingTests : IDisposable
     }
 
     [Fact]
-    public void Whatever_Keva_needs_otherwise_is_named()
+    public void Every_Akka_setting_that_Keva_overrides_is_reported()
     {
         var needed = Leaves(ActorClusterConfiguration.Common)
             .Concat(Leaves(ActorClusterConfiguration.WithoutApplication))
@@ -62,10 +62,10 @@ public sealed class IgnoredAkkaSettingTests : IDisposable
     }
 
     [Fact]
-    public void The_defaults_of_Keva_are_nobodys_mistake() => Assert.Empty(Find(new StartOptions()));
+    public void The_default_configuration_has_no_ignored_Akka_settings() => Assert.Empty(Find(new StartOptions()));
 
     [Fact]
-    public void In_an_application_its_own_configuration_counts()
+    public void An_embedded_node_reports_that_Akka_settings_belong_in_the_application()
     {
         var settings = Load(new StartOptions { Set = ["akka.loglevel=DEBUG"] });
 

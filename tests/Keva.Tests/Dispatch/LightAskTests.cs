@@ -14,7 +14,7 @@ public sealed class LightAskTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void The_first_answer_counts_and_another_one_is_a_dead_letter(bool inTurn)
+    public void An_ask_returns_the_first_reply_and_a_second_reply_is_a_dead_letter(bool inTurn)
     {
         var late = new TaskCompletionSource<object>();
         actors.System.EventStream.Subscribe(
@@ -30,7 +30,7 @@ public sealed class LightAskTests : IDisposable
     }
 
     [Fact]
-    public void Who_gets_no_answer_in_time_goes_on_with_what_that_means()
+    public void An_ask_that_times_out_returns_the_fallback_value()
     {
         var actor = actors.Puppet((_, _) => { });
 
@@ -38,7 +38,7 @@ public sealed class LightAskTests : IDisposable
     }
 
     [Fact]
-    public void A_failure_and_an_answer_of_another_kind_are_exceptions()
+    public void An_ask_throws_on_a_failure_or_a_reply_of_the_wrong_type()
     {
         var actor = actors.Puppet((self, message) =>
             self.From.Tell(message is "fail" ? new Status.Failure(new IOException("no disk")) : 7));

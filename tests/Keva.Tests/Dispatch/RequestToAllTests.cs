@@ -28,7 +28,7 @@ public sealed class RequestToAllTests : IDisposable
     }
 
     [Fact]
-    public void A_request_to_nobody_is_answered_at_once_and_only_once()
+    public void A_request_to_an_empty_list_of_actors_is_answered_immediately_and_only_once()
     {
         var stranger = Silent();
         var requester = new Recorder(stranger.Path / "requester");

@@ -11,10 +11,10 @@ public sealed class SleepingSchedulerTests : IDisposable
     public void Dispose() => actors.Dispose();
 
     [Fact]
-    public void It_is_the_scheduler_of_a_node() => Assert.IsType<SleepingScheduler>(actors.System.Scheduler);
+    public void A_node_uses_the_SleepingScheduler() => Assert.IsType<SleepingScheduler>(actors.System.Scheduler);
 
     [Fact]
-    public void What_is_due_happens_by_time_and_then_by_age_and_what_was_cancelled_does_not()
+    public void Actions_run_in_order_of_due_time_unless_cancelled()
     {
         var dice = new Random(1);
         var happened = new BlockingCollection<int>();
@@ -49,7 +49,7 @@ public sealed class SleepingSchedulerTests : IDisposable
     }
 
     [Fact]
-    public void What_is_repeated_goes_on_until_it_is_cancelled_also_after_it_has_failed()
+    public void A_repeated_action_survives_exceptions_and_runs_until_cancelled()
     {
         var rings = new BlockingCollection<int>();
         var count = 0;
@@ -74,7 +74,7 @@ public sealed class SleepingSchedulerTests : IDisposable
     }
 
     [Fact]
-    public void Once_the_system_has_ended_nothing_can_be_scheduled()
+    public void Scheduling_throws_after_the_actor_system_terminates()
     {
         var ended = new NodeActors();
         var scheduler = ended.System.Scheduler;

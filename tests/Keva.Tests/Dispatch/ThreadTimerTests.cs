@@ -7,7 +7,7 @@ namespace Keva.Tests.Dispatch;
 public sealed class ThreadTimerTests
 {
     [Fact]
-    public void It_rings_once_and_not_before_its_time()
+    public void A_timer_fires_once_and_not_early()
     {
         var rung = new SemaphoreSlim(0); // the timer may fire once more after the test ends
         using var timer = new ThreadTimer(() => rung.Release(), TimeProvider.System, "timer");
@@ -19,7 +19,7 @@ public sealed class ThreadTimerTests
     }
 
     [Fact]
-    public void It_can_be_set_to_an_earlier_time_also_from_a_ring()
+    public void A_timer_can_be_rescheduled_earlier_and_from_its_own_callback()
     {
         var rung = new SemaphoreSlim(0); // the timer may fire once more after the test ends
         ThreadTimer? timer = null;
@@ -40,7 +40,7 @@ public sealed class ThreadTimerTests
     }
 
     [Fact]
-    public void It_rings_no_more_when_it_is_disposed_of_or_set_to_never()
+    public void A_disposed_or_disabled_timer_does_not_fire()
     {
         var rung = new SemaphoreSlim(0); // the timer may fire once more after the test ends
         var timer = new ThreadTimer(() => rung.Release(), TimeProvider.System, "timer");
@@ -64,7 +64,7 @@ public sealed class ThreadTimerTests
     [InlineData(0)]
     [InlineData(1)]
     [InlineData(5_000)]
-    public void However_late_it_is_it_rings(int milliseconds)
+    public void An_overdue_timer_still_fires(int milliseconds)
     {
         var rung = new SemaphoreSlim(0); // the timer may fire once more after the test ends
         var time = new ManualTime();
@@ -75,7 +75,7 @@ public sealed class ThreadTimerTests
     }
 
     [Fact]
-    public void It_does_not_ring_periodically_and_says_so()
+    public void A_periodic_timer_throws_NotSupportedException()
     {
         using var timer = new ThreadTimer(() => { }, TimeProvider.System, "timer");
         Assert.Throws<NotSupportedException>(() => timer.Change(TimeSpan.Zero, TimeSpan.FromSeconds(1)));

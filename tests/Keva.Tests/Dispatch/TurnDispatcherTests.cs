@@ -34,7 +34,7 @@ public sealed class TurnDispatcherTests
     }
 
     [Fact]
-    public void Who_was_told_something_does_not_wait_for_a_turn_that_goes_on_with_many_other_messages()
+    public void A_recipient_runs_while_its_sender_is_busy_with_further_messages()
     {
         using var actors = new NodeActors();
         using var queued = new ManualResetEventSlim();
@@ -64,7 +64,7 @@ public sealed class TurnDispatcherTests
     }
 
     [Fact]
-    public void Of_many_that_were_told_something_some_run_on_other_threads()
+    public void A_fan_out_to_many_actors_runs_some_of_them_on_other_threads()
     {
         using var actors = new NodeActors();
         using var meeting = new Barrier(2);
@@ -90,7 +90,7 @@ public sealed class TurnDispatcherTests
     }
 
     [Fact]
-    public void Who_brings_a_message_runs_whom_it_is_for()
+    public void A_message_sent_within_a_turn_is_processed_on_the_sending_thread()
     {
         using var actors = new NodeActors();
         var thread = 0;
@@ -123,7 +123,7 @@ public sealed class TurnDispatcherTests
     }
 
     [Fact]
-    public void Who_asks_and_never_blocks_goes_on_with_the_answer_on_the_thread_that_brings_it()
+    public void An_ask_within_a_turn_continues_on_the_replying_thread()
     {
         using var actors = new NodeActors();
         var answeredBy = 0;
@@ -149,7 +149,7 @@ public sealed class TurnDispatcherTests
     }
 
     [Fact]
-    public void Other_work_is_done_after_the_turn_that_asked_for_it_and_by_the_pool_outside_of_one()
+    public void A_continuation_runs_after_the_current_turn_or_on_the_pool_if_there_is_no_turn()
     {
         using var done = new ManualResetEventSlim();
         var thread = 0;
@@ -172,7 +172,7 @@ public sealed class TurnDispatcherTests
     }
 
     [Fact]
-    public void A_long_chain_of_work_ends_before_a_short_one_that_was_begun_later()
+    public void Chains_of_continuations_run_depth_first()
     {
         var order = new List<string>();
         using (Turns.BeginTurn())
@@ -196,7 +196,7 @@ public sealed class TurnDispatcherTests
     }
 
     [Fact]
-    public void Two_that_tell_each_other_without_end_leave_the_thread_to_others()
+    public void Endless_ping_pong_between_actors_does_not_starve_other_actors()
     {
         using var actors = new NodeActors();
         var stop = false;

@@ -31,7 +31,7 @@ public sealed class DistributedLockTests : IDisposable
     }
 
     [Fact]
-    public async Task A_container_makes_the_provider_from_the_client_that_it_has()
+    public async Task Dependency_injection_creates_the_provider_from_the_registered_client()
     {
         await using var services = new ServiceCollection()
             .AddSingleton(client)
@@ -43,7 +43,7 @@ public sealed class DistributedLockTests : IDisposable
     }
 
     [Fact]
-    public void Who_has_a_lock_does_not_get_it_twice_and_others_get_it_when_it_is_given_back()
+    public void A_lock_is_not_reentrant_and_is_free_again_after_release()
     {
         var mutex = provider.CreateLock("a");
         using (var handle = mutex.TryAcquire())
@@ -74,7 +74,7 @@ public sealed class DistributedLockTests : IDisposable
     }
 
     [Fact]
-    public async Task Acquire_waits_as_long_as_it_takes()
+    public async Task Acquire_without_a_timeout_waits_until_the_lock_is_released()
     {
         var mutex = provider.CreateLock("a");
         var first = await mutex.AcquireAsync();
@@ -87,7 +87,7 @@ public sealed class DistributedLockTests : IDisposable
     }
 
     [Fact]
-    public async Task Who_waits_in_vain_gets_null_or_an_exception_and_leaves_nothing_behind()
+    public async Task An_acquisition_that_times_out_returns_null_or_throws_and_leaks_no_session()
     {
         var mutex = provider.CreateLock("a");
         await using (await mutex.AcquireAsync())
@@ -105,7 +105,7 @@ public sealed class DistributedLockTests : IDisposable
     }
 
     [Fact]
-    public async Task Who_is_cancelled_leaves_nothing_behind()
+    public async Task A_cancelled_acquisition_leaks_no_lock_or_session()
     {
         var mutex = provider.CreateLock("a");
         using var cancellation = new CancellationTokenSource();
@@ -120,7 +120,7 @@ public sealed class DistributedLockTests : IDisposable
     }
 
     [Fact]
-    public void Who_is_cancelled_already_asks_nobody()
+    public void An_already_cancelled_token_cancels_the_acquisition_at_once()
     {
         var mutex = provider.CreateLock("a");
         var cancelled = new CancellationToken(canceled: true);
@@ -134,7 +134,7 @@ public sealed class DistributedLockTests : IDisposable
     [Theory]
     [InlineData(-2000)]
     [InlineData(int.MaxValue * 1000.0)]
-    public void A_time_out_that_is_none_is_refused_at_once(double milliseconds)
+    public void A_timeout_out_of_range_is_refused_at_once(double milliseconds)
     {
         var mutex = provider.CreateLock("a");
         var timeout = TimeSpan.FromMilliseconds(milliseconds);
@@ -158,7 +158,7 @@ public sealed class DistributedLockTests : IDisposable
     }
 
     [Fact]
-    public async Task A_holder_knows_when_its_lock_may_be_lost_and_not_when_it_gives_it_back()
+    public async Task HandleLostToken_is_cancelled_on_session_expiry_and_not_on_release()
     {
         var mutex = provider.CreateLock("a");
         var first = await mutex.AcquireAsync();
@@ -177,7 +177,7 @@ public sealed class DistributedLockTests : IDisposable
     }
 
     [Fact]
-    public async Task All_names_are_names_of_locks_and_no_two_of_them_of_one()
+    public async Task Every_string_names_a_distinct_lock()
     {
         var most = new string('a', 5000);
         string[] names =
@@ -216,7 +216,7 @@ public sealed class DistributedLockTests : IDisposable
     }
 
     [Fact]
-    public void Who_cannot_await_can_wait_on_the_only_thread_of_a_synchronization_context()
+    public void A_blocking_Acquire_does_not_deadlock_on_a_single_threaded_synchronization_context()
     {
         var thread = new Thread(() =>
         {
@@ -231,7 +231,7 @@ public sealed class DistributedLockTests : IDisposable
     }
 
     [Fact]
-    public async Task A_handle_that_nobody_has_any_more_gives_its_lock_back()
+    public async Task A_garbage_collected_handle_releases_its_lock()
     {
         Forget();
         for (var began = Stopwatch.GetTimestamp(); cluster.Locks.Count > 0;)

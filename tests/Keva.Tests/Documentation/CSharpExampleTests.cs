@@ -23,7 +23,7 @@ public sealed class CSharpExampleTests
         });
 
     [Fact]
-    public void The_line_that_each_package_begins_with_compiles()
+    public void The_README_example_of_each_package_compiles()
     {
         var lines = Regex.Matches(
             File.ReadAllText(Repository.PathOf("README.md")),
@@ -38,7 +38,7 @@ public sealed class CSharpExampleTests
     }
 
     [Fact]
-    public void The_test_can_tell_the_difference()
+    public void The_example_check_detects_a_compile_error()
     {
         var examples = CSharpExample.In(
             "```csharp\nbuilder.Configuration.AddKeva(\"app/\");\n```\n\n```csharp\nbuilder.Configuration.AddKevva(\"app/\");\n```\n")

@@ -15,7 +15,7 @@ public sealed class ApplicationRightsTests(GuardedNode node) : IClassFixture<Gua
     private string Url => node.Alone.Node.Addresses[0].ToString();
 
     [Fact]
-    public async Task The_rights_on_its_three_prefixes_are_enough()
+    public async Task The_application_extensions_need_rights_only_on_their_own_prefixes()
     {
         await using var admin = new KevaClient(new KevaClientOptions { Addresses = Url, Token = node.SecretOf("admin") });
         await admin.SetAsync("app/a", "1");

@@ -21,7 +21,7 @@ public sealed class CacheEntryTests
     }
 
     [Fact]
-    public void What_is_no_entry_is_a_miss()
+    public void A_malformed_entry_is_a_cache_miss()
     {
         Assert.Null(CacheEntry.Read(default));
         Assert.Null(CacheEntry.Read("text of somebody"u8.ToArray()));

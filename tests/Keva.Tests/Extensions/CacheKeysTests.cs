@@ -11,10 +11,10 @@ public sealed class CacheKeysTests
     [InlineData("a")]
     [InlineData("user/42?x=1&y=ü")]
     [InlineData("🙂")]
-    public void A_usual_name_is_in_the_key_as_it_is(string name) => Assert.Equal("cache/" + name, Keys.KeyOf(name));
+    public void An_ordinary_name_is_appended_to_the_prefix_unchanged(string name) => Assert.Equal("cache/" + name, Keys.KeyOf(name));
 
     [Fact]
-    public void Every_string_is_a_name_and_no_two_have_one_key()
+    public void Every_string_maps_to_a_distinct_valid_key()
     {
         var longest = new string('x', 4096 - "cache/".Length);
         string[] names =

@@ -13,11 +13,12 @@ public sealed class CacheLifetimeTests
     [InlineData(10, true)]
     [InlineData(1000, true)]
     [InlineData(-5, true)]
-    public void An_entry_is_renewed_when_an_eighth_of_its_time_is_over_or_another_clock_wrote_it(double secondsSince, bool isDue) =>
+    public void Renewal_is_due_after_an_eighth_of_the_sliding_expiration_or_if_the_timestamp_is_in_the_future(
+        double secondsSince, bool isDue) =>
         Assert.Equal(isDue, new CacheLifetime(Sliding, null, Now).IsDue(Now, Now + TimeSpan.FromSeconds(secondsSince)));
 
     [Fact]
-    public void An_entry_that_lives_to_its_absolute_end_is_not_renewed_for_nothing()
+    public void An_entry_is_not_renewed_if_it_already_lives_until_its_absolute_expiration()
     {
         Assert.False(new CacheLifetime(Sliding, Now + TimeSpan.FromSeconds(90), Now).IsDue(Now, Now + TimeSpan.FromSeconds(50)));
         Assert.True(new CacheLifetime(Sliding, Now + TimeSpan.FromSeconds(91), Now).IsDue(Now, Now + TimeSpan.FromSeconds(50)));
@@ -25,7 +26,7 @@ public sealed class CacheLifetimeTests
     }
 
     [Fact]
-    public void A_key_lives_an_eighth_longer_than_its_entry_is_left_alone_but_never_beyond_its_end()
+    public void The_time_to_live_is_the_sliding_expiration_plus_an_eighth_capped_by_the_absolute_expiration()
     {
         Assert.Equal(TimeSpan.FromSeconds(90), new CacheLifetime(Sliding, null, Now).LeftAt(Now));
         Assert.Equal(TimeSpan.FromSeconds(85), new CacheLifetime(Sliding, Now + TimeSpan.FromSeconds(85), Now).LeftAt(Now));

@@ -19,7 +19,7 @@ public sealed class CacheOutageTests
     [InlineData("set")]
     [InlineData("long set")]
     [InlineData("remove")]
-    public async Task A_frozen_cluster_costs_one_short_wait_and_then_nothing_until_it_answers_again(string first)
+    public async Task After_one_timeout_cache_calls_fail_fast_until_the_cluster_answers_again(string first)
     {
         using var nodes = FrozenNodes();
         await using var keva = nodes.CreateClient();
@@ -51,7 +51,7 @@ public sealed class CacheOutageTests
 
     /// <summary>As with a full disk.</summary>
     [Fact]
-    public async Task A_cluster_that_takes_no_writes_still_serves_what_the_cache_has()
+    public async Task Cache_reads_succeed_while_the_cluster_refuses_writes()
     {
         var writes = 0;
         using var nodes = new StandIn((request, _) =>
@@ -78,7 +78,7 @@ public sealed class CacheOutageTests
     [Theory]
     [InlineData("disk_full")]
     [InlineData("store_full")]
-    public async Task A_cluster_without_room_still_gets_the_removals_of_the_cache(string code)
+    public async Task Cache_removals_are_still_sent_to_a_full_cluster(string code)
     {
         var removals = 0;
         using var nodes = new StandIn((request, _) =>
@@ -101,7 +101,7 @@ public sealed class CacheOutageTests
     }
 
     [Fact]
-    public async Task A_write_that_a_busy_cluster_refuses_fails_alone()
+    public async Task A_write_refused_as_busy_does_not_block_later_writes()
     {
         var isBusy = true;
         using var nodes = new StandIn((_, _) =>
@@ -116,7 +116,7 @@ public sealed class CacheOutageTests
     }
 
     [Fact]
-    public async Task A_long_value_that_takes_too_long_fails_alone()
+    public async Task A_timeout_of_a_large_write_does_not_block_later_calls()
     {
         using var nodes = new StandIn(async (request, cancellation) =>
         {
@@ -139,7 +139,7 @@ public sealed class CacheOutageTests
 
     /// <summary>As with a disk that stalls.</summary>
     [Fact]
-    public async Task Reads_come_back_if_only_writes_get_no_answer()
+    public async Task Cache_reads_resume_if_only_writes_time_out()
     {
         using var nodes = new StandIn(async (request, cancellation) =>
         {
@@ -158,7 +158,7 @@ public sealed class CacheOutageTests
 
     /// <summary>As when the value is long and the network is slow.</summary>
     [Fact]
-    public async Task A_read_that_takes_too_long_fails_alone_if_the_cluster_answers_others_meanwhile()
+    public async Task A_read_timeout_does_not_block_later_reads_if_other_reads_succeeded_meanwhile()
     {
         using var nodes = new StandIn(async (request, cancellation) =>
         {
@@ -178,7 +178,7 @@ public sealed class CacheOutageTests
     }
 
     [Fact]
-    public async Task The_applications_own_requests_keep_their_time()
+    public async Task The_cache_timeout_does_not_apply_to_other_calls_of_the_client()
     {
         using var nodes = new StandIn(async (_, cancellation) =>
         {
@@ -194,7 +194,7 @@ public sealed class CacheOutageTests
     }
 
     [Fact]
-    public async Task The_search_for_the_end_of_an_outage_is_not_in_the_trace_of_the_call_that_failed()
+    public async Task Outage_probes_are_not_in_the_trace_of_the_failed_call()
     {
         using var nodes = FrozenNodes();
         await using var keva = nodes.CreateClient();

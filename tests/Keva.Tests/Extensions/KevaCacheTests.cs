@@ -17,7 +17,7 @@ public sealed class KevaCacheTests : IAsyncLifetime
     public async Task DisposeAsync() => await place.DisposeAsync();
 
     [Fact]
-    public async Task An_entry_is_there_until_it_is_removed_and_what_is_not_there_is_null()
+    public async Task An_entry_without_expiration_stays_until_removed_and_a_miss_returns_null()
     {
         var cache = place.Cache;
         Assert.Null(await cache.GetAsync("a"));
@@ -63,7 +63,7 @@ public sealed class KevaCacheTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task What_is_missing_from_a_call_is_said()
+    public async Task A_null_argument_throws_with_the_parameter_name()
     {
         await Assert.ThrowsAsync<ArgumentNullException>("key", () => place.Cache.GetAsync(null!));
         await Assert.ThrowsAsync<ArgumentNullException>("key", () => place.Cache.RefreshAsync(null!));
@@ -73,7 +73,7 @@ public sealed class KevaCacheTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Values_go_in_from_several_buffers_and_out_into_one_of_the_caller()
+    public async Task The_cache_stores_a_segmented_value_and_reads_it_into_a_buffer_writer()
     {
         var first = new Segment([1, 2]);
         var last = first.Append([3]);
@@ -88,7 +88,7 @@ public sealed class KevaCacheTests : IAsyncLifetime
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Whoever_asks_for_an_entry_or_refreshes_it_begins_its_time_anew(bool refreshes)
+    public async Task Get_and_Refresh_restart_the_sliding_expiration(bool refreshes)
     {
         var options = new DistributedCacheEntryOptions().SetSlidingExpiration(TimeSpan.FromSeconds(10));
         await place.Cache.SetAsync("a", Value, options);
@@ -105,7 +105,7 @@ public sealed class KevaCacheTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task No_access_keeps_an_entry_beyond_its_absolute_end()
+    public async Task Reads_do_not_extend_an_entry_beyond_its_absolute_expiration()
     {
         var options = new DistributedCacheEntryOptions()
             .SetSlidingExpiration(TimeSpan.FromSeconds(10))
@@ -122,7 +122,7 @@ public sealed class KevaCacheTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task An_end_relative_to_now_counts_before_one_that_is_a_date()
+    public async Task A_relative_expiration_takes_precedence_over_an_absolute_date()
     {
         await place.Cache.SetAsync(
             "a",
@@ -135,7 +135,7 @@ public sealed class KevaCacheTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task An_entry_that_has_ended_already_is_refused()
+    public async Task An_already_expired_entry_is_refused()
     {
         var options = new DistributedCacheEntryOptions().SetAbsoluteExpiration(place.Now);
         await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() => place.Cache.SetAsync("a", Value, options));
@@ -143,7 +143,7 @@ public sealed class KevaCacheTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task The_longest_times_are_no_trouble()
+    public async Task Extreme_expiration_times_are_accepted()
     {
         await place.Cache.SetAsync("a", Value, new() { AbsoluteExpiration = DateTimeOffset.MaxValue });
         await place.Cache.SetAsync(
@@ -154,7 +154,7 @@ public sealed class KevaCacheTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_thousand_reads_within_the_time_of_an_entry_are_no_more_than_eight_writes()
+    public async Task A_thousand_reads_within_the_sliding_expiration_cause_at_most_eight_renewals()
     {
         await place.Cache.SetAsync("a", Value, new() { SlidingExpiration = TimeSpan.FromSeconds(1000) });
         var before = place.Store.Calls;
@@ -168,7 +168,7 @@ public sealed class KevaCacheTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task To_renew_an_entry_never_brings_an_old_value_back()
+    public async Task A_renewal_does_not_overwrite_a_concurrent_write()
     {
         await place.Cache.SetAsync("a", Value, new() { SlidingExpiration = TimeSpan.FromSeconds(10) });
         place.Pass(TimeSpan.FromSeconds(5));
@@ -189,7 +189,7 @@ public sealed class KevaCacheTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Who_may_only_read_gets_the_value_though_he_cannot_renew_it()
+    public async Task A_read_returns_the_value_even_if_its_renewal_is_forbidden()
     {
         await place.Cache.SetAsync("a", Value, new() { SlidingExpiration = TimeSpan.FromSeconds(10) });
         place.Pass(TimeSpan.FromSeconds(5));
@@ -205,7 +205,7 @@ public sealed class KevaCacheTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Nobody_waits_long_for_a_renewal()
+    public async Task A_read_returns_even_if_its_renewal_hangs()
     {
         await place.Cache.SetAsync("a", Value, new() { SlidingExpiration = TimeSpan.FromSeconds(10) });
         place.Pass(TimeSpan.FromSeconds(5));
@@ -220,7 +220,7 @@ public sealed class KevaCacheTests : IAsyncLifetime
     }
 
     [Fact]
-    public void Those_who_block_are_answered_on_a_thread_that_does_nothing_else()
+    public void Blocking_calls_do_not_deadlock_on_a_stalled_synchronization_context()
     {
         var before = SynchronizationContext.Current;
         SynchronizationContext.SetSynchronizationContext(new StandingContext());

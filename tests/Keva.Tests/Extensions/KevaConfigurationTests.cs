@@ -46,7 +46,7 @@ public sealed class KevaConfigurationTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_change_is_told_once_and_only_if_a_setting_has_another_value()
+    public async Task A_change_triggers_one_reload_and_only_if_a_value_differs()
     {
         await SetAsync("app/a", "1");
         using var configuration = Build(new ConfigurationBuilder());
@@ -66,7 +66,7 @@ public sealed class KevaConfigurationTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task To_reload_reads_all_keys_anew_and_goes_on_from_there()
+    public async Task Reload_reads_the_current_keys_and_keeps_watching()
     {
         using var configuration = Build(new ConfigurationBuilder());
         await SetAsync("app/a", "1");
@@ -81,7 +81,7 @@ public sealed class KevaConfigurationTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task To_reload_without_a_cluster_keeps_the_settings_and_the_new_ones_come_later()
+    public async Task Reload_during_an_outage_keeps_the_old_settings_and_catches_up_later()
     {
         await SetAsync("app/a", "1");
         using var configuration = Build(new ConfigurationBuilder(), source =>
@@ -103,7 +103,7 @@ public sealed class KevaConfigurationTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_configuration_that_builds_its_sources_anew_follows_each_once()
+    public async Task Rebuilding_the_sources_does_not_duplicate_change_notifications()
     {
         await SetAsync("app/a", "1");
         using var configuration = new ConfigurationManager();
@@ -122,7 +122,7 @@ public sealed class KevaConfigurationTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Changes_go_on_though_somebody_who_was_told_fails_or_reloads_everything()
+    public async Task Watching_continues_after_a_change_callback_throws_or_reloads()
     {
         using var configuration = Build(new ConfigurationBuilder());
         using var reloads = new ReloadCount(configuration);
@@ -140,7 +140,7 @@ public sealed class KevaConfigurationTests : IAsyncLifetime
     }
 
     [Fact]
-    public void An_application_does_not_start_without_settings_that_it_needs_and_hears_why()
+    public void Build_throws_with_the_reason_if_required_settings_cannot_be_loaded()
     {
         gateway.Service.Failure = NoLeader;
         var exception = Assert.Throws<InvalidOperationException>(() =>
@@ -157,7 +157,7 @@ public sealed class KevaConfigurationTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task When_the_time_for_loading_ends_the_last_refusal_of_a_node_is_the_reason()
+    public async Task A_load_timeout_reports_the_last_refusal_of_a_node()
     {
         var (clientClock, watchClock, timeout) = (new ManualTime(), new ManualTime(), TimeSpan.FromSeconds(15));
         var node = new StandIn((_, _) =>
@@ -182,7 +182,7 @@ public sealed class KevaConfigurationTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Optional_settings_come_when_there_is_somebody_who_has_them()
+    public async Task Optional_settings_load_once_the_cluster_becomes_available()
     {
         await SetAsync("app/a", "1");
         gateway.Service.Failure = NoLeader;
@@ -201,7 +201,7 @@ public sealed class KevaConfigurationTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Changes_that_are_not_kept_any_more_are_in_the_next_list()
+    public async Task The_provider_lists_the_keys_again_if_its_watch_was_compacted()
     {
         await SetAsync("app/a", "old");
         var handler = new BeforeWatching(async () =>
@@ -232,7 +232,7 @@ public sealed class KevaConfigurationTests : IAsyncLifetime
     [Theory]
     [InlineData("Keva:Addresses")]
     [InlineData("Keva:Addresses:0")]
-    public async Task The_settings_of_the_client_also_lead_to_the_nodes(string addresses)
+    public async Task The_provider_finds_the_nodes_in_the_Addresses_setting_of_the_client(string addresses)
     {
         await SetAsync("app/a", "1");
         using var configuration = new ConfigurationManager();
@@ -244,7 +244,7 @@ public sealed class KevaConfigurationTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Nodes_are_found_in_the_sources_before_and_those_are_left_as_they_are()
+    public async Task The_provider_reads_its_addresses_from_earlier_sources_without_consuming_or_disposing_them()
     {
         await SetAsync("app/a", "1");
         using var host = new ConfigurationManager();

@@ -31,7 +31,7 @@ public sealed class KevaXmlRepositoryTests : IAsyncLifetime
 
     /// <summary>An application without keys asks for them in each of its requests.</summary>
     [Fact]
-    public void Only_the_first_to_ask_waits_for_a_cluster_that_does_not_serve()
+    public void After_one_failed_read_the_repository_fails_fast()
     {
         gateway.Service.Failure = new KevaFailure(KevaError.NoLeader, "There is no leader.");
         Assert.Throws<KevaException>(() => repository.GetAllElements());
@@ -47,7 +47,7 @@ public sealed class KevaXmlRepositoryTests : IAsyncLifetime
     }
 
     [Fact]
-    public void An_element_is_kept_whatever_its_name_and_once_however_often_it_is_stored()
+    public void StoreElement_accepts_any_name_and_is_idempotent()
     {
         Assert.Empty(repository.GetAllElements());
         repository.StoreElement(First, "key-1");
@@ -63,7 +63,7 @@ public sealed class KevaXmlRepositoryTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task An_element_that_cannot_be_read_may_be_a_revocation_and_is_not_passed_over()
+    public async Task An_unreadable_element_throws_instead_of_being_skipped()
     {
         repository.StoreElement(First, "key-1");
         await client.SetAsync("keys/other", "no XML");
@@ -71,7 +71,7 @@ public sealed class KevaXmlRepositoryTests : IAsyncLifetime
     }
 
     [Fact]
-    public void What_is_chosen_is_deleted()
+    public void DeleteElements_deletes_only_the_chosen_elements()
     {
         repository.StoreElement(First, "key-1");
         repository.StoreElement(Second, "key-2");

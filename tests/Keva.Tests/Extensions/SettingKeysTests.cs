@@ -9,7 +9,7 @@ public sealed class SettingKeysTests
     private readonly List<string> warnings = [];
 
     [Fact]
-    public void Of_two_keys_that_differ_only_in_case_the_later_in_byte_order_counts()
+    public void If_two_keys_differ_only_in_case_the_later_key_in_byte_order_wins()
     {
         string[] both = ["app/feature", "app/Feature"];
         foreach (var order in new[] { both, [.. both.Reverse()] })
@@ -30,7 +30,7 @@ public sealed class SettingKeysTests
     }
 
     [Fact]
-    public void What_a_later_page_of_the_list_has_is_not_undone_by_changes_before_it()
+    public void Changes_older_than_the_listed_revision_of_a_key_are_ignored()
     {
         keys.Add(Key("app/a", revision: 7));
         keys.Apply(new KevaChange(KevaChangeKind.Set, "app/a", "older"u8.ToArray(), 5));

@@ -12,7 +12,7 @@ public sealed class FuzzCampaignTests
     private static readonly byte[] Sample = "name: value, name: value"u8.ToArray();
 
     [Fact]
-    public void An_exception_that_is_not_documented_is_found_and_its_input_made_small()
+    public void The_fuzzer_finds_an_undocumented_exception_and_minimizes_its_input()
     {
         var finding = FindIn((input, _) =>
         {
@@ -29,7 +29,7 @@ public sealed class FuzzCampaignTests
     }
 
     [Fact]
-    public void A_reader_that_believes_a_length_is_found()
+    public void The_fuzzer_finds_a_reader_that_allocates_by_an_untrusted_length()
     {
         var finding = FindIn((input, meter) =>
         {
@@ -43,7 +43,7 @@ public sealed class FuzzCampaignTests
     }
 
     [Fact]
-    public void A_reader_whose_time_grows_with_the_square_of_the_length_is_found()
+    public void The_fuzzer_finds_a_reader_with_quadratic_run_time()
     {
         var target = Planted((input, meter) =>
         {
@@ -65,7 +65,7 @@ public sealed class FuzzCampaignTests
     }
 
     [Fact]
-    public void A_value_that_does_not_survive_writing_and_reading_is_found()
+    public void The_fuzzer_finds_a_value_that_fails_a_round_trip()
     {
         var finding = FindIn((input, _) =>
         {
@@ -78,7 +78,7 @@ public sealed class FuzzCampaignTests
     }
 
     [Fact]
-    public void A_fault_behind_several_steps_is_found_because_new_answers_are_followed()
+    public void The_fuzzer_reaches_a_deep_fault_by_following_new_outcomes()
     {
         // Each step needs one more token in its place; by chance alone all four would not come together.
         string[] steps = ["<", "<<", "<<>", "<<>>"];
@@ -95,7 +95,7 @@ public sealed class FuzzCampaignTests
     }
 
     [Fact]
-    public void A_finding_tells_how_to_see_it_again()
+    public void A_finding_includes_the_seed_and_input_to_reproduce_it()
     {
         FuzzProbe probe = (input, _) => input.Contains((byte)'!') ? throw new InvalidOperationException() : FuzzOutcome.Accepted;
         var finding = FindIn(probe);
@@ -106,7 +106,7 @@ public sealed class FuzzCampaignTests
     }
 
     [Fact]
-    public void A_good_reader_passes()
+    public void The_fuzzer_reports_no_finding_for_a_correct_reader()
     {
         var target = Planted((input, _) => input.Length % 2 == 0 ? FuzzOutcome.Accepted : FuzzOutcome.Refused("odd"));
 

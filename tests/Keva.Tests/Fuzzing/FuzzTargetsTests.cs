@@ -30,7 +30,7 @@ public sealed class FuzzTargetsTests
     }
 
     [Fact]
-    public void Every_target_is_about_readers_that_exist()
+    public void Every_fuzz_target_names_only_existing_readers()
     {
         var known = Types()
             .SelectMany(type => Methods(type).Select(method => $"{type.Name}.{method.Name}"))

@@ -17,7 +17,7 @@ public sealed class FuzzingTests(ITestOutputHelper output)
 
     [Theory]
     [MemberData(nameof(Names))]
-    public void Any_input_is_read_or_refused_soon_and_for_little(string name)
+    public void Any_input_is_accepted_or_refused_within_the_resource_limits(string name)
     {
         var target = FuzzTargets.All.Single(target => target.Name == name);
 

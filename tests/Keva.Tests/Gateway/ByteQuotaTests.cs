@@ -6,7 +6,7 @@ namespace Keva.Tests.Gateway;
 public sealed class ByteQuotaTests
 {
     [Fact]
-    public void What_fits_is_taken_and_what_does_not_changes_nothing()
+    public void TryTake_succeeds_within_the_quota_and_changes_nothing_beyond_it()
     {
         var quota = new ByteQuota(10);
 
@@ -20,7 +20,7 @@ public sealed class ByteQuotaTests
     }
 
     [Fact]
-    public void Giving_back_more_than_was_taken_is_a_fault_of_ours()
+    public void Returning_more_bytes_than_were_taken_violates_an_invariant()
     {
         var quota = new ByteQuota(10);
         Assert.True(quota.TryTake(4));

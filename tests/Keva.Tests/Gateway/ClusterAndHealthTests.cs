@@ -8,7 +8,7 @@ namespace Keva.Tests.Gateway;
 public sealed class ClusterAndHealthTests
 {
     [Fact]
-    public async Task The_cluster_is_shown_with_the_names_of_the_contract()
+    public async Task The_cluster_route_returns_the_documented_JSON_fields()
     {
         await using var gateway = await TestGateway.StartAsync();
         var view = Views.Leading("host2");
@@ -37,7 +37,7 @@ public sealed class ClusterAndHealthTests
     }
 
     [Fact]
-    public async Task The_cluster_is_shown_without_a_leader_too()
+    public async Task The_cluster_route_answers_without_a_leader()
     {
         await using var gateway = await TestGateway.StartAsync();
         gateway.Service.View = Views.Leaderless;
@@ -104,7 +104,7 @@ public sealed class ClusterAndHealthTests
     [InlineData("/v1/cluster")]
     [InlineData("/health/live")]
     [InlineData("/health/ready")]
-    public async Task A_page_about_the_node_is_read_only_and_takes_no_parameters(string path)
+    public async Task Status_routes_are_read_only_and_take_no_parameters(string path)
     {
         await using var gateway = await TestGateway.StartAsync();
         await using var connection = await gateway.ConnectAsync();
@@ -119,7 +119,7 @@ public sealed class ClusterAndHealthTests
     }
 
     [Fact]
-    public async Task A_name_that_no_header_can_carry_is_percent_encoded()
+    public async Task Special_characters_of_node_names_are_percent_encoded_in_headers()
     {
         await using var gateway = await TestGateway.StartAsync();
         var view = Views.Leading("host1");

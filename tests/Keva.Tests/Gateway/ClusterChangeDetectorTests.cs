@@ -11,7 +11,7 @@ public sealed class ClusterChangeDetectorTests
     private readonly ClusterChangeDetector detector = new();
 
     [Fact]
-    public void The_first_view_with_members_is_one_event_that_names_them()
+    public void The_first_view_with_members_raises_one_event_that_lists_the_members()
     {
         Assert.Empty(detector.Observe(Three with { Members = [], Leader = NodeId.None, Term = Term.Zero, IsReady = false }));
 
@@ -25,7 +25,7 @@ public sealed class ClusterChangeDetectorTests
     }
 
     [Fact]
-    public void A_view_that_says_the_same_with_other_numbers_is_no_event()
+    public void A_change_of_log_indexes_alone_raises_no_event()
     {
         detector.Observe(Three);
 
@@ -38,7 +38,7 @@ public sealed class ClusterChangeDetectorTests
     }
 
     [Fact]
-    public void Leadership_comes_goes_and_moves()
+    public void Changes_of_leader_or_term_raise_events()
     {
         detector.Observe(Three with { Leader = NodeId.None, Term = new Term(3) });
 
@@ -61,7 +61,7 @@ public sealed class ClusterChangeDetectorTests
     }
 
     [Fact]
-    public void A_member_is_suspected_then_failed_then_back()
+    public void Each_change_in_the_reachability_of_a_member_raises_an_event()
     {
         detector.Observe(Three);
 
@@ -79,7 +79,7 @@ public sealed class ClusterChangeDetectorTests
     }
 
     [Fact]
-    public void A_node_joins_learns_votes_moves_and_leaves()
+    public void Each_membership_change_from_joining_to_leaving_raises_an_event()
     {
         var fourth = Three.Members[2] with
         {
@@ -113,7 +113,7 @@ public sealed class ClusterChangeDetectorTests
     }
 
     [Fact]
-    public void Who_joins_and_gets_a_vote_between_two_views_is_told_of_as_both()
+    public void A_member_that_joins_and_is_promoted_between_two_views_raises_both_events()
     {
         detector.Observe(Three);
         var fourth = Three.Members[2] with { Id = new NodeId(4), Name = "host4", PeerAddress = "127.0.0.1:3703" };
@@ -124,7 +124,7 @@ public sealed class ClusterChangeDetectorTests
     }
 
     [Fact]
-    public void Who_is_removed_and_says_no_farewell_has_not_left()
+    public void A_member_removed_without_announcing_its_departure_raises_no_MemberLeft_event()
     {
         detector.Observe(Three);
 
@@ -139,7 +139,7 @@ public sealed class ClusterChangeDetectorTests
     }
 
     [Fact]
-    public void A_wiped_node_takes_its_own_old_place()
+    public void A_wiped_node_that_rejoins_raises_MemberReplaced()
     {
         detector.Observe(Three);
 
@@ -151,7 +151,7 @@ public sealed class ClusterChangeDetectorTests
     }
 
     [Fact]
-    public void The_node_itself_is_ready_or_says_why_not()
+    public void Readiness_changes_of_the_node_raise_events_with_the_reason()
     {
         detector.Observe(Three with { IsReady = false, NotReadyReason = "the node is catching up" });
 

@@ -18,7 +18,7 @@ public sealed class ClusterEventLogTests
     }
 
     [Fact]
-    public void A_watcher_hears_of_what_happens_after_it_came()
+    public void A_new_watcher_gets_only_later_events()
     {
         Happen();
         var channel = Channel.CreateUnbounded<ClusterEvent>();
@@ -33,7 +33,7 @@ public sealed class ClusterEventLogTests
     }
 
     [Fact]
-    public void Who_comes_later_gets_what_it_has_not_read_yet()
+    public void A_watcher_gets_the_past_events_after_a_given_id()
     {
         Happen();
         Happen();
@@ -49,7 +49,7 @@ public sealed class ClusterEventLogTests
     }
 
     [Fact]
-    public void Ids_grow_although_the_clock_stands_or_goes_back()
+    public void Event_ids_grow_even_if_the_clock_stops_or_goes_back()
     {
         Happen();
         Happen();
@@ -61,7 +61,7 @@ public sealed class ClusterEventLogTests
     }
 
     [Fact]
-    public void Only_the_last_are_kept_and_who_asks_for_more_is_told()
+    public void The_log_keeps_the_latest_events_and_reports_a_gap_to_a_lagging_watcher()
     {
         Happen();
         var first = log.TryWatch(since: 0, Channel.CreateUnbounded<ClusterEvent>().Writer)!.Events[0].Id;
@@ -77,7 +77,7 @@ public sealed class ClusterEventLogTests
     }
 
     [Fact]
-    public void A_watcher_that_does_not_read_is_cut_off()
+    public void A_watcher_with_a_full_buffer_is_disconnected()
     {
         var channel = Channel.CreateBounded<ClusterEvent>(1);
         log.TryWatch(since: null, channel.Writer);
@@ -90,7 +90,7 @@ public sealed class ClusterEventLogTests
     }
 
     [Fact]
-    public void Only_so_many_may_watch_until_one_goes()
+    public void Watchers_beyond_the_limit_are_refused_until_a_watcher_leaves()
     {
         var writers = Enumerable.Range(0, ClusterEventLog.MostWatchers)
             .Select(_ => Channel.CreateUnbounded<ClusterEvent>().Writer)

@@ -26,7 +26,7 @@ public sealed class ClusterEventsEndpointTests : IAsyncLifetime
     public async Task DisposeAsync() => await gateway.DisposeAsync();
 
     [Fact]
-    public async Task What_is_kept_comes_first_and_then_what_happens_as_it_happens()
+    public async Task The_stream_sends_past_events_and_then_live_events()
     {
         using var response = await gateway.Client.GetAsync("/v1/cluster/events?since=0", HttpCompletionOption.ResponseHeadersRead);
         Assert.Equal("text/event-stream", response.Content.Headers.ContentType?.ToString());
@@ -44,7 +44,7 @@ public sealed class ClusterEventsEndpointTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_silent_stream_shows_that_it_lives_and_ends_with_its_client()
+    public async Task An_idle_stream_sends_keepalives_and_ends_when_the_client_disconnects()
     {
         using (var response = await gateway.Client.GetAsync("/v1/cluster/events", HttpCompletionOption.ResponseHeadersRead))
         using (var reader = new StreamReader(await response.Content.ReadAsStreamAsync()))
@@ -57,7 +57,7 @@ public sealed class ClusterEventsEndpointTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_browser_that_connects_again_goes_on_where_it_was()
+    public async Task A_stream_resumes_after_the_Last_Event_ID_header()
     {
         events.Events.Complete();
         var id = ScriptedClusterEvents.Failed.Id.ToString(CultureInfo.InvariantCulture);
@@ -72,7 +72,7 @@ public sealed class ClusterEventsEndpointTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Who_has_missed_what_is_not_kept_is_told_so()
+    public async Task A_client_that_missed_discarded_events_gets_a_lost_event()
     {
         events.Events.Complete();
 
@@ -83,7 +83,7 @@ public sealed class ClusterEventsEndpointTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task What_cannot_be_watched_is_refused()
+    public async Task A_refused_event_watch_gets_the_status_for_its_cause()
     {
         foreach (var query in new[] { "?since=x", "?since=-1", "?since=", "?sinse=1" })
         {
@@ -102,7 +102,7 @@ public sealed class ClusterEventsEndpointTests : IAsyncLifetime
     }
 
     [Fact]
-    public void Every_kind_has_a_name()
+    public void Every_event_kind_has_a_unique_snake_case_name()
     {
         var names = Enum.GetValues<ClusterEventKind>().Select(ClusterEventsEndpoint.NameOf).ToArray();
 

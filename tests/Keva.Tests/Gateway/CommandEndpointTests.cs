@@ -8,7 +8,7 @@ namespace Keva.Tests.Gateway;
 public sealed class CommandEndpointTests
 {
     [Fact]
-    public async Task A_value_that_is_longer_as_JSON_than_all_requests_may_hold_together_is_sent_whole()
+    public async Task A_value_whose_JSON_exceeds_MaxQueuedBytes_is_sent_whole()
     {
         await using var gateway = await TestGateway.StartAsync(options =>
             options with { MaxValueBytes = 50_000, Settings = options.Settings with { MaxQueuedBytes = 100_000 } });
@@ -27,7 +27,7 @@ public sealed class CommandEndpointTests
     [InlineData("""{"cmd":"get","key":"k"}""")]
     [InlineData("""{"cmd":"delete","key":"k"}""")]
     [InlineData("""{"cmd":"touch","key":"k","ttl":"5s"}""")]
-    public async Task A_missing_key_is_told_from_an_empty_value_with_and_without_an_idempotency_key(string command)
+    public async Task A_missing_key_differs_from_an_empty_value_with_and_without_an_idempotency_key(string command)
     {
         const string Json = "Content-Type: application/json\r\n";
         foreach (var isRepeatable in (bool[])[false, true])
@@ -45,7 +45,7 @@ public sealed class CommandEndpointTests
     [Theory]
     [InlineData("null")]
     [InlineData("\"\"")]
-    public async Task A_client_with_one_record_for_all_commands_may_leave_the_unused_properties_empty(string empty)
+    public async Task Unused_command_properties_may_be_null_or_empty(string empty)
     {
         await using var gateway = await TestGateway.StartAsync();
         await using var connection = await gateway.ConnectAsync();
@@ -108,7 +108,7 @@ public sealed class CommandEndpointTests
     [InlineData("\\u0000\\n\\\"\\\\")]
     [InlineData("<script>&'+")]
     [InlineData("\\ud83d\\udd11")]
-    public async Task Any_text_is_a_value(string escaped)
+    public async Task Values_with_special_characters_survive_a_JSON_round_trip(string escaped)
     {
         await using var gateway = await TestGateway.StartAsync();
         await using var connection = await gateway.ConnectAsync();
@@ -165,7 +165,7 @@ public sealed class CommandEndpointTests
     [InlineData("""{"\ud800":"get","key":"k"}""", "property name")]
     [InlineData("""{"cmd":"get","key":"\x41"}""", "line 1")]
     [InlineData("""{"cmd":"get","key":"k","deep":[[[[[[""", "'deep'")]
-    public async Task What_is_no_command_is_refused_with_a_sentence_that_says_what_is_wrong(string json, string reason)
+    public async Task A_malformed_command_gets_400_with_the_reason(string json, string reason)
     {
         await using var gateway = await TestGateway.StartAsync();
 
@@ -177,7 +177,7 @@ public sealed class CommandEndpointTests
     }
 
     [Fact]
-    public async Task Bytes_that_are_not_UTF8_are_no_JSON()
+    public async Task A_body_with_invalid_UTF8_gets_400()
     {
         await using var gateway = await TestGateway.StartAsync();
         foreach (var bad in new byte[][] { [0xFF], [0xC0, 0x80], [0xED, 0xA0, 0x80], [0xE2, 0x82] })
@@ -210,7 +210,7 @@ public sealed class CommandEndpointTests
     [InlineData("text/plain", 415)]
     [InlineData("multipart/form-data; boundary=x", 415)]
     [InlineData("application/jsonp", 415)]
-    public async Task The_body_must_be_JSON_or_what_curl_calls_it(string? contentType, int status)
+    public async Task A_command_accepts_only_JSON_or_the_curl_default_as_its_content_type(string? contentType, int status)
     {
         await using var gateway = await TestGateway.StartAsync();
         var header = contentType is null ? "" : $"Content-Type: {contentType}\r\n";
@@ -224,7 +224,7 @@ public sealed class CommandEndpointTests
     [Theory]
     [InlineData("PUT")]
     [InlineData("DELETE")]
-    public async Task The_root_knows_no_other_methods(string method)
+    public async Task PUT_and_DELETE_on_the_root_get_405(string method)
     {
         await using var gateway = await TestGateway.StartAsync();
 
@@ -234,7 +234,7 @@ public sealed class CommandEndpointTests
     }
 
     [Fact]
-    public async Task Limits_hold_for_what_the_JSON_says_and_not_for_how_long_it_is()
+    public async Task Size_limits_apply_to_the_decoded_key_and_value()
     {
         await using var gateway = await TestGateway.StartAsync(options => options with { MaxValueBytes = 100, MaxKeyBytes = 10 });
         var escaped = string.Concat(Enumerable.Repeat("\\u0041", 100));
@@ -266,7 +266,7 @@ public sealed class CommandEndpointTests
     }
 
     [Fact]
-    public async Task A_get_may_ask_for_less_than_linearizable_and_a_write_may_not()
+    public async Task Only_a_get_accepts_the_consistency_parameter()
     {
         await using var gateway = await TestGateway.StartAsync();
         gateway.Service.IsFollower = true;
@@ -281,7 +281,7 @@ public sealed class CommandEndpointTests
     }
 
     [Fact]
-    public async Task A_write_on_a_follower_points_to_the_leader_by_its_own_record_and_not_by_the_Host_header()
+    public async Task A_follower_redirects_a_write_to_the_leader_and_ignores_the_Host_header()
     {
         await using var gateway = await TestGateway.StartAsync();
         gateway.Service.IsFollower = true;
@@ -306,7 +306,7 @@ public sealed class CommandEndpointTests
     }
 
     [Fact]
-    public async Task Without_a_leader_there_is_nowhere_to_point_to()
+    public async Task A_write_without_a_leader_gets_503_instead_of_a_redirect()
     {
         await using var gateway = await TestGateway.StartAsync();
         gateway.Service.IsFollower = true;

@@ -22,7 +22,7 @@ public sealed class CommandFuzzTests
     ];
 
     [Fact]
-    public void Any_bytes_are_a_command_or_a_refusal()
+    public void The_parser_accepts_or_refuses_any_mutated_command_without_throwing()
     {
         var commands = 0;
         for (var seed = 0; seed < 20_000; seed++)
@@ -44,7 +44,7 @@ public sealed class CommandFuzzTests
     }
 
     [Fact]
-    public async Task Any_body_is_answered_and_leaves_the_connection_in_step()
+    public async Task Any_mutated_body_gets_a_response_and_leaves_the_connection_usable()
     {
         await using var gateway = await TestGateway.StartAsync();
         await using var connection = await gateway.ConnectAsync();

@@ -8,7 +8,7 @@ namespace Keva.Tests.Gateway;
 public sealed class CompatibilityTests
 {
     [Fact]
-    public void The_former_parser_reads_a_command_or_says_what_is_wrong()
+    public void The_legacy_parser_returns_a_command_or_a_failure()
     {
         Assert.True(KevaCommandParser.TryParse("""{"cmd":"set","key":"a","val":"b","ttl":"2s"}"""u8, 10, 10, out var command, out _));
         Assert.Equal((CommandVerb.Set, 2_000), (command.Verb, command.TimeToLive));
@@ -20,7 +20,7 @@ public sealed class CompatibilityTests
     }
 
     [Fact]
-    public void The_former_quorum_counts_only_voters()
+    public void The_legacy_quorum_arithmetic_counts_only_voters()
     {
         var view = Views.Leading("host1");
         var members = view.Members;

@@ -45,7 +45,7 @@ public sealed class ErrorMapTests
     };
 
     [Fact]
-    public void Every_error_has_a_row_and_no_two_share_a_code()
+    public void Every_error_maps_to_a_unique_code()
     {
         var errors = Enum.GetValues<KevaError>();
         Assert.Equal(errors.Length, Contract.Count());
@@ -54,8 +54,7 @@ public sealed class ErrorMapTests
 
     [Theory]
     [MemberData(nameof(Contract))]
-    public async Task Every_error_of_the_store_has_its_status_code_and_sentence_on_every_request(
-        KevaError error, int status, string code, bool retry)
+    public async Task Every_store_error_has_its_status_code_and_message_on_every_route(KevaError error, int status, string code, bool retry)
     {
         await using var gateway = await TestGateway.StartAsync();
         gateway.Service.View = Views.Leading("host2");

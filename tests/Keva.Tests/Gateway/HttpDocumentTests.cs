@@ -17,7 +17,7 @@ public sealed class HttpDocumentTests
     [CurlTheory]
     [InlineData("HTTP.md", 45)]
     [Trait(Tier.Name, Tier.All)]
-    public async Task The_examples_of_a_page_print_what_it_says(string page, int least)
+    public async Task The_examples_of_the_manual_print_their_documented_output(string page, int least)
     {
         var events = new ScriptedClusterEvents();
         events.Events.Complete();

@@ -9,7 +9,7 @@ public sealed class JsonBodyTests
     [Theory]
     [InlineData(1, false)]
     [InlineData(2, true)]
-    public void Values_of_any_length_and_content_read_back_whatever_the_size_of_the_slices(int seed, bool isOfStream)
+    public void Any_value_survives_a_JSON_round_trip_with_any_chunk_size(int seed, bool isOfStream)
     {
         var random = new Random(seed);
         string[] characters = ["a", "\"", "\\", "\n", "\u0001", "é", "鍵", "🔑"];

@@ -13,7 +13,7 @@ public sealed class JsonRequestTests
     [InlineData("""{"object":{"text":"?"}}""")]
     [InlineData("""{"map":{"?":"x"}}""")]
     [InlineData("""{"map":{"a":"?"}}""")]
-    public void A_broken_character_in_any_name_or_text_is_refused(string body)
+    public void Invalid_Unicode_in_any_property_name_or_string_is_refused(string body)
     {
         foreach (var broken in (string[])["\u00ff", "\u00c3", @"\ud800"])
         {

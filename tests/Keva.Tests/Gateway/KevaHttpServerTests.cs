@@ -48,7 +48,7 @@ public sealed class KevaHttpServerTests
     [Theory]
     [InlineData("localhost", 0)]
     [InlineData("192.0.2.1", 1)]
-    public async Task What_cannot_be_bound_is_an_error_that_names_it(string host, int port)
+    public async Task A_bind_failure_names_the_host_and_port(string host, int port)
     {
         await using var server = Create(host, port);
 
@@ -58,7 +58,7 @@ public sealed class KevaHttpServerTests
     }
 
     [Fact]
-    public async Task One_that_is_disposed_of_while_it_starts_does_neither_halfway()
+    public async Task A_server_disposed_during_startup_leaves_its_port_closed()
     {
         // Simulates a node that fails during startup. Each iteration stops the server a little later. Reserve the port, so that no other
         // test's server can take it after this server has stopped.
@@ -100,7 +100,7 @@ public sealed class KevaHttpServerTests
     }
 
     [Fact]
-    public async Task Stopping_lets_a_request_that_has_begun_finish_and_takes_no_more()
+    public async Task Stopping_finishes_a_request_in_flight_and_closes_the_port()
     {
         var port = FreePorts.Next();
         await using var gateway = await TestGateway.StartAsync(options => options with { Port = port });
@@ -148,7 +148,7 @@ public sealed class KevaHttpServerTests
     }
 
     [Fact]
-    public async Task A_client_that_goes_away_while_it_waits_is_no_error()
+    public async Task A_client_disconnect_during_a_request_logs_no_error()
     {
         await using var gateway = await TestGateway.StartAsync();
         var release = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -174,7 +174,7 @@ public sealed class KevaHttpServerTests
     }
 
     [Fact]
-    public async Task Others_may_add_routes_but_not_take_one_that_is_there()
+    public async Task An_added_route_is_served_and_a_duplicate_route_is_refused()
     {
         var route = new HttpRoute(
             "/metrics", RouteAccess.Metrics, ("GET", exchange => exchange.SendAsync(200, "text/plain", "up 1\n"u8.ToArray())));

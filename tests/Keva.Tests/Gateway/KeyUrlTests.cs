@@ -32,7 +32,7 @@ public sealed class KeyUrlTests
     [InlineData("%0A%0D%09", "\n\r\t")]
     [InlineData("{}|\\^`\"<>", "{}|\\^`\"<>")]
     [InlineData("%EF%BB%BFa", "\uFEFFa")]
-    public async Task A_key_is_what_the_URL_spells_decoded_once(string encoded, string key)
+    public async Task A_key_in_a_URL_is_percent_decoded_exactly_once(string encoded, string key)
     {
         await using var gateway = await TestGateway.StartAsync();
 
@@ -55,7 +55,7 @@ public sealed class KeyUrlTests
     [InlineData("", "empty")]
     [InlineData("?consistency=stale", "empty")]
     [InlineData("a#b", "%23")]
-    public async Task What_is_no_key_is_refused_with_the_reason(string encoded, string reason)
+    public async Task An_invalid_key_in_a_URL_gets_400_with_the_reason(string encoded, string reason)
     {
         await using var gateway = await TestGateway.StartAsync();
 
@@ -94,7 +94,7 @@ public sealed class KeyUrlTests
     }
 
     [Fact]
-    public async Task The_longest_key_is_taken_however_it_is_written_and_one_byte_more_is_refused_with_the_limit()
+    public async Task The_key_length_limit_applies_to_the_decoded_bytes()
     {
         await using var gateway = await TestGateway.StartAsync();
         var longest = new string('k', 4096);
@@ -112,7 +112,7 @@ public sealed class KeyUrlTests
     }
 
     [Fact]
-    public async Task Any_key_that_is_UTF8_survives_the_way_through_a_URL()
+    public async Task Any_UTF8_key_survives_URL_encoding()
     {
         await using var gateway = await TestGateway.StartAsync();
         await using var connection = await gateway.ConnectAsync();

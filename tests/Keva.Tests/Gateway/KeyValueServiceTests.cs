@@ -9,7 +9,7 @@ namespace Keva.Tests.Gateway;
 public sealed class KeyValueServiceTests
 {
     [Fact]
-    public void A_node_that_stands_still_owes_reads_an_answer_and_leaves_open_what_became_of_writes()
+    public void A_stalled_node_fails_reads_as_NotReady_and_writes_as_OutcomeUnknown()
     {
         using var actors = new NodeActors();
         var service = new KeyValueService(

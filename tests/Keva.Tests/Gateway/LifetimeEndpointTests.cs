@@ -12,7 +12,7 @@ public sealed class LifetimeEndpointTests : IAsyncLifetime
     public async Task DisposeAsync() => await gateway.DisposeAsync();
 
     [Fact]
-    public async Task A_key_with_a_time_to_live_says_what_it_has_left_and_ends()
+    public async Task A_key_reports_its_remaining_time_to_live_and_expires()
     {
         await gateway.SendAsync("PUT", Key + "?ttl=90s", body: "v");
         var read = await gateway.SendAsync("GET", Key);
@@ -45,7 +45,7 @@ public sealed class LifetimeEndpointTests : IAsyncLifetime
     [InlineData("DELETE", "?ttl=1s", "'ttl'")]
     [InlineData("GET", "?wait=1s", "If-None-Match")]
     [InlineData("GET", "?wait=1h", "from 1ms to 10m")]
-    public async Task What_cannot_be_meant_is_refused_by_name(string method, string query, string sentence)
+    public async Task An_invalid_lifetime_parameter_gets_400_and_changes_nothing(string method, string query, string sentence)
     {
         await gateway.SendAsync("PUT", Key, body: "v");
         var response = await gateway.SendAsync(method, Key + query, body: method == "PUT" ? "w" : "");
@@ -63,7 +63,8 @@ public sealed class LifetimeEndpointTests : IAsyncLifetime
     [InlineData("POST", "/", """{"cmd":"delete","key":"a"}""")]
     [InlineData("POST", "/", """{"cmd":"touch","key":"a","ttl":"1h"}""")]
     [InlineData("PATCH", "/v1/storage/key/a?ttl=1h", "")]
-    public async Task A_write_that_is_sent_twice_is_done_once_and_answered_alike(string method, string target, string body)
+    public async Task A_write_repeated_with_its_idempotency_key_is_applied_once_and_gets_the_same_response(
+        string method, string target, string body)
     {
         await gateway.SendAsync("PUT", Key, body: "0");
         var first = await gateway.SendAsync(method, target, "Idempotency-Key: one\r\n", body);
@@ -79,7 +80,7 @@ public sealed class LifetimeEndpointTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task An_answer_is_kept_no_longer_than_the_client_needs_it()
+    public async Task The_Idempotency_Answered_header_releases_idempotency_records()
     {
         await gateway.SendAsync("PUT", Key, "Idempotency-Key: one\r\n", "1");
         await gateway.SendAsync("PUT", Key, "Idempotency-Key: two\r\n", "2");
@@ -90,7 +91,7 @@ public sealed class LifetimeEndpointTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Who_sends_a_write_again_that_has_read_much_hears_that_it_was_done()
+    public async Task A_repeated_write_with_an_oversized_result_gets_413_with_its_original_revision()
     {
         await gateway.SendAsync("PUT", Key, body: new string('v', 50_000));
         var reads = string.Join(',', Enumerable.Repeat("""{"cmd":"get","key":"a"}""", 30));
@@ -102,7 +103,7 @@ public sealed class LifetimeEndpointTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_refusal_is_answered_again_too()
+    public async Task A_repeated_write_gets_its_original_precondition_failure()
     {
         const string Headers = "Idempotency-Key: one\r\nIf-None-Match: *\r\n";
         await gateway.SendAsync("PUT", Key, body: "0");
@@ -133,7 +134,7 @@ public sealed class LifetimeEndpointTests : IAsyncLifetime
     [Theory]
     [InlineData("\"1\"", 304)]
     [InlineData("\"7\"", 200)]
-    public async Task A_read_waits_no_longer_than_it_was_told_and_not_at_all_for_what_is_there(string known, int status)
+    public async Task A_long_poll_times_out_with_304_or_returns_a_changed_value_at_once(string known, int status)
     {
         await gateway.SendAsync("PUT", Key, body: "0");
         Assert.Equal(

@@ -12,7 +12,7 @@ public sealed class LockRequestsTests
     public LockRequestsTests() => requests = new LockRequests(clock);
 
     [Fact]
-    public void The_last_request_of_a_session_takes_its_place_along()
+    public void Only_the_last_request_of_a_session_gives_up_its_queue_entry()
     {
         using var first = requests.Begin(1, "a");
         using var second = requests.Begin(1, "a");
@@ -23,7 +23,7 @@ public sealed class LockRequestsTests
     }
 
     [Fact]
-    public async Task A_place_that_was_left_behind_is_taken_away_as_soon_as_that_succeeds()
+    public async Task Removal_of_an_abandoned_queue_entry_is_retried_until_it_succeeds()
     {
         var leaving = LeaveBehind(succeedsAt: 3);
         await PassTimeUntilEndAsync(leaving);
@@ -31,7 +31,7 @@ public sealed class LockRequestsTests
     }
 
     [Fact]
-    public async Task A_place_that_a_newer_request_of_the_session_has_stays()
+    public async Task An_abandoned_queue_entry_stays_if_a_newer_request_of_the_session_uses_it()
     {
         var leaving = LeaveBehind(succeedsAt: 1);
         using (var newer = requests.Begin(1, "a"))
@@ -47,7 +47,7 @@ public sealed class LockRequestsTests
     }
 
     [Fact]
-    public async Task Nothing_is_tried_for_ever_or_beyond_the_end_of_the_node()
+    public async Task Removal_retries_end_after_a_limit_or_when_the_node_stops()
     {
         var leaving = LeaveBehind(succeedsAt: int.MaxValue);
         await PassTimeUntilEndAsync(leaving);

@@ -20,7 +20,7 @@ public sealed class LocksEndpointTests : IAsyncLifetime
     public async Task DisposeAsync() => await gateway.DisposeAsync();
 
     [Fact]
-    public async Task One_session_has_a_lock_and_keeps_it_with_its_fence()
+    public async Task A_lock_has_one_holder_and_each_new_holder_gets_a_larger_fence()
     {
         var (ann, bob) = (await OpenAsync(), await OpenAsync());
         var first = await FenceAsync(ann);
@@ -35,7 +35,7 @@ public sealed class LocksEndpointTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Who_waits_is_served_in_turn_when_the_lock_is_given_back_or_its_session_ends()
+    public async Task Waiters_get_the_lock_in_order_after_a_release_or_the_end_of_a_session()
     {
         var sessions = new[] { await OpenAsync(), await OpenAsync(), await OpenAsync() };
         var fence = await FenceAsync(sessions[0]);
@@ -52,7 +52,7 @@ public sealed class LocksEndpointTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Who_waits_no_more_has_left_the_queue()
+    public async Task A_waiter_that_times_out_leaves_the_queue()
     {
         var (ann, bob, eve) = (await OpenAsync(), await OpenAsync(), await OpenAsync());
         await FenceAsync(ann);
@@ -62,7 +62,7 @@ public sealed class LocksEndpointTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_session_that_is_over_gets_no_lock()
+    public async Task A_closed_session_gets_no_lock()
     {
         var ann = await OpenAsync();
         Assert.Equal(200, (await gateway.SendAsync("PUT", $"/v1/sessions/{ann}")).Status);
@@ -73,7 +73,7 @@ public sealed class LocksEndpointTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_session_that_asks_again_keeps_the_place_in_which_it_waits()
+    public async Task A_session_that_asks_again_keeps_its_queue_position()
     {
         var (ann, bob, eve) = (await OpenAsync(), await OpenAsync(), await OpenAsync());
         await FenceAsync(ann);
@@ -93,7 +93,7 @@ public sealed class LocksEndpointTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Who_waits_joins_again_when_its_place_was_taken_away_by_another_node()
+    public async Task A_waiter_rejoins_the_queue_if_another_node_removes_its_entry()
     {
         var (ann, bob) = (await OpenAsync(), await OpenAsync());
         await FenceAsync(ann);
@@ -109,7 +109,7 @@ public sealed class LocksEndpointTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Who_waits_is_told_at_once_that_its_session_is_over()
+    public async Task A_waiter_fails_at_once_when_its_session_is_closed()
     {
         var (ann, bob) = (await OpenAsync(), await OpenAsync());
         await FenceAsync(ann);
@@ -122,7 +122,7 @@ public sealed class LocksEndpointTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Who_waits_in_several_requests_keeps_its_place_between_them_if_it_asks_for_that()
+    public async Task The_Keva_Lock_Place_header_keeps_a_queue_position_between_requests()
     {
         var (ann, bob, eve) = (await OpenAsync(), await OpenAsync(), await OpenAsync());
         await FenceAsync(ann);
@@ -137,7 +137,7 @@ public sealed class LocksEndpointTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Who_goes_away_while_there_is_no_leader_leaves_the_queue_once_there_is_one()
+    public async Task A_waiter_that_disconnects_during_an_outage_leaves_the_queue_afterwards()
     {
         var (ann, bob) = (await OpenAsync(), await OpenAsync());
         await FenceAsync(ann);
@@ -156,7 +156,7 @@ public sealed class LocksEndpointTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Who_waits_at_a_node_that_stops_leaves_the_queue_and_is_sent_to_another()
+    public async Task A_stopping_node_dequeues_its_waiters_and_answers_503()
     {
         var (ann, bob) = (await OpenAsync(), await OpenAsync());
         await FenceAsync(ann);

@@ -20,7 +20,7 @@ public sealed class ReadTrackerTests
     private int KeysOf(long batch) => tracker.OnConfirmed(batch, new LogIndex(1))!.Value.Keys.Count;
 
     [Fact]
-    public void A_follower_asks_about_one_batch_at_a_time_and_what_arrives_meanwhile_shares_the_next()
+    public void A_follower_has_one_read_batch_in_flight_and_later_reads_share_the_next_batch()
     {
         Read("a");
         var first = Assert.Single(Wanted(leads: false));
@@ -34,7 +34,7 @@ public sealed class ReadTrackerTests
     }
 
     [Fact]
-    public void The_leader_asks_itself_at_once()
+    public void A_leader_starts_each_read_batch_at_once()
     {
         Read("a");
         Assert.Single(Wanted(leads: true));
@@ -43,7 +43,7 @@ public sealed class ReadTrackerTests
     }
 
     [Fact]
-    public void A_question_that_nobody_answered_in_time_does_not_hold_up_the_next()
+    public void A_read_batch_that_times_out_does_not_block_the_next_batch()
     {
         Read("a");
         Assert.Single(Wanted(leads: false));
@@ -54,7 +54,7 @@ public sealed class ReadTrackerTests
     }
 
     [Fact]
-    public void A_listing_shares_the_question_and_the_moment_of_the_reads_that_arrive_with_it()
+    public void A_listing_shares_the_batch_and_revision_of_concurrent_reads()
     {
         var range = new KeyRange { Limit = 7 };
         tracker.AddListing(new ClientListing(range, ReadConsistency.Linearizable), "list", Start);
@@ -71,7 +71,7 @@ public sealed class ReadTrackerTests
     }
 
     [Fact]
-    public void Who_wants_several_keys_has_them_all_of_one_moment_and_nobody_elses()
+    public void Multi_key_reads_share_a_batch_and_each_gets_its_own_number_of_records()
     {
         tracker.AddSeveral(new ClientReadSeveral(["b"u8.ToArray(), "c"u8.ToArray()]), "several", Start);
         Read("a");
@@ -89,7 +89,7 @@ public sealed class ReadTrackerTests
     }
 
     [Fact]
-    public void A_listing_that_no_leader_confirms_is_refused_as_a_read_is()
+    public void An_unconfirmed_listing_fails_with_NoLeader()
     {
         tracker.AddListing(new ClientListing(new KeyRange(), ReadConsistency.Linearizable), "list", Start);
         Assert.Single(Wanted(leads: false));
@@ -101,7 +101,7 @@ public sealed class ReadTrackerTests
     }
 
     [Fact]
-    public void Reads_by_the_lease_wait_for_no_other()
+    public void A_lease_read_does_not_wait_for_the_batch_in_flight()
     {
         Read("a");
         Assert.Single(Wanted(leads: false));

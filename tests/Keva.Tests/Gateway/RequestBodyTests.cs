@@ -41,7 +41,7 @@ public sealed class RequestBodyTests
     [InlineData(2_147_483_648L)]
     [InlineData(9_223_372_036_854_775_807L)]
     [InlineData(1_048_577L)]
-    public async Task A_body_that_announces_too_much_is_refused_before_a_byte_of_it_is_read(long length)
+    public async Task An_oversized_Content_Length_gets_413_before_the_body_is_read(long length)
     {
         await using var gateway = await TestGateway.StartAsync();
         await using var connection = await gateway.ConnectAsync();
@@ -55,7 +55,7 @@ public sealed class RequestBodyTests
     }
 
     [Fact]
-    public async Task A_body_that_does_not_come_in_in_time_is_refused_although_most_of_it_came_at_once()
+    public async Task An_almost_complete_body_that_stalls_gets_408()
     {
         await using var gateway = await TestGateway.StartAsync(options => options with { BodyTimeout = TimeSpan.FromSeconds(1.5) });
         await using var connection = await gateway.ConnectAsync();
@@ -69,7 +69,7 @@ public sealed class RequestBodyTests
     }
 
     [Fact]
-    public async Task A_client_that_asks_first_is_refused_without_being_told_to_go_on()
+    public async Task An_oversized_request_with_an_Expect_header_gets_413_instead_of_100_Continue()
     {
         await using var gateway = await TestGateway.StartAsync();
         await using var connection = await gateway.ConnectAsync();
@@ -84,7 +84,7 @@ public sealed class RequestBodyTests
     }
 
     [Fact]
-    public async Task A_client_that_sends_too_long_a_value_without_asking_reads_why_it_is_refused()
+    public async Task A_client_that_uploads_an_oversized_value_can_read_the_413_response()
     {
         await using var gateway = await TestGateway.StartAsync(options => options with { MaxValueBytes = 1000 });
 
@@ -112,7 +112,7 @@ public sealed class RequestBodyTests
     }
 
     [Fact]
-    public async Task A_value_of_just_the_limit_is_taken_chunked_or_not()
+    public async Task A_value_exactly_at_the_limit_is_accepted_with_or_without_chunking()
     {
         await using var gateway = await TestGateway.StartAsync(options =>
             options with { MaxValueBytes = 1000, Settings = options.Settings with { MaxQueuedBytes = 1000 } });
@@ -131,7 +131,7 @@ public sealed class RequestBodyTests
     }
 
     [Fact]
-    public async Task A_body_that_ends_too_soon_changes_nothing_and_is_no_error_of_ours()
+    public async Task A_truncated_body_changes_nothing_and_logs_no_error()
     {
         await using var gateway = await TestGateway.StartAsync();
         foreach (var header in new[] { "Content-Length: 10", "Transfer-Encoding: chunked" })
@@ -172,7 +172,7 @@ public sealed class RequestBodyTests
     }
 
     [Fact]
-    public async Task Bodies_over_all_requests_are_bounded_and_the_bytes_are_given_back()
+    public async Task Concurrent_request_bodies_share_a_byte_quota_and_release_it()
     {
         await using var gateway = await TestGateway.StartAsync(options =>
             options with { MaxValueBytes = 6000, Settings = options.Settings with { MaxQueuedBytes = 10_000 } });
@@ -202,7 +202,7 @@ public sealed class RequestBodyTests
     }
 
     [Fact]
-    public async Task A_request_gives_its_bytes_back_before_its_answer_arrives_also_when_it_fails()
+    public async Task A_request_releases_its_quota_before_the_response_even_on_failure()
     {
         await using var gateway = await TestGateway.StartAsync(options =>
             options with { MaxValueBytes = 6000, Settings = options.Settings with { MaxQueuedBytes = 6000 } });
@@ -215,7 +215,7 @@ public sealed class RequestBodyTests
     }
 
     [Fact]
-    public async Task A_body_that_never_ends_gives_its_bytes_back_when_its_connection_does()
+    public async Task An_unfinished_body_releases_its_quota_when_the_connection_closes()
     {
         await using var gateway = await TestGateway.StartAsync(options =>
             options with { MaxValueBytes = 6000, Settings = options.Settings with { MaxQueuedBytes = 6000 } });
@@ -252,7 +252,7 @@ public sealed class RequestBodyTests
     [InlineData("GET /v1/storage/key/\u00e9 HTTP/1.1\r\nHost: a\r\n\r\n")]
     [InlineData("GET /v1/storage/key/%00 HTTP/1.1\r\nHost: a\r\n\r\n")]
     [InlineData("nonsense\r\n\r\n")]
-    public async Task What_is_not_HTTP_is_refused_and_the_connection_closed(string request)
+    public async Task Malformed_HTTP_is_refused_and_the_connection_is_closed(string request)
     {
         await using var gateway = await TestGateway.StartAsync();
         await using var connection = await gateway.ConnectAsync();

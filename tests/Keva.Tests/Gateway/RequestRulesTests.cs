@@ -71,7 +71,7 @@ public sealed class RequestRulesTests(NodeAlone node) : IClassFixture<NodeAlone>
     }
 
     [Fact]
-    public async Task A_copy_of_a_transaction_with_other_steps_runs_these_steps()
+    public async Task A_transaction_copied_with_new_steps_runs_the_new_steps()
     {
         Assert.Null((await Store.TransactAsync(Transaction.Of(SetOf(100)) with { Then = [SetOf(3)] })).Error);
 

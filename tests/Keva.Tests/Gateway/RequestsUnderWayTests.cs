@@ -8,7 +8,7 @@ namespace Keva.Tests.Gateway;
 public sealed class RequestsUnderWayTests
 {
     [Fact]
-    public void They_are_few_again_only_when_there_have_been_few_for_a_while()
+    public void The_load_counts_as_low_again_after_a_burst_of_requests_ends()
     {
         var requests = new RequestsUnderWay();
         requests.Begin();
@@ -29,7 +29,7 @@ public sealed class RequestsUnderWayTests
     }
 
     [Fact]
-    public void Answers_that_go_on_for_ever_do_not_count()
+    public void Streaming_responses_do_not_count_as_requests_in_flight()
     {
         var requests = new RequestsUnderWay();
         var exchanges = Enumerable.Range(0, 10).Select(_ => new HttpExchange(new ByteQuota(1000), new BodySender(1000), requests))

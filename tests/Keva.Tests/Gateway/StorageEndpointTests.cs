@@ -93,7 +93,7 @@ public sealed class StorageEndpointTests
     [InlineData("?consistency=linearizable", ReadConsistency.Linearizable, "linearizable")]
     [InlineData("?consistency=lease", ReadConsistency.Lease, "lease")]
     [InlineData("?&consistency=stale&", ReadConsistency.Stale, "stale")]
-    public async Task A_read_is_as_fresh_as_asked_and_says_what_was_served(string query, ReadConsistency asked, string served)
+    public async Task A_read_uses_and_reports_the_requested_consistency(string query, ReadConsistency asked, string served)
     {
         await using var gateway = await TestGateway.StartAsync();
         await gateway.SendAsync("PUT", Hello, body: "world");
@@ -105,7 +105,7 @@ public sealed class StorageEndpointTests
     }
 
     [Fact]
-    public async Task A_stale_read_says_how_old_it_is_and_is_served_without_a_leader()
+    public async Task A_stale_read_reports_its_age_and_is_served_without_a_leader()
     {
         await using var gateway = await TestGateway.StartAsync();
         await gateway.SendAsync("PUT", Hello, body: "world");
@@ -149,7 +149,7 @@ public sealed class StorageEndpointTests
     [InlineData("get")]
     [InlineData("head")]
     [InlineData("BREW")]
-    public async Task A_method_that_a_key_does_not_know_is_405_with_those_it_knows(string method)
+    public async Task An_unsupported_method_on_a_key_gets_405_with_the_allowed_methods(string method)
     {
         await using var gateway = await TestGateway.StartAsync();
 
@@ -166,7 +166,7 @@ public sealed class StorageEndpointTests
     [InlineData("*", 304)]
     [InlineData("\"11\"", 200)]
     [InlineData("1", 200)]
-    public async Task A_client_that_has_the_value_is_told_so(string ifNoneMatch, int status)
+    public async Task A_read_with_a_matching_ETag_gets_304(string ifNoneMatch, int status)
     {
         await using var gateway = await TestGateway.StartAsync();
         await using var connection = await gateway.ConnectAsync();
@@ -192,7 +192,7 @@ public sealed class StorageEndpointTests
     [InlineData("If-Unmodified-Since: Sat, 01 Jan 2000 00:00:00 GMT", 400)]
     [InlineData("Content-Range: bytes 0-1/4", 400)]
     [InlineData("Content-Encoding: gzip", 415)]
-    public async Task A_write_with_a_header_that_would_change_its_meaning_is_refused_and_not_done_without_it(string header, int status)
+    public async Task A_write_with_a_malformed_or_unsupported_header_is_refused(string header, int status)
     {
         await using var gateway = await TestGateway.StartAsync();
 
@@ -290,7 +290,7 @@ public sealed class StorageEndpointTests
     [InlineData("evil.example:3800", 403)]
     [InlineData("127.0.0.1:3800", 200)]
     [InlineData("[::1]:3800", 200)]
-    public async Task A_page_whose_name_was_made_to_lead_here_cannot_write(string host, int status)
+    public async Task A_write_through_DNS_rebinding_gets_403(string host, int status)
     {
         await using var gateway = await TestGateway.StartAsync();
         await using var connection = await gateway.ConnectAsync();
@@ -324,7 +324,7 @@ public sealed class StorageEndpointTests
     }
 
     [Fact]
-    public async Task A_client_that_does_not_wait_for_answers_keeps_no_thread_that_has_something_else_to_do()
+    public async Task A_pipelined_request_does_not_run_on_the_thread_that_completed_the_previous_request()
     {
         const string Busy = "a thread with something else to do";
         await using var gateway = await TestGateway.StartAsync();

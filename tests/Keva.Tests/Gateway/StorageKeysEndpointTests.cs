@@ -15,7 +15,7 @@ public sealed class StorageKeysEndpointTests : IAsyncLifetime
     public async Task DisposeAsync() => await gateway.DisposeAsync();
 
     [Fact]
-    public async Task A_page_is_as_the_interface_promises()
+    public async Task A_page_of_keys_has_the_documented_JSON_and_headers()
     {
         await SetAsync(("a/x", "1"), ("a/y", "bye"), ("a/y", "hello"), ("a/z", ""), ("b", "2"));
 
@@ -42,7 +42,7 @@ public sealed class StorageKeysEndpointTests : IAsyncLifetime
     [InlineData("?prefix=", 400, "needs a 'prefix' that is not empty")]
     [InlineData("?prefix=a/&prefix=b", 400, "given twice")]
     [InlineData("?prefix=a/&limit=1", 400, "no query parameter 'limit'")]
-    public async Task All_keys_with_a_prefix_are_deleted_and_never_all_there_are(string query, int status, string answer)
+    public async Task Deleting_by_prefix_removes_the_matching_keys_and_refuses_an_empty_prefix(string query, int status, string answer)
     {
         await SetAsync(("a/x", "1"), ("a/y", "2"), ("b", "3"));
 
@@ -54,7 +54,7 @@ public sealed class StorageKeysEndpointTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task What_is_below_a_delimiter_is_listed_once()
+    public async Task A_delimiter_groups_keys_into_common_prefixes()
     {
         await SetAsync(("a/b/1", ""), ("a/b/2", ""), ("a/c", ""), ("a/d/1", ""));
 
@@ -67,7 +67,7 @@ public sealed class StorageKeysEndpointTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Values_that_are_no_text_and_keys_of_all_kinds_come_as_they_are()
+    public async Task A_listing_preserves_binary_values_and_keys_with_special_characters()
     {
         var keys = new[] { "\0", "\u0001", "a+b", "a b", "a\"\\", "ключ", "🗝️" };
         foreach (var key in keys)
@@ -91,7 +91,7 @@ public sealed class StorageKeysEndpointTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_key_that_is_no_text_does_not_keep_others_from_being_listed()
+    public async Task A_binary_key_does_not_break_a_listing()
     {
         await gateway.Service.SetAsync(new byte[] { (byte)'a', 0xFF }, default);
         await SetAsync(("b", ""));
@@ -105,7 +105,7 @@ public sealed class StorageKeysEndpointTests : IAsyncLifetime
     [InlineData("", ReadConsistency.Linearizable)]
     [InlineData("?consistency=lease", ReadConsistency.Lease)]
     [InlineData("?consistency=stale", ReadConsistency.Stale)]
-    public async Task A_page_is_as_fresh_as_asked_and_says_what_was_served(string query, ReadConsistency asked)
+    public async Task A_listing_uses_and_reports_the_requested_consistency(string query, ReadConsistency asked)
     {
         var page = await gateway.SendAsync("GET", Keys + query);
 
@@ -130,7 +130,7 @@ public sealed class StorageKeysEndpointTests : IAsyncLifetime
     [InlineData("prefix=%2", "prefix has a bad percent-escape '%2'")]
     [InlineData("after=%FF", "0xFF")]
     [InlineData("start=a", "no query parameter 'start'; a listing takes 'prefix'")]
-    public async Task What_it_does_not_take_is_refused_with_what_it_takes(string query, string reason)
+    public async Task An_invalid_listing_parameter_gets_400_with_the_reason(string query, string reason)
     {
         var response = await gateway.SendAsync("GET", $"{Keys}?{query}");
 

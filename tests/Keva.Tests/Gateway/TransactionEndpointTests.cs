@@ -9,7 +9,7 @@ public sealed class TransactionEndpointTests
     private static readonly string MuchText = new('v', 1024 * 1024 - 10);
 
     [Fact]
-    public async Task Commands_are_done_together_and_answer_as_each_alone_would()
+    public async Task A_transaction_returns_one_result_per_command_or_none_if_its_condition_fails()
     {
         await using var gateway = await TestGateway.StartAsync();
         await using var connection = await gateway.ConnectAsync();
@@ -56,7 +56,7 @@ public sealed class TransactionEndpointTests
     [InlineData("""{"if":[{"key":"a","revision":-1}],"then":[{"cmd":"get","key":"a"}]}""", "'if[0]' 'revision' must be a whole number")]
     [InlineData("""{"if":[{"key":"a","exists":"no"}],"then":[{"cmd":"get","key":"a"}]}""", "'if[0]' 'exists' must be true or false")]
     [InlineData("""{"if":[{"key":"a","exists":true,"val":"b"}],"then":[{"cmd":"get","key":"a"}]}""", "'if[0]' checks the key in two ways")]
-    public async Task What_cannot_be_read_is_refused_with_the_place(string body, string sentence)
+    public async Task A_malformed_transaction_gets_400_with_the_location_of_the_error(string body, string sentence)
     {
         await using var gateway = await TestGateway.StartAsync();
 
@@ -80,7 +80,7 @@ public sealed class TransactionEndpointTests
     }
 
     [Fact]
-    public async Task A_transaction_has_as_many_parts_and_bytes_as_the_log_takes()
+    public async Task A_transaction_is_limited_in_commands_and_bytes()
     {
         await using var gateway = await TestGateway.StartAsync();
         await using var connection = await gateway.ConnectAsync();
@@ -99,7 +99,7 @@ public sealed class TransactionEndpointTests
     }
 
     [Fact]
-    public async Task A_cluster_with_an_old_member_says_whom_to_upgrade()
+    public async Task A_write_that_needs_a_cluster_upgrade_gets_501()
     {
         await using var gateway = await TestGateway.StartAsync();
         gateway.Service.Failure = new KevaFailure(KevaError.UpgradeNeeded, "host2 must run the present release.");

@@ -9,7 +9,7 @@ public sealed class WatchEndpointTests : IAsyncLifetime
     public async Task DisposeAsync() => await gateway.DisposeAsync();
 
     [Fact]
-    public async Task Changes_come_as_they_happen_and_the_last_of_a_revision_has_its_id()
+    public async Task A_watch_streams_changes_and_only_the_last_event_of_a_revision_has_an_id()
     {
         using var events = await OpenAsync("?prefix=a");
         Assert.Equal("id: 0", await events.ReadLineAsync());
@@ -33,7 +33,7 @@ public sealed class WatchEndpointTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Who_comes_back_misses_nothing_and_gets_nothing_twice()
+    public async Task A_resumed_watch_neither_skips_nor_repeats_events()
     {
         for (var i = 1; i <= 4; i++)
         {
@@ -45,7 +45,7 @@ public sealed class WatchEndpointTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Who_comes_back_too_late_is_told_since_when_there_is_something()
+    public async Task A_watch_from_a_compacted_revision_gets_410()
     {
         for (var i = 0; i < 40; i++)
         {

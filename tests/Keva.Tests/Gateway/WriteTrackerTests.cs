@@ -60,7 +60,7 @@ public sealed class WriteTrackerTests
     }
 
     [Fact]
-    public void A_command_that_not_all_members_may_be_able_to_read_is_not_proposed_before_that_is_known()
+    public void A_command_is_not_proposed_until_the_command_version_allows_it()
     {
         Lead(Leader, 1);
         tracker.Add(new ClientWrite(new Transaction([], [TransactionStep.Get("k"u8.ToArray())], []), WriteRouting.Forward), "alice", Start);
@@ -79,7 +79,7 @@ public sealed class WriteTrackerTests
     }
 
     [Fact]
-    public void Without_a_leader_a_write_waits_and_is_refused_for_certain_when_none_is_found()
+    public void A_write_fails_with_NoLeader_after_the_leader_wait_and_is_never_proposed()
     {
         tracker.Add(Set(), "alice", Start);
 
@@ -92,7 +92,7 @@ public sealed class WriteTrackerTests
     }
 
     [Fact]
-    public void A_write_that_waited_goes_to_the_leader_that_is_found()
+    public void A_queued_write_is_proposed_once_a_leader_is_known()
     {
         tracker.Add(Set(), "alice", Start);
         Lead(Leader, 3);
@@ -112,7 +112,7 @@ public sealed class WriteTrackerTests
     }
 
     [Fact]
-    public void A_write_that_was_lost_with_its_leader_is_proposed_again_as_soon_as_that_is_certain()
+    public void A_write_lost_with_its_leader_is_proposed_again_once_a_newer_term_is_applied()
     {
         Lead(Leader, 1);
         tracker.Add(Set(), "alice", Start);
@@ -140,7 +140,7 @@ public sealed class WriteTrackerTests
     }
 
     [Fact]
-    public void A_late_refusal_of_an_earlier_attempt_does_not_touch_a_later_one()
+    public void A_late_refusal_of_an_earlier_attempt_does_not_affect_the_retry()
     {
         Lead(Leader, 1);
         tracker.Add(Set(), "alice", Start);
@@ -157,7 +157,7 @@ public sealed class WriteTrackerTests
     }
 
     [Fact]
-    public void A_refusal_by_a_server_that_no_longer_leads_is_tried_again_at_the_next_tick()
+    public void A_write_refused_by_a_former_leader_is_retried_at_the_next_tick()
     {
         Lead(Leader, 1);
         tracker.Add(Set(), "alice", Start);
@@ -171,7 +171,7 @@ public sealed class WriteTrackerTests
     }
 
     [Fact]
-    public void A_follower_asks_the_leader_about_writes_of_which_it_hears_nothing()
+    public void A_follower_asks_the_leader_about_overdue_writes()
     {
         Lead(Leader, 1);
         tracker.Add(Set("a"), "alice", Start);
@@ -187,7 +187,7 @@ public sealed class WriteTrackerTests
     }
 
     [Fact]
-    public void A_leader_asks_nobody_about_writes()
+    public void A_leader_reports_no_overdue_writes()
     {
         Lead(Leader, 1, self: true);
         tracker.Add(Set(), "alice", Start);
@@ -197,7 +197,7 @@ public sealed class WriteTrackerTests
     }
 
     [Fact]
-    public void A_write_whose_message_was_lost_is_proposed_again_under_a_new_id_once_that_is_certain()
+    public void A_lost_proposal_is_repeated_under_a_new_id_once_the_barrier_is_applied()
     {
         Lead(Leader, 1);
         tracker.Add(Set("a"), "lost", Start);
@@ -220,7 +220,7 @@ public sealed class WriteTrackerTests
     }
 
     [Fact]
-    public void A_barrier_from_before_a_restart_says_nothing_about_the_proposals_of_this_process()
+    public void A_barrier_from_before_a_restart_does_not_affect_new_proposals()
     {
         Lead(Leader, 1);
         tracker.Add(Set(), "alice", Start);
@@ -234,7 +234,7 @@ public sealed class WriteTrackerTests
     }
 
     [Fact]
-    public void A_barrier_of_an_earlier_term_says_nothing_about_later_proposals()
+    public void A_barrier_of_an_earlier_term_does_not_affect_later_proposals()
     {
         Lead(Leader, 1);
         tracker.Add(Set(), "alice", Start);
@@ -251,7 +251,7 @@ public sealed class WriteTrackerTests
     [Theory]
     [InlineData(ProposalRefusal.Busy, KevaError.Busy)]
     [InlineData(ProposalRefusal.DiskFull, KevaError.DiskFull)]
-    public void A_refusal_that_the_client_can_act_on_is_its_answer(ProposalRefusal reason, KevaError expected)
+    public void Busy_and_DiskFull_refusals_are_returned_to_the_client(ProposalRefusal reason, KevaError expected)
     {
         Lead(Leader, 1);
         tracker.Add(Set(), "alice", Start);
@@ -262,7 +262,7 @@ public sealed class WriteTrackerTests
     }
 
     [Fact]
-    public void When_the_state_jumps_only_what_was_proposed_has_an_unknown_outcome()
+    public void After_a_snapshot_install_only_proposed_writes_have_an_unknown_outcome()
     {
         Lead(Leader, 1);
         tracker.Add(Set("a"), "proposed", Start);
@@ -277,7 +277,7 @@ public sealed class WriteTrackerTests
     }
 
     [Fact]
-    public void A_write_that_was_proposed_after_the_last_entry_of_a_snapshot_still_gets_its_result()
+    public void A_write_proposed_in_a_later_term_than_an_installed_snapshot_stays_pending()
     {
         Lead(Leader, 2);
         tracker.Add(Set("a"), "proposed", Start);
@@ -290,7 +290,7 @@ public sealed class WriteTrackerTests
     }
 
     [Fact]
-    public void More_bytes_than_may_wait_are_refused_as_busy_but_one_write_always_fits()
+    public void Writes_beyond_the_queue_limit_are_refused_as_busy_but_a_single_write_always_fits()
     {
         Assert.Null(tracker.Add(Set(size: 5000), "large", Start));
         Assert.Equal(KevaError.Busy, tracker.Add(Set(), "more", Start)!.Value.Error!.Error);
@@ -302,7 +302,7 @@ public sealed class WriteTrackerTests
     }
 
     [Fact]
-    public void A_write_for_the_leader_alone_is_refused_on_a_follower_also_when_the_leader_is_found_later()
+    public void A_follower_refuses_a_LeaderOnly_write_even_if_it_was_queued_before_the_election()
     {
         Assert.Null(tracker.Add(Set(routing: WriteRouting.LeaderOnly), "early", Start));
 
@@ -316,7 +316,7 @@ public sealed class WriteTrackerTests
     }
 
     [Fact]
-    public void A_stopping_node_refuses_what_it_has_not_proposed_and_finishes_the_rest()
+    public void A_stopping_node_refuses_queued_writes_and_finishes_proposed_writes()
     {
         Lead(Leader, 1);
         tracker.Add(Set("a"), "proposed", Start);

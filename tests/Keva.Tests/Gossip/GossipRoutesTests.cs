@@ -25,7 +25,7 @@ public sealed class GossipRoutesTests : IAsyncLifetime
     [InlineData("?tag=role%3Dk.*&status=alive", "host1 host2")]
     [InlineData("?tag=zone=", "agent host1 host2")]
     [InlineData("?tag=zone=.%2B", "")]
-    public async Task Members_are_those_whose_whole_texts_match(string query, string expected)
+    public async Task A_member_filter_must_match_the_whole_field(string query, string expected)
     {
         var answer = await gateway.SendAsync("GET", "/v1/members" + query);
 
@@ -54,14 +54,14 @@ public sealed class GossipRoutesTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_long_expression_is_refused()
+    public async Task An_overlong_filter_expression_is_refused()
     {
         Assert.Equal(400, (await gateway.SendAsync("GET", "/v1/members?name=" + new string('a', 513))).Status);
         Assert.Equal(200, (await gateway.SendAsync("GET", "/v1/members?name=" + new string('a', 512))).Status);
     }
 
     [Fact]
-    public async Task An_event_is_sent_with_its_bytes()
+    public async Task A_user_event_is_sent_with_its_text_or_binary_payload()
     {
         Assert.Equal(204, (await gateway.SendAsync("POST", "/v1/event", body: """{"name":"a b","payload":"é","coalesce":true}""")).Status);
         Assert.Equal("é"u8.ToArray(), gossip.LastPayload);
@@ -96,7 +96,7 @@ public sealed class GossipRoutesTests : IAsyncLifetime
     [InlineData("/v1/cluster/join", "{}", "'address'")]
     [InlineData("/v1/cluster/join", """{"address":"http://127.0.0.1:3700"}""", "'address'")]
     [InlineData("/v1/cluster/join", """{"address":"127.0.0.1:3700","force":true}""", "'force'")]
-    public async Task A_body_that_is_not_as_it_should_be_is_refused_by_name_and_does_nothing(string path, string body, string named)
+    public async Task An_invalid_body_gets_400_with_the_reason_and_has_no_effect(string path, string body, string named)
     {
         var answer = await gateway.SendAsync("POST", path, body: body);
 
@@ -106,7 +106,7 @@ public sealed class GossipRoutesTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_long_body_and_one_that_is_not_json_are_refused()
+    public async Task An_event_request_is_refused_for_a_wrong_size_or_content_type_or_origin()
     {
         var large = await gateway.SendAsync("POST", "/v1/event", body: "{\"name\":\"" + new string('a', 70_000) + "\"}");
         Assert.Equal((413, "value_too_large"), (large.Status, large.Error.Code));
@@ -116,7 +116,7 @@ public sealed class GossipRoutesTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_query_is_asked_as_it_was_put_and_answered_line_by_line()
+    public async Task A_query_passes_its_parameters_on_and_streams_responses_as_JSON_lines()
     {
         gossip.Progress.Insert(1, new QueryAnswer("host2", new byte[] { 0xff }));
         using var body = new StringContent(
@@ -143,7 +143,7 @@ public sealed class GossipRoutesTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Forcing_out_a_member_that_nobody_knows_is_not_found()
+    public async Task Force_leave_of_an_unknown_member_gets_404()
     {
         Assert.Equal(204, (await gateway.SendAsync("POST", "/v1/members/force-leave", body: """{"name":"agent","prune":true}""")).Status);
         var unknown = await gateway.SendAsync("POST", "/v1/members/force-leave", body: """{"name":"nobody"}""");
@@ -152,7 +152,7 @@ public sealed class GossipRoutesTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Joining_an_address_tells_whether_somebody_answered_there()
+    public async Task A_join_reports_whether_the_address_answered()
     {
         var joined = await gateway.SendAsync("POST", "/v1/cluster/join", body: """{"address":"127.0.0.1:3700"}""");
         Assert.Equal((200, """{"contacted":1}"""), (joined.Status, joined.Text));
@@ -164,7 +164,7 @@ public sealed class GossipRoutesTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_round_trip_is_to_this_node_unless_another_is_named()
+    public async Task A_round_trip_estimate_targets_the_local_node_by_default()
     {
         Assert.Equal("""{"from":"host2","to":"host1","rtt_ms":0.56}""", (await gateway.SendAsync("GET", "/v1/rtt?from=host2")).Text);
         var unknown = await gateway.SendAsync("GET", "/v1/rtt?from=host2&to=agent");
@@ -173,7 +173,7 @@ public sealed class GossipRoutesTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task What_the_gossip_refuses_is_a_bad_request_or_one_for_another_time()
+    public async Task Gossip_errors_map_to_400_or_503()
     {
         gossip.Refusal = new GossipException("too long") { IsBadRequest = true };
         var bad = await gateway.SendAsync("POST", "/v1/event", body: """{"name":"a"}""");
@@ -196,7 +196,7 @@ public sealed class GossipRoutesTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_monitor_ends_when_its_client_goes()
+    public async Task A_monitor_stream_ends_when_its_client_disconnects()
     {
         gossip.EndsNews = false;
         using (var answer = await gateway.Client.GetAsync("/v1/monitor", HttpCompletionOption.ResponseHeadersRead))
@@ -214,7 +214,7 @@ public sealed class GossipRoutesTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_list_of_keys_is_kept_by_no_cache_and_never_logged()
+    public async Task A_list_of_gossip_keys_is_neither_cached_nor_logged()
     {
         var list = await gateway.SendAsync("POST", "/v1/keys", body: """{"operation":"list"}""");
 

@@ -57,7 +57,7 @@ public sealed class GossipServiceTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Watchers_see_events_and_queries_and_a_query_streams_its_acknowledgements_to_its_end()
+    public async Task Watchers_receive_events_and_queries_and_a_query_streams_all_acknowledgements()
     {
         using var enough = new CancellationTokenSource(Deadline);
         await using var news = two.Service.WatchAsync(enough.Token).GetAsyncEnumerator(enough.Token);
@@ -92,7 +92,7 @@ public sealed class GossipServiceTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task What_cannot_be_is_said_in_a_sentence()
+    public async Task Invalid_requests_throw_and_unknown_members_yield_no_result()
     {
         var tooLong = await Assert.ThrowsAsync<GossipException>(() => one.Service.SendEventAsync("x", new byte[1_000]));
         Assert.Contains("512 bytes", tooLong.Message, StringComparison.Ordinal);
@@ -109,7 +109,7 @@ public sealed class GossipServiceTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Keys_are_changed_everywhere_and_kept_in_the_file()
+    public async Task Key_rotation_reaches_all_members_and_their_keyring_files()
     {
         Assert.True((await one.Service.InstallKeyAsync(NewKey).WaitAsync(Deadline)).Succeeded);
         Assert.True((await one.Service.UseKeyAsync(NewKey).WaitAsync(Deadline)).Succeeded);
@@ -125,7 +125,7 @@ public sealed class GossipServiceTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_member_that_is_forced_out_is_left_and_one_that_is_pruned_is_gone()
+    public async Task Force_leave_marks_a_member_as_left_and_prune_removes_the_member()
     {
         await two.DisposeAsync();
         await UntilAsync(async () => await StatusOfTwoAsync() == MemberStatus.Failed);

@@ -15,7 +15,7 @@ public sealed class KeyringFileTests : IDisposable
     public void Dispose() => directory.Delete(recursive: true);
 
     [Fact]
-    public void A_ring_takes_no_more_keys_than_can_be_read_again()
+    public void A_full_keyring_refuses_a_new_key()
     {
         var keys = Enumerable.Range(0, Keyring.MostKeys + 1).Select(number => (byte[])[(byte)number, .. new byte[15]]).ToArray();
         var full = Keyring.Of(keys[..^1]);
@@ -25,7 +25,7 @@ public sealed class KeyringFileTests : IDisposable
     }
 
     [Fact]
-    public void Without_a_file_the_key_of_the_settings_counts_and_without_one_nothing_is_encrypted()
+    public void Without_a_file_the_keyring_has_the_configured_key_or_is_empty()
     {
         Assert.True(KeyringFile.Open(directory.FullName, ReadOnlyMemory<byte>.Empty).Initial.IsEmpty);
         Assert.Equal(Key, KeyringFile.Open(directory.FullName, Key).Initial.Primary);
@@ -33,7 +33,7 @@ public sealed class KeyringFileTests : IDisposable
     }
 
     [Fact]
-    public async Task What_was_saved_last_counts_for_more_than_the_settings_and_is_readable_by_its_user_only()
+    public async Task The_last_saved_keyring_overrides_the_settings_and_only_its_owner_can_read_the_file()
     {
         var file = KeyringFile.Open(directory.FullName, Key);
         var saves = Enumerable.Range(0, 20).Select(_ => SaveAsync(file, Keyring.Of(Key))).ToList();
@@ -60,7 +60,7 @@ public sealed class KeyringFileTests : IDisposable
     [InlineData("[\"secret!\"]")]
     [InlineData("[null]")]
     [InlineData("[1]")]
-    public void A_file_that_is_no_keyring_is_refused_without_being_quoted(string text)
+    public void A_malformed_keyring_file_is_refused_without_revealing_its_content(string text)
     {
         File.WriteAllText(FilePath, text);
 

@@ -16,7 +16,7 @@ public sealed class MemberTagsTests
     private static readonly ClusterId Ours = new(0xc1);
 
     [Fact]
-    public void What_a_node_says_of_itself_is_read_as_it_is()
+    public void The_tags_of_a_node_survive_a_round_trip()
     {
         var tags = MemberTags.Of(GossipWorld.SetupFor("n1", "keva", Ours), Ours, isJoining: true);
 
@@ -27,7 +27,7 @@ public sealed class MemberTagsTests
     }
 
     [Fact]
-    public void A_node_in_no_cluster_names_the_one_that_it_wants_to_be_in()
+    public void A_node_without_a_cluster_advertises_only_the_cluster_name()
     {
         var tags = MemberTags.Of(GossipWorld.SetupFor("n1", "keva", ClusterId.None), ClusterId.None, isJoining: false);
 
@@ -53,7 +53,7 @@ public sealed class MemberTagsTests
     [InlineData("vsn", "")]
     [InlineData("vsn", "1\u0000")]
     [InlineData("role", "web")]
-    public void Tags_that_no_node_writes_are_not_those_of_a_node(string tag, string value)
+    public void A_member_with_malformed_tags_is_not_read_as_a_Keva_node(string tag, string value)
     {
         var tags = MemberTags.Of(GossipWorld.SetupFor("n1", "keva", Ours), Ours, isJoining: false);
         tags[tag] = value;
@@ -74,7 +74,7 @@ public sealed class MemberTagsTests
         Assert.Equal(isIn, MemberTags.IsOfCluster("keva", Ours, new Dictionary<string, string> { ["role"] = role, ["cluster"] = cluster }));
 
     [Fact]
-    public void The_settings_take_a_host_name_exactly_if_a_node_of_that_name_can_say_all_that_it_will_have_to()
+    public void The_settings_accept_a_host_name_exactly_if_the_gossip_tags_fit_their_size_limit()
     {
         var run = new NodeRun(new NodeId(7), 1);
         var verdicts = Enumerable.Range(150, 100).Select(length =>

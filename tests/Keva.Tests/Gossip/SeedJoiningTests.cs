@@ -29,7 +29,7 @@ public sealed class SeedJoiningTests
             MemberStatus.Alive);
 
     [Fact]
-    public void A_node_alone_joins_all_seeds_and_later_only_those_that_it_does_not_know()
+    public void A_lone_node_joins_all_seeds_and_later_only_unknown_seeds()
     {
         Assert.Equal(Seeds, joining.Next(hasOthersAlive: false, isAsking: false, []));
         Assert.Equal(["host3:3700"], joining.Next(hasOthersAlive: true, isAsking: false, [Peer(2)]));
@@ -37,7 +37,7 @@ public sealed class SeedJoiningTests
     }
 
     [Fact]
-    public void A_node_that_asks_to_become_a_member_joins_all_seeds_until_it_is_one_and_ever_more_rarely()
+    public void A_node_awaiting_membership_retries_all_seeds_with_backoff()
     {
         var pauses = new List<TimeSpan>();
         for (var attempt = 0; attempt < 12; attempt++)

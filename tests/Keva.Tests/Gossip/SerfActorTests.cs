@@ -11,7 +11,7 @@ public sealed class SerfActorTests
     private readonly GossipWorld world = new(seed: 1);
 
     [Fact]
-    public void Nodes_that_are_each_others_seeds_get_to_know_all_that_each_says_of_itself()
+    public void Nodes_that_list_each_other_as_seeds_exchange_their_tags()
     {
         var nodes = StartThree();
 
@@ -23,7 +23,7 @@ public sealed class SerfActorTests
     }
 
     [Fact]
-    public void New_tags_are_told_once_and_the_cluster_that_a_node_is_in_is_one_of_them()
+    public void A_change_of_tags_is_reported_once_and_includes_the_cluster_id()
     {
         var nodes = StartThree();
         AssertAllAlive(nodes);
@@ -37,7 +37,7 @@ public sealed class SerfActorTests
     }
 
     [Fact]
-    public void Silent_seeds_are_tried_again_after_pauses_that_grow_and_are_never_the_same()
+    public void Unreachable_seeds_are_retried_with_backoff_and_jitter()
     {
         var node = world.Start("n1");
         node.Tell(new JoinGossip(["n2:3700", "n1:3700"]));
@@ -56,7 +56,7 @@ public sealed class SerfActorTests
     }
 
     [Fact]
-    public void A_seed_that_starts_a_moment_later_is_met_soon_also_by_a_node_that_another_has_joined_meanwhile()
+    public void A_node_finds_a_late_seed_quickly_even_if_it_already_has_a_peer()
     {
         var early = world.Start("early");
         early.Tell(new JoinGossip(["seed:3700"]));
@@ -72,7 +72,7 @@ public sealed class SerfActorTests
     }
 
     [Fact]
-    public void A_seed_may_be_a_name_that_stands_for_all_nodes_the_one_that_asks_among_them()
+    public void A_seed_name_may_resolve_to_all_nodes_including_the_local_node()
     {
         var first = world.Start("n1");
         first.Tell(new JoinGossip([GossipWorld.Everybody]));
@@ -86,7 +86,7 @@ public sealed class SerfActorTests
     }
 
     [Fact]
-    public void Nodes_that_know_all_whom_a_name_stands_for_exchange_their_states_no_more_often_than_others()
+    public void A_seed_name_that_resolves_to_known_nodes_causes_no_extra_state_exchanges()
     {
         var nodes = new[] { "n1", "n2", "n3" }.Select(name => world.Start(name)).ToArray();
         Array.ForEach(nodes, node => node.Tell(new JoinGossip([GossipWorld.Everybody])));
@@ -102,7 +102,7 @@ public sealed class SerfActorTests
     }
 
     [Fact]
-    public void Halves_that_have_only_a_name_for_all_nodes_in_common_find_each_other_when_it_stands_for_all()
+    public void Two_halves_of_a_cluster_merge_once_their_seed_name_resolves_to_all_nodes()
     {
         var nodes = new[] { "a", "b", "c", "d" }.Select(name => world.Start(name)).ToArray();
         var firstHalf = nodes[..2].Select(node => node.Network.Advertised).ToList();
@@ -135,7 +135,7 @@ public sealed class SerfActorTests
     }
 
     [Fact]
-    public void A_node_that_dies_is_failed_to_the_others_within_six_seconds_of_their_losing_the_connection()
+    public void Peers_mark_a_dead_node_as_failed_within_six_seconds_of_losing_the_connection()
     {
         var nodes = StartThree();
         AssertAllAlive(nodes);
@@ -149,7 +149,7 @@ public sealed class SerfActorTests
     }
 
     [Fact]
-    public void A_node_that_leaves_says_so_and_is_left_to_the_others()
+    public void A_leave_is_confirmed_and_peers_mark_the_node_as_left()
     {
         var nodes = StartThree();
         AssertAllAlive(nodes);
@@ -181,7 +181,7 @@ public sealed class SerfActorTests
     }
 
     [Fact]
-    public void The_second_node_of_a_name_is_told_that_it_has_to_stop()
+    public void The_second_node_with_a_duplicate_name_loses_the_name_conflict()
     {
         var nodes = StartThree();
         AssertAllAlive(nodes);

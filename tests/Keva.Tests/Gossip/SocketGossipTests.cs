@@ -112,7 +112,7 @@ public sealed class SocketGossipTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task That_there_is_no_connection_is_told_and_counted()
+    public async Task A_refused_connection_ends_the_stream_and_failed_sends_count_as_dropped()
     {
         using var closed = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         closed.Bind(new IPEndPoint(IPAddress.Loopback, 0));
@@ -128,7 +128,7 @@ public sealed class SocketGossipTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_stream_that_is_too_long_or_too_slow_is_cut()
+    public async Task An_oversized_or_slow_stream_is_closed()
     {
         gossip.Open(inbound);
         var excessive = new RecordingStream();
@@ -146,7 +146,7 @@ public sealed class SocketGossipTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Ten_thousand_streams_are_not_more_than_the_limit_at_a_time_and_consensus_goes_on()
+    public async Task A_flood_of_streams_stays_within_the_limit_and_does_not_block_consensus()
     {
         gossip.Open(inbound);
         var held = new Queue<RawPeer>();
@@ -175,7 +175,7 @@ public sealed class SocketGossipTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Names_are_looked_up_and_what_is_no_address_is_said_to_be_none()
+    public async Task Host_names_are_resolved_and_a_malformed_address_is_reported()
     {
         Assert.Equal([new IPEndPoint(IPAddress.Loopback, 3700)], (await ResolveAsync("localhost:3700")).Found);
         Assert.Equal([new IPEndPoint(IPAddress.IPv6Loopback, 3700)], (await ResolveAsync("[::1]:3700")).Found);
@@ -185,7 +185,7 @@ public sealed class SocketGossipTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_port_that_is_taken_for_datagrams_is_refused_by_name()
+    public async Task A_UDP_port_in_use_is_named_in_the_error()
     {
         await using var second = new SocketGossipNetwork();
         var exception = Assert.Throws<IOException>(() => second.Bind([Address]));

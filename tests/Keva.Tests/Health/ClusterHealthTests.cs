@@ -17,7 +17,7 @@ public sealed class ClusterHealthTests
     [InlineData(4, 1)]
     [InlineData(5, 2)]
     [InlineData(7, 3)]
-    public void A_cluster_whose_voters_all_serve_survives_the_loss_of_all_but_a_majority(int voters, int spare)
+    public void A_healthy_cluster_survives_the_loss_of_any_minority(int voters, int spare)
     {
         var health = Of([.. Enumerable.Repeat(Serves, voters)]);
 
@@ -40,7 +40,7 @@ public sealed class ClusterHealthTests
     }
 
     [Fact]
-    public void What_nobody_could_find_out_is_neither_safe_nor_lost()
+    public void With_most_voters_unknown_the_majority_is_unknown_and_no_member_may_stop()
     {
         var health = Of(Serves, Unknown, Unknown);
 
@@ -50,7 +50,7 @@ public sealed class ClusterHealthTests
     }
 
     [Fact]
-    public void Without_a_majority_nothing_may_be_stopped_and_it_is_known_how_many_are_missing()
+    public void Without_a_majority_no_member_may_stop_and_the_shortfall_is_reported()
     {
         var health = Of(Serves, Silent, DiskFull, Silent, Silent);
 
@@ -59,7 +59,7 @@ public sealed class ClusterHealthTests
     }
 
     [Fact]
-    public void Who_alone_reaches_both_others_must_stay()
+    public void The_only_voter_connected_to_both_other_voters_may_not_stop()
     {
         var health = new ClusterHealth(Members(Serves, Serves, Serves), [Link(2, 3)], hasLeader: true);
 
@@ -68,7 +68,7 @@ public sealed class ClusterHealthTests
     }
 
     [Fact]
-    public void A_learner_may_be_stopped_and_spares_nobody()
+    public void A_learner_may_stop_and_adds_no_fault_tolerance()
     {
         var members = Members(Serves, Serves, Serves, Serves);
         members[2] = members[2] with { Part = VotingPart.None };
@@ -80,7 +80,7 @@ public sealed class ClusterHealthTests
     }
 
     [Fact]
-    public void While_two_configurations_overlap_both_need_a_majority()
+    public void A_joint_configuration_needs_a_majority_of_both_old_and_new_voters()
     {
         var members = Members(Serves, Serves, Serves, Silent, Silent);
         for (var i = 2; i < members.Length; i++)
@@ -93,7 +93,7 @@ public sealed class ClusterHealthTests
     }
 
     [Fact]
-    public void To_remove_a_voter_that_does_not_serve_makes_the_cluster_no_weaker()
+    public void Removing_a_failed_voter_does_not_reduce_fault_tolerance()
     {
         var health = Of(Serves, Serves, Silent);
 
@@ -106,7 +106,7 @@ public sealed class ClusterHealthTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    public void After_a_stop_that_was_called_safe_a_leader_with_a_majority_of_voters_that_serve_remains(int seed)
+    public void A_quorum_remains_after_any_stop_that_is_reported_as_safe(int seed)
     {
         var random = new Random(seed);
         var stops = 0;
@@ -126,7 +126,7 @@ public sealed class ClusterHealthTests
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
-    public void As_many_failures_as_a_cluster_is_said_to_survive_it_survives_whichever_they_are(int seed)
+    public void A_cluster_survives_any_set_of_failures_within_its_reported_tolerance(int seed)
     {
         var random = new Random(seed);
         for (var i = 0; i < RandomClusters; i++)
@@ -145,7 +145,7 @@ public sealed class ClusterHealthTests
     }
 
     [Fact]
-    public void No_more_caution_than_needed_where_all_reach_each_other()
+    public void A_fully_connected_cluster_reports_its_full_fault_tolerance()
     {
         var random = new Random(1);
         for (var i = 0; i < RandomClusters; i++)

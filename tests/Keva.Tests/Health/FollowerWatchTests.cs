@@ -27,11 +27,11 @@ public sealed class FollowerWatchTests
     private JournalCondition? said = JournalCondition.TakesWrites;
 
     [Fact]
-    public void A_follower_that_has_all_serves_also_while_nobody_writes() =>
+    public void An_up_to_date_follower_is_healthy_without_writes() =>
         Assert.Equal(MemberStanding.Serves, After(TimeSpan.FromMinutes(1)));
 
     [Fact]
-    public void A_follower_serves_under_load_as_long_as_it_acknowledges_within_seconds()
+    public void A_follower_under_load_is_healthy_if_it_acknowledges_within_seconds()
     {
         After(TimeSpan.FromSeconds(5), writes: true);
         for (var i = 0; i < 100; i++)
@@ -42,7 +42,7 @@ public sealed class FollowerWatchTests
     }
 
     [Fact]
-    public void A_follower_that_hangs_does_not_answer_although_its_connections_stand()
+    public void A_connected_follower_that_hangs_counts_as_silent_after_a_timeout()
     {
         After(TimeSpan.FromSeconds(10));
         follower = follower with { IsActive = false };
@@ -52,7 +52,7 @@ public sealed class FollowerWatchTests
     }
 
     [Fact]
-    public void A_follower_without_a_connection_does_not_answer()
+    public void A_disconnected_follower_counts_as_silent_at_once()
     {
         After(TimeSpan.FromSeconds(10));
         isConnected = false;
@@ -63,8 +63,7 @@ public sealed class FollowerWatchTests
     [Theory]
     [InlineData(JournalCondition.DiskFull, MemberStanding.DiskFull)]
     [InlineData(JournalCondition.DiskStalls, MemberStanding.DiskStalls)]
-    public void What_a_follower_says_of_its_disk_counts_also_if_it_may_not_answer_heartbeats(
-        JournalCondition condition, MemberStanding expected)
+    public void A_reported_disk_problem_takes_precedence_over_missed_heartbeats(JournalCondition condition, MemberStanding expected)
     {
         After(TimeSpan.FromSeconds(10));
         said = condition;
@@ -74,7 +73,7 @@ public sealed class FollowerWatchTests
     }
 
     [Fact]
-    public void Of_an_older_release_the_leader_finds_out_itself_that_its_disk_is_full()
+    public void The_leader_detects_the_full_disk_of_a_follower_that_sends_no_health_reports()
     {
         said = null;
         follower = follower with { CanPersist = false };
@@ -83,7 +82,7 @@ public sealed class FollowerWatchTests
     }
 
     [Fact]
-    public void A_follower_that_answers_heartbeats_and_stores_nothing_has_a_disk_that_stalls()
+    public void A_follower_that_answers_heartbeats_but_stores_no_entries_counts_as_having_a_stalled_disk()
     {
         After(TimeSpan.FromSeconds(10));
         logEnd++;
@@ -93,7 +92,7 @@ public sealed class FollowerWatchTests
     }
 
     [Fact]
-    public void A_follower_that_stores_what_it_is_sent_and_is_seconds_behind_lags()
+    public void A_slow_follower_counts_as_lagging_until_it_catches_up()
     {
         After(TimeSpan.FromSeconds(10), writes: true);
         for (var i = 0; i < 50; i++)
@@ -108,7 +107,7 @@ public sealed class FollowerWatchTests
     }
 
     [Fact]
-    public void A_follower_that_gets_a_snapshot_lags_however_long_that_takes()
+    public void A_follower_counts_as_lagging_while_it_receives_a_snapshot()
     {
         follower = follower with { State = ReplicationState.Snapshot, MatchIndex = LogIndex.Zero };
 
@@ -116,7 +115,7 @@ public sealed class FollowerWatchTests
     }
 
     [Fact]
-    public void A_new_leader_does_not_know_how_a_follower_does_before_it_has_acknowledged_anything()
+    public void The_health_of_a_follower_is_unknown_until_its_first_acknowledgement()
     {
         follower = follower with { MatchIndex = LogIndex.Zero };
         Assert.Equal(MemberStanding.Unknown, After(Step));

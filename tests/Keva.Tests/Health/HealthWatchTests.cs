@@ -27,7 +27,7 @@ public sealed class HealthWatchTests
     private int messages;
 
     [Fact]
-    public void All_nodes_know_within_a_moment_that_all_serve()
+    public void All_nodes_report_a_healthy_cluster_within_a_second()
     {
         Pass(TimeSpan.FromSeconds(1));
 
@@ -52,7 +52,7 @@ public sealed class HealthWatchTests
     }
 
     [Fact]
-    public void All_nodes_give_the_same_answer_about_one_that_hangs()
+    public void Leader_and_follower_both_report_a_hanging_node_as_silent()
     {
         Pass(TimeSpan.FromSeconds(5));
         hung.Add(Ids[2]);
@@ -66,7 +66,7 @@ public sealed class HealthWatchTests
     }
 
     [Fact]
-    public void All_nodes_know_of_a_disk_that_takes_no_writes()
+    public void All_nodes_report_the_stalled_disk_of_a_member()
     {
         journals[Ids[1]] = JournalCondition.DiskStalls;
         Pass(TimeSpan.FromSeconds(1));
@@ -75,7 +75,7 @@ public sealed class HealthWatchTests
     }
 
     [Fact]
-    public void Two_followers_that_do_not_reach_each_other_need_their_leader()
+    public void The_leader_may_not_stop_while_its_two_followers_are_disconnected_from_each_other()
     {
         disconnected.Add((Ids[1], Ids[2]));
         Pass(TimeSpan.FromSeconds(1));
@@ -84,7 +84,7 @@ public sealed class HealthWatchTests
     }
 
     [Fact]
-    public void A_node_that_is_told_nothing_does_not_know()
+    public void The_majority_is_unknown_after_the_last_health_report_expires()
     {
         Pass(TimeSpan.FromSeconds(1));
         hung.Add(Ids[0]);
@@ -95,7 +95,7 @@ public sealed class HealthWatchTests
     }
 
     [Fact]
-    public void What_a_former_leader_said_does_not_count_any_more()
+    public void The_health_report_of_a_former_leader_is_discarded()
     {
         Pass(TimeSpan.FromSeconds(1));
         leadership = new Leadership(new Term(6), NodeId.None);
@@ -106,7 +106,7 @@ public sealed class HealthWatchTests
     }
 
     [Fact]
-    public void Without_a_leader_a_node_knows_only_who_is_gone()
+    public void Without_a_leader_a_node_reports_disconnected_and_failed_members_as_silent()
     {
         leadership = new Leadership(new Term(5), NodeId.None);
         disconnected.Add((Ids[0], Ids[1]));
@@ -120,7 +120,7 @@ public sealed class HealthWatchTests
     }
 
     [Fact]
-    public void What_does_not_change_is_told_rarely()
+    public void Unchanged_health_is_reported_only_every_few_seconds()
     {
         Pass(TimeSpan.FromSeconds(1));
         messages = 0;

@@ -87,7 +87,7 @@ public sealed class EmbeddedNodeTests : IDisposable
     }
 
     [Fact]
-    public async Task An_answer_that_is_being_sent_arrives_whole_although_the_node_is_told_to_stop()
+    public async Task A_stopping_node_finishes_sending_a_response()
     {
         const int Length = 12 << 20; // more than the system keeps for a client that does not read
         var userPort = FreePorts.Next();
@@ -117,7 +117,7 @@ public sealed class EmbeddedNodeTests : IDisposable
     }
 
     [Fact]
-    public async Task A_node_starts_however_short_its_timeout_for_requests_is()
+    public async Task A_node_starts_with_a_very_short_request_timeout()
     {
         var builder = Host.CreateApplicationBuilder();
         builder.Services.AddKeva(new StartOptions
@@ -134,7 +134,7 @@ public sealed class EmbeddedNodeTests : IDisposable
     }
 
     [Fact]
-    public async Task A_host_whose_node_has_a_bad_setting_does_not_start_and_says_which()
+    public async Task An_unknown_node_setting_fails_the_host_start_and_is_named()
     {
         var builder = Host.CreateApplicationBuilder();
         builder.Services.AddKeva(new StartOptions { WorkingDirectory = directory.FullName, Set = ["raft.no-such-setting=1"] });

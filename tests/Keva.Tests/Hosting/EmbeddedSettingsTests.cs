@@ -10,7 +10,7 @@ public sealed class EmbeddedSettingsTests
     [Theory]
     [InlineData("KEVA__SECURITY__TOKENS")]
     [InlineData("Keva__Security__Tokens")]
-    public void A_variable_of_the_process_takes_effect_unless_the_options_have_their_own_variables(string name)
+    public void An_environment_variable_applies_unless_the_options_supply_their_own_environment(string name)
     {
         var own = new StartOptions { Environment = new Dictionary<string, string>() };
 
@@ -29,7 +29,7 @@ public sealed class EmbeddedSettingsTests
     [InlineData("KEVA__PREFIX")]
     [InlineData("Keva__Addresses__0")]
     [InlineData("Keva__orders__Timeout")]
-    public void The_variables_of_the_clients_are_left_to_the_clients(string name) => Assert.Empty(Load(new StartOptions(), name).Problems);
+    public void A_node_ignores_the_environment_variables_of_clients(string name) => Assert.Empty(Load(new StartOptions(), name).Problems);
 
     [Fact]
     public void A_setting_in_the_configuration_that_does_not_reach_the_node_is_reported()

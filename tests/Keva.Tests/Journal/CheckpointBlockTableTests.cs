@@ -55,7 +55,7 @@ public sealed class CheckpointBlockTableTests : IDisposable
     [InlineData(4)]
     [InlineData(5)]
     [InlineData(6)]
-    public void Any_sequence_of_deltas_leaves_what_a_dictionary_would_hold(int seed)
+    public void Any_sequence_of_deltas_matches_a_dictionary_model(int seed)
     {
         var random = new Random(seed);
         var model = new SortedDictionary<string, string>(StringComparer.Ordinal); // hexadecimal digits have the order of the bytes
@@ -121,7 +121,7 @@ public sealed class CheckpointBlockTableTests : IDisposable
     }
 
     [Fact]
-    public void A_small_block_beside_a_large_record_is_written_without_it()
+    public void Updating_a_small_block_does_not_read_its_large_neighbour()
     {
         Apply(Put("a", "1"), Put("b", new string('v', 5000)));
         Assert.Equal(2, BlockCount());
@@ -133,7 +133,7 @@ public sealed class CheckpointBlockTableTests : IDisposable
     }
 
     [Fact]
-    public void When_all_is_deleted_no_block_is_left_and_it_can_begin_anew()
+    public void Deleting_all_records_leaves_no_block_and_the_table_stays_usable()
     {
         var all = Enumerable.Range(0, 100).Select(i => $"key{i:D4}").ToArray();
         Apply([.. all.Select(key => Put(key, "value"))]);
@@ -147,7 +147,7 @@ public sealed class CheckpointBlockTableTests : IDisposable
     }
 
     [Fact]
-    public void A_block_that_is_touched_and_is_malformed_is_refused()
+    public void Reading_or_updating_a_malformed_block_reports_corruption()
     {
         Apply(Put("a", "1"));
         var checksum = CheckpointBlock.Checksum([], new byte[4]);
@@ -164,7 +164,7 @@ public sealed class CheckpointBlockTableTests : IDisposable
     // Otherwise SQLite reports that the file is in use. A full disk can also stop a pass here: SQLite may have to write pages before it can
     // read further.
     [Fact]
-    public void A_pass_that_fails_half_way_holds_on_to_nothing()
+    public void A_failed_delta_does_not_block_a_WAL_checkpoint()
     {
         Apply(Put("a", "1"));
         database.Execute("UPDATE block SET records = zeroblob(4)");

@@ -88,7 +88,7 @@ public sealed class CheckpointConversionTests : IDisposable
     }
 
     [Fact]
-    public void It_is_converted_when_it_is_opened_and_then_goes_on_as_any_other()
+    public void A_format_1_checkpoint_is_converted_on_opening_and_accepts_writes()
     {
         WriteFormat1().Dispose();
         harness.Open();
@@ -105,7 +105,7 @@ public sealed class CheckpointConversionTests : IDisposable
     }
 
     [Fact]
-    public void What_a_crash_left_in_its_write_ahead_log_is_converted_too_and_never_applied_to_the_new_file()
+    public void A_conversion_includes_the_WAL_left_by_a_crash_and_survives_another_crash()
     {
         using (var writer = WriteFormat1())
         {
@@ -126,7 +126,7 @@ public sealed class CheckpointConversionTests : IDisposable
     }
 
     [Fact]
-    public void One_that_was_never_written_to_becomes_an_empty_one()
+    public void An_empty_format_1_checkpoint_converts_to_an_empty_checkpoint()
     {
         using (var database = WriteFormat1())
         {
@@ -144,7 +144,7 @@ public sealed class CheckpointConversionTests : IDisposable
         "UPDATE record SET version = version + 1 WHERE key = x'6B65793030303037'", "record 7 (counted from 0) does not match its checksum")]
     [InlineData("DELETE FROM record WHERE key = x'6B65793030303037'", "it has 4999 records and should have 5000")]
     [InlineData("UPDATE checkpoint SET revision = 1", "the checksum of its description does not match")]
-    public void A_damaged_one_is_refused_and_stays_as_it_is(string damage, string complaint)
+    public void A_damaged_format_1_checkpoint_is_refused_and_not_converted(string damage, string complaint)
     {
         using (var database = WriteFormat1())
         {

@@ -32,7 +32,7 @@ public sealed class CheckpointMergeTests
     }
 
     [Fact]
-    public void Changes_replace_add_and_delete_and_the_last_one_of_a_key_counts()
+    public void A_merge_applies_puts_and_deletes_and_the_last_change_of_a_key_wins()
     {
         var merge = new CheckpointMerge(BlockBytes);
         var before = Merge(merge, [], [Put("b", "1"), Put("d", "1"), Put("f", "1"), Put("fa", "1")]).Single();
@@ -52,7 +52,7 @@ public sealed class CheckpointMergeTests
     }
 
     [Fact]
-    public void Deleting_all_leaves_no_block()
+    public void Deleting_all_records_leaves_no_block()
     {
         var merge = new CheckpointMerge(BlockBytes);
         var before = Merge(merge, [], [Put("a", "1"), Put("b", "1")]).Single();
@@ -61,7 +61,7 @@ public sealed class CheckpointMergeTests
     }
 
     [Fact]
-    public void What_is_too_long_for_a_block_is_cut_into_equal_ones()
+    public void An_oversized_block_is_split_evenly()
     {
         var blocks = Merge(new CheckpointMerge(BlockBytes), [], Many(12, 90));
 
@@ -72,7 +72,7 @@ public sealed class CheckpointMergeTests
     }
 
     [Fact]
-    public void At_the_end_of_all_keys_blocks_are_filled()
+    public void Blocks_at_the_end_of_the_key_range_are_filled_before_splitting()
     {
         var blocks = Merge(new CheckpointMerge(BlockBytes), [], Many(12, 90), isEndOfKeys: true);
 
@@ -80,7 +80,7 @@ public sealed class CheckpointMergeTests
     }
 
     [Fact]
-    public void A_record_that_is_longer_than_a_block_is_one_by_itself()
+    public void A_record_longer_than_a_block_gets_its_own_block()
     {
         var blocks = Merge(
             new CheckpointMerge(BlockBytes), [], [Put("a", "1"), Put("b", new string('v', 5000)), Put("c", "1"), Put("d", "1")]);
@@ -90,7 +90,7 @@ public sealed class CheckpointMergeTests
     }
 
     [Fact]
-    public void A_long_first_key_takes_room_from_the_records()
+    public void The_first_key_counts_towards_the_block_size()
     {
         var merge = new CheckpointMerge(BlockBytes);
         merge.Begin(new byte[400]);
@@ -100,7 +100,7 @@ public sealed class CheckpointMergeTests
     }
 
     [Fact]
-    public void What_is_small_wants_a_neighbour_that_fits_and_what_is_empty_any()
+    public void A_small_block_may_merge_with_a_fitting_neighbour_and_an_empty_block_with_any()
     {
         var merge = new CheckpointMerge(BlockBytes);
         merge.Begin([]);
@@ -118,7 +118,7 @@ public sealed class CheckpointMergeTests
     }
 
     [Fact]
-    public void Neighbours_that_are_joined_are_one_block()
+    public void Two_neighbouring_blocks_merge_into_one()
     {
         var merge = new CheckpointMerge(BlockBytes);
         var left = Merge(merge, [], [Put("a", "1"), Put("b", "1")]).Single();
@@ -133,7 +133,7 @@ public sealed class CheckpointMergeTests
     }
 
     [Fact]
-    public void Bytes_that_are_no_block_are_refused()
+    public void A_malformed_block_is_refused()
     {
         var merge = new CheckpointMerge(BlockBytes);
         var a = Merge(merge, [], [Put("a", "1")]).Single().Bytes;

@@ -81,7 +81,7 @@ public abstract class CheckpointStoreContract
     }
 
     [Fact]
-    public void The_last_change_of_a_key_in_one_delta_counts()
+    public void The_last_change_of_a_key_in_a_delta_wins()
     {
         using var harness = CreateHarness();
         harness.Open();
@@ -91,7 +91,7 @@ public abstract class CheckpointStoreContract
     }
 
     [Fact]
-    public void Metadata_moves_on_without_any_change()
+    public void An_empty_delta_updates_the_metadata()
     {
         using var harness = CreateHarness();
         harness.Open();
@@ -118,7 +118,7 @@ public abstract class CheckpointStoreContract
     [InlineData(2)]
     [InlineData(3)]
     [InlineData(4)]
-    public void A_delta_that_a_crash_interrupts_is_there_as_a_whole_or_not_at_all(int seed)
+    public void A_delta_is_atomic_across_a_crash(int seed)
     {
         using var harness = CreateHarness(seed);
         harness.Open();
@@ -134,7 +134,7 @@ public abstract class CheckpointStoreContract
     }
 
     [Fact]
-    public void A_full_disk_fails_the_delta_keeps_the_old_checkpoint_and_passes()
+    public void A_delta_that_fails_on_a_full_disk_keeps_the_old_checkpoint_and_can_be_retried()
     {
         using var harness = CreateHarness();
         harness.Open();
@@ -217,7 +217,7 @@ public abstract class CheckpointStoreContract
     }
 
     [Fact]
-    public void A_record_larger_than_a_chunk_makes_a_chunk()
+    public void An_oversized_record_gets_its_own_chunk()
     {
         using var harness = CreateHarness();
         harness.Open();
@@ -243,7 +243,7 @@ public abstract class CheckpointStoreContract
     }
 
     [Fact]
-    public void A_closed_snapshot_says_so()
+    public void Reading_a_disposed_snapshot_fails_as_Closed()
     {
         using var harness = CreateHarness();
         harness.Open();
@@ -295,7 +295,7 @@ public abstract class CheckpointStoreContract
     }
 
     [Fact]
-    public void A_newer_incoming_checkpoint_ends_the_one_before()
+    public void A_new_incoming_checkpoint_closes_the_previous_transfer()
     {
         using var harness = CreateHarness();
         harness.Open();
@@ -311,7 +311,7 @@ public abstract class CheckpointStoreContract
     }
 
     [Fact]
-    public void An_incoming_checkpoint_that_was_given_up_leaves_the_old_one()
+    public void An_abandoned_incoming_checkpoint_leaves_the_current_checkpoint_intact()
     {
         using var harness = CreateHarness();
         harness.Open();
@@ -328,7 +328,7 @@ public abstract class CheckpointStoreContract
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    public void Any_sequence_of_deltas_leaves_what_a_dictionary_would_hold(int seed)
+    public void Any_sequence_of_deltas_matches_a_dictionary_model(int seed)
     {
         using var harness = CreateHarness(seed);
         harness.Open();

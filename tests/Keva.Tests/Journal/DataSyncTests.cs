@@ -6,7 +6,7 @@ namespace Keva.Tests.Journal;
 public sealed class DataSyncTests
 {
     [Fact]
-    public void What_somebody_else_writes_to_the_file_is_synchronised_also_if_it_grows()
+    public void Flush_succeeds_after_another_handle_appends_to_the_file()
     {
         using var directory = new TemporaryDirectory();
         var path = directory.File("log");
@@ -24,7 +24,7 @@ public sealed class DataSyncTests
     [InlineData(1)]
     [InlineData(256 * 1024)]
     [InlineData((256 * 1024) + 1)]
-    public void What_is_written_again_stays_as_it_is(int length)
+    public void WriteAgain_preserves_the_content_and_ignores_a_missing_file(int length)
     {
         using var directory = new TemporaryDirectory();
         var content = new byte[length];
@@ -39,7 +39,7 @@ public sealed class DataSyncTests
     }
 
     [Fact]
-    public void A_synchronisation_that_fails_is_never_taken_for_one_that_did_not()
+    public void A_failed_sync_throws_an_IOException()
     {
         if (!OperatingSystem.IsLinux())
         {

@@ -13,7 +13,7 @@ public sealed class GradualSyncTests : IDisposable
     public void Dispose() => directory.Dispose();
 
     [Fact]
-    public void A_long_transaction_and_the_log_that_is_copied_after_it_are_synchronised_in_pieces()
+    public void A_large_transaction_and_its_WAL_checkpoint_are_synced_in_chunks()
     {
         using var database = Open();
         database.SynchroniseGradually();
@@ -31,7 +31,7 @@ public sealed class GradualSyncTests : IDisposable
     }
 
     [Fact]
-    public void Other_connections_to_the_same_file_are_left_as_they_are()
+    public void Gradual_sync_does_not_affect_other_connections_to_the_file()
     {
         using var gradual = Open();
         gradual.SynchroniseGradually();

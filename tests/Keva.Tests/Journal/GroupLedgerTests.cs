@@ -12,7 +12,7 @@ public sealed class GroupLedgerTests
     private readonly List<LogEvent> events = [];
 
     [Fact]
-    public void Events_stay_as_long_as_what_makes_them_superfluous_is_not_durable()
+    public void Trimmed_events_are_kept_until_the_trim_is_durable()
     {
         Write(Append(1, Batch(1, 5, 1)));
         Write(Append(2, Batch(6, 5, 1)));
@@ -26,7 +26,7 @@ public sealed class GroupLedgerTests
     }
 
     [Fact]
-    public void What_was_superfluous_before_a_restart_and_is_still_there_is_named_again()
+    public void Trimmed_events_that_survive_a_restart_are_offered_for_deletion_again()
     {
         Write(Append(1, Batch(1, 5, 1)));
         Write(Append(2, Batch(6, 5, 1)));
@@ -52,7 +52,7 @@ public sealed class GroupLedgerTests
     }
 
     [Fact]
-    public void An_older_trim_may_outlive_the_events_that_it_needs()
+    public void Replay_accepts_an_older_trim_whose_events_a_later_trim_deleted()
     {
         Write(Append(1, Batch(1, 5, 1)));
         Write(Append(2, Batch(6, 5, 1)));
@@ -68,7 +68,7 @@ public sealed class GroupLedgerTests
     }
 
     [Fact]
-    public void Events_that_no_trim_made_superfluous_may_not_be_missing()
+    public void Replay_reports_corruption_if_untrimmed_events_are_missing()
     {
         Write(Append(1, Batch(1, 5, 1)));
         Write(Append(2, Batch(6, 5, 1)));
@@ -79,7 +79,7 @@ public sealed class GroupLedgerTests
     }
 
     [Fact]
-    public void A_trim_that_names_another_entry_than_the_log_holds_is_refused()
+    public void A_trim_whose_term_differs_from_the_log_entry_is_refused()
     {
         Write(Append(1, Batch(1, 5, 1)));
         events.Add(ledger.Trim(Id(3, 9), ConfigurationOf(1))!);
@@ -88,7 +88,7 @@ public sealed class GroupLedgerTests
     }
 
     [Fact]
-    public void A_term_that_goes_back_is_refused()
+    public void Replay_refuses_a_decreasing_term()
     {
         Write(new JournalWrite(Group, 1, Vote(5, 1), Reset: null, Entries: null));
         events.Add(events[0] with { Sequence = 2, Term = 4 });
@@ -120,7 +120,7 @@ public sealed class GroupLedgerTests
     [InlineData(-1, -1, 1)]
     [InlineData(3, 3, -1)]
     [InlineData(2, 3, 1)]
-    public void A_trim_that_names_no_entry_is_refused(long firstIndex, long lastIndex, long term)
+    public void A_trim_with_an_invalid_index_or_term_is_refused(long firstIndex, long lastIndex, long term)
     {
         Write(Append(1, Batch(1, 5, 1)));
         Trim(3);
@@ -142,7 +142,7 @@ public sealed class GroupLedgerTests
     }
 
     [Fact]
-    public void A_term_that_goes_back_in_what_a_trim_repeats_is_refused()
+    public void A_trim_whose_hard_state_has_an_older_term_is_refused()
     {
         Write(new JournalWrite(Group, 1, Vote(5, 1), Reset: null, Batch(1, 5, 1)));
         Trim(3);

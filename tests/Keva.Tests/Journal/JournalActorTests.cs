@@ -39,7 +39,7 @@ public sealed class JournalActorTests
     }
 
     [Fact]
-    public void A_group_that_has_written_hears_when_the_journal_stalls_and_resumes()
+    public void A_group_that_has_written_is_notified_when_the_journal_stalls_and_resumes()
     {
         Write();
         Tell(DiskIsFull);
@@ -50,7 +50,7 @@ public sealed class JournalActorTests
     }
 
     [Fact]
-    public void A_group_whose_first_write_comes_after_the_journal_has_stalled_hears_of_the_stall_once()
+    public void A_group_that_first_writes_during_a_stall_is_notified_once()
     {
         Tell(DiskIsFull);
         Write();
@@ -60,7 +60,7 @@ public sealed class JournalActorTests
     }
 
     [Fact]
-    public void A_group_hears_nothing_of_a_stall_that_has_ended_before_its_first_write()
+    public void A_group_is_not_notified_of_a_stall_that_ended_before_its_first_write()
     {
         Tell(DiskIsFull);
         Tell(JournalResumed.Instance);

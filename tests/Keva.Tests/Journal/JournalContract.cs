@@ -26,7 +26,7 @@ public abstract class JournalContract
     }
 
     [Fact]
-    public void What_was_persisted_is_there_after_an_orderly_restart()
+    public void Persisted_writes_survive_a_clean_restart()
     {
         using var harness = CreateHarness();
         harness.OpenAndRecover(Group);
@@ -40,7 +40,7 @@ public abstract class JournalContract
     }
 
     [Fact]
-    public void What_was_handed_over_before_an_orderly_end_is_written()
+    public void A_clean_shutdown_persists_all_queued_writes()
     {
         using var harness = CreateHarness();
         harness.OpenAndRecover(Group);
@@ -53,7 +53,7 @@ public abstract class JournalContract
     }
 
     [Fact]
-    public void What_was_persisted_survives_a_crash()
+    public void Persisted_writes_survive_a_crash()
     {
         using var harness = CreateHarness();
         harness.OpenAndRecover(Group);
@@ -67,7 +67,7 @@ public abstract class JournalContract
     }
 
     [Fact]
-    public void The_last_hard_state_counts()
+    public void Recovery_returns_the_last_hard_state()
     {
         using var harness = CreateHarness();
         harness.OpenAndRecover(Group);
@@ -94,7 +94,7 @@ public abstract class JournalContract
     }
 
     [Fact]
-    public void Entries_from_the_first_index_on_take_the_place_of_all()
+    public void Entries_from_the_first_index_replace_the_whole_log()
     {
         using var harness = CreateHarness();
         harness.OpenAndRecover(Group);
@@ -105,7 +105,7 @@ public abstract class JournalContract
     }
 
     [Fact]
-    public void A_reset_voids_the_log_and_keeps_the_hard_state()
+    public void A_reset_clears_the_log_and_keeps_the_hard_state()
     {
         using var harness = CreateHarness();
         harness.OpenAndRecover(Group);
@@ -116,7 +116,7 @@ public abstract class JournalContract
     }
 
     [Fact]
-    public void All_parts_of_one_write_take_effect_in_the_order_of_its_properties()
+    public void A_write_applies_its_hard_state_then_its_reset_then_its_entries()
     {
         using var harness = CreateHarness();
         harness.OpenAndRecover(Group);
@@ -134,7 +134,7 @@ public abstract class JournalContract
     [InlineData(4)]
     [InlineData(9)]
     [InlineData(10)]
-    public void A_trimmed_log_starts_exactly_behind_the_trim(int through)
+    public void A_trimmed_log_starts_right_after_the_trim_index(int through)
     {
         using var harness = CreateHarness();
         harness.OpenAndRecover(Group);
@@ -153,7 +153,7 @@ public abstract class JournalContract
     }
 
     [Fact]
-    public void A_trim_behind_the_start_changes_nothing()
+    public void A_trim_at_or_before_the_start_of_the_log_changes_nothing()
     {
         using var harness = CreateHarness();
         harness.OpenAndRecover(Group);
@@ -169,7 +169,7 @@ public abstract class JournalContract
     }
 
     [Fact]
-    public void Writing_goes_on_behind_trims_and_over_restarts()
+    public void Appending_continues_across_trims_and_restarts()
     {
         using var harness = CreateHarness();
         harness.OpenAndRecover(Group);
@@ -191,7 +191,7 @@ public abstract class JournalContract
     }
 
     [Fact]
-    public void Groups_do_not_touch_each_other()
+    public void The_logs_of_different_groups_are_independent()
     {
         using var harness = CreateHarness();
         harness.OpenAndRecover(Group, OtherGroup);
@@ -280,7 +280,7 @@ public abstract class JournalContract
     }
 
     [Fact]
-    public void A_failed_disk_ends_the_journal_and_nothing_is_tried_again()
+    public void A_disk_error_fails_the_journal_without_retries()
     {
         using var harness = CreateHarness();
         harness.OpenAndRecover(Group);
@@ -317,7 +317,7 @@ public abstract class JournalContract
     }
 
     [Fact]
-    public void An_acknowledged_row_that_vanished_from_the_end_is_missed()
+    public void Recovery_detects_the_loss_of_the_last_acknowledged_row()
     {
         using var harness = CreateHarness();
         harness.OpenAndRecover(Group);
@@ -333,7 +333,7 @@ public abstract class JournalContract
     }
 
     [Fact]
-    public void A_gap_in_what_is_handed_over_is_a_defect()
+    public void An_append_with_an_index_gap_fails_the_journal()
     {
         using var harness = CreateHarness();
         harness.OpenAndRecover(Group);
@@ -350,7 +350,7 @@ public abstract class JournalContract
     [InlineData(2)]
     [InlineData(3)]
     [InlineData(4)]
-    public void Any_history_with_crashes_recovers_to_what_was_acknowledged_or_somewhat_later(int seed)
+    public void Any_history_with_crashes_recovers_at_least_the_acknowledged_writes(int seed)
     {
         using var harness = CreateHarness(seed);
         var history = new JournalHistory(harness, new Random(seed));
@@ -363,7 +363,7 @@ public abstract class JournalContract
 public abstract class OwnJournalContract : JournalContract
 {
     [Fact]
-    public void Each_transaction_is_told_after_its_writes()
+    public void Each_commit_is_reported_after_its_writes()
     {
         using var harness = CreateHarness();
         harness.OpenAndRecover(Group);
@@ -385,7 +385,7 @@ public abstract class OwnJournalContract : JournalContract
     }
 
     [Fact]
-    public void Statistics_count_what_was_done()
+    public void Journal_statistics_reflect_a_committed_write()
     {
         using var harness = CreateHarness();
         harness.OpenAndRecover(Group);

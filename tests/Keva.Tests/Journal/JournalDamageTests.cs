@@ -11,7 +11,7 @@ public sealed class JournalDamageTests
     [InlineData(JournalImage.Main)]
     [InlineData(JournalImage.WriteAheadLog)]
     [InlineData(JournalImage.Tail)]
-    public void A_flipped_byte_is_refused_or_does_not_matter(string file)
+    public void A_flipped_byte_is_detected_or_harmless(string file)
     {
         var image = JournalImage.OfSmallJournal();
         var random = new Random(5);
@@ -39,7 +39,7 @@ public sealed class JournalDamageTests
     [InlineData(JournalImage.Main)]
     [InlineData(JournalImage.WriteAheadLog)]
     [InlineData(JournalImage.Tail)]
-    public void A_file_that_was_cut_off_is_refused_or_does_not_matter(string file)
+    public void A_truncated_file_is_detected_or_harmless(string file)
     {
         var image = JournalImage.OfSmallJournal();
         for (var length = image[file].Length - 1; length >= 0; length -= Math.Max(1, image[file].Length / 40))
@@ -54,7 +54,7 @@ public sealed class JournalDamageTests
     [Theory]
     [InlineData(JournalImage.Main)]
     [InlineData(JournalImage.WriteAheadLog)]
-    public void A_lost_file_is_missed(string file)
+    public void Recovery_detects_a_missing_file(string file)
     {
         var image = JournalImage.OfSmallJournal();
 
@@ -62,7 +62,7 @@ public sealed class JournalDamageTests
     }
 
     [Fact]
-    public void A_zeroed_page_is_refused_or_does_not_matter()
+    public void A_zeroed_page_is_detected_or_harmless()
     {
         var image = JournalImage.OfSmallJournal();
         for (var offset = 0; offset < image[JournalImage.Main].Length; offset += 4096)
@@ -77,7 +77,7 @@ public sealed class JournalDamageTests
     }
 
     [Fact]
-    public void A_row_missing_in_the_middle_is_named()
+    public void Recovery_detects_and_locates_a_row_missing_in_the_middle()
     {
         using var harness = new SqliteJournalHarness();
         harness.OpenAndRecover(Samples.Group);
@@ -100,7 +100,7 @@ public sealed class JournalDamageTests
     }
 
     [Fact]
-    public void Rows_missing_at_the_beginning_are_missed()
+    public void Recovery_detects_rows_missing_at_the_beginning()
     {
         using var harness = new SqliteJournalHarness();
         harness.OpenAndRecover(Samples.Group);
@@ -154,7 +154,7 @@ public sealed class JournalDamageTests
     }
 
     [Fact]
-    public void A_database_of_another_program_is_refused_and_left_alone()
+    public void A_database_of_another_program_is_refused()
     {
         using var directory = new TemporaryDirectory();
         using (var database = SqliteDatabase.OpenOrCreate(directory.File("journal.db")))

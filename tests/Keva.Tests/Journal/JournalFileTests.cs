@@ -10,7 +10,7 @@ public sealed class JournalFileTests
     // The process may have died before its data reached the disk, yet the node acknowledges all replayed entries. A test cannot cut the
     // power, so this test checks the modification time: merely opening and reading a journal does not change its write-ahead log.
     [Fact]
-    public void What_a_dead_process_left_is_written_to_the_disk_again_before_it_is_read()
+    public void Opening_a_journal_rewrites_the_WAL_left_by_a_crash()
     {
         using var directory = new TemporaryDirectory();
         var log = directory.File("journal.db-wal");
@@ -30,7 +30,7 @@ public sealed class JournalFileTests
     }
 
     [Fact]
-    public void SQLite_is_one_that_loses_nothing_when_a_write_ahead_log_begins_anew()
+    public void The_SQLite_version_is_at_least_3_51_3()
     {
         using var directory = new TemporaryDirectory();
         using var journal = JournalFile.Open(directory.File("journal.db"), SqliteJournalHarness.Options);

@@ -11,7 +11,7 @@ public sealed class JournalLedgerTests
     private readonly JournalLedger ledger = NewLedger();
 
     [Fact]
-    public void Rows_stay_until_they_may_go()
+    public void No_rows_are_deleted_without_a_request()
     {
         Write(Group, 1, 5);
 
@@ -20,7 +20,7 @@ public sealed class JournalLedgerTests
     }
 
     [Fact]
-    public void Deletions_come_in_slices_until_nothing_is_left()
+    public void Rows_are_deleted_in_bounded_batches()
     {
         Write(Group, 1, 10);
         ledger.Delete(Group, 8);
@@ -32,7 +32,7 @@ public sealed class JournalLedgerTests
     }
 
     [Fact]
-    public void A_group_that_shares_the_file_loses_no_row_that_it_needs()
+    public void A_deletion_covers_only_the_requested_rows_of_its_own_group()
     {
         Write(Group, 1, 3);      // rows 1 to 3
         Write(OtherGroup, 1, 2); // 4 and 5
@@ -79,7 +79,7 @@ public sealed class JournalLedgerTests
     }
 
     [Fact]
-    public void What_is_gone_already_is_deleted_at_once()
+    public void A_deletion_of_already_deleted_rows_completes_at_once()
     {
         var replayed = new JournalLedger("journal");
         var row = new JournalRow(7, Group, Event(5));
@@ -93,7 +93,7 @@ public sealed class JournalLedgerTests
     }
 
     [Fact]
-    public void Every_column_is_under_the_checksum()
+    public void The_checksum_covers_every_column()
     {
         var row = new JournalRow(1, OtherGroup, new LogEvent(1, LogEventKind.Entries, 1, 5, 1, new byte[] { 1, 2, 3 }));
         var said = row.Event;

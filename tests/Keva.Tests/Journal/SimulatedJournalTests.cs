@@ -16,7 +16,7 @@ public sealed class SimulatedJournalTests
     private RecordingEvents events = new();
 
     [Fact]
-    public void A_transaction_that_is_cut_off_takes_back_what_it_deleted_once()
+    public void Losing_the_last_transaction_restores_its_deleted_rows_once()
     {
         WriteEntriesAndTrimThem();
         Assert.Equal(RowsBehindTrim, disk.RowCount);
@@ -31,7 +31,7 @@ public sealed class SimulatedJournalTests
     }
 
     [Fact]
-    public void A_transaction_that_is_cut_off_takes_its_writes_along()
+    public void Losing_the_last_transaction_discards_its_writes()
     {
         var journal = Open(seed: 1);
         RecoverFrom(journal);
@@ -47,7 +47,7 @@ public sealed class SimulatedJournalTests
     }
 
     [Fact]
-    public void What_was_replayed_cannot_be_cut_off_any_more()
+    public void A_replayed_transaction_can_no_longer_be_lost()
     {
         WriteEntriesAndTrimThem();
         RecoverFrom(Open(seed: 1));
@@ -58,7 +58,7 @@ public sealed class SimulatedJournalTests
     }
 
     [Fact]
-    public void An_orderly_end_on_a_failing_disk_is_an_end()
+    public void Closing_a_journal_on_a_failing_disk_acknowledges_no_writes()
     {
         var journal = Open(seed: 1);
         RecoverFrom(journal);

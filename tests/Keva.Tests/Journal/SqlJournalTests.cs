@@ -53,7 +53,7 @@ public sealed class SqlJournalTests : IDisposable
 
     [Fact]
     [Trait(Tier.Name, Tier.All)]
-    public void What_is_trimmed_leaves_the_database_little_by_little()
+    public void Trimmed_rows_are_deleted_from_the_database()
     {
         harness.OpenAndRecover(Group);
         for (var i = 1; i <= 1000; i++)
@@ -71,7 +71,7 @@ public sealed class SqlJournalTests : IDisposable
     }
 
     [Fact]
-    public void A_transaction_is_on_the_disk_when_it_ends()
+    public void The_database_uses_WAL_mode_with_full_sync()
     {
         // The settings with which the driver opens SQLite: 2 is FULL (https://sqlite.org/pragma.html#pragma_synchronous).
         harness.OpenAndRecover(Group);

@@ -11,7 +11,7 @@ public sealed class SqliteCheckpointStoreTests : CheckpointStoreContract
     private protected override CheckpointHarness CreateHarness(int seed = 1) => new SqliteCheckpointHarness();
 
     [Fact]
-    public void A_flipped_byte_is_refused_or_does_not_matter()
+    public void A_flipped_byte_is_detected_or_harmless()
     {
         using var harness = new SqliteCheckpointHarness();
         harness.Open();
@@ -43,7 +43,7 @@ public sealed class SqliteCheckpointStoreTests : CheckpointStoreContract
     }
 
     [Fact]
-    public void A_delta_on_a_file_with_a_flipped_byte_is_refused_or_right_or_what_it_left_is_refused()
+    public void A_delta_on_a_file_with_a_flipped_byte_never_yields_wrong_records()
     {
         using var harness = new SqliteCheckpointHarness();
         harness.Open();
@@ -92,7 +92,7 @@ public sealed class SqliteCheckpointStoreTests : CheckpointStoreContract
     [Theory]
     [InlineData("checkpoint.db")]
     [InlineData("checkpoint.db-wal")]
-    public void A_flipped_byte_beside_a_write_ahead_log_is_refused_or_leaves_a_state_that_once_was(string file)
+    public void With_a_pending_WAL_a_flipped_byte_is_detected_or_yields_a_committed_state(string file)
     {
         using var harness = new SqliteCheckpointHarness();
         harness.Open();
@@ -141,7 +141,7 @@ public sealed class SqliteCheckpointStoreTests : CheckpointStoreContract
     }
 
     [Fact]
-    public void A_block_that_vanished_is_missed()
+    public void Loading_detects_a_missing_block()
     {
         using var harness = new SqliteCheckpointHarness();
         harness.Open();
@@ -220,7 +220,7 @@ public sealed class SqliteCheckpointStoreTests : CheckpointStoreContract
     }
 
     [Fact]
-    public void What_is_left_of_an_unfinished_incoming_checkpoint_is_deleted_when_the_store_is_opened()
+    public void Opening_the_store_deletes_an_unfinished_incoming_checkpoint()
     {
         using var harness = new SqliteCheckpointHarness();
         harness.Open();
@@ -234,7 +234,7 @@ public sealed class SqliteCheckpointStoreTests : CheckpointStoreContract
     }
 
     [Fact]
-    public void A_full_disk_fails_records_that_come_in_and_they_can_be_sent_again()
+    public void Incoming_records_fail_on_a_full_disk_and_can_be_retried()
     {
         using var harness = new SqliteCheckpointHarness();
         harness.Open();
@@ -271,7 +271,7 @@ public sealed class SqliteCheckpointStoreTests : CheckpointStoreContract
     }
 
     [Fact]
-    public void However_large_the_values_are_loading_has_no_more_than_a_little_of_them_in_hand()
+    public void Loading_large_values_uses_chunks_of_bounded_size()
     {
         using var harness = new SqliteCheckpointHarness();
         harness.Open();

@@ -17,7 +17,7 @@ public sealed class SqliteFailureTests
     [InlineData(SQLitePCL.raw.SQLITE_CANTOPEN, TooManyFiles, StorageProblemKind.OutOfResources)]
     [InlineData(SQLitePCL.raw.SQLITE_IOERR_READ, InputOutputError, StorageProblemKind.InputOutput)]
     [InlineData(SQLitePCL.raw.SQLITE_IOERR_FSYNC, NoMemory, StorageProblemKind.InputOutput)]
-    public void Limits_of_the_process_are_no_fault_of_the_disk(int code, int systemError, StorageProblemKind kind)
+    public void Exhausted_process_resources_are_not_reported_as_a_disk_failure(int code, int systemError, StorageProblemKind kind)
     {
         if (!OperatingSystem.IsLinux() && systemError != 0)
         {

@@ -20,7 +20,7 @@ public sealed class SqliteJournalTests : IDisposable
     public void Dispose() => directory.Dispose();
 
     [Fact]
-    public void What_comes_while_the_disk_is_busy_shares_one_transaction()
+    public void Writes_queued_while_the_disk_is_busy_share_one_transaction()
     {
         using var allHandedOver = new ManualResetEventSlim();
         var storage = new FaultyStorage(JournalFile.Open(JournalPath, SqliteJournalHarness.Options))
@@ -66,7 +66,7 @@ public sealed class SqliteJournalTests : IDisposable
     }
 
     [Fact]
-    public void A_group_whose_events_were_all_deleted_may_begin_anew_before_and_after_a_restart()
+    public void A_deleted_group_can_be_recreated_before_and_after_a_restart()
     {
         for (var round = 1; round <= 3; round++)
         {
@@ -93,7 +93,7 @@ public sealed class SqliteJournalTests : IDisposable
     }
 
     [Fact]
-    public void A_group_may_end_while_its_writes_are_under_way()
+    public void A_group_can_be_deleted_while_its_writes_are_in_flight()
     {
         // Each write gets a transaction of its own, so some of them are not on the disk when the journal gets the deletion.
         var options = SqliteJournalHarness.Options with { MaxTransactionBytes = 1 };
@@ -121,7 +121,7 @@ public sealed class SqliteJournalTests : IDisposable
     }
 
     [Fact]
-    public void A_file_that_may_not_grow_stalls_the_journal_until_it_may()
+    public void A_file_size_limit_stalls_the_journal_until_the_limit_is_raised()
     {
         var file = JournalFile.Open(JournalPath, SqliteJournalHarness.Options);
         var pages = 12L;
@@ -151,7 +151,7 @@ public sealed class SqliteJournalTests : IDisposable
     }
 
     [Fact]
-    public void The_reserve_is_given_up_when_the_disk_is_full_and_made_again_before_work_resumes()
+    public void The_reserve_file_is_deleted_on_a_full_disk_and_recreated_before_writes_resume()
     {
         var options = SqliteJournalHarness.Options with { ReserveBytes = 64 << 10 };
         var reserve = new FileInfo(JournalPath + "-reserve");
@@ -172,7 +172,7 @@ public sealed class SqliteJournalTests : IDisposable
     }
 
     [Fact]
-    public void A_full_disk_is_noticed_although_nobody_writes()
+    public void An_idle_journal_detects_a_full_disk()
     {
         var storage = new FaultyStorage(JournalFile.Open(JournalPath, Probing));
         using var journal = new LogJournal(told => new SqliteJournal(storage, JournalPath, told, Probing), events, JournalPath);
@@ -189,7 +189,7 @@ public sealed class SqliteJournalTests : IDisposable
     }
 
     [Fact]
-    public void A_disk_that_hangs_is_noticed_although_nobody_writes()
+    public void An_idle_journal_detects_a_hanging_disk()
     {
         using var answers = new ManualResetEventSlim();
         var storage = new FaultyStorage(JournalFile.Open(JournalPath, Probing)) { BeforeProbe = () => answers.Wait(Deadline) };
@@ -227,7 +227,7 @@ public sealed class SqliteJournalTests : IDisposable
     }
 
     [Fact]
-    public void Deleting_that_was_interrupted_is_taken_up_after_a_restart()
+    public void An_interrupted_deletion_resumes_after_a_restart()
     {
         // With a zero time slice, the journal deletes eight rows per write. The journal is never idle, so it deletes no other rows.
         var slow = SqliteJournalHarness.Options with { DeletionSlice = TimeSpan.Zero, IdleAfter = TimeSpan.FromHours(1) };
@@ -278,7 +278,7 @@ public sealed class SqliteJournalTests : IDisposable
     }
 
     [Fact]
-    public void A_write_to_a_group_that_was_not_recovered_is_a_defect()
+    public void A_write_to_an_unrecovered_group_violates_an_invariant()
     {
         using var journal = LogJournal.Open(JournalPath, events, SqliteJournalHarness.Options);
         journal.Enqueue(Append(1, Batch(1, 1, 1)));
@@ -287,7 +287,7 @@ public sealed class SqliteJournalTests : IDisposable
     }
 
     [Fact]
-    public void Nothing_is_told_after_the_journal_was_closed()
+    public void A_closed_journal_raises_no_events()
     {
         var journal = LogJournal.Open(JournalPath, events, SqliteJournalHarness.Options);
         Recover(journal, Group);

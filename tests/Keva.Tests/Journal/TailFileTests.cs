@@ -15,7 +15,7 @@ public sealed class TailFileTests : IDisposable
     public void Dispose() => directory.Dispose();
 
     [Fact]
-    public void What_was_acknowledged_is_remembered()
+    public void The_tail_file_keeps_the_last_acknowledgement_of_each_group()
     {
         Acknowledge((1, 10), (2, 20), (1, 11));
 
@@ -23,7 +23,7 @@ public sealed class TailFileTests : IDisposable
     }
 
     [Fact]
-    public void A_group_that_is_over_is_forgotten_and_may_come_again()
+    public void A_group_can_be_removed_from_the_tail_file_and_added_again()
     {
         Acknowledge((1, 10), (2, 20));
         using (var tail = TailFile.Open(Path))
@@ -38,7 +38,7 @@ public sealed class TailFileTests : IDisposable
     }
 
     [Fact]
-    public void A_group_that_comes_after_damage_does_not_take_the_place_of_another()
+    public void A_new_group_does_not_overwrite_a_valid_slot_of_a_damaged_tail_file()
     {
         Acknowledge((1, 10), (2, 20));
         var bytes = File.ReadAllBytes(Path);
@@ -51,7 +51,7 @@ public sealed class TailFileTests : IDisposable
     }
 
     [Fact]
-    public void To_see_whether_the_disk_has_space_leaves_the_file_as_it_was()
+    public void Probing_for_disk_space_leaves_the_tail_file_unchanged()
     {
         Acknowledge((1, 10));
         var before = File.ReadAllBytes(Path);

@@ -20,7 +20,7 @@ public sealed class WorkingDirectoryTests : IDisposable
     public void Dispose() => parent.Dispose();
 
     [Fact]
-    public void A_new_directory_is_made_and_keeps_the_id_that_was_drawn_for_it()
+    public void A_new_directory_keeps_its_first_node_id()
     {
         using (var directory = Open(Node))
         {
@@ -35,7 +35,7 @@ public sealed class WorkingDirectoryTests : IDisposable
     }
 
     [Fact]
-    public void What_a_node_was_formed_with_is_kept()
+    public void The_cluster_id_and_first_configuration_survive_reopening()
     {
         var configuration = ClusterConfigurationCodec.Encode(Samples.ConfigurationOf(3));
         using (var directory = Open(Node))
@@ -50,7 +50,7 @@ public sealed class WorkingDirectoryTests : IDisposable
     }
 
     [Fact]
-    public void A_member_that_begins_a_cluster_anew_keeps_who_it_is()
+    public void A_member_that_founds_a_new_cluster_keeps_its_node_id()
     {
         MakeFormed(0xfeed);
         var configuration = ClusterConfigurationCodec.Encode(Samples.ConfigurationOf(1));
@@ -66,7 +66,7 @@ public sealed class WorkingDirectoryTests : IDisposable
     }
 
     [Fact]
-    public void Only_a_member_begins_a_cluster_anew_and_never_under_the_old_id()
+    public void Refounding_a_cluster_requires_a_member_and_a_new_cluster_id()
     {
         using (var directory = Open(Node))
         {
@@ -80,7 +80,7 @@ public sealed class WorkingDirectoryTests : IDisposable
     }
 
     [Fact]
-    public void A_second_process_is_refused_by_number()
+    public void A_directory_in_use_is_refused_with_the_process_id_of_its_owner()
     {
         using var first = Open(Node);
 
@@ -93,7 +93,7 @@ public sealed class WorkingDirectoryTests : IDisposable
     }
 
     [Fact]
-    public void A_lock_file_that_nobody_holds_is_no_obstacle()
+    public void A_stale_lock_file_does_not_prevent_opening()
     {
         Open(Node).Dispose();
         Assert.True(File.Exists(Path.Combine(DirectoryPath, "lock")));
@@ -193,7 +193,7 @@ public sealed class WorkingDirectoryTests : IDisposable
     [InlineData("[]")]
     [InlineData("{}")]
     [InlineData("""{"format":"one"}""")]
-    public void An_identity_that_is_no_identity_is_refused(string content)
+    public void A_malformed_identity_file_is_refused(string content)
     {
         Open(Node).Dispose();
         File.WriteAllText(IdentityPath, content);

@@ -57,7 +57,7 @@ public sealed class LayerTests
 
     [Fact]
     [Trait(Tier.Name, Tier.All)]
-    public void No_circle_of_files_is_so_large_that_none_of_them_can_be_read_alone()
+    public void Dependency_cycles_between_files_stay_within_the_size_limit()
     {
         var circle = FileReferences.LargestCircle(References.Value);
 
@@ -66,7 +66,7 @@ public sealed class LayerTests
 
     [Fact]
     [Trait(Tier.Name, Tier.All)]
-    public void References_are_found_where_a_type_is_declared()
+    public void The_dependency_scan_finds_references_and_cycles_between_files()
     {
         var references = FileReferences.Between(
         [

@@ -10,7 +10,7 @@ public sealed class LinearizabilityCheckerTests(ITestOutputHelper output)
     [InlineData(1, null)]
     [InlineData(2, 2)]
     [InlineData(3, 1)]
-    public void On_small_random_histories_it_agrees_with_the_definition(int seed, int? distinctValues)
+    public void The_checker_agrees_with_brute_force_on_small_random_histories(int seed, int? distinctValues)
     {
         var random = new Random(seed);
         var (right, wrong) = (0, 0);
@@ -30,7 +30,7 @@ public sealed class LinearizabilityCheckerTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void The_conflict_that_it_shows_is_one_and_the_prefix_is_none()
+    public void A_reported_conflict_is_a_real_violation_and_its_prefix_is_linearizable()
     {
         var random = new Random(4);
         var checkedCount = 0;
@@ -99,7 +99,7 @@ public sealed class LinearizabilityCheckerTests(ITestOutputHelper output)
     [Theory]
     [InlineData(50, 1)]
     [InlineData(90, 3)]
-    public void One_read_in_a_long_history_that_overlooks_the_value_is_found(int writes, int deletes)
+    public void The_checker_finds_one_read_that_misses_an_existing_key_in_a_long_history(int writes, int deletes)
     {
         var clients = new RegisterClients(Clients: 20, Operations: 2_000, writes, deletes, Stalled: 2);
         for (var seed = 1; seed <= 2; seed++)
@@ -114,7 +114,7 @@ public sealed class LinearizabilityCheckerTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void It_says_that_it_does_not_know_when_the_steps_do_not_suffice()
+    public void The_verdict_is_Undecided_when_the_step_limit_is_reached()
     {
         var history = new RegisterClients(Clients: 20, Operations: 500).Run(seed: 1);
         var result = LinearizabilityChecker.Check(history, stepLimit: 10);
@@ -124,7 +124,7 @@ public sealed class LinearizabilityCheckerTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void A_key_without_an_answer_does_not_hide_that_another_is_wrong()
+    public void An_undecided_key_does_not_hide_a_violation_on_another_key()
     {
         Operation[] history =
         [
@@ -140,7 +140,7 @@ public sealed class LinearizabilityCheckerTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void The_same_history_gives_the_same_words()
+    public void The_report_for_a_history_is_deterministic()
     {
         var history = new RegisterClients(Clients: 20, Operations: 1_000, Lost: 20).Run(seed: 1);
         MakeStale(history, new Random(1));

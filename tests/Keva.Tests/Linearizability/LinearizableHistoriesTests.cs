@@ -110,7 +110,7 @@ public sealed class LinearizableHistoriesTests
         0-1 set a 1
         2-? read a 5
         """)]
-    public void This_is_linearizable(string what, string history) =>
+    public void The_checker_accepts_a_linearizable_history(string what, string history) =>
         AssertVerdict(Verdict.Ok, what, history);
 
     [Theory]
@@ -204,11 +204,11 @@ public sealed class LinearizableHistoriesTests
         4-5 set a 8
         6-7 read a 7
         """)]
-    public void This_is_not_linearizable(string what, string history) =>
+    public void The_checker_rejects_a_history_that_is_not_linearizable(string what, string history) =>
         AssertVerdict(Verdict.Violation, what, history);
 
     [Fact]
-    public void The_order_of_the_list_does_not_matter()
+    public void The_verdict_does_not_depend_on_the_order_of_the_input_list()
     {
         var history = HistoryNotation.Parse("""
             0-1 set a 1
@@ -222,7 +222,7 @@ public sealed class LinearizableHistoriesTests
     [Theory]
     [InlineData("5-4 set a 1")]
     [InlineData("4-5 set a")]
-    public void A_history_that_makes_no_sense_is_refused(string history) =>
+    public void A_malformed_history_is_refused(string history) =>
         Assert.Throws<ArgumentException>(() => LinearizabilityChecker.Check(HistoryNotation.Parse(history)));
 
     private static void AssertVerdict(Verdict expected, string what, string history)

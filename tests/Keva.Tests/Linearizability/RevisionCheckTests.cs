@@ -45,7 +45,8 @@ public sealed class RevisionCheckTests
         2-3 read a 1
         4-5 set a 2 @2
         """)]
-    public void This_is_strictly_serializable(string what, string history) => AssertVerdict(Verdict.Ok, what, history);
+    public void The_revision_check_accepts_a_strictly_serializable_history(string what, string history) =>
+        AssertVerdict(Verdict.Ok, what, history);
 
     [Theory]
     [InlineData("two writes with one revision", """
@@ -128,14 +129,15 @@ public sealed class RevisionCheckTests
         2-3 read a 1 @1/1
         4-5 read a 1 @2/2
         """)]
-    public void This_is_not_strictly_serializable(string what, string history) => AssertVerdict(Verdict.Violation, what, history);
+    public void The_revision_check_rejects_a_history_that_is_not_strictly_serializable(string what, string history) =>
+        AssertVerdict(Verdict.Violation, what, history);
 
     [Theory]
     [InlineData(1, false, Verdict.Ok)]
     [InlineData(0, false, Verdict.Ok)]
     [InlineData(1, true, Verdict.Violation)]
     [InlineData(2, true, Verdict.Ok)]
-    public void A_write_on_a_condition_is_right_if_nothing_came_between(long expected, bool hasOther, Verdict verdict)
+    public void A_conditional_write_is_valid_only_without_an_intervening_write_to_its_key(long expected, bool hasOther, Verdict verdict)
     {
         var first = Operation.Set(1, "a", 1, 0, 1) with { StoreRevision = 1, Existed = false };
         var other = Operation.Set(2, hasOther ? "a" : "b", 2, 2, 3) with { StoreRevision = 2 };
@@ -145,7 +147,7 @@ public sealed class RevisionCheckTests
     }
 
     [Fact]
-    public void With_writes_on_other_keys_a_revision_may_be_missing()
+    public void Revision_gaps_are_allowed_only_if_the_history_omits_keys()
     {
         var history = HistoryNotation.Parse("""
             0-1 set a 1 @5
@@ -156,7 +158,7 @@ public sealed class RevisionCheckTests
     }
 
     [Fact]
-    public void What_no_key_alone_tells_is_told_of_all_together()
+    public void The_revision_check_finds_a_violation_that_spans_several_keys()
     {
         // Each key alone is linearizable. But a read of the new b implies the new a, and a later read returned the old a.
         var history = HistoryNotation.Parse("""
@@ -176,7 +178,7 @@ public sealed class RevisionCheckTests
     [InlineData(0, 0)]
     [InlineData(20, 0)]
     [InlineData(20, 20)]
-    public void A_real_register_passes_and_passes_no_more_when_one_revision_is_changed(int deletes, int lost)
+    public void A_correct_history_passes_and_fails_once_a_revision_is_altered(int deletes, int lost)
     {
         var clients = new RegisterClients(Clients: 20, Operations: 2_000, Deletes: deletes, Lost: lost);
         for (var seed = 1; seed <= 20; seed++)

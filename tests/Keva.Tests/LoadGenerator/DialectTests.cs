@@ -40,7 +40,7 @@ public sealed class DialectTests
     }
 
     [Fact]
-    public void A_prefix_stands_before_the_key()
+    public void The_prefix_is_prepended_to_the_key()
     {
         var read = new KevaDialect(new KeySpace(valueBytes: 100, "s1/")).Read(Port);
         read.SetKey(0, 42);
@@ -49,7 +49,7 @@ public sealed class DialectTests
     }
 
     [Fact]
-    public void Two_requests_do_not_change_each_other()
+    public void Two_requests_do_not_share_a_buffer()
     {
         var dialect = new KevaDialect(Space);
         var one = dialect.Read(Port);
@@ -66,7 +66,7 @@ public sealed class DialectTests
     [InlineData(200, "", false)]
     [InlineData(503, "{\"revision\":7}", false)]
     [InlineData(504, "{\"error\":\"x\",\"code\":\"outcome_unknown\"}", false)]
-    public void A_write_to_keva_is_done_when_there_is_a_revision(int status, string body, bool isDone)
+    public void A_write_to_keva_is_acknowledged_only_by_a_success_with_a_revision(int status, string body, bool isDone)
     {
         Assert.Equal(isDone, new KevaDialect(Space).IsAcknowledgement(status, Encoding.ASCII.GetBytes(body)));
     }
@@ -79,13 +79,13 @@ public sealed class DialectTests
     [InlineData(0, "0000000007" + "0A0608FF011802", false)] // The header is longer than the message.
     [InlineData(0, "0000000008" + "0A0508FF011802", false)] // The message is incomplete.
     [InlineData(0, "", false)]
-    public void A_write_to_etcd_is_done_when_there_is_a_revision(int status, string body, bool isDone)
+    public void A_write_to_etcd_is_acknowledged_only_by_a_success_with_a_revision(int status, string body, bool isDone)
     {
         Assert.Equal(isDone, new EtcdDialect(Space).IsAcknowledgement(status, Convert.FromHexString(body)));
     }
 
     [Fact]
-    public void Only_the_very_value_is_an_answer_to_a_read()
+    public void A_read_succeeds_only_with_the_exact_expected_value()
     {
         var keva = new KevaDialect(Space);
         var etcd = new EtcdDialect(Space);

@@ -24,7 +24,7 @@ public sealed class Http2SessionTests
     private readonly Http2Session<GrpcCall> session = new("127.0.0.1:1");
 
     [Fact]
-    public void Answers_that_arrive_interleaved_and_in_pieces_reach_their_own_calls()
+    public void Interleaved_and_fragmented_responses_reach_their_own_calls()
     {
         var (first, second) = (Start(), Start());
         byte[] bytes =
@@ -80,14 +80,14 @@ public sealed class Http2SessionTests
     }
 
     [Fact]
-    public void A_farewell_or_another_protocol_ends_the_connection()
+    public void A_GOAWAY_frame_or_another_protocol_ends_the_connection()
     {
         Assert.Throws<InvalidDataException>(() => session.Receive(Frame(GoAway, 0, 0, new byte[8])));
         Assert.Throws<InvalidDataException>(() => session.Receive("HTTP/1.1 400 Bad Request\r\n\r\n"u8));
     }
 
     [Fact]
-    public void A_status_is_found_in_the_table_after_other_entries_have_shifted_it()
+    public void The_gRPC_status_is_found_after_the_HPACK_table_has_shifted()
     {
         var reader = new StatusReader();
 

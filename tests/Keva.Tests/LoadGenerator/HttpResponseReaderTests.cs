@@ -6,7 +6,7 @@ namespace Keva.Tests.LoadGenerator;
 public sealed class HttpResponseReaderTests
 {
     [Fact]
-    public void A_body_of_a_given_length_is_found()
+    public void A_body_is_read_by_its_Content_Length()
     {
         var (state, reader, body) = Read("HTTP/1.1 200 OK\r\nContent-Length: 5\r\nKeva-Node: host1\r\n\r\nhello");
 
@@ -17,7 +17,7 @@ public sealed class HttpResponseReaderTests
     }
 
     [Fact]
-    public void The_length_is_that_of_the_first_response_when_more_follows()
+    public void The_reader_stops_at_the_end_of_the_first_response()
     {
         const string first = "HTTP/1.1 200 OK\r\ncontent-length:2\r\n\r\nab";
         var (state, reader, body) = Read(first + "HTTP/1.1 500");
@@ -31,7 +31,7 @@ public sealed class HttpResponseReaderTests
     [InlineData("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n3\r\nabc\r\nA\r\n0123456789\r\n0\r\n\r\n", "abc0123456789")]
     [InlineData("HTTP/1.1 200 OK\r\nTransfer-Encoding: Chunked\r\n\r\n3;name=value\r\nabc\r\n0\r\n\r\n", "abc")]
     [InlineData("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\n", "")]
-    public void A_chunked_body_is_put_together(string response, string expected)
+    public void A_chunked_body_is_reassembled(string response, string expected)
     {
         var (state, reader, body) = Read(response);
 
@@ -43,7 +43,7 @@ public sealed class HttpResponseReaderTests
     [Theory]
     [InlineData(204)]
     [InlineData(304)]
-    public void Some_statuses_have_no_body_and_need_no_length(int status)
+    public void Responses_with_204_or_304_need_no_Content_Length(int status)
     {
         var (state, reader, body) = Read($"HTTP/1.1 {status} Some Words\r\nKeva-Revision: 7\r\n\r\n");
 
@@ -53,7 +53,7 @@ public sealed class HttpResponseReaderTests
     }
 
     [Fact]
-    public void A_server_that_closes_the_connection_says_so()
+    public void A_Connection_close_header_turns_keep_alive_off()
     {
         var (_, reader, _) = Read("HTTP/1.1 503 Service Unavailable\r\nConnection: close\r\nContent-Length: 0\r\n\r\n");
 
@@ -65,7 +65,7 @@ public sealed class HttpResponseReaderTests
     [InlineData("HTTP/1.1 200 OK\r\nContent-Length: 5\r\nDate: now\r\n\r\nhello")]
     [InlineData("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n2\r\nhe\r\n3\r\nllo\r\n0\r\n\r\n")]
     [InlineData("HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n")]
-    public void However_a_response_is_cut_it_is_incomplete_until_its_last_byte(string response)
+    public void A_response_is_incomplete_until_its_last_byte(string response)
     {
         var bytes = Encoding.ASCII.GetBytes(response);
         var reader = default(HttpResponseReader);
@@ -101,13 +101,13 @@ public sealed class HttpResponseReaderTests
     [InlineData("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\nfffffff\r\n")]
     [InlineData("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n3\r\nabcd\r\n0\r\n\r\n")]
     [InlineData("SSH-2.0-server\r\n\r\n")]
-    public void What_is_not_a_plain_response_is_malformed(string response)
+    public void An_invalid_or_unsupported_response_is_reported_as_malformed(string response)
     {
         Assert.Equal(HttpResponseState.Malformed, Read(response).State);
     }
 
     [Fact]
-    public void A_head_without_end_is_malformed_and_not_waited_for()
+    public void An_overlong_header_or_chunk_line_is_malformed()
     {
         var endless = "HTTP/1.1 200 OK\r\nName: " + new string('x', HttpResponseReader.MaxHeadBytes);
         var endlessChunk = "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n1;" + new string('x', 100);
@@ -117,7 +117,7 @@ public sealed class HttpResponseReaderTests
     }
 
     [Fact]
-    public void Whatever_bytes_come_they_are_read_without_an_exception()
+    public void The_reader_never_throws_on_damaged_responses()
     {
         var random = new Random(1);
         var response = Encoding.ASCII.GetBytes(

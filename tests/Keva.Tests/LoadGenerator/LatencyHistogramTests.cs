@@ -5,7 +5,7 @@ namespace Keva.Tests.LoadGenerator;
 public sealed class LatencyHistogramTests
 {
     [Fact]
-    public void A_histogram_without_times_has_zeros()
+    public void An_empty_histogram_reports_zeros()
     {
         var histogram = new LatencyHistogram();
 
@@ -15,7 +15,7 @@ public sealed class LatencyHistogramTests
     }
 
     [Fact]
-    public void Percentiles_are_those_of_the_sorted_times_to_three_digits()
+    public void Percentiles_are_accurate_to_three_digits()
     {
         var random = new Random(1);
         var histogram = new LatencyHistogram();
@@ -45,7 +45,7 @@ public sealed class LatencyHistogramTests
     [InlineData(1023)]
     [InlineData(1024)]
     [InlineData(2047)]
-    public void Small_times_are_kept_exactly(long time)
+    public void Small_latencies_are_recorded_exactly(long time)
     {
         var histogram = new LatencyHistogram();
         histogram.Record(time);
@@ -55,7 +55,7 @@ public sealed class LatencyHistogramTests
     }
 
     [Fact]
-    public void Every_time_falls_into_a_bucket_that_ends_no_more_than_a_thousandth_behind_it()
+    public void A_bucket_bound_exceeds_the_recorded_latency_by_at_most_a_thousandth()
     {
         for (var power = 0; power <= 36; power++)
         {
@@ -71,7 +71,7 @@ public sealed class LatencyHistogramTests
     }
 
     [Fact]
-    public void A_time_beyond_the_highest_counts_as_the_highest_and_one_below_zero_as_zero()
+    public void Latencies_out_of_range_are_clamped()
     {
         var histogram = new LatencyHistogram();
         histogram.Record(long.MaxValue);

@@ -15,7 +15,7 @@ public sealed class LoadRunTests
     private static readonly string Value = Encoding.ASCII.GetString(new KeySpace(valueBytes: 10).Value);
 
     [FactOnLinux]
-    public void Right_answers_are_counted_and_timed()
+    public void Correct_responses_are_counted_and_timed()
     {
         using var server = new ScriptedServer(_ => Response(200, Value));
         var result = JobRunner.Run(Job(server.Port));
@@ -29,7 +29,7 @@ public sealed class LoadRunTests
     }
 
     [FactOnLinux]
-    public void A_wrong_answer_is_an_error_and_no_request()
+    public void An_error_response_counts_as_an_error_and_not_as_a_completed_request()
     {
         using var server = new ScriptedServer(_ => Response(503, "{\"error\":\"no leader\"}"));
         var result = JobRunner.Run(Job(server.Port));
@@ -40,7 +40,7 @@ public sealed class LoadRunTests
     }
 
     [FactOnLinux]
-    public void A_value_that_is_not_the_one_that_was_written_is_an_error()
+    public void A_read_of_an_unexpected_value_counts_as_an_error()
     {
         using var server = new ScriptedServer(_ => Response(200, "0123456789"));
         var result = JobRunner.Run(Job(server.Port));
@@ -50,7 +50,7 @@ public sealed class LoadRunTests
     }
 
     [FactOnLinux]
-    public void A_connection_that_breaks_is_an_error_and_is_made_anew()
+    public void A_broken_connection_counts_as_an_error_while_other_requests_succeed()
     {
         using var server = new ScriptedServer(number => number % 5 == 4 ? null : Response(200, Value));
         var result = JobRunner.Run(Job(server.Port));
@@ -60,7 +60,7 @@ public sealed class LoadRunTests
     }
 
     [FactOnLinux]
-    public void Filling_writes_every_key_once_even_if_some_are_refused_at_first_and_a_busy_node_is_no_error()
+    public void A_fill_retries_refused_keys_and_does_not_count_429_as_an_error()
     {
         const int keys = 50;
         var stored = new HashSet<string>(StringComparer.Ordinal);

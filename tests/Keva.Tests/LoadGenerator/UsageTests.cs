@@ -5,7 +5,7 @@ namespace Keva.Tests.LoadGenerator;
 public sealed class UsageTests
 {
     [Fact]
-    public void The_times_are_found_behind_a_name_with_blanks_and_parentheses()
+    public void CPU_time_is_parsed_after_a_process_name_with_spaces_and_parentheses()
     {
         const string stat = "4242 (a) b (c) S 1 2 3 4 5 6 7 8 9 10 150 50 7 8 20 0 1 0 100 200 300";
 
@@ -13,7 +13,7 @@ public sealed class UsageTests
     }
 
     [Fact]
-    public void A_field_is_the_number_behind_its_name()
+    public void A_proc_field_is_parsed_by_its_name()
     {
         const string io = "rchar: 1\nwrite_bytes: 4096\ncancelled_write_bytes: 8\n";
 
@@ -23,7 +23,7 @@ public sealed class UsageTests
     }
 
     [Fact]
-    public void The_bytes_that_a_disk_wrote_are_the_seventh_of_its_counters_in_sectors()
+    public void Written_bytes_are_computed_from_the_seventh_disk_counter()
     {
         Assert.Equal(512 * 7, DiskUsage.WrittenBytesIn("   1  2 3   4 5 6 7 8 9 10 11\n"));
     }

@@ -15,7 +15,7 @@ public sealed class ClusterEntryTests
     private static readonly NodeSettings Defaults = SettingsLoader.Load(new StartOptions()).Settings!;
 
     [Fact]
-    public void Nodes_that_saw_different_ones_first_form_one_cluster_in_the_end()
+    public void Nodes_that_first_discover_different_peers_still_form_one_cluster()
     {
         var nodes = new[] { "a", "b", "c", "d", "e" }.Select(name => new Joiner(name)).ToArray();
         var (a, b, c, d, e) = (nodes[0], nodes[1], nodes[2], nodes[3], nodes[4]);
@@ -45,7 +45,7 @@ public sealed class ClusterEntryTests
     }
 
     [Fact]
-    public void Who_has_changed_its_mind_is_not_counted_by_those_that_it_left()
+    public void A_node_that_switches_founder_sets_does_not_count_for_its_former_set()
     {
         var nodes = new[] { "a", "b", "c", "d", "e" }.Select(name => new Joiner(name)).ToArray();
         var (a, b, c, d, e) = (nodes[0], nodes[1], nodes[2], nodes[3], nodes[4]);
@@ -69,7 +69,7 @@ public sealed class ClusterEntryTests
     }
 
     [Fact]
-    public void A_founder_that_waits_for_one_that_is_gone_joins_the_cluster_that_others_formed_meanwhile()
+    public void A_founder_waiting_for_a_lost_peer_joins_a_cluster_formed_meanwhile()
     {
         var (a, b, c, d) = (new Joiner("a"), new Joiner("b"), new Joiner("c"), new Joiner("d"));
         a.Sees(a, b, c);

@@ -46,7 +46,7 @@ public sealed class ClusterFormationTests
     }
 
     [Fact]
-    public void Nothing_is_formed_before_every_listed_node_was_met()
+    public void A_cluster_forms_only_after_every_listed_node_has_connected()
     {
         var formation = new ClusterFormation(New("host1", 1), Listed);
 
@@ -56,7 +56,7 @@ public sealed class ClusterFormationTests
     }
 
     [Fact]
-    public void A_node_that_has_other_founders_in_mind_does_not_count_before_it_has_the_same()
+    public void A_founder_counts_a_peer_only_if_both_list_the_same_founders()
     {
         var set = FounderSet.Of(Listed);
         var formation = new ClusterFormation(New("host1", 1) with { FounderSet = set }, Listed);
@@ -70,7 +70,7 @@ public sealed class ClusterFormationTests
     }
 
     [Fact]
-    public void A_node_that_meets_one_which_joined_later_joins_too()
+    public void A_founder_joins_the_existing_cluster_of_a_peer_that_joined_after_formation()
     {
         var formation = new ClusterFormation(New("host1", 1), Listed);
         var cluster = new ClusterId(7);
@@ -81,7 +81,7 @@ public sealed class ClusterFormationTests
     }
 
     [Fact]
-    public void All_nodes_come_to_the_same_cluster_whatever_the_order_in_which_they_meet()
+    public void All_founders_form_the_same_cluster_in_any_connection_order()
     {
         PeerHello[] hellos = [New("host1", 30), New("host2", 20), New("host3", 10)];
         var outcomes = new List<FormedCluster>();
@@ -103,7 +103,7 @@ public sealed class ClusterFormationTests
     }
 
     [Fact]
-    public void Other_identities_make_another_cluster()
+    public void Different_node_ids_yield_a_different_cluster_id()
     {
         var first = new ClusterFormation(New("host1", 1), ["host1"]).Formed!;
         var second = new ClusterFormation(New("host1", 2), ["host1"]).Formed!;
@@ -112,7 +112,7 @@ public sealed class ClusterFormationTests
     }
 
     [Fact]
-    public void A_node_that_was_met_and_lost_again_does_not_count()
+    public void A_disconnected_founder_counts_as_missing_again()
     {
         var formation = new ClusterFormation(New("host1", 1), Listed);
         formation.OnMet(New("host2", 2));
@@ -123,7 +123,7 @@ public sealed class ClusterFormationTests
     }
 
     [Fact]
-    public void A_new_node_that_its_cluster_knows_takes_over_the_configuration()
+    public void A_late_founder_adopts_the_configuration_of_the_formed_cluster()
     {
         var host1 = new ClusterFormation(New("host1", 1), Listed);
         host1.OnMet(New("host2", 2));
@@ -135,7 +135,7 @@ public sealed class ClusterFormationTests
     }
 
     [Fact]
-    public void A_wiped_node_is_a_stranger_to_its_cluster_and_joins_it_instead_of_forming_a_second_one()
+    public void A_wiped_node_joins_its_cluster_instead_of_forming_a_second_cluster()
     {
         var host1 = new ClusterFormation(New("host1", 1), Listed);
         host1.OnMet(New("host2", 2));

@@ -11,7 +11,7 @@ public sealed class ClusterSearchTests
     private static readonly GossipPeer Self = Peer("a", cluster: 0);
 
     [Fact]
-    public void The_one_cluster_that_others_are_in_is_found()
+    public void A_node_discovers_the_existing_cluster_of_its_peers()
     {
         var search = new ClusterSearch("keva", "a", expected: 3);
         search.OnPeers([Self, Peer("b", cluster: 7), Peer("c", cluster: 7), Peer("d", cluster: 0)]);
@@ -25,7 +25,7 @@ public sealed class ClusterSearchTests
     [InlineData(2, 4, false)]
     [InlineData(2, 3, true)]
     [InlineData(1, 1, true)]
-    public void Only_more_than_half_of_the_seeds_form_a_cluster(int expected, int seeds, bool forms)
+    public void Forming_a_cluster_requires_a_majority_of_the_seeds(int expected, int seeds, bool forms)
     {
         var search = new ClusterSearch("keva", "a", expected) { Seeds = seeds };
         search.OnPeers([Self, Peer("b", cluster: 0)]);
@@ -34,7 +34,7 @@ public sealed class ClusterSearchTests
     }
 
     [Fact]
-    public void Two_clusters_of_one_name_are_no_answer()
+    public void A_node_joins_neither_of_two_clusters_with_the_same_name()
     {
         var search = new ClusterSearch("keva", "a", expected: 0);
         search.OnPeers([Self, Peer("b", cluster: 7), Peer("c", cluster: 8)]);
@@ -44,7 +44,7 @@ public sealed class ClusterSearchTests
     }
 
     [Fact]
-    public void A_cluster_of_another_name_or_of_nodes_that_are_gone_does_not_count()
+    public void Discovery_ignores_failed_nodes_and_clusters_of_another_name()
     {
         var search = new ClusterSearch("keva", "a", expected: 0);
         search.OnPeers(
@@ -55,7 +55,7 @@ public sealed class ClusterSearchTests
     }
 
     [Fact]
-    public void Whoever_finds_no_cluster_is_not_told_to_begin_one_that_may_be_the_second()
+    public void A_node_that_finds_no_cluster_does_not_advise_founding_a_new_cluster()
     {
         var search = new ClusterSearch("keva", "a", expected: 0);
         search.OnPeers([Self, Peer("b", cluster: 0)]);
@@ -65,7 +65,7 @@ public sealed class ClusterSearchTests
     }
 
     [Fact]
-    public void The_name_of_the_only_cluster_that_the_seeds_are_in_is_taken_over_if_none_was_given()
+    public void A_node_adopts_the_cluster_name_of_its_seeds_unless_a_name_is_configured()
     {
         var search = new ClusterSearch("keva", "a", expected: 3, adoptsName: true);
         search.OnPeers([Self, Peer("b", cluster: 0)], "orders");
@@ -78,7 +78,7 @@ public sealed class ClusterSearchTests
     }
 
     [Fact]
-    public void A_node_without_a_name_for_its_cluster_joins_none_of_several()
+    public void A_node_without_a_cluster_name_does_not_choose_among_several_clusters()
     {
         var search = new ClusterSearch("keva", "a", expected: 0, adoptsName: true);
         search.OnPeers([Self, Peer("b", cluster: 7)], "orders");
@@ -90,7 +90,7 @@ public sealed class ClusterSearchTests
     }
 
     [Fact]
-    public void Nobody_forms_a_cluster_before_as_many_are_there_as_expected()
+    public void No_cluster_forms_before_the_expected_number_of_nodes_is_present()
     {
         var search = new ClusterSearch("keva", "a", expected: 3);
         search.OnPeers([Self, Peer("b", cluster: 0)]);
@@ -113,7 +113,7 @@ public sealed class ClusterSearchTests
     }
 
     [Fact]
-    public void Who_was_a_founder_is_none_any_more_when_others_come_that_are_before_it()
+    public void A_node_stops_being_a_founder_when_nodes_with_earlier_names_appear()
     {
         var search = new ClusterSearch("keva", "d", expected: 2);
         search.OnPeers([Peer("c", cluster: 0), Peer("d", cluster: 0)]);
@@ -124,7 +124,7 @@ public sealed class ClusterSearchTests
     }
 
     [Fact]
-    public void All_choose_the_same_founders_and_who_is_none_of_them_waits()
+    public void The_first_nodes_by_name_are_the_founders_and_other_nodes_wait()
     {
         GossipPeer[] all = [Self, Peer("b", cluster: 0), Peer("c", cluster: 0), Peer("d", cluster: 0)];
         var first = new ClusterSearch("keva", "a", expected: 3);

@@ -23,7 +23,7 @@ public sealed class CommandUpgradeTests
         peers.ToDictionary(peer => new NodeId(peer.Id), peer => new PeerConnected(new NodeId(peer.Id), "1.0", peer.Version));
 
     [Fact]
-    public void The_version_rises_when_the_last_member_reads_it()
+    public void The_command_version_rises_once_all_members_support_it()
     {
         Assert.Null(upgrade.Next(Cluster(), Connected((2, CommandVersions.Latest), (3, CommandVersions.First)), CommandVersions.Latest));
         Assert.Equal(
@@ -34,7 +34,7 @@ public sealed class CommandUpgradeTests
     }
 
     [Fact]
-    public void The_version_rises_no_higher_than_the_cluster_has_a_use_for()
+    public void The_command_version_rises_no_higher_than_requested()
     {
         var connected = Connected((2, CommandVersions.Latest), (3, CommandVersions.Latest));
 
@@ -44,7 +44,7 @@ public sealed class CommandUpgradeTests
     }
 
     [Fact]
-    public void Who_is_away_may_come_back_as_an_old_one_and_holds_it_back()
+    public void A_disconnected_member_blocks_a_command_version_upgrade()
     {
         var connected = Connected((2, CommandVersions.Latest));
 
@@ -54,7 +54,7 @@ public sealed class CommandUpgradeTests
     }
 
     [Fact]
-    public void Who_cannot_read_what_is_in_the_log_gets_none_of_it()
+    public void A_peer_too_old_for_the_command_version_is_refused()
     {
         var old = new PeerHello(
             "keva", new ClusterId(1), new NodeId(4), "host4", "host4:3700", "host4:3800", "0.1.0", FirstConfiguration: null);
@@ -68,7 +68,7 @@ public sealed class CommandUpgradeTests
     }
 
     [Fact]
-    public void A_configuration_says_the_version_only_where_it_is_not_the_first()
+    public void A_configuration_encodes_its_command_version_only_above_the_first_version()
     {
         foreach (var version in (int[])[CommandVersions.First, CommandVersions.Latest, ushort.MaxValue])
         {

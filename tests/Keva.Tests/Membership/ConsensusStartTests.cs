@@ -22,7 +22,7 @@ public sealed class ConsensusStartTests
     }
 
     [Fact]
-    public void A_shorter_election_timeout_is_not_on_disk_before_the_last_lease_with_the_longer_one_is_over()
+    public void A_shorter_election_timeout_is_persisted_only_after_older_leases_have_expired()
     {
         Restart(formerSeconds: 2, seconds: 1);
 

@@ -47,13 +47,13 @@ public sealed class LeaveRequestsTests
     }
 
     [Fact]
-    public void A_node_that_is_no_member_only_leaves_the_gossip()
+    public void A_non_member_leaves_only_the_gossip()
     {
         Assert.Equal([("serf", (object)LeaveGossip.Instance)], ToldBy(() => leaving.Add(first, consensus: null)));
     }
 
     [Fact]
-    public void A_second_request_gets_the_answer_to_the_first()
+    public void Concurrent_leave_requests_get_the_same_answer()
     {
         ToldBy(() => leaving.Add(first, consensus));
 

@@ -37,7 +37,7 @@ public sealed class MembershipActorTests
 
     // If two nodes have both moved, each knows only the other's old address. When they connect, gossip must learn the new address.
     [Fact]
-    public void Where_a_node_was_met_it_is_gossiped_with()
+    public void Gossip_contacts_the_address_from_the_greeting_of_a_peer()
     {
         Start();
         Assert.DoesNotContain(gossip.LookUps, lookUp => lookUp.Address == "elsewhere:3700");
@@ -57,7 +57,7 @@ public sealed class MembershipActorTests
     [InlineData(false, 1)]
     [InlineData(false, 2)]
     [InlineData(false, null)]
-    public void How_a_removed_node_ends_depends_on_whether_it_was_ready_and_not_on_the_order_of_messages(bool wasReady, int? before)
+    public void A_removed_node_reports_whether_it_was_ready_in_any_order_of_messages(bool wasReady, int? before)
     {
         Start();
 
@@ -71,7 +71,7 @@ public sealed class MembershipActorTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(null)]
-    public void A_node_that_was_removed_while_it_was_down_and_is_told_to_join_joins_again_in_any_order_of_messages(int? before)
+    public void A_node_removed_while_down_rejoins_with_the_join_option_in_any_order_of_messages(int? before)
     {
         Start(isToldToJoin: true);
 
@@ -89,7 +89,7 @@ public sealed class MembershipActorTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(null)]
-    public void A_node_that_is_removed_while_it_serves_stops_although_it_was_told_to_join(int? before)
+    public void A_node_removed_while_serving_stops_despite_the_join_option(int? before)
     {
         Start(isToldToJoin: true);
 

@@ -17,7 +17,7 @@ public sealed class MembershipEndpointsTests
     [InlineData("transfer", """{"member":"host2"}""", "transfer host2")]
     [InlineData("transfer", """{"member":null}""", "transfer ")]
     [InlineData("transfer", "", "transfer ")]
-    public async Task A_request_reaches_the_cluster(string path, string body, string expected)
+    public async Task Each_membership_route_calls_its_cluster_operation(string path, string body, string expected)
     {
         await using var gateway = await StartAsync();
 
@@ -56,7 +56,7 @@ public sealed class MembershipEndpointsTests
     }
 
     [Fact]
-    public async Task A_page_of_another_site_changes_nothing()
+    public async Task A_cross_origin_leave_request_gets_403()
     {
         await using var gateway = await StartAsync();
 

@@ -21,7 +21,7 @@ public sealed class MembershipPolicyTests
     private MembershipPolicy policy = new(Settings, Id(1));
 
     [Fact]
-    public void Who_joins_becomes_a_learner()
+    public void A_joining_node_becomes_a_learner()
     {
         connected.UnionWith([Id(3), Id(4)]);
         var change = Next(Voters(1, 2), Peer(1), Peer(2), Peer(3, isJoining: true), Peer(4, isJoining: true));
@@ -35,7 +35,7 @@ public sealed class MembershipPolicyTests
     [InlineData(GossipStatus.Failed)]
     [InlineData(GossipStatus.Left)]
     [InlineData(GossipStatus.Leaving)]
-    public void Who_is_not_there_is_not_taken_in(GossipStatus status)
+    public void A_failed_or_leaving_node_is_not_admitted(GossipStatus status)
     {
         connected.Add(Id(3));
 
@@ -43,11 +43,11 @@ public sealed class MembershipPolicyTests
     }
 
     [Fact]
-    public void Who_died_while_it_joined_and_was_removed_is_not_taken_in_again_before_gossip_knows() =>
+    public void A_joining_node_without_a_connection_is_not_admitted() =>
         Assert.Null(Next(Voters(1, 2), Peer(3, isJoining: true)));
 
     [Fact]
-    public void Who_does_not_say_that_it_wants_to_join_is_not_taken_in()
+    public void A_node_that_does_not_ask_to_join_is_not_admitted()
     {
         connected.Add(Id(3));
 
@@ -55,7 +55,7 @@ public sealed class MembershipPolicyTests
     }
 
     [Fact]
-    public void A_wiped_node_takes_the_place_of_its_old_self()
+    public void A_wiped_node_replaces_the_member_of_the_same_name()
     {
         connected.Add(Id(9));
         var change = Next(Voters(1, 2), Peer(9, isJoining: true) with { Name = "n2" });
@@ -65,7 +65,7 @@ public sealed class MembershipPolicyTests
     }
 
     [Fact]
-    public void A_namesake_of_a_member_that_answers_or_of_the_leader_is_not_taken_in()
+    public void A_node_with_the_name_of_a_connected_member_or_the_leader_is_not_admitted()
     {
         connected.UnionWith([Id(2), Id(8), Id(9)]);
 
@@ -73,7 +73,7 @@ public sealed class MembershipPolicyTests
     }
 
     [Fact]
-    public void A_new_address_of_a_member_is_written_down()
+    public void A_new_address_of_a_member_is_recorded_in_the_configuration()
     {
         var change = Next(Voters(1, 2), Peer(2) with { PeerAddress = "elsewhere:1" });
 
@@ -95,7 +95,7 @@ public sealed class MembershipPolicyTests
     [InlineData(899, true)]
     [InlineData(999, true)]
     [InlineData(1000, false)]
-    public void A_learner_that_is_behind_or_gone_is_not_promoted(long match, bool isConnected)
+    public void A_lagging_or_disconnected_learner_is_not_promoted(long match, bool isConnected)
     {
         Follow(2, match);
         if (!isConnected)
@@ -107,14 +107,14 @@ public sealed class MembershipPolicyTests
     }
 
     [Fact]
-    public void Who_failed_stays_a_member_unless_the_operator_set_a_time()
+    public void A_failed_member_is_never_removed_by_default()
     {
         Assert.Null(Next(Voters(1, 2, 3, 4)));
         Assert.Null(Next(Voters(1, 2, 3, 4), TimeSpan.FromDays(300)));
     }
 
     [Fact]
-    public void Who_failed_for_longer_than_the_set_time_is_removed_if_enough_voters_stay()
+    public void A_failed_member_is_removed_after_the_dead_server_cleanup_timeout()
     {
         policy = new MembershipPolicy(Settings with { DeadServerCleanup = TimeSpan.FromMinutes(1) }, Id(1));
         connected.UnionWith([Id(2), Id(3)]);
@@ -125,7 +125,7 @@ public sealed class MembershipPolicyTests
     }
 
     [Fact]
-    public void Neither_the_cleanup_nor_a_namesake_removes_a_member_that_a_space_needs()
+    public void A_member_that_a_space_needs_is_neither_cleaned_up_nor_replaced()
     {
         policy = new MembershipPolicy(Settings with { DeadServerCleanup = TimeSpan.FromMinutes(1) }, Id(1));
         connected.UnionWith([Id(2), Id(3), Id(5)]);
@@ -151,7 +151,7 @@ public sealed class MembershipPolicyTests
     }
 
     [Fact]
-    public void Three_voters_are_never_made_two()
+    public void Dead_server_cleanup_never_reduces_three_voters_to_two()
     {
         policy = new MembershipPolicy(Settings with { DeadServerCleanup = TimeSpan.FromMinutes(1) }, Id(1));
         connected.Add(Id(2));
@@ -161,7 +161,7 @@ public sealed class MembershipPolicyTests
     }
 
     [Fact]
-    public void Who_comes_back_in_between_has_its_time_anew()
+    public void A_reconnect_restarts_the_dead_server_cleanup_timeout()
     {
         policy = new MembershipPolicy(Settings with { DeadServerCleanup = TimeSpan.FromMinutes(1) }, Id(1));
         connected.UnionWith([Id(2), Id(3)]);
@@ -200,7 +200,7 @@ public sealed class MembershipPolicyTests
     }
 
     [Fact]
-    public void A_learner_that_keeps_pace_is_promoted_however_much_is_written_during_the_way_of_a_message()
+    public void A_learner_that_keeps_pace_is_promoted_under_heavy_write_load()
     {
         var learner = Configuration(voters: [1], learners: [2]);
         for (var second = 0; second < 2; second++)
@@ -214,7 +214,7 @@ public sealed class MembershipPolicyTests
     }
 
     [Fact]
-    public void What_a_leader_saw_before_it_led_no_more_is_no_reason_to_remove_anybody()
+    public void Losing_leadership_resets_the_dead_server_cleanup_timeout()
     {
         policy = new MembershipPolicy(Settings with { DeadServerCleanup = TimeSpan.FromMinutes(1) }, Id(1));
         connected.UnionWith([Id(2), Id(3)]);

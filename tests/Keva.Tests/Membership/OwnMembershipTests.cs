@@ -11,7 +11,7 @@ public sealed class OwnMembershipTests
     private static readonly ClusterConfiguration With = Of(1, 2, 3);
 
     [Fact]
-    public void A_node_is_admitted_only_by_a_committed_configuration_and_an_undone_one_is_no_removal()
+    public void Only_a_committed_configuration_admits_a_node_and_a_rollback_is_not_a_removal()
     {
         var admission = Begun(isAdmitted: false);
         admission.OnConfiguration(With, committed: false);
@@ -25,7 +25,7 @@ public sealed class OwnMembershipTests
     }
 
     [Fact]
-    public void A_member_that_was_restarted_stays_admitted_whatever_of_its_log_is_committed()
+    public void A_restarted_member_stays_admitted_before_its_configuration_is_committed()
     {
         var admission = Begun(isAdmitted: true);
         admission.OnConfiguration(With, committed: false);
@@ -45,7 +45,7 @@ public sealed class OwnMembershipTests
     }
 
     [Fact]
-    public void A_node_that_left_is_a_member_again_only_if_it_is_told_to_join()
+    public void A_node_that_left_seeks_admission_again_only_with_the_join_option()
     {
         var left = Begun(isAdmitted: true);
         left.OnConfiguration(Without, committed: true);
@@ -57,7 +57,7 @@ public sealed class OwnMembershipTests
     }
 
     [Fact]
-    public void A_member_may_have_been_removed_unseen_unless_it_holds_the_committed_removal()
+    public void A_member_considers_an_unnoticed_removal_possible_until_its_removal_is_committed()
     {
         var member = Begun(isAdmitted: true);
         member.OnConfiguration(With, committed: true);
@@ -75,7 +75,7 @@ public sealed class OwnMembershipTests
     }
 
     [Fact]
-    public void A_node_that_left_stops_when_it_is_told_that_it_is_no_member_unless_it_is_to_join_again()
+    public void A_restarted_node_considers_an_unnoticed_removal_possible_unless_it_has_the_join_option()
     {
         var left = Begun(isAdmitted: true, isToldToJoin: true);
         Assert.False(left.CanHaveEndedUnseen);

@@ -17,7 +17,7 @@ public sealed class PeerDirectoryTests
     });
 
     [Fact]
-    public void Members_but_not_this_node_are_dialled_by_name()
+    public void A_node_dials_all_members_except_itself()
     {
         directory.SetConfiguration(ClusterConfiguration.OfVoters([MemberOf(3), MemberOf(1), MemberOf(2)]));
 
@@ -25,7 +25,7 @@ public sealed class PeerDirectoryTests
     }
 
     [Fact]
-    public void The_file_counts_before_the_configuration_and_what_a_node_says_itself_before_both()
+    public void A_gossiped_address_overrides_the_file_and_the_file_overrides_the_Raft_configuration()
     {
         directory.SetConfiguration(ClusterConfiguration.OfVoters([MemberOf(1), MemberOf(2), MemberOf(3)]));
         Assert.Equal(["file:2", "n3:3700"], Addresses());
@@ -35,7 +35,7 @@ public sealed class PeerDirectoryTests
     }
 
     [Fact]
-    public void Where_something_is_in_between_the_file_counts_whatever_nodes_say()
+    public void A_fixed_address_overrides_gossip_and_greetings()
     {
         var listed = new Dictionary<string, MemberAddresses>(StringComparer.Ordinal) { ["n2"] = new("proxy:2", "proxy:12") };
         var behindProxies = new PeerDirectory(Id(1), "n1", listed, areListedFixed: true);
@@ -47,7 +47,7 @@ public sealed class PeerDirectoryTests
     }
 
     [Fact]
-    public void The_latest_word_counts_and_gossip_that_says_nothing_new_is_no_word()
+    public void The_newest_address_wins_and_repeated_gossip_does_not_count_as_new()
     {
         directory.SetConfiguration(ClusterConfiguration.OfVoters([MemberOf(1), MemberOf(2)]));
         directory.SetGossip([Peer(2, "old:2")]);
@@ -60,7 +60,7 @@ public sealed class PeerDirectoryTests
     }
 
     [Fact]
-    public void Who_gossips_or_calls_is_dialled_though_no_member_and_forgotten_when_it_is_gone()
+    public void A_discovered_non_member_is_dialled_until_it_leaves_or_disconnects()
     {
         directory.SetGossip([Peer(4, "g:4")]);
         directory.OnMet(Hello(5, "h:5"));
@@ -72,7 +72,7 @@ public sealed class PeerDirectoryTests
     }
 
     [Fact]
-    public void Of_two_nodes_of_one_name_the_one_that_shows_itself_is_dialled()
+    public void A_connecting_node_replaces_the_member_of_the_same_name_as_dial_target()
     {
         directory.SetConfiguration(ClusterConfiguration.OfVoters([MemberOf(1), MemberOf(2)]));
         directory.OnMet(Hello(9, "wiped:2") with { Name = "n2" });
@@ -81,7 +81,7 @@ public sealed class PeerDirectoryTests
     }
 
     [Fact]
-    public void An_id_keeps_its_name_whoever_says_otherwise()
+    public void Gossip_and_greetings_cannot_rename_a_member()
     {
         directory.SetConfiguration(ClusterConfiguration.OfVoters([MemberOf(1), MemberOf(2)]));
         directory.OnMet(Hello(2, "liar:2") with { Name = "n9" });
@@ -91,7 +91,7 @@ public sealed class PeerDirectoryTests
     }
 
     [Fact]
-    public void Those_that_only_say_that_they_belong_here_are_dialled_up_to_a_limit()
+    public void The_number_of_dialled_non_members_is_limited()
     {
         directory.SetConfiguration(ClusterConfiguration.OfVoters([MemberOf(1), MemberOf(2)]));
         directory.SetGossip(

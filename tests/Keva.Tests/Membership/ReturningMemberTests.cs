@@ -14,7 +14,7 @@ public sealed class ReturningMemberTests
     [InlineData(true, true)]
     [InlineData(true, false)]
     [InlineData(false, false)]
-    public void A_node_that_was_removed_while_it_was_down_asks_to_join_in_whatever_order_it_learns_that(bool wasAdmitted, bool isToldFirst)
+    public void A_node_removed_while_down_asks_to_rejoin_in_any_order_of_events(bool wasAdmitted, bool isToldFirst)
     {
         var own = new OwnMembership(Self, isToldToJoin: true);
         own.Begin(wasAdmitted, hasRunBefore: true);
@@ -29,7 +29,7 @@ public sealed class ReturningMemberTests
     }
 
     [Fact]
-    public void A_new_node_that_is_removed_during_its_first_run_ends()
+    public void A_new_node_removed_during_its_first_run_does_not_rejoin()
     {
         var own = new OwnMembership(Self, isToldToJoin: true);
         own.Begin(isAdmitted: false, hasRunBefore: false);

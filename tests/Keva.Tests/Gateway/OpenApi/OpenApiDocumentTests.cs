@@ -26,7 +26,7 @@ public sealed partial class OpenApiDocumentTests : IAsyncLifetime
     public async Task DisposeAsync() => await gateway.DisposeAsync();
 
     [Fact]
-    public async Task It_is_served_as_JSON_to_GET_and_without_its_body_to_HEAD()
+    public async Task The_OpenAPI_document_is_served_as_JSON_for_GET_and_HEAD()
     {
         await using var connection = await gateway.ConnectAsync();
 
@@ -41,7 +41,7 @@ public sealed partial class OpenApiDocumentTests : IAsyncLifetime
     }
 
     [Fact]
-    public void It_is_of_this_version_of_the_software()
+    public void The_OpenAPI_document_has_the_version_of_the_node()
     {
         Assert.Equal("3.1.0", document.Root.GetProperty("openapi").GetString());
         Assert.Equal(NodeVersion.Text, document.Root.GetProperty("info").GetProperty("version").GetString());
@@ -49,7 +49,7 @@ public sealed partial class OpenApiDocumentTests : IAsyncLifetime
     }
 
     [Fact]
-    public void A_program_that_reads_such_documents_finds_nothing_wrong_in_it()
+    public void The_OpenAPI_document_parses_without_errors_or_warnings()
     {
         var read = Microsoft.OpenApi.OpenApiDocument.Parse(document.Text, "json");
 
@@ -59,7 +59,7 @@ public sealed partial class OpenApiDocumentTests : IAsyncLifetime
     }
 
     [Fact]
-    public void Every_reference_leads_somewhere_and_everything_that_can_be_referred_to_is()
+    public void Every_reference_resolves_and_every_component_is_referenced()
     {
         var references = document.Objects()
             .Where(item => item.TryGetProperty("$ref", out _))
@@ -75,7 +75,7 @@ public sealed partial class OpenApiDocumentTests : IAsyncLifetime
     }
 
     [Fact]
-    public void Every_choice_by_a_property_leads_to_a_schema_that_has_it()
+    public void Every_discriminator_value_maps_to_a_schema_that_allows_the_value()
     {
         var command = document.Schemas.GetProperty("Command").GetProperty("discriminator");
         var name = command.GetProperty("propertyName").GetString()!;
@@ -91,7 +91,7 @@ public sealed partial class OpenApiDocumentTests : IAsyncLifetime
     }
 
     [Fact]
-    public void The_commands_and_their_properties_are_those_of_the_table_of_commands()
+    public void The_command_schemas_match_the_table_of_commands()
     {
         var mapping = document.Schemas.GetProperty("Command").GetProperty("discriminator").GetProperty("mapping").EnumerateObject();
 
@@ -110,7 +110,7 @@ public sealed partial class OpenApiDocumentTests : IAsyncLifetime
     }
 
     [Fact]
-    public void Every_operation_has_a_name_of_its_own_a_summary_and_a_tag_that_is_explained()
+    public void Every_operation_has_a_unique_id_and_a_summary_and_uses_declared_tags()
     {
         var tags = document.Root.GetProperty("tags")
             .EnumerateArray()
@@ -132,7 +132,7 @@ public sealed partial class OpenApiDocumentTests : IAsyncLifetime
     }
 
     [Fact]
-    public void Every_name_in_the_braces_of_a_path_is_a_required_parameter_and_no_other_is_of_the_path()
+    public void Path_placeholders_match_the_required_path_parameters()
     {
         Assert.All(document.Operations, operation =>
         {
@@ -147,7 +147,7 @@ public sealed partial class OpenApiDocumentTests : IAsyncLifetime
     }
 
     [Fact]
-    public void Every_answer_is_described_with_who_gives_it_and_every_body_with_its_schema()
+    public void Every_response_is_documented_with_its_headers_and_body_schema()
     {
         foreach (var operation in document.Operations)
         {
@@ -164,7 +164,7 @@ public sealed partial class OpenApiDocumentTests : IAsyncLifetime
     }
 
     [Fact]
-    public void Every_example_of_a_body_is_as_its_schema_says()
+    public void Every_example_body_matches_its_schema()
     {
         var schemas = new SchemaCheck(document);
         var described = document.Objects()
@@ -178,7 +178,7 @@ public sealed partial class OpenApiDocumentTests : IAsyncLifetime
     }
 
     [Fact]
-    public void The_codes_of_errors_and_their_statuses_are_those_of_the_error_map()
+    public void The_documented_error_codes_and_statuses_match_the_error_map()
     {
         var rows = Enum.GetValues<KevaError>().Select(ErrorMap.Of).ToList();
         var schema = document.Schemas.GetProperty("ErrorCode");
@@ -196,7 +196,7 @@ public sealed partial class OpenApiDocumentTests : IAsyncLifetime
     }
 
     [Fact]
-    public void Every_answer_that_is_an_error_shows_its_codes_with_the_status_of_the_error_map()
+    public void The_examples_of_error_responses_match_the_error_map()
     {
         var rows = Enum.GetValues<KevaError>().Select(ErrorMap.Of).Append(ErrorMap.LeaderRedirect).ToList();
         var shown = (from operation in document.Operations
@@ -222,7 +222,7 @@ public sealed partial class OpenApiDocumentTests : IAsyncLifetime
     }
 
     [Fact]
-    public void The_events_of_the_cluster_are_those_that_there_are() => Assert.Equal(
+    public void The_documented_cluster_events_match_the_event_kinds() => Assert.Equal(
         Enum.GetValues<ClusterEventKind>().Select(ClusterEventsEndpoint.NameOf),
         document.Schemas.GetProperty("ClusterEvent")
             .GetProperty("properties")

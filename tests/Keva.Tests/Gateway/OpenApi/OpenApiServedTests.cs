@@ -26,7 +26,7 @@ public sealed class OpenApiServedTests(NodeAlone alone) : IClassFixture<NodeAlon
     public async Task DisposeAsync() => await gateway.DisposeAsync();
 
     [Fact]
-    public void Every_method_of_every_path_that_a_node_serves_is_described_and_no_other()
+    public void The_OpenAPI_document_lists_exactly_the_served_routes()
     {
         // The description says that HEAD is served like GET, and lists HEAD explicitly only for keys.
         var served = from route in alone.Node.Served
@@ -44,7 +44,7 @@ public sealed class OpenApiServedTests(NodeAlone alone) : IClassFixture<NodeAlon
     }
 
     [Fact]
-    public async Task Every_answer_of_a_node_is_as_it_is_described()
+    public async Task Every_response_of_a_node_matches_the_OpenAPI_document()
     {
         var asked = new HashSet<string>(StringComparer.Ordinal);
         foreach (var request in DescribedRequests.All)
@@ -72,7 +72,7 @@ public sealed class OpenApiServedTests(NodeAlone alone) : IClassFixture<NodeAlon
 
     [Theory]
     [MemberData(nameof(ErrorMapTests.Contract), MemberType = typeof(ErrorMapTests))]
-    public async Task Every_error_of_the_store_that_is_described_is_as_it_is_described(KevaError error, int status, string code, bool retry)
+    public async Task Store_errors_match_the_OpenAPI_document(KevaError error, int status, string code, bool retry)
     {
         gateway.Service.View = Views.Leading("host2");
         gateway.Service.Failure = new KevaFailure(error, "Something is the matter.", Limit: 99);
@@ -101,7 +101,7 @@ public sealed class OpenApiServedTests(NodeAlone alone) : IClassFixture<NodeAlon
     }
 
     [Fact]
-    public async Task Lines_of_the_gossip_are_as_they_are_described()
+    public async Task Gossip_responses_match_the_OpenAPI_document()
     {
         foreach (var (method, target, body) in new[]
                  {

@@ -23,7 +23,7 @@ public sealed class DashboardPageTests
     }
 
     [Fact]
-    public async Task A_browser_gets_a_page_that_may_load_only_its_own_files_and_talk_only_to_members()
+    public async Task The_content_security_policy_allows_only_dashboard_files_and_connections_to_members()
     {
         await using var gateway = await TestGateway.StartAsync();
 

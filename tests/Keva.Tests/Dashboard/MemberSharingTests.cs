@@ -21,7 +21,7 @@ public sealed partial class MemberSharingTests : IAsyncLifetime
     [InlineData("http://127.0.0.1:3802")]
     [InlineData("http://localhost:3802")]
     [InlineData("http://[::1]:3802")]
-    public async Task A_page_of_a_member_may_read_and_write_keys(string origin)
+    public async Task CORS_lets_a_member_origin_read_and_write_keys(string origin)
     {
         var set = await gateway.SendAsync("PUT", Key, $"Origin: {origin}\r\nSec-Fetch-Site: same-site\r\n", "value");
         var get = await gateway.SendAsync("GET", Key, $"Origin: {origin}\r\n");

@@ -396,7 +396,7 @@ public sealed class StorageEndpointTests
     [InlineData("Origin: http://localhost", 200)]
     [InlineData("Origin: https://kv.example\r\nSec-Fetch-Site: same-origin", 200)]
     [InlineData("Sec-Fetch-Site: none", 200)]
-    public async Task A_page_of_another_site_cannot_write_through_a_browser(string headers, int status)
+    public async Task A_cross_origin_write_gets_403(string headers, int status)
     {
         await using var gateway = await TestGateway.StartAsync();
         foreach (var (method, target, body) in new[]

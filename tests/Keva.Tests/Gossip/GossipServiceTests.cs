@@ -43,7 +43,7 @@ public sealed class GossipServiceTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task The_view_has_addresses_tags_versions_and_clocks()
+    public async Task The_gossip_view_contains_member_details_and_clocks()
     {
         var view = await one.Service.GetViewAsync();
 

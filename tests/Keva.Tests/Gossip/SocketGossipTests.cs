@@ -49,7 +49,7 @@ public sealed class SocketGossipTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Consensus_streams_and_datagrams_share_a_port()
+    public async Task Consensus_shares_its_port_with_gossip_streams_and_datagrams()
     {
         gossip.Open(inbound);
         await using var client = new TestNetwork();
@@ -99,7 +99,7 @@ public sealed class SocketGossipTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Before_gossip_begins_streams_are_closed_and_consensus_is_served()
+    public async Task Gossip_streams_are_closed_until_gossip_starts_while_consensus_is_served()
     {
         var early = new RecordingStream();
         other.Connect(Address, new byte[] { 6 }, early);

@@ -43,7 +43,7 @@ public abstract class CheckpointStoreContract
     }
 
     [Fact]
-    public void Deltas_add_change_and_delete_records_and_loading_is_in_key_order()
+    public void Loading_returns_the_result_of_all_deltas_in_key_order()
     {
         using var harness = CreateHarness();
         harness.Open();
